@@ -7,7 +7,7 @@ import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
 import { IoError, orElse } from './shared/errors.ts'
-import { describeDiagnostic } from './shared/results/diagnostics.ts'
+import { describeAgentCause } from './shared/results/causes.ts'
 import { plainResult } from './shared/results/result.ts'
 import type {
   AgentEngine,
@@ -211,7 +211,7 @@ class PlanEngine implements AgentEngine {
     devices.releaseBefore(Number.POSITIVE_INFINITY)
     await locks.close()
     const unlogged = (await opLog?.close()) ?? null
-    if (unlogged !== null) throw new IoError('FAILED', describeDiagnostic(unlogged))
+    if (unlogged !== null) throw new IoError('FAILED', describeAgentCause(unlogged))
   }
 }
 

@@ -68,12 +68,12 @@ export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/pr
 export { bytesPerSecondOf, isFixedRate, opsPerSecondAt } from './shared/rates.ts'
 export * from './shared/results/cause-row.ts'
 export {
-  type Diagnostic,
-  describeDiagnostic,
-  diagnostic,
+  type AgentCause,
+  causeOf,
+  describeAgentCause,
   IO_CAUSES,
-  withDiagnostics,
-} from './shared/results/diagnostics.ts'
+  withCauses,
+} from './shared/results/causes.ts'
 export { type Edition, toldSamplesSchema, withSamples } from './shared/results/editions.ts'
 export * from './shared/results/evidence.ts'
 export { type Burst, type Failing, failingSchema, GAPS_KEPT } from './shared/results/failing.ts'

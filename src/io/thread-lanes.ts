@@ -33,7 +33,7 @@ import { Ownership } from './shared/objects/ownership.ts'
 import { OPS } from './shared/operations.ts'
 import { deadServerMs, givenTimeoutMs, onlyRaised } from './shared/progress.ts'
 import { Random } from './shared/random.ts'
-import { type Diagnostic, diagnostic } from './shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from './shared/results/causes.ts'
 import { OutageTracker } from './shared/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from './shared/types.ts'
 import { Stores } from './stores/mod.ts'
@@ -77,7 +77,7 @@ let running: JobState | null = null
 
 interface Outcome {
   failure: { code: IoErrorCode; message: string } | null
-  readonly diagnostics: Diagnostic[]
+  readonly diagnostics: AgentCause[]
   /** See `busy` in `ThreadFacts`. */
   busy(): number | null
 }
@@ -103,7 +103,7 @@ interface LaneKind<Work extends LaneWork = LaneWork> {
   describe(job: Job, work: Work): LoadEntry[]
   script(lane: LaneContext, work: Work): Script
   /** Called when the `lanes` of this thread have ended. */
-  end?(lane: LaneContext, work: Work, lanes: number, notes: Diagnostic[]): Promise<void>
+  end?(lane: LaneContext, work: Work, lanes: number, notes: AgentCause[]): Promise<void>
 }
 
 const workload: LaneKind<ExecuteWork> = {
@@ -227,7 +227,7 @@ function giveUp({ message }: Error): void {
     outcome.failure = { code: 'PREPARE_INCOMPLETE', message: `The prepare gave up: ${message}` }
   else if (job.work.mode !== 'best_effort')
     outcome.failure = { code: 'CLEANUP_INCOMPLETE', message: `The cleanup gave up: ${message}` }
-  else outcome.diagnostics.push(diagnostic('OBJECTS_NOT_DELETED', { objects: `the remaining objects: ${message}` }))
+  else outcome.diagnostics.push(causeOf('OBJECTS_NOT_DELETED', { objects: `the remaining objects: ${message}` }))
 }
 
 /** The client is only loaded if it is needed. */
@@ -349,7 +349,7 @@ function workedMs(lanes: readonly Seated[]): number {
 }
 
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */
-async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: Diagnostic[]): Promise<void> {
+async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: AgentCause[]): Promise<void> {
   if (Atomics.add(lane.control, CONTROL.TAKEN, lanes) + lanes !== lane.job.lanes) return
   const owned = new Ownership([work], lane.job.context)
   removeFolders(lane, work, owned)

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { openResults, ResultsSoFar } from '../../src/cli/mod.ts'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
 import { type ResultFolder, readResults } from '../../src/cli/results/mod.ts'
-import { diagnostic, withDiagnostics } from '../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../src/io/shared/results/causes.ts'
 import { type Load, resultOfLoads } from './loads.ts'
 import { madeUpRun, type RunSketch, STARTED_AT, type StageSketch, type Work } from './samples.ts'
 
@@ -118,8 +118,8 @@ export const slowHostRun = () =>
         ? {
             result: {
               ...resultOfLoads(20, [{ ...READ, perSecond: READ.perSecond * (at === 4 ? 0.64 : 1) }]),
-              ...withDiagnostics({ warnings: [], limits: [] }, [
-                diagnostic('STALLED', { seconds: Number((2.2 + at * 0.1).toFixed(1)) }),
+              ...withCauses({ warnings: [], limits: [] }, [
+                causeOf('STALLED', { seconds: Number((2.2 + at * 0.1).toFixed(1)) }),
               ]),
             },
           }

@@ -61,7 +61,7 @@ export const lookupCauses = { LOOKED_UP: { severity: 'note', text: 'Looked up {p
 import { existsSync } from 'node:fs'
 import { statsOfReported } from '../../engine/commands/reported.ts'
 import type { Runner } from '../../engine/runtime.ts'
-import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import type { LookupWork } from './data.ts'
@@ -80,7 +80,7 @@ export const lookup: Runner<LookupWork> = {
           latency_ns[ns] = (latency_ns[ns] ?? 0) + 1
         }
         const stats = [statsOfReported({ op: 'stat', count, bytes: 0, errors: 0, latency_ns })]
-        return withDiagnostics({ ...resultSince(startedAt), stats, misses }, [diagnostic('LOOKED_UP', { path })])
+        return withCauses({ ...resultSince(startedAt), stats, misses }, [causeOf('LOOKED_UP', { path })])
       }),
   }),
 }`,

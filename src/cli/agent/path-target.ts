@@ -1,13 +1,6 @@
 /** A folder that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
 
-import {
-  type ArmedStage,
-  type Containment,
-  diagnostic,
-  untilAnswering,
-  whyNotDirect,
-  withDiagnostics,
-} from '../../io/mod.ts'
+import { type ArmedStage, type Containment, causeOf, untilAnswering, whyNotDirect, withCauses } from '../../io/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 
 export type NoDirect = { readonly path: string; readonly reason: string }
@@ -43,7 +36,7 @@ export function withNoDirect(stage: ArmedStage, found: NoDirect | null): ArmedSt
   return {
     run: async (options) => {
       const result = await stage.run(options)
-      return result.reach?.on === 'files' ? withDiagnostics(result, [diagnostic('DIRECT_NOT_USED', found)]) : result
+      return result.reach?.on === 'files' ? withCauses(result, [causeOf('DIRECT_NOT_USED', found)]) : result
     },
   }
 }

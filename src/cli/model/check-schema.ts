@@ -15,6 +15,7 @@ export const causeSchema = z.object({
   values: diagnosticSchema.shape.values,
 })
 
+/** A cause as its iteration lists it. */
 export const iterationCauseSchema = causeSchema.omit({ iterations: true }).extend({
   disturbances: z
     .array(z.number())

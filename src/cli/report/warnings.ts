@@ -99,12 +99,14 @@ function exampleOf(example: Mention, told: readonly Mention[], all: readonly str
   return { text: `${text}; likewise ${rest}`, advice }
 }
 
-/** The numbers that differ, each as a range: "2.3 to 3.5". */
+/** The numbers of the sentence that differ, each as a range: "2.3 to 3.5". */
 function rangesOf(told: Topic['told']): CauseValues {
   const ranges: Record<string, string> = {}
+  const text = rowOf(told[0].code)?.text
 
   for (const [name, value] of Object.entries(told[0].values)) {
-    if (typeof value === 'string') continue
+    const isShown = typeof text === 'string' && (text.includes(`{${name}}`) || text.includes(`{${name}:`))
+    if (typeof value === 'string' || !isShown) continue
 
     const sorted = told.map(({ values }) => Number(values[name] ?? value)).sort((a, b) => a - b)
     if (sorted[0] !== sorted.at(-1)) ranges[name] = `${sorted[0]} to ${sorted.at(-1)}`

@@ -6,7 +6,7 @@ import { constants, createZstdCompress } from 'node:zlib'
 import { OP_COLUMNS } from '../lanes/counters/op-rows.ts'
 import type { OpLogLink } from '../lanes/jobs.ts'
 import { messageOf } from '../shared/errors.ts'
-import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../shared/results/causes.ts'
 
 /** A fast level: compressing takes less time than formatting the text. */
 const ZSTD = { params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 } }
@@ -51,7 +51,7 @@ export class OpLog {
   }
 
   /** Writes everything so far to the file. Returns an error message if that isn't possible, or null. */
-  async flush(): Promise<Diagnostic | null> {
+  async flush(): Promise<AgentCause | null> {
     if (this.#failure === null) {
       const flushed = new Promise<void>((resolve) => this.#compress.flush(resolve))
       await Promise.race([flushed, this.#ended])
@@ -60,14 +60,14 @@ export class OpLog {
   }
 
   /** Returns an error message if the file is incomplete, or null. */
-  async close(): Promise<Diagnostic | null> {
+  async close(): Promise<AgentCause | null> {
     this.#compress.end()
     await this.#ended
     return this.#trouble()
   }
 
-  #trouble(): Diagnostic | null {
+  #trouble(): AgentCause | null {
     if (this.#failure === null) return null
-    return diagnostic('OP_LOG_INCOMPLETE', { file: this.#file, reason: messageOf(this.#failure) })
+    return causeOf('OP_LOG_INCOMPLETE', { file: this.#file, reason: messageOf(this.#failure) })
   }
 }

@@ -7,7 +7,7 @@ import { isAllowed } from '../shared/containment.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
 import { OPERATIONS } from '../shared/operations.ts'
 import { hashHex } from '../shared/random.ts'
-import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../shared/results/causes.ts'
 import type { StageContext, StageWork, StoreOptions } from '../shared/types.ts'
 import { asFolder, isRemote } from '../shared/uri.ts'
 import type { KeptProbe } from '../stores/http/probe.ts'
@@ -46,7 +46,7 @@ export class Retention {
   }
 
   /** Writes, reads and deletes a probe. Throws what `RemoteProbe` throws, or IoError NOT_DELETABLE. After that error, it writes no more probes. */
-  async probe(remote: RemoteProbe, folder: string, context: StageContext): Promise<Diagnostic | null> {
+  async probe(remote: RemoteProbe, folder: string, context: StageContext): Promise<AgentCause | null> {
     if (this.#refusal !== null) throw this.#refusal
     const kept = await remote.checkWrites(folder, probeName(context))
     this.#probed.set(folder, kept)
@@ -55,7 +55,7 @@ export class Retention {
     const reason = messageOf(kept.error).replace(/\.$/, '')
     if (!this.#cleans && (kept.isVersion || !this.#deletes)) {
       await kept.read
-      return diagnostic('PROBE_LEFT', { folder, reason })
+      return causeOf('PROBE_LEFT', { folder, reason })
     }
     const goOn = this.#cleans ? 'To write anyway and keep the objects, run the plan with --no-cleanup' : ''
     const sentences = [

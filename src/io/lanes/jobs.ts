@@ -2,7 +2,7 @@
 
 import type { Selection } from '../shared/objects/selection.ts'
 import type { Share } from '../shared/objects/shares.ts'
-import type { Diagnostic } from '../shared/results/diagnostics.ts'
+import type { AgentCause } from '../shared/results/causes.ts'
 import type { Suspected } from '../shared/results/outages.ts'
 import type { SharedSchedule } from '../shared/schedule.ts'
 import type {
@@ -84,7 +84,7 @@ export interface ReplayLog {
   readonly shares: SharedArrayBuffer
   readonly names: Listing
   /** What the log has, but can't be repeated. */
-  readonly warnings: readonly Diagnostic[]
+  readonly warnings: readonly AgentCause[]
 }
 
 /** One agent's part of a log, in one stage. */
@@ -228,7 +228,7 @@ export type FromThread =
 export interface ThreadFacts {
   /** Totals of this thread. They replace the errors sent before. */
   readonly errors: readonly ErrorCount[]
-  readonly diagnostics: readonly Diagnostic[]
+  readonly diagnostics: readonly AgentCause[]
   /** Share of the time in which the thread was busy, 0..1. 0 if no request had to wait for it, null if unknown. */
   readonly busy: number | null
   readonly endpoints: readonly CountedEndpoint[]

@@ -5,7 +5,7 @@ import { codeOf, type IoErrorCode } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { takenAtOnce } from '../shared/objects/shares.ts'
 import type { Random } from '../shared/random.ts'
-import type { Diagnostic } from '../shared/results/diagnostics.ts'
+import type { AgentCause } from '../shared/results/causes.ts'
 import type { OutageTracker } from '../shared/results/outages.ts'
 import type { Failure, OpName } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
@@ -93,7 +93,7 @@ export interface LaneContext {
   openStore(base: string): Store
   /** Stores that show the same objects through other hosts, and the store itself. Complete when the lane is set up. */
   alternativesTo(store: Store): readonly Store[]
-  warn(found: Diagnostic): void
+  warn(found: AgentCause): void
   /** Makes the stage fail, with the first reason given. `stop` also ends the work of all lanes. */
   fail(code: IoErrorCode, message: string, stop: boolean): void
 }

@@ -2,7 +2,7 @@
 
 import { codeOf, IoError, messageOf, orElse } from '../shared/errors.ts'
 import { SILENCE_MS } from '../shared/progress.ts'
-import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../shared/results/causes.ts'
 import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../shared/schemes.ts'
 import { credentialsIn } from '../shared/store-options.ts'
 import type { Containment, StoreOptions } from '../shared/types.ts'
@@ -95,7 +95,7 @@ export async function uncheckedServers(
   uris: readonly string[],
   { containment, endpoint }: StorageAccess,
   options: StoreOptions = {},
-): Promise<Diagnostic[]> {
+): Promise<AgentCause[]> {
   const remote = uris.filter(isRemote)
   if (remote.length === 0) return []
   const setting = containment.insecure === true ? '--insecure or --insecure-tls' : 'NODE_TLS_REJECT_UNAUTHORIZED=0'
@@ -106,10 +106,10 @@ export async function uncheckedServers(
   const servers = await Promise.all(remote.map((uri) => serversOf(uri, endpoint, options).catch(() => [])))
   const origins = new Set(servers.flat().map(({ url }) => new URL(url).origin))
   return [...origins].flatMap((server) => {
-    const found = isUnchecked && server.startsWith('https:') ? [diagnostic('INSECURE', { server, setting })] : []
+    const found = isUnchecked && server.startsWith('https:') ? [causeOf('INSECURE', { server, setting })] : []
     const variable = proxyVariable(server, variables)
-    if (variable !== null) found.push(diagnostic(isUsed ? 'PROXY_USED' : 'PROXY_NOT_USED', { server, variable }))
-    else if (isUsed) found.push(diagnostic('PROXY_NOT_SET', { server }))
+    if (variable !== null) found.push(causeOf(isUsed ? 'PROXY_USED' : 'PROXY_NOT_USED', { server, variable }))
+    else if (isUsed) found.push(causeOf('PROXY_NOT_SET', { server }))
     return found
   })
 }
@@ -221,7 +221,7 @@ export class RemoteProbe {
   /** By service and profiles. */
   readonly #settings = new Map<string, RemoteSettings>()
   /** What users should know about the buckets that were created. */
-  readonly notes: Diagnostic[] = []
+  readonly notes: AgentCause[] = []
 
   /** `opTimeoutMs` can only give requests more time. */
   constructor(access: StorageAccess, options: StoreOptions, signal: AbortSignal, opTimeoutMs = 0) {

@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { IoError, messageOf, orElse } from '../shared/errors.ts'
 import { readable } from '../shared/objects/sizes.ts'
-import { type Diagnostic, diagnostic } from '../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../shared/results/causes.ts'
 import { native } from './native.ts'
 
 export interface SpaceNeed {
@@ -16,9 +16,9 @@ export interface SpaceNeed {
 }
 
 /** Adds up the needs of each file system. Throws IoError NO_SPACE with `advice`. Returns warnings about what it couldn't check. */
-export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Diagnostic[] {
+export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): AgentCause[] {
   const placed = needs.filter(({ bytes }) => bytes > 0).map((need) => ({ need, folder: nearestExisting(need.folder) }))
-  const unknown: Diagnostic[] = []
+  const unknown: AgentCause[] = []
   for (const together of Map.groupBy(placed, ({ folder }) => statSync(folder).dev).values()) {
     const [first] = together
     if (first === undefined) continue
@@ -27,7 +27,7 @@ export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Dia
     try {
       free = freeBytes(first.folder)
     } catch (error) {
-      unknown.push(diagnostic('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
+      unknown.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
       continue
     }
     const total = together.reduce((sum, { need }) => sum + need.bytes, 0)

@@ -6,7 +6,7 @@ import { StepWatch } from '../../../src/cli/agent/step-watch.ts'
 import { describePlan, parsePlan, renderPlanDescription } from '../../../src/cli/plan/mod.ts'
 import { stepLoadOf } from '../../../src/cli/results/mod.ts'
 import { encodeReport } from '../../../src/cli/results/reports/stage-report.ts'
-import { diagnostic, plainResult, withDiagnostics } from '../../../src/io/mod.ts'
+import { causeOf, plainResult, withCauses } from '../../../src/io/mod.ts'
 import { statsOf } from '../samples.ts'
 
 /** What a server does with this many requests a second in this step. */
@@ -41,8 +41,8 @@ function search(server: Server, agents: number, keys = '', lostIn = 0, kill?: st
     members = members.slice(excluded.length)
     const { ms, isBehind, errors = 0 } = server(rate * members.length, sequence)
     const stats = [{ ...statsOf('get', Array(100).fill(ms * 1e6)), errors }]
-    const behind = isBehind ? [diagnostic('RATE_NOT_REACHED', { reached: 1, planned: 2 })] : []
-    const result = withDiagnostics({ ...plainResult({ startedAt: 0, endedAt: 1000 }), stats }, behind)
+    const behind = isBehind ? [causeOf('RATE_NOT_REACHED', { reached: 1, planned: 2 })] : []
+    const result = withCauses({ ...plainResult({ startedAt: 0, endedAt: 1000 }), stats }, behind)
     const payload = encodeReport({ result, offsetMs: 0, about, kill, load: stepLoadOf(result) })
     const reports = members.map((member) => ({ ...member, sequence, status: 'ok', payload }))
     watch.note({ sequence, members, excluded, reports } as unknown as ReleaseDecision)

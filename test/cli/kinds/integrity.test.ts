@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { overviewOf, renderTable } from '../../../src/cli/report/mod.ts'
 import type { Audited } from '../../../src/io/mod.ts'
-import { diagnosedWith, diagnostic } from '../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
 import { type Changes, gets, summaryOf } from '../results/runs.ts'
 import type { Work } from '../samples.ts'
@@ -71,7 +71,7 @@ it('a run whose objects could not be read is not left out of lost_below', () => 
 })
 
 it('the answer does not say "No pause" if one may be hidden', () => {
-  const unsure = gets(10, 1, { pauses: [], ...diagnosedWith([diagnostic('PAUSE_UNSURE', { seconds: 2 })]) })
+  const unsure = gets(10, 1, { pauses: [], ...diagnosedWith([causeOf('PAUSE_UNSURE', { seconds: 2 })]) })
   expect(summaryOf(planOf(), [unsure, audit()]).answers[0]?.text).toMatch(/Longest pause unknown\.$/)
 })
 

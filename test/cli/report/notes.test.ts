@@ -5,17 +5,15 @@ import { overviewOf } from '../../../src/cli/report/mod.ts'
 import { warningsOf } from '../../../src/cli/report/warnings.ts'
 import { withDamage } from '../../../src/cli/results/mod.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../../src/io/shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 
 const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)
-const told = (...found: readonly Diagnostic[]) => withDiagnostics({ warnings: [], limits: [] }, found)
+const told = (...found: readonly AgentCause[]) => withCauses({ warnings: [], limits: [] }, found)
 const READ = 'name: read, type: execute'
 
 it('a warning names its agents once, with the range of their numbers', () => {
-  const stalled = agents.map((_, at) =>
-    gets(10, 1, at === 15 ? {} : told(diagnostic('STALLED', { seconds: 2 + at / 2 }))),
-  )
+  const stalled = agents.map((_, at) => gets(10, 1, at === 15 ? {} : told(causeOf('STALLED', { seconds: 2 + at / 2 }))))
   const summary = summaryOf(
     planOf('name: fill, type: prepare', `${READ}, repeat: 2`).concat(PREPARE),
     [stalled, stalled, stalled],
@@ -39,10 +37,10 @@ it('different reasons stay apart', () => {
 })
 
 it('the page cache is one warning, and the limits of set-up stages are left out', () => {
-  const check = { seconds: 1, result: told(diagnostic('FITS_IN_MEMORY', { size: '1 MiB', memory: '8 GiB' })) }
-  const fill = gets(10, 1, told(diagnostic('CPU_SATURATED', {})))
+  const check = { seconds: 1, result: told(causeOf('FITS_IN_MEMORY', { size: '1 MiB', memory: '8 GiB' })) }
+  const fill = gets(10, 1, told(causeOf('CPU_SATURATED', {})))
   const traffic = { devices: [{ id: 'disk', read: 0, written: 0 }], ownRead: 0 }
-  const read = gets(10, 1, { traffic, ...told(diagnostic('CPU_SATURATED_BY_CACHE', {})) })
+  const read = gets(10, 1, { traffic, ...told(causeOf('CPU_SATURATED_BY_CACHE', {})) })
   const plan = planOf('type: validation', 'type: prepare', READ, 'name: again, type: execute') + PREPARE
   expect(warningsOf(summaryOf(plan, [check, fill, read, read]))).toMatchObject([
     { code: 'READ_FROM_MEMORY', stages: ['read', 'again'], advice: expect.stringContaining('cache: drop') },
@@ -65,7 +63,7 @@ it('results say how much was verified', () => {
   expect(textOf(0)).toEqual([expect.stringContaining('Nothing was verified')])
 })
 
-it.each([diagnostic('CPU_SATURATED', {}), diagnostic('THREAD_BUSY', { percent: 99 })])(
+it.each([causeOf('CPU_SATURATED', {}), causeOf('THREAD_BUSY', { percent: 99 })])(
   'the check client_had_room decides whether $code is shown, and says it once',
   (found) => {
     const shown = (waited: { waitedMs?: number }) => {
@@ -107,13 +105,13 @@ function warningsWith(...results: readonly Partial<StageResult>[]): string[] {
 }
 
 const lagged = (reached: number, planned: number, lagMs: number) =>
-  told(diagnostic('RATE_LAGGED', { reached, planned, lagMs }))
+  told(causeOf('RATE_LAGGED', { reached, planned, lagMs }))
 
 it('a cached read gets one line, and the CPUs that it saturates get one', () => {
   const traffic = { devices: [{ id: 'disk', read: 0, written: 0 }], ownRead: 0 }
   const cache = expect.stringContaining('page cache')
   const cpus = expect.stringContaining('saturated')
-  const saturated = told(diagnostic('CPU_SATURATED_BY_CACHE', {}))
+  const saturated = told(causeOf('CPU_SATURATED_BY_CACHE', {}))
 
   expect(warningsWith({ traffic })).toEqual([cache])
   expect(warningsWith({ traffic, ...saturated })).toEqual([cpus, cache])
@@ -150,7 +148,7 @@ it('one slow last get gets one line', () => {
   const result = {
     partialOutages: [{ op: 'get', fromMs: 19_600, ms: 4000, hasHung: true as const }],
     pauses: [{ op: 'get', fromMs: 20_050, ms: 3550 }],
-    ...told(diagnostic('SLOW_OPERATIONS', { operations: '1 get took 4 s' })),
+    ...told(causeOf('SLOW_OPERATIONS', { operations: '1 get took 4 s' })),
   }
   expect(warningsWith(result)).toEqual([expect.stringContaining('Some gets hung on a for 4 s')])
 })

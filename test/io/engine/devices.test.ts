@@ -194,8 +194,8 @@ it.skipIf(!onDisk || !hasFio || native() === null)(
 
 it.skipIf(process.versions.deno !== undefined)('without the C module, a warning says that nothing was dropped', () => {
   const script = `import { dropCache } from './src/io/engine/objects/drop-cache.ts'
-    import { describeDiagnostic } from './src/io/shared/results/diagnostics.ts'
-    console.log(describeDiagnostic(await dropCache([], new AbortController().signal)))`
+    import { describeAgentCause } from './src/io/shared/results/causes.ts'
+    console.log(describeAgentCause(await dropCache([], new AbortController().signal)))`
   const root = path.resolve(import.meta.dirname ?? 'test/io/engine', '../../..')
   const args = ['--no-addons', '--input-type=module', '-e', script]
   expect(execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' })).toMatch(

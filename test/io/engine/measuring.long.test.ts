@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { cpuLimits, engineLimits, engineWarnings } from '../../../src/io/engine/meters/warnings.ts'
 import { decodeResult, encodeResult, plainResult, type StageResult } from '../../../src/io/mod.ts'
-import { describeDiagnostic } from '../../../src/io/shared/results/diagnostics.ts'
+import { describeAgentCause } from '../../../src/io/shared/results/causes.ts'
 import { StallMeter } from '../../../src/io/shared/results/stalls.ts'
 import { clockReadNs } from '../../../src/io/system/clock-cost.ts'
 import {
@@ -102,18 +102,18 @@ describe('warnings and limits', () => {
   it('name a slow engine, starved lanes, and a saturated CPU', () => {
     expect(
       engineLimits(work, { ...fine, measuring: { ...measuring, busyShare: 0.5 } })
-        .map(describeDiagnostic)
+        .map(describeAgentCause)
         .join(),
     ).toContain('only 50 %')
     const uneven = { ...measuring, laneOpsMin: 10, laneOpsMax: 1990 }
     expect(
       engineLimits(work, { ...fine, measuring: uneven })
-        .map(describeDiagnostic)
+        .map(describeAgentCause)
         .join(),
     ).toContain('starved')
     expect(
       cpuLimits({ ...fine, cpu: { host: 0.99, process: 0.2 } })
-        .map(describeDiagnostic)
+        .map(describeAgentCause)
         .join(),
     ).toContain('Client CPU')
   })
@@ -132,7 +132,7 @@ describe('warnings and limits', () => {
 
   it('name an agent that was stalled', () => {
     const result = { ...fine, measuring: { ...measuring, stalledMs: 3200 } }
-    expect(engineWarnings(result, 0).map(describeDiagnostic).join()).toContain('stalled for 3.2 s')
+    expect(engineWarnings(result, 0).map(describeAgentCause).join()).toContain('stalled for 3.2 s')
   })
 })
 

@@ -8,7 +8,7 @@ import { HEAD } from '../../../src/io/lanes/counters/board.ts'
 import { lanesOf } from '../../../src/io/lanes/lane-plan.ts'
 import { noteStop } from '../../../src/io/lanes/stop-time.ts'
 import type { ExecuteWork } from '../../../src/io/mod.ts'
-import { describeDiagnostic } from '../../../src/io/shared/results/diagnostics.ts'
+import { describeAgentCause } from '../../../src/io/shared/results/causes.ts'
 import { summarize } from '../../../src/io/shared/results/stats.ts'
 import type { RateSpec } from '../../../src/io/shared/types.ts'
 import { context, execute, objectSet, op } from '../works.ts'
@@ -133,7 +133,7 @@ it('a long wait for a lane names concurrency, and a late timer does not', () => 
       play(workOf(lanes, { opsPerSecond: 60, arrivals: 'exponential' }), { takesMs: () => 100, lateMs }).boards,
     )
   const warning = warningAt(7)
-  expect(warning && describeDiagnostic(warning)).toMatch(/waited for a free lane.*concurrency/)
+  expect(warning && describeAgentCause(warning)).toMatch(/waited for a free lane.*concurrency/)
   expect(warningAt(16)).toBeNull()
   expect(warningAt(16, 100)).toBeNull()
 })

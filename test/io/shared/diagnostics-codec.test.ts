@@ -3,12 +3,12 @@
 import { deflateSync, inflateSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { decodeResult, encodeResult, plainResult, type StageResult } from '../../../src/io/mod.ts'
-import { diagnostic, withDiagnostics } from '../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
 
 const plain = plainResult({ startedAt: 1, endedAt: 2 })
-const retried = diagnostic('RETRIED', { count: 3 })
-const saturated = diagnostic('CPU_SATURATED', {})
-const result = withDiagnostics(plain, [saturated, retried, null, diagnostic('RETRIED', { count: 3 })])
+const retried = causeOf('RETRIED', { count: 3 })
+const saturated = causeOf('CPU_SATURATED', {})
+const result = withCauses(plain, [saturated, retried, null, causeOf('RETRIED', { count: 3 })])
 const received = (sent: StageResult): StageResult => decodeResult(encodeResult(sent))
 const stored = (members: object): StageResult =>
   decodeResult(deflateSync(JSON.stringify({ ...plain, ...members })).toString('base64'))
@@ -25,44 +25,44 @@ it('sends no sentence, and the receiver makes them from the codes', () => {
 })
 
 it('keeps the code if a value is too long or not a finite number', () => {
-  const long = diagnostic('SPACE_UNKNOWN', { uri: 'x'.repeat(3000), reason: Number.NaN })
-  expect(received(withDiagnostics(plain, [long])).diagnostics).toEqual([
+  const long = causeOf('SPACE_UNKNOWN', { uri: 'x'.repeat(3000), reason: Number.NaN })
+  expect(received(withCauses(plain, [long])).diagnostics).toEqual([
     { code: 'SPACE_UNKNOWN', values: { uri: `${'x'.repeat(999)}…`, reason: 'NaN' } },
   ])
 })
 
 it('keeps the limits if there are too many warnings', () => {
-  const many = Array.from({ length: 100 }, (_, count) => diagnostic('RETRIED', { count }))
-  expect(received(withDiagnostics(plain, [...many, saturated])).diagnostics).toEqual([
+  const many = Array.from({ length: 100 }, (_, count) => causeOf('RETRIED', { count }))
+  expect(received(withCauses(plain, [...many, saturated])).diagnostics).toEqual([
     ...many.slice(0, 63),
     saturated,
-    diagnostic('MORE_WARNINGS', { text: 'and 37 more' }),
+    causeOf('MORE_WARNINGS', { text: 'and 37 more' }),
   ])
 })
 
 it('keeps a cause that decides a check, however many warnings came before it', () => {
-  const many = Array.from({ length: 100 }, (_, count) => diagnostic('RETRIED', { count }))
-  const exceeded = diagnostic('ERROR_SHARE_EXCEEDED', { percent: 1 })
-  expect(received(withDiagnostics(plain, [...many, exceeded])).diagnostics).toContainEqual(exceeded)
+  const many = Array.from({ length: 100 }, (_, count) => causeOf('RETRIED', { count }))
+  const exceeded = causeOf('ERROR_SHARE_EXCEEDED', { percent: 1 })
+  expect(received(withCauses(plain, [...many, exceeded])).diagnostics).toContainEqual(exceeded)
 })
 
 it('sends the sentences that a program has added, and not those that it has removed', () => {
   const changed = { ...result, warnings: ['mine', ...result.warnings], limits: [] }
-  const diagnostics = [diagnostic('OTHER_PROBLEM', { text: 'mine' }), retried]
+  const diagnostics = [causeOf('OTHER_PROBLEM', { text: 'mine' }), retried]
   expect(received(changed)).toEqual({ ...changed, diagnostics })
 })
 
 it('gives codes to the sentences of formats 1 and 2', () => {
   const sentences = { warnings: ['late', 'late'], limits: ['busy'] }
-  const late = diagnostic('OTHER_PROBLEM', { text: 'late' })
-  const diagnostics = [late, late, diagnostic('OTHER_LIMIT', { text: 'busy' })]
+  const late = causeOf('OTHER_PROBLEM', { text: 'late' })
+  const diagnostics = [late, late, causeOf('OTHER_LIMIT', { text: 'busy' })]
   expect(stored(sentences)).toMatchObject({ ...sentences, diagnostics })
 })
 
 it('reads the codes of release 0.2.0, also if their sentences were worded differently or shortened', () => {
   expect(stored(result)).toEqual(result)
   expect(stored({ ...result, warnings: ['3 retries'] })).toEqual(result)
-  const shortened = diagnostic('OTHER_PROBLEM', { text: 'Could not…' })
+  const shortened = causeOf('OTHER_PROBLEM', { text: 'Could not…' })
   const warnings = ['Could not…', ...result.warnings]
   expect(stored({ ...result, warnings }).diagnostics).toEqual([shortened, retried, saturated])
 })

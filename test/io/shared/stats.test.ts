@@ -11,7 +11,7 @@ import {
   summarize,
 } from '../../../src/io/mod.ts'
 import { IoError } from '../../../src/io/shared/errors.ts'
-import { diagnosedWith, diagnostic } from '../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, histogramIndex } from '../../../src/io/shared/results/histogram.ts'
 
 function stats(op: OpStats['op'], latencies: readonly number[], errors = 0): OpStats {
@@ -75,7 +75,7 @@ describe('results sent between peers', () => {
         cpu: null,
       },
     ],
-    ...diagnosedWith([diagnostic('LANES_IDLE', { percent: 40 }), diagnostic('RETRIED', { count: 3 })]),
+    ...diagnosedWith([causeOf('LANES_IDLE', { percent: 40 }), causeOf('RETRIED', { count: 3 })]),
     exitCode: 3,
     output: 'grün\n',
   }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { FORMAT, type RunSummary } from '../../../src/cli/model/mod.ts'
+import { overviewOf } from '../../../src/cli/report/mod.ts'
 import { rebuildResults } from '../../../src/cli/results/mod.ts'
 import { CORRECTIONS, type Correction } from './corrections.ts'
 import { type Difference, differences } from './differences.ts'
@@ -87,6 +88,16 @@ it.each([...SAMPLES.keys()])('%s keeps its summary, read or rebuilt', async (sam
   expect([read.damaged, rebuilt.damaged, rebuilt.format]).toEqual([undefined, undefined, Math.max(5, read.format)])
   expect(found.filter((one) => !CORRECTIONS.some((correction) => explains(correction, one)))).toEqual([])
   expect(derivedIn(read)).toEqual(derivedIn(rebuilt))
+})
+
+it('the reasons for the verdicts of the last release are shown as in lines.txt', async () => {
+  const lines: string[] = []
+
+  for (const sample of [...SAMPLES.keys()].filter((name) => name.startsWith(`${RELEASES.at(-1)}/`))) {
+    const { verdict, checks, remarks } = overviewOf((await reported(sample)).read)
+    lines.push(`${sample}: ${verdict.word}`, ...checks.map(({ mark, text }) => `${mark} ${text}`), ...remarks, '')
+  }
+  await expect(lines.join('\n')).toMatchFileSnapshot('lines.txt')
 })
 
 it('each correction is needed', async () => {

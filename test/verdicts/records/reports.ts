@@ -4,7 +4,7 @@ import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../../src/cli/report/mod.ts'
 import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
 import { type CpuRoom, plainResult, type Reach, type StageResult } from '../../../src/io/mod.ts'
-import { diagnosedWith } from '../../../src/io/shared/results/diagnostics.ts'
+import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { madeUpRun, type StageSketch, statsOf, type Work } from '../../cli/samples.ts'
 import { type Contract, type Event, type Pass, planOf, type Step } from './contract.ts'
 

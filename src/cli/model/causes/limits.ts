@@ -205,7 +205,7 @@ export const LIMIT_CAUSES = {
 } as const
 
 /** Why a value can't show that its limit is met. */
-export interface Doubt {
+export interface LimitCause {
   readonly code: Exclude<keyof typeof LIMIT_CAUSES & `LIMIT_${string}`, 'LIMIT_MET' | 'LIMIT_MISSED'>
   readonly values?: Readonly<Record<string, string | number>>
 }

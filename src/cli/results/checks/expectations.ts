@@ -3,7 +3,7 @@
  *
  * 1. Find the points of the answer that the limit is about. Usually there is one.
  * 2. Read the value of each (limit-evidence.ts), and look for a reason not to trust it (unseen-limits.ts).
- * 3. Compare. With `p99_below: 10ms`, 12 ms break the limit. 8 ms hold it, or leave it unchecked if there is such a doubt.
+ * 3. Compare. With `p99_below: 10ms`, 12 ms break the limit. 8 ms hold it, or leave it unchecked if there is such a cause.
  */
 
 import {
@@ -11,9 +11,9 @@ import {
   type AnswerPoint,
   type Cause,
   causeOf,
-  type Doubt,
   describeLimit,
   describeReached,
+  type LimitCause,
   type LimitValues,
   type MetricExpectation,
   metricOf,
@@ -26,7 +26,7 @@ import {
 import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
-import { type MissingWork, unfinishedDoubt, unseenDoubt, unseenGain } from './unseen-limits.ts'
+import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './unseen-limits.ts'
 
 /** A point that the answer is made from. */
 export interface Chosen extends Measurements, Pick<AnswerPoint, 'part' | 'isWhole'> {}
@@ -61,7 +61,7 @@ export function judgeExpectations(
   return expectations.flatMap((expectation) => judgeLimit(expectation, chosen, gaps))
 }
 
-/** For a step of a curve by itself. Iterations that never ran and agents that failed are doubts of its whole stage already. */
+/** For a step of a curve by itself. Iterations that never ran and agents that failed are causes of its whole stage already. */
 export function judgeLimitAtStep(expectation: MetricExpectation, step: Chosen): Cause[] {
   const gaps: Gaps = { lacking: [], excusedIn: ({ members }) => members }
   return judgeLimit(expectation, [step], gaps).map(({ cause }) => cause)
@@ -76,10 +76,10 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
   // An audit that loses an agent says nothing about the pauses of its load. But a part that no agent finished may have had the metric.
   const parts = new Set(concerned.map(({ part }) => part))
   const needed = chosen.filter((point) => parts.has(point.part) || !wasFinishedByAny(point))
-  const unfinished = unfinishedDoubt(iterationsOf(needed), gaps)
+  const unfinished = unfinishedCause(iterationsOf(needed), gaps)
 
   return concerned.map((point) => {
-    const evidence = evidenceWithDoubts(expectation, point, unfinished)
+    const evidence = evidenceWithGaps(expectation, point, unfinished)
     // Several parts may have the same metrics, so each result names its part.
     const part = evidence.worstIn ?? (parts.size > 1 ? point.part : undefined)
 
@@ -108,54 +108,54 @@ function iterationsOf(points: readonly Chosen[]): StageSummary[] {
   return points.flatMap(({ all }) => all)
 }
 
-/** The value of a point, with the most specific reason to doubt it. */
-function evidenceWithDoubts(expectation: MetricExpectation, point: Chosen, unfinished: Doubt | undefined): Evidence {
+/** The value of a point, with the most specific cause that leaves its limit unchecked. */
+function evidenceWithGaps(expectation: MetricExpectation, point: Chosen, unfinished: LimitCause | undefined): Evidence {
   const evidence = evidenceFor(expectation, point)
 
   const gain = unseenGain(expectation, evidence.value, point.results)
-  if (gain !== undefined) return { ...evidence, isLowerBound: true, doubt: gain }
+  if (gain !== undefined) return { ...evidence, isLowerBound: true, uncheckedBy: gain }
 
-  const doubt =
-    unseenDoubt(expectation, point.all) ?? evidence.doubt ?? unfinished ?? unwatchedIn(expectation, point.all)
-  return { ...evidence, doubt }
+  const uncheckedBy =
+    unseenCause(expectation, point.all) ?? evidence.uncheckedBy ?? unfinished ?? unwatchedIn(expectation, point.all)
+  return { ...evidence, uncheckedBy }
 }
 
 /** Efficiency compares steps, so it is no value of one point. */
 function judgeScaling(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged {
   const evidence = scalingEvidence(expectation, gaps.scaled ?? [])
-  const doubt = unfinishedDoubt(iterationsOf(chosen), gaps) ?? evidence.doubt
+  const uncheckedBy = unfinishedCause(iterationsOf(chosen), gaps) ?? evidence.uncheckedBy
 
-  const judged = compare(expectation, { ...evidence, doubt }, stepValues(evidence.steps))
+  const judged = compare(expectation, { ...evidence, uncheckedBy }, stepValues(evidence.steps))
   return { ...judged, into: chosen.at(-1)?.results.at(-1) }
 }
 
 /** No point has what the limit is about, so it is unchecked. */
 function judgeUnmeasured(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged {
-  const judged = compare(expectation, { doubt: whyUnmeasured(expectation, gaps) }, {})
+  const judged = compare(expectation, { uncheckedBy: whyUnmeasured(expectation, gaps) }, {})
 
   // A part that didn't run to its end may be the one that has it.
   const hasEnded = chosen.every(({ isWhole }) => isWhole)
   return { ...judged, into: hasEnded ? chosen.at(-1)?.results.at(-1) : undefined }
 }
 
-function whyUnmeasured(expectation: MetricExpectation, { lacking, isUnanswered }: Gaps): Doubt {
+function whyUnmeasured(expectation: MetricExpectation, { lacking, isUnanswered }: Gaps): LimitCause {
   const [iteration] = lacking
   if (iteration !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration } }
   if (isUnanswered) return { code: 'LIMIT_NO_STEP' }
   return whyNoValue(expectation)
 }
 
-interface LimitOutcome extends Pick<Doubt, 'values'> {
-  readonly code: Doubt['code'] | 'LIMIT_MET' | 'LIMIT_MISSED'
+interface LimitOutcome extends Pick<LimitCause, 'values'> {
+  readonly code: LimitCause['code'] | 'LIMIT_MET' | 'LIMIT_MISSED'
 }
 
 /** The one place that decides whether a limit is met. */
-function outcomeOf(expectation: MetricExpectation, { value, isLowerBound, doubt }: Evidence): LimitOutcome {
-  if (value === undefined) return doubt ?? whyNoValue(expectation)
-  if (isWithin(value, expectation)) return doubt ?? { code: 'LIMIT_MET' }
+function outcomeOf(expectation: MetricExpectation, { value, isLowerBound, uncheckedBy }: Evidence): LimitOutcome {
+  if (value === undefined) return uncheckedBy ?? whyNoValue(expectation)
+  if (isWithin(value, expectation)) return uncheckedBy ?? { code: 'LIMIT_MET' }
 
   // "At least 200 ops/s" may still be above 250. But "at least 12 ms" is never below 10 ms.
-  if (isLowerBound && expectation.side === 'above') return doubt ?? whyNoValue(expectation)
+  if (isLowerBound && expectation.side === 'above') return uncheckedBy ?? whyNoValue(expectation)
   return { code: 'LIMIT_MISSED' }
 }
 

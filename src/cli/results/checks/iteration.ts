@@ -2,8 +2,8 @@
 
 import {
   type Cause,
-  type Doubt,
   type IterationOutline,
+  type LimitCause,
   lacksWork,
   type StageOutline,
   type StageSummary,
@@ -47,7 +47,7 @@ export interface Evidence {
   /** The run that the value is from, if it is the worst of several. */
   readonly worstIn?: string | undefined
   /** Why the value can't show that the limit is met. */
-  readonly doubt?: Doubt | undefined
+  readonly uncheckedBy?: LimitCause | undefined
   /** What nobody has looked for. */
   readonly leftOut?: string | undefined
 }

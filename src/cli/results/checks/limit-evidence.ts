@@ -3,8 +3,8 @@
 import { countsInTotals, timedIn } from '../../../io/mod.ts'
 import {
   type AnswerPoint,
-  type Doubt,
   type Figures,
+  type LimitCause,
   type MetricExpectation,
   metricOf,
   readingIn,
@@ -38,7 +38,7 @@ function measuredFor(expectation: MetricExpectation, point: Measurements): Evide
   return withReplaced(ofTotals(expectation, point), expectation, point.results)
 }
 
-export function whyNoValue({ metric, op }: MetricExpectation): Doubt {
+export function whyNoValue({ metric, op }: MetricExpectation): LimitCause {
   if (metricOf(metric)?.ofOp === undefined) return { code: 'LIMIT_NOT_MEASURED' }
   return { code: 'LIMIT_NO_SUCCESS', values: { failedOp: op ?? 'operation' } }
 }
@@ -58,13 +58,13 @@ function ofTotals(expectation: MetricExpectation, point: Measurements): Evidence
   )
   const others = uncounted.map((op) => ({ ...ofReading({ ...expectation, op }, point), op }))
 
-  return { ...worstOf(expectation, [...others, total]), doubt: firstDoubt([total, ...others]) }
+  return { ...worstOf(expectation, [...others, total]), uncheckedBy: firstCause([total, ...others]) }
 }
 
 function ofReading(expectation: MetricExpectation, { metrics, results }: Measurements): Evidence {
   const { metric, op } = expectation
   const reading = readingIn(metrics, metric, op)
-  if (reading === undefined) return { doubt: whyNoValue(expectation) }
+  if (reading === undefined) return { uncheckedBy: whyNoValue(expectation) }
 
   const { value, worstIn } = reading
   const timedOut = results.find((run) => timeoutsHideLatency(run, metric, op))
@@ -72,7 +72,7 @@ function ofReading(expectation: MetricExpectation, { metrics, results }: Measure
 
   // The run without a value may have been the worst.
   const empty = results.find((run) => readingIn(run.metrics, metric, op) === undefined)
-  return { value, worstIn, doubt: empty && { code: 'LIMIT_NO_VALUE', values: { iteration: empty.name } } }
+  return { value, worstIn, uncheckedBy: empty && { code: 'LIMIT_NO_VALUE', values: { iteration: empty.name } } }
 }
 
 /** For pauses, lost objects and the like: the worst of all iterations. One that doesn't know its value still gives a lower bound. */
@@ -84,18 +84,23 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
 
   const open = all.find((iteration) => ofStage?.(iteration, op) == null)
   if (open !== undefined) {
-    const why: Doubt = whyUnknown?.(open) ?? { code: 'LIMIT_STILL_OPEN' }
-    return { value, worstIn, isLowerBound: true, doubt: { ...why, values: { ...why.values, iteration: open.name } } }
+    const why: LimitCause = whyUnknown?.(open) ?? { code: 'LIMIT_STILL_OPEN' }
+    return {
+      value,
+      worstIn,
+      isLowerBound: true,
+      uncheckedBy: { ...why, values: { ...why.values, iteration: open.name } },
+    }
   }
 
   // A stage without puts has no pause of puts, which proves nothing.
   const hasOperation = op === null || all.some(({ ops }) => ops.some((figures) => figures.op === op))
-  if (!hasOperation) return { doubt: { code: 'LIMIT_NO_OPERATION' } }
+  if (!hasOperation) return { uncheckedBy: { code: 'LIMIT_NO_OPERATION' } }
 
   // Pauses are noticed from 1 s on. So "no pause" doesn't show that there was none of 0.7 s, as `pause_below: 500ms` demands.
   const missed = Math.max(resolution, ...all.map((iteration) => unnoticed?.(iteration, op) ?? 0))
   if (side === 'below' && value < limit && limit < missed)
-    return { doubt: { code: 'LIMIT_TOO_FINE', values: { missed } } }
+    return { uncheckedBy: { code: 'LIMIT_TOO_FINE', values: { missed } } }
 
   return { value, worstIn, leftOut: all.map((iteration) => leftOut?.(iteration)).find((what) => what !== undefined) }
 }
@@ -109,7 +114,7 @@ function ofEntry(expectation: MetricExpectation, entry: string, { results, steps
     .filter(({ unseen }) => unseen === undefined)
     .flatMap((run) => run.members.slice(0, agentsOfStep(steps)).filter((name) => !hasFigures(run, name)))
 
-  return { ...evidence, doubt: lacksAgents(lost) ?? evidence.doubt }
+  return { ...evidence, uncheckedBy: lacksAgents(lost) ?? evidence.uncheckedBy }
 }
 
 /** An agent without figures may have been the worst, even if its loss was planned. */
@@ -125,7 +130,7 @@ function ofWorstAgent(expectation: MetricExpectation, { results, steps }: Measur
       worstAgent: agents.length > 1 ? name : undefined,
     }))
 
-  return { ...worstOf(expectation, ofAgents), doubt: lacksAgents(lost) ?? firstDoubt(ofAgents) }
+  return { ...worstOf(expectation, ofAgents), uncheckedBy: lacksAgents(lost) ?? firstCause(ofAgents) }
 }
 
 /** Whether the work of all processes of this agent is in the results. */
@@ -135,7 +140,7 @@ function hasFigures({ counted, partial, agents }: StageSummary, name: string): b
 }
 
 /** Undefined if there are none. */
-export function lacksAgents(names: readonly string[]): Doubt | undefined {
+export function lacksAgents(names: readonly string[]): LimitCause | undefined {
   if (names.length === 0) return undefined
   return { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed([...new Set(names)]) } }
 }
@@ -165,7 +170,10 @@ function ofRuns(
   if (timedOut !== undefined) return asTimedOut(evidence, timedOut.iteration)
 
   const empty = runs.find((run) => run.value === undefined)
-  return { ...evidence, doubt: empty && { code: 'LIMIT_IDLE', values: { idle: name, iteration: empty.iteration } } }
+  return {
+    ...evidence,
+    uncheckedBy: empty && { code: 'LIMIT_IDLE', values: { idle: name, iteration: empty.iteration } },
+  }
 }
 
 /** Rates add up. Percentiles can't be joined from figures, so each operation must meet a limit on latency or errors. */
@@ -201,9 +209,9 @@ export function scalingEvidence(
   const values = larger.map(({ steps, efficiency }) => ({ steps, value: efficiency && 100 * efficiency }))
 
   const open = scaled.findLast(({ efficiency }) => efficiency === undefined)
-  const doubt: Doubt | undefined = open && { code: 'LIMIT_NO_SCALING', values: { agents: agentsIn(open) } }
+  const uncheckedBy: LimitCause | undefined = open && { code: 'LIMIT_NO_SCALING', values: { agents: agentsIn(open) } }
 
-  return { steps: [], ...worstOf(expectation, values), doubt }
+  return { steps: [], ...worstOf(expectation, values), uncheckedBy }
 }
 
 /** If 2 % of the gets timed out after 5 s, their p99 is 5 s, whatever the storage would have needed. Their p90 is still true. */
@@ -224,7 +232,7 @@ function timeoutsHideLatency(
 }
 
 function asTimedOut(evidence: Evidence, iteration: string): Evidence {
-  return { ...evidence, isLowerBound: true, doubt: { code: 'LIMIT_TIMED_OUT', values: { iteration } } }
+  return { ...evidence, isLowerBound: true, uncheckedBy: { code: 'LIMIT_TIMED_OUT', values: { iteration } } }
 }
 
 /** Editions and very large reports have coarser histograms. A p99 of 10.2 ms that may be 3.2 % too high is on either side of 10 ms. */
@@ -246,7 +254,9 @@ function unlessRounded(
   const percent = Math.max(0, ...ofReports, ...ofEditions)
 
   const isTooClose = percent > 0 && value >= limit && value <= limit * (1 + percent / 100)
-  return isTooClose ? { doubt: { code: 'LIMIT_ROUNDED', values: { percent: Math.ceil(10 * percent) / 10 } } } : evidence
+  return isTooClose
+    ? { uncheckedBy: { code: 'LIMIT_ROUNDED', values: { percent: Math.ceil(10 * percent) / 10 } } }
+    : evidence
 }
 
 function worstOf<T extends Pick<Evidence, 'value'>>({ side }: MetricExpectation, all: readonly T[]): T | undefined {
@@ -254,6 +264,6 @@ function worstOf<T extends Pick<Evidence, 'value'>>({ side }: MetricExpectation,
   return side === 'above' ? rising.at(0) : rising.at(-1)
 }
 
-function firstDoubt(all: readonly Evidence[]): Doubt | undefined {
-  return all.find(({ doubt }) => doubt !== undefined)?.doubt
+function firstCause(all: readonly Evidence[]): LimitCause | undefined {
+  return all.find(({ uncheckedBy }) => uncheckedBy !== undefined)?.uncheckedBy
 }

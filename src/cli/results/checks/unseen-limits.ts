@@ -2,8 +2,8 @@
 
 import { timedIn } from '../../../io/mod.ts'
 import {
-  type Doubt,
   isReleased,
+  type LimitCause,
   lacksWork,
   type MetricExpectation,
   metricOf,
@@ -30,7 +30,7 @@ const CODES = {
   samples: 'LIMIT_LACKS_SAMPLES',
   waiting: 'LIMIT_LEFT_OPEN',
   failing: 'LIMIT_LEFT_OPEN',
-} as const satisfies Record<Unseen['why'], Doubt['code']>
+} as const satisfies Record<Unseen['why'], LimitCause['code']>
 
 export interface MissingWork {
   /** Names of the iterations that the plan has, and the results don't. */
@@ -40,20 +40,23 @@ export interface MissingWork {
 }
 
 /** Work that was never done might have broken any limit. Undefined if all of it was done. */
-export function unfinishedDoubt(all: readonly StageSummary[], { lacking, excusedIn }: MissingWork): Doubt | undefined {
+export function unfinishedCause(
+  all: readonly StageSummary[],
+  { lacking, excusedIn }: MissingWork,
+): LimitCause | undefined {
   const [notRun] = lacking
   if (notRun !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration: notRun } }
 
   const stopped = all.find((iteration) => !isReleased(iteration) || iteration.outcome === 'failed')
   if (stopped !== undefined) return { code: 'LIMIT_CUT_SHORT', values: { iteration: stopped.name } }
 
-  // `unseenDoubt` judges lost processes, for each limit. That leaves agents that failed, and the losses of older formats.
+  // `unseenCause` judges lost processes, for each limit. That leaves agents that failed, and the losses of older formats.
   const rest = all.map((iteration) => (iteration.unseen === undefined ? iteration : { ...iteration, unseen: [] }))
   return lacksAgents(rest.flatMap((iteration) => unreported(iteration, excusedIn(iteration))))
 }
 
 /** For what lost processes took with them. Undefined if that couldn't have broken this limit. */
-export function unseenDoubt(expectation: MetricExpectation, all: readonly StageSummary[]): Doubt | undefined {
+export function unseenCause(expectation: MetricExpectation, all: readonly StageSummary[]): LimitCause | undefined {
   return doubtAbout(all, (one, stage) => couldBreak(one, expectation, stage))
 }
 
@@ -62,7 +65,7 @@ export function unseenGain(
   expectation: MetricExpectation,
   value: number | undefined,
   all: readonly StageSummary[],
-): Doubt | undefined {
+): LimitCause | undefined {
   if (value === undefined || value > expectation.limit) return undefined
 
   const mayReach = all.filter((stage) => value >= expectation.limit * seenShare(stage))
@@ -79,7 +82,7 @@ function seenShare({ members, unseen = [] }: StageSummary): number {
 function doubtAbout(
   all: readonly StageSummary[],
   matters: (one: Unseen, stage: StageSummary) => boolean,
-): Doubt | undefined {
+): LimitCause | undefined {
   for (const stage of all) {
     const concerned = (stage.unseen ?? []).filter((one) => matters(one, stage))
     const [first] = concerned

@@ -1,13 +1,6 @@
-/** What a report gives up if it is too large to be sent. Its totals always stay, and a diagnostic says what is lost. Pure. */
+/** What a report gives up if it is too large to be sent. Its totals always stay, and a cause says what is lost. Pure. */
 
-import {
-  coarsened,
-  coarsenedShare,
-  diagnostic,
-  mergeStats,
-  type StageResult,
-  withDiagnostics,
-} from '../../../io/mod.ts'
+import { causeOf, coarsened, coarsenedShare, mergeStats, type StageResult, withCauses } from '../../../io/mod.ts'
 import { KIND_FILES } from '../../model/mod.ts'
 
 /** A longer output keeps only its end. */
@@ -41,7 +34,7 @@ function* rounded<Report extends { readonly result: StageResult }>(
     last = withCoarseHistograms(last, bits)
 
     const percent = Math.ceil(1000 * coarsenedShare(bits)) / 10
-    yield { ...last, result: withDiagnostics(last.result, [diagnostic('LATENCIES_ROUNDED', { percent })]) }
+    yield { ...last, result: withCauses(last.result, [causeOf('LATENCIES_ROUNDED', { percent })]) }
   }
 }
 
@@ -92,5 +85,5 @@ function withoutEndpointTimes(whole: StageResult): StageResult {
 }
 
 function lacking(details: string, result: StageResult): StageResult {
-  return withDiagnostics(result, [diagnostic('DETAILS_LEFT_OUT', { details })])
+  return withCauses(result, [causeOf('DETAILS_LEFT_OUT', { details })])
 }

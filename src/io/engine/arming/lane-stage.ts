@@ -18,7 +18,7 @@ import { threadsFor } from '../../lanes/thread-count.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
 import { patienceOf } from '../../shared/progress.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
 import type { ArmingOptions, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -48,7 +48,7 @@ let nextJob = 1
 export class LaneStage {
   readonly context: StageContext
   readonly runtime: PlanRuntime
-  readonly warnings: Diagnostic[] = []
+  readonly warnings: AgentCause[] = []
   containment: Containment
   /** Null if nothing is on object storage. */
   remote: RemoteSettings | null = null
@@ -97,7 +97,7 @@ export class LaneStage {
           : error
         result = failedNow(reason, options.startAt)
       }
-      return withDiagnostics(result, [(await this.runtime.opLog?.flush()) ?? null])
+      return withCauses(result, [(await this.runtime.opLog?.flush()) ?? null])
     }
     return { disarm, finishArming, run }
   }
@@ -131,9 +131,9 @@ export class LaneStage {
     const { pool, opLog } = this.runtime
     const groups = laneGroups(work, this.context)
     const [wanted, possible] = [groups.reduce((sum, { lanes }) => sum + lanes, 0), lanesMax(work)]
-    if (wanted > possible) this.warnings.push(diagnostic('FEWER_LANES', { wanted, possible }))
+    if (wanted > possible) this.warnings.push(causeOf('FEWER_LANES', { wanted, possible }))
     if (native() === null && urisOf(work).some((uri) => kindOf(uri) === 'files')) {
-      this.warnings.push(diagnostic('NO_NATIVE_MODULE', { reason: moduleAdvice() }))
+      this.warnings.push(causeOf('NO_NATIVE_MODULE', { reason: moduleAdvice() }))
     }
     const lanes = lanesOf(work, this.context, possible)
     const slots = slotsFor(work)
@@ -180,7 +180,7 @@ export class LaneStage {
 
   /** Starts the lanes, and resolves when they have ended. */
   async watch(launched: Launched, options: RunOptions, rules: WatchRules): Promise<StageResult> {
-    const warned = (result: StageResult): StageResult => withDiagnostics(result, this.warnings)
+    const warned = (result: StageResult): StageResult => withCauses(result, this.warnings)
     return warned(await new LaneWatch(launched, this.#devices, rules).run(amending(options, warned)))
   }
 }

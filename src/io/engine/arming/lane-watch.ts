@@ -6,7 +6,7 @@ import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/error
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../shared/limits.ts'
 import { OPS } from '../../shared/operations.ts'
 import { givenTimeoutMs } from '../../shared/progress.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { editionBits, withSoFar } from '../../shared/results/editions.ts'
 import type { CpuRoom } from '../../shared/results/evidence.ts'
 import { CPU_FULL } from '../../shared/results/evidence.ts'
@@ -72,7 +72,7 @@ export class LaneWatch {
   readonly #reach: WatchRules['reach']
   readonly #usualOp: OpName
   readonly #onHalfway: WatchRules['onHalfway']
-  readonly #diagnostics: Diagnostic[] = []
+  readonly #diagnostics: AgentCause[] = []
   readonly #facts: FactsOfThreads
   #failure: LaneFailure | null = null
   #startSeen = false
@@ -182,7 +182,7 @@ export class LaneWatch {
   #withLimits(result: StageResult): StageResult {
     const ofThreads = this.#facts.all.flatMap(({ diagnostics }) => diagnostics)
     const limits = [this.#requestLimit(), ...cpuLimits(result), this.#ringLimit(result), this.#threadLimit()]
-    return withDiagnostics(result, [...this.#diagnostics, ...ofThreads, ...limits])
+    return withCauses(result, [...this.#diagnostics, ...ofThreads, ...limits])
   }
 
   #withFailure(result: StageResult, signal: AbortSignal): StageResult {
@@ -193,20 +193,20 @@ export class LaneWatch {
   }
 
   /** Answers have to wait for a thread that is always busy. */
-  #requestLimit(): Diagnostic | null {
+  #requestLimit(): AgentCause | null {
     const most = Math.max(...this.#facts.all.map(({ busy }) => busy ?? 0))
-    return most > CPU_FULL ? diagnostic('THREAD_BUSY', { percent: Math.round(most * 100) }) : null
+    return most > CPU_FULL ? causeOf('THREAD_BUSY', { percent: Math.round(most * 100) }) : null
   }
 
   /** The lanes of a ring have to wait for a thread that never sleeps. */
-  #ringLimit(result: StageResult): Diagnostic | null {
+  #ringLimit(result: StageResult): AgentCause | null {
     const busy = busyPercent(result, Math.max(...this.#boards.map(({ head }) => head[HEAD.RING_BUSY] ?? 0)))
-    return busy && diagnostic('THREAD_BUSY', busy)
+    return busy && causeOf('THREAD_BUSY', busy)
   }
 
-  #threadLimit(): Diagnostic | null {
+  #threadLimit(): AgentCause | null {
     const count = headSum(this.#boards, HEAD.RING_HELD_UP)
-    return count > 0 ? diagnostic('NO_MORE_THREADS', { count }) : null
+    return count > 0 ? causeOf('NO_MORE_THREADS', { count }) : null
   }
 
   /**
@@ -304,7 +304,7 @@ export class LaneWatch {
     const what = `A lane hangs in an operation: the storage does not answer (${this.#places})`
     const lost = { code: 'LANE_LOST', message: `${what}. Check its mount and its server, or raise op_timeout` }
     if (hanging.length > 0) {
-      this.#diagnostics.push(diagnostic('LANES_ABANDONED', { count: hanging.length }))
+      this.#diagnostics.push(causeOf('LANES_ABANDONED', { count: hanging.length }))
       this.#failure ??= lost
     }
     Atomics.store(control, CONTROL.STOP, GIVE_UP)

@@ -1,7 +1,7 @@
 /** Whether operations at a fixed rate pile up. With enough lanes they all start on time, so only their ends show it. Pure. */
 
 import { type Board, HEAD, SUM } from '../../lanes/counters/board.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { headSum, slotSum } from './gauge.ts'
 import type { Unsent } from './unsent.ts'
 
@@ -66,7 +66,7 @@ export function rateBehind(half: Halfway, end: Progress, planned: number, durati
  * Says so if the wait for a free lane is a large part of the mean or of the p99. Example: operations take 100 ms, and 3 % of them have
  * waited for 40 ms on average. That is 29 % of their latency. `boards`: of the lanes of one schedule.
  */
-export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] = []): Diagnostic | null {
+export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] = []): AgentCause | null {
   const { timed, totalMs } = progressIn(boards)
   let planned = headSum(boards, HEAD.PLANNED)
   let queued = headSum(boards, HEAD.QUEUED)
@@ -91,5 +91,5 @@ export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] 
   if (!isInMean && !isInTail) return null
 
   const rounded = (value: number): number => Number(value.toPrecision(2))
-  return diagnostic('WAITED_FOR_LANES', { percent: rounded(100 * share), ms: rounded(waitMs) })
+  return causeOf('WAITED_FOR_LANES', { percent: rounded(100 * share), ms: rounded(waitMs) })
 }

@@ -5,7 +5,7 @@ import { ErrorCounter } from '../../lanes/counters/error-counts.ts'
 import { isUnanswered } from '../../lanes/lane.ts'
 import { OPS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
-import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import type { AgentCause } from '../../shared/results/causes.ts'
 import { editionBits, withSoFar } from '../../shared/results/editions.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { keyOf, OutageTracker } from '../../shared/results/outages.ts'
@@ -188,7 +188,7 @@ export class CallMeter {
     this.#recorder.raise(HEAD.LAG_MS, waitedMs)
   }
 
-  get waitWarning(): Diagnostic | null {
+  get waitWarning(): AgentCause | null {
     return waitWarning([this.#board])
   }
 

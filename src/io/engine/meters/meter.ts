@@ -4,7 +4,7 @@ import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { joinErrors, joinFailures } from '../../lanes/counters/error-counts.ts'
 import type { ErrorCount } from '../../lanes/jobs.ts'
 import { PROGRESS_INTERVAL_MS, READING_MS } from '../../shared/limits.ts'
-import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
 import { FailureLog } from '../../shared/results/failing.ts'
 import type { Suspected } from '../../shared/results/outages.ts'
@@ -190,8 +190,8 @@ export class StageMeter {
     }
     // It is compared with the longest pause, so it is as exact as that.
     const seconds = Math.round(this.#pauses.unsureMs) / 1000
-    const unsure = seconds === 0 ? null : diagnostic('PAUSE_UNSURE', { seconds })
-    return withDiagnostics(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
+    const unsure = seconds === 0 ? null : causeOf('PAUSE_UNSURE', { seconds })
+    return withCauses(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { resolvePath } from '../../shared/containment.ts'
 import { transferOf } from '../../shared/operations.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
@@ -20,22 +20,22 @@ const REACHED_MIN = 0.5
 const fileSystemOf = (path: string): string => mountOf(resolvePath(path))?.fileSystem ?? ''
 
 /** What to say after the page cache was dropped for files in these folders. */
-export function afterDrop(folders: Iterable<string>): Diagnostic | null {
+export function afterDrop(folders: Iterable<string>): AgentCause | null {
   const fileSystems = [...new Set([...folders].map(fileSystemOf))]
   const own = fileSystems.find((name) => Object.hasOwn(OWN_CACHES, name))
   if (own !== undefined) {
-    return diagnostic('CACHE_NOT_DROPPED', { reason: `${own} keeps them in a cache of its own, ${OWN_CACHES[own]}` })
+    return causeOf('CACHE_NOT_DROPPED', { reason: `${own} keeps them in a cache of its own, ${OWN_CACHES[own]}` })
   }
   const fileSystem = fileSystems.find((name) => name.startsWith('fuse'))
-  return fileSystem === undefined ? null : diagnostic('CACHE_UNKNOWN', { fileSystem })
+  return fileSystem === undefined ? null : causeOf('CACHE_UNKNOWN', { fileSystem })
 }
 
 /** Call it before a workload on these URIs, and the returned function with its result. */
-export function watchDirectReads(uris: readonly string[]): (result: StageResult) => Diagnostic | null {
+export function watchDirectReads(uris: readonly string[]): (result: StageResult) => AgentCause | null {
   const direct = uris.filter((uri) => supports(uri, 'direct'))
   const fileSystems = new Set(direct.map((uri) => fileSystemOf(parseUri(uri).path)))
   if (fileSystems.has('zfs') && ignoresDirect(textOf('/sys/module/zfs/version')))
-    return () => diagnostic('DIRECT_IGNORED', {})
+    return () => causeOf('DIRECT_IGNORED', {})
   if (direct.length < uris.length || fileSystems.size !== 1 || !fileSystems.has('btrfs')) return () => null
   // Whether a file is compressed only shows in what the process gets from the device.
   const before = ownReadBytes()
@@ -43,7 +43,7 @@ export function watchDirectReads(uris: readonly string[]): (result: StageResult)
     const bytes = stats.reduce((sum, one) => sum + (transferOf(one.op) === 'get' ? one.bytes : 0), 0)
     const share = (ownReadBytes() - before) / bytes
     const isCached = bytes >= JUDGED_BYTES_MIN && share < REACHED_MIN
-    return isCached ? diagnostic('DIRECT_FROM_CACHE', { percent: Math.round(100 * share) }) : null
+    return isCached ? causeOf('DIRECT_FROM_CACHE', { percent: Math.round(100 * share) }) : null
   }
 }
 

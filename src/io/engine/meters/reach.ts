@@ -25,8 +25,7 @@ export interface LoadPath extends Pick<Reach, 'reads' | 'syncs' | 'writes'> {
   readonly samples?: readonly string[]
 }
 
-/** Folders whose file system is looked up, and files that are searched for holes. */
-const PLACES_MAX = 32
+/** Files that are searched for holes. */
 export const SAMPLES_MAX = 4
 const FILE_SYSTEMS_MAX = 8
 /** The search for holes delays the barrier by at most this time, ms. */
@@ -42,7 +41,7 @@ export interface ReachWatch {
 /** Call it when the stage is armed and its mounts answer. */
 export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
   const { uris, reads, syncs, samples = [] } = load
-  const paths = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))].slice(0, PLACES_MAX).map(resolvePath)
+  const paths = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))].map(resolvePath)
   const places = paths.map((folder) => ({ folder, mount: mountOf(folder) }))
   const fileSystems = [...new Set(places.flatMap(({ mount }) => mount?.fileSystem ?? []))].slice(0, FILE_SYSTEMS_MAX)
   const [inMemory = null] = places.flatMap(({ folder, mount }) =>

@@ -5,7 +5,7 @@ import type { LaneSeat } from '../../lanes/jobs.ts'
 import { isPaced, isWorkload, laneGroups } from '../../lanes/lane-plan.ts'
 import { OPS, transferOf } from '../../shared/operations.ts'
 import { type ByteRate, missedThroughput } from '../../shared/rates.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { isUnderWay } from '../../shared/results/editions.ts'
 import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../shared/results/evidence.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
@@ -33,20 +33,19 @@ const LAGGED_CODES = ['RATE_LAGGED', 'BYTE_RATE_LAGGED']
 const MISSED_CODES = ['RATE_NOT_REACHED', 'BYTE_RATE_NOT_REACHED', ...LAGGED_CODES]
 
 /** For all stages that measure. `throttled`: attempts that were retried because the storage was too busy. */
-export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): Diagnostic[] {
-  const found: Diagnostic[] = []
-  if (measuring.stalledMs > 0)
-    found.push(diagnostic('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
-  if (repeated > 0 && throttled > 0) found.push(diagnostic('RETRIED_WHEN_BUSY', { count: repeated, busy: throttled }))
-  else if (repeated > 0) found.push(diagnostic('RETRIED', { count: repeated }))
+export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): AgentCause[] {
+  const found: AgentCause[] = []
+  if (measuring.stalledMs > 0) found.push(causeOf('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
+  if (repeated > 0 && throttled > 0) found.push(causeOf('RETRIED_WHEN_BUSY', { count: repeated, busy: throttled }))
+  else if (repeated > 0) found.push(causeOf('RETRIED', { count: repeated }))
   return found
 }
 
 /** For workloads: operations that ended long after the stage's time, and a fixed rate that wasn't reached. */
-export function loadWarnings(launched: Launched, result: StageResult, halves: readonly Halfway[]): Diagnostic[] {
+export function loadWarnings(launched: Launched, result: StageResult, halves: readonly Halfway[]): AgentCause[] {
   const { boards, job } = launched
   const late = describeLate(boards)
-  const found = late === '' ? [] : [diagnostic('SLOW_OPERATIONS', { operations: late })]
+  const found = late === '' ? [] : [causeOf('SLOW_OPERATIONS', { operations: late })]
   if (!isPaced(job.work)) return found
 
   // A stage that was cancelled may have been about to catch up.
@@ -66,7 +65,7 @@ export function isOnlyBehind(result: StageResult): boolean {
 }
 
 /** For the first schedule whose operations had to wait. */
-function waitWarnings(launched: Launched, at: number): Diagnostic[] {
+function waitWarnings(launched: Launched, at: number): AgentCause[] {
   for (const { seats, boards } of pacedGroups(launched)) {
     const warning = waitWarning(boards, unsentOf({ ...launched, seats }, at))
     if (warning !== null) return [warning]
@@ -132,7 +131,7 @@ function rateWarnings(
   result: StageResult,
   half: Halfway | null,
   isExplained: boolean,
-): Diagnostic[] {
+): AgentCause[] {
   const { seconds, measuring } = result
   const { lagMs } = measuring
   const { work } = launched.job
@@ -151,32 +150,26 @@ function rateWarnings(
   const reached = isShort || isEmpty ? ops / seconds : half && rateBehind(half, progressIn(boards), planned, durationMs)
   if (reached === null) return []
 
-  const perSecond = (count: number): number => rateValue(count / Math.min(seconds, durationMs / 1000))
+  const perSecond = (count: number): number => count / Math.min(seconds, durationMs / 1000)
   const ofAll = plannedFor(launched, launched, result.endedAt)
   // Results only have the rate of all schedules together before a fault, so they need what all had planned.
   const rates = {
-    reached: rateValue(reached),
-    planned: perSecond(planned),
-    ...(ofAll > planned && { plannedOfAll: perSecond(ofAll) }),
+    reached: Math.round(reached),
+    planned: Math.round(perSecond(planned)),
+    // It decides, so it isn't rounded like the values of the sentence.
+    plannedOfAll: perSecond(ofAll),
   }
   const lag = isShort && !isEmpty && lagMs >= 1 && !isExplained ? { lagMs: Math.round(lagMs) } : null
   if (throughput === undefined) {
-    return [lag === null ? diagnostic('RATE_NOT_REACHED', rates) : diagnostic('RATE_LAGGED', { ...rates, ...lag })]
+    return [lag === null ? causeOf('RATE_NOT_REACHED', rates) : causeOf('RATE_LAGGED', { ...rates, ...lag })]
   }
 
   const values = { ...rates, ...missedThroughput(throughput, (reached * totals.bytes) / ops) }
-  return [
-    lag === null ? diagnostic('BYTE_RATE_NOT_REACHED', values) : diagnostic('BYTE_RATE_LAGGED', { ...values, ...lag }),
-  ]
-}
-
-/** Results ask whether 90 % of the planned rate was reached before a fault, so 1.4 ops/s must not become 1, nor 0.4 become 0. */
-function rateValue(perSecond: number): number {
-  return perSecond < 100 ? Number(perSecond.toPrecision(3)) : Math.round(perSecond)
+  return [lag === null ? causeOf('BYTE_RATE_NOT_REACHED', values) : causeOf('BYTE_RATE_LAGGED', { ...values, ...lag })]
 }
 
 /** Reasons other than the storage that limited the speed. */
-export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic[] {
+export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause[] {
   const { seconds, stats, measuring } = result
   // These lanes wait on purpose.
   if (isPaced(work) || work.pace !== undefined) return []
@@ -186,7 +179,7 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
   const ops = stats.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
   if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
-  const limits: Diagnostic[] = []
+  const limits: AgentCause[] = []
   // Only object storage reports first bytes. Its lanes share threads too, but without a ring.
   const isRing = measuring.threads === 'shared' && result.firstByte === undefined
   // After the duration, lanes only wait for the last operations. If a slow endpoint stretches 1 s to 1.4 s, busy lanes may have 75 %.
@@ -197,27 +190,27 @@ export function engineLimits(work: ExecuteWork, result: StageResult): Diagnostic
     errors === 0 &&
     cpuLimits(result).length === 0
   ) {
-    limits.push(diagnostic('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
+    limits.push(causeOf('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
   }
   const mean = ops / lanes
   const sameWork = work.ops.every(({ concurrency }) => concurrency === null)
   if (sameWork && mean >= LANE_OPS_MIN && laneOpsMin < mean * LANE_SHARE_MIN) {
-    limits.push(diagnostic('LANES_STARVED', { lanes, fewest: laneOpsMin, mean: Math.round(mean) }))
+    limits.push(causeOf('LANES_STARVED', { lanes, fewest: laneOpsMin, mean: Math.round(mean) }))
   }
   return limits
 }
 
 /** The CPUs that the agent may use were saturated, also by other programs, or its quota was used up. */
-export function cpuLimits(result: StageResult): Diagnostic[] {
+export function cpuLimits(result: StageResult): AgentCause[] {
   const { seconds, room, cpu } = result
   if (seconds < JUDGED_SECONDS_MIN) return []
   const [busy, throttled] = [room?.busy ?? cpu.host, room?.throttled ?? null]
-  const limits: Diagnostic[] = []
+  const limits: AgentCause[] = []
   if (busy !== null && busy >= CPU_FULL) {
-    limits.push(diagnostic(isFromCache(result) ? 'CPU_SATURATED_BY_CACHE' : 'CPU_SATURATED', {}))
+    limits.push(causeOf(isFromCache(result) ? 'CPU_SATURATED_BY_CACHE' : 'CPU_SATURATED', {}))
   }
   if (throttled !== null && throttled >= THROTTLED_MAX) {
-    limits.push(diagnostic('CPU_THROTTLED', { percent: Math.round(100 * throttled) }))
+    limits.push(causeOf('CPU_THROTTLED', { percent: Math.round(100 * throttled) }))
   }
   return limits
 }

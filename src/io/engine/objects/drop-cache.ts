@@ -9,7 +9,7 @@ import type { Collection } from '../../shared/objects/collections.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { onlyRaised, patienceOf } from '../../shared/progress.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
@@ -27,10 +27,10 @@ const JUDGED_MAX = 32
 const END = Buffer.of(0)
 
 /** Waits until the files are written. Returns a warning if this isn't possible here; null otherwise. */
-export async function dropCache(files: Iterable<string>, signal: AbortSignal): Promise<Diagnostic | null> {
+export async function dropCache(files: Iterable<string>, signal: AbortSignal): Promise<AgentCause | null> {
   const library = native()
   if (library === null) {
-    return diagnostic('CACHE_NOT_DROPPED', { reason: `that needs Paceline's own module (${moduleAdvice()})` })
+    return causeOf('CACHE_NOT_DROPPED', { reason: `that needs Paceline's own module (${moduleAdvice()})` })
   }
   let list: Buffer[] = []
   const drop = async (): Promise<void> => {
@@ -55,7 +55,7 @@ export function dropForWorkload(
   files: Iterable<string>,
   work: ExecuteWork,
   signal: AbortSignal,
-): Promise<Diagnostic | null> {
+): Promise<AgentCause | null> {
   let taken = 0
   const counted = Iterator.from(files).map((file) => {
     taken++

@@ -11,7 +11,7 @@ import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { movesData, OPERATIONS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
-import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
 import { signedBy } from '../../shared/store-options.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -49,7 +49,7 @@ export interface Listed {
   readonly listings: Listing[]
   /** By `listingKey`: what all agents work on. */
   readonly objects: ReadonlyMap<string, ListedObjects>
-  readonly warnings: Diagnostic[]
+  readonly warnings: AgentCause[]
 }
 
 interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings'> {
@@ -148,7 +148,7 @@ async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
   lister.warnings.push(...warnings)
   if (listing.count === 0 && !isFed(op, work)) failEmpty(op, warnings)
   if (found > listing.count) {
-    lister.warnings.push(diagnostic('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
+    lister.warnings.push(causeOf('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
   }
 
   if (folders !== undefined) return { ...partOf(listing, shareOfFolders(listing, op, lister), reader), isDealt: true }
@@ -351,13 +351,13 @@ async function findSizes(listing: ListedObjects['listing'], numbers: number[] | 
 }
 
 /** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
-export function failEmpty(op: WorkloadOp, causes: readonly Diagnostic[] = []): never {
+export function failEmpty(op: WorkloadOp, causes: readonly AgentCause[] = []): never {
   const where = op.uris.join(', ')
   const maker = op.op === 'rmdir' || namesFolders(op) ? 'a mkdir' : 'a prepare stage'
   const mayMeanFolders = OPERATIONS[op.op].acceptsFolders && !namesFolders(op) && !op.uris.some(isRemote)
   const forFolders = mayMeanFolders ? '. For existing folders, end it with */' : ''
   const hint =
-    causes.map(describeDiagnostic).join('. ') || `Add ${maker} that creates them, or correct the path${forFolders}`
+    causes.map(describeAgentCause).join('. ') || `Add ${maker} that creates them, or correct the path${forFolders}`
   throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
 }
 

@@ -10,7 +10,7 @@ import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { matchesAny } from '../../shared/objects/matching.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
 import { OPERATIONS, transferOf } from '../../shared/operations.ts'
-import { diagnostic } from '../../shared/results/diagnostics.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import { kindOf, listSchemes, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -112,7 +112,7 @@ export async function planSources(work: ExecuteWork, context: StageContext, past
     if (used.length === 0 && isOwnOp(op, context) && !isFed(op, work)) {
       failEmpty(
         op,
-        [...lost].map((agent) => diagnostic('SHARE_UNFINISHED', { agent })),
+        [...lost].map((agent) => causeOf('SHARE_UNFINISHED', { agent })),
       )
     }
 

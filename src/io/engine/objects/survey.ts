@@ -7,7 +7,7 @@ import { allowedRoot, resolvePath } from '../../shared/containment.ts'
 import { type FolderPattern, folderPatternsOf } from '../../shared/objects/folder-paths.ts'
 import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
 import { isMark } from '../../shared/objects/ownership.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { localPath } from '../../shared/schemes.ts'
 import type { Containment, WorkloadOp } from '../../shared/types.ts'
 import { isRemote, parseUri } from '../../shared/uri.ts'
@@ -48,7 +48,7 @@ export interface ListedObjects extends Matches {
   /** Links have matched, so it also depends on the places that they lead to. */
   readonly hasLinks: boolean
   /** About matching links that were left out. */
-  readonly warnings: readonly Diagnostic[]
+  readonly warnings: readonly AgentCause[]
 }
 
 export interface Survey {
@@ -218,7 +218,7 @@ class Collector {
       ...matchesIn(this.sample),
       ...(hasOnlyFolders ? { folders: matchesIn(this.#folders) } : {}),
       hasLinks: this.#hasLinks,
-      warnings: [...this.#skipped].map(([uri, skipped]) => diagnostic('LINKS_SKIPPED', { uri, ...skipped })),
+      warnings: [...this.#skipped].map(([uri, skipped]) => causeOf('LINKS_SKIPPED', { uri, ...skipped })),
     }
   }
 }

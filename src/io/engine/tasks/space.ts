@@ -3,7 +3,7 @@
 import { meanBytes } from '../../shared/objects/amounts.ts'
 import { type Collection, collectionsOf } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
-import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import type { AgentCause } from '../../shared/results/causes.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { StageContext, ValidationWork } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
@@ -12,16 +12,16 @@ import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../../system/free-sp
 /** In larger sets, this many objects stand for all when we look for those that exist. */
 const SAMPLES = 2000
 
-const check = (needs: readonly SpaceNeed[]): Diagnostic[] =>
+const check = (needs: readonly SpaceNeed[]): AgentCause[] =>
   checkFreeSpace(needs, 'free some space, or use fewer or smaller objects')
 
 /** For new data that is spread over these folders. Throws IoError NO_SPACE. */
-export function checkSpaceIn(uris: readonly string[], bytes: number): Diagnostic[] {
+export function checkSpaceIn(uris: readonly string[], bytes: number): AgentCause[] {
   return check(spread(uris, bytes))
 }
 
 /** Throws IoError NO_SPACE. */
-export function checkSpace({ space, targets, bytesNeeded }: ValidationWork, context: StageContext): Diagnostic[] {
+export function checkSpace({ space, targets, bytesNeeded }: ValidationWork, context: StageContext): AgentCause[] {
   if (space === undefined) return targets.flatMap(({ uri, writes }) => (writes ? checkSpaceIn([uri], bytesNeeded) : []))
   const { objects, trees, sharing, others } = space
   const sets = [

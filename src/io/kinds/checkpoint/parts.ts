@@ -4,7 +4,7 @@ import type { Gaps } from '../../engine/objects/gaps.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPS } from '../../shared/operations.ts'
-import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
@@ -61,7 +61,7 @@ export async function scriptOfCheckpoint(
 
       const [slowest = null] = ends.sort((a, b) => b.seconds - a.seconds)
       return {
-        ...withDiagnostics(result, isAlone ? [diagnostic('READ_OWN_PARTS', {})] : []),
+        ...withCauses(result, isAlone ? [causeOf('READ_OWN_PARTS', {})] : []),
         seconds: slowest?.seconds ?? result.seconds,
         checkpoint: { op, ranks: all.length, slowest },
       }

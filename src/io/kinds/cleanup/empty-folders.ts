@@ -5,7 +5,7 @@ import { messageOf } from '../../shared/errors.ts'
 import { isRenamed, shardFolders } from '../../shared/objects/collections.ts'
 import type { Ownership } from '../../shared/objects/ownership.ts'
 import { deletionOf } from '../../shared/objects/subtrees.ts'
-import { diagnostic } from '../../shared/results/diagnostics.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
@@ -52,7 +52,7 @@ function removeNewFolders(lane: LaneContext, owned: Ownership): void {
         if (isRenamed(dir.slice(0, -1))) removeFolder(lane, store, dir)
       }
     } catch (error) {
-      if (!isMissing(error)) lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
+      if (!isMissing(error)) lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
     }
   }
 }
@@ -63,6 +63,6 @@ function removeFolder(lane: LaneContext, store: Store, dir: string): void {
   try {
     store.removeFolder(dir)
   } catch (error) {
-    lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder: store.base + dir, reason: messageOf(error) }))
+    lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder: store.base + dir, reason: messageOf(error) }))
   }
 }

@@ -9,7 +9,7 @@ import { describeOpError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { type Owned, type Ownership, ownedPrepared } from '../../shared/objects/ownership.ts'
 import { isIn, seatAmong } from '../../shared/objects/shares.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { asFolder, isRemote, levelsBelow } from '../../shared/uri.ts'
 import type { Store } from '../../stores/types.ts'
@@ -36,7 +36,7 @@ interface Place {
 }
 
 /** Call it after the agent's last lane has ended. One note for each folder in which something stays. Only one agent looks at a shared folder. */
-export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<Diagnostic[]> {
+export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
   const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work)]
   for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)
 
@@ -97,7 +97,7 @@ async function removeHidden(
   const warn = (what: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
     if (isMissing(error) || warned.has(what)) return
     warned.add(what)
-    lane.warn(diagnostic(what, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
+    lane.warn(causeOf(what, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
   }
 
   if (abortsUploads) await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
@@ -113,8 +113,8 @@ async function removeHidden(
 }
 
 /** Only on object storage: the answer of a file system to a delete can be trusted. */
-async function findLeft(lane: LaneContext, places: readonly Place[]): Promise<Diagnostic[]> {
-  const notes: Diagnostic[] = []
+async function findLeft(lane: LaneContext, places: readonly Place[]): Promise<AgentCause[]> {
+  const notes: AgentCause[] = []
   let lag: Promise<unknown> | undefined
   for (const { store, checked: own } of places) {
     try {
@@ -122,10 +122,10 @@ async function findLeft(lane: LaneContext, places: readonly Place[]): Promise<Di
       lag ??= sleep(LAG_MS)
       await lag
       const left = await listOwn(lane, store, own)
-      if (left.length > 0) notes.push(diagnostic('OBJECTS_LEFT', valuesOf(store.base, left, left.length >= NAMES_MAX)))
+      if (left.length > 0) notes.push(causeOf('OBJECTS_LEFT', valuesOf(store.base, left, left.length >= NAMES_MAX)))
     } catch (error) {
       if (isStopped(lane)) continue
-      notes.push(diagnostic('CLEANUP_UNCHECKED', { reason: describeOpError('list', store.base, error) }))
+      notes.push(causeOf('CLEANUP_UNCHECKED', { reason: describeOpError('list', store.base, error) }))
     }
   }
   return notes
@@ -148,7 +148,7 @@ async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[
 }
 
 /** Own objects may still be there, because other agents may still be deleting theirs. */
-async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Promise<Diagnostic | null> {
+async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Promise<AgentCause | null> {
   const others: string[] = []
   const ways = owned.waysTo(folder)
   let seen = 0
@@ -163,7 +163,7 @@ async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Prom
     if (!isMissing(error)) return null
   }
   if (others.length === 0) return null
-  return diagnostic('OBJECTS_STAY', valuesOf(folder, others, seen >= NAMES_MAX))
+  return causeOf('OBJECTS_STAY', valuesOf(folder, others, seen >= NAMES_MAX))
 }
 
 function valuesOf(folder: string, names: readonly string[], isPart: boolean) {

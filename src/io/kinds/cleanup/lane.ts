@@ -26,7 +26,7 @@ import { collectionsIn } from '../../shared/objects/collections.ts'
 import { isIn, objectsIn, type Share } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
 import { OPS } from '../../shared/operations.ts'
-import { diagnostic } from '../../shared/results/diagnostics.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { isHarmlessRmdirError } from '../../stores/file.ts'
@@ -300,7 +300,7 @@ export class CleanupLane implements Script {
   #endFolder({ at: store, ref, begunAt, endedAt, error }: Operation): void {
     this.#foldersMs += endedAt - begunAt
     if (error === undefined || isHarmlessRmdirError(error)) return
-    this.#lane.warn(diagnostic('FOLDER_NOT_REMOVED', { folder: store.describe(ref), reason: messageOf(error) }))
+    this.#lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder: store.describe(ref), reason: messageOf(error) }))
   }
 
   #endOne(op: Operation): void {
@@ -343,7 +343,7 @@ export class CleanupLane implements Script {
     const more = this.#leftCount - NAMED_MAX
     if (this.#left.length === 0) return
     const rest = more > 0 ? ` and ${more} more` : ''
-    this.#lane.warn(diagnostic('OBJECTS_NOT_DELETED', { objects: this.#left.join(', ') + rest }))
+    this.#lane.warn(causeOf('OBJECTS_NOT_DELETED', { objects: this.#left.join(', ') + rest }))
   }
 
   finish(at: number): void {

@@ -7,7 +7,7 @@ import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'
-import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
@@ -53,7 +53,7 @@ interface Running {
   readonly run: string
   readonly accesses: readonly Access[]
   readonly peers: Peers
-  readonly warnings: readonly Diagnostic[]
+  readonly warnings: readonly AgentCause[]
 }
 
 class ConsistencyStages {
@@ -73,7 +73,7 @@ class ConsistencyStages {
     const { channel } = this.#runtime
     const run = runOf(channel.id, context.sequence)
     let accesses: Access[]
-    let warnings: readonly Diagnostic[]
+    let warnings: readonly AgentCause[]
     try {
       warnings = await uncheckedServers(work.bases, this.#runtime, work.store)
       accesses = await this.#open(work, run)
@@ -164,7 +164,7 @@ class ConsistencyStages {
     const complete = (measured: StageResult, report: Report): StageResult => {
       const consistency = [report, ...othersBeside(report, heard())]
       const { extendedMs } = leader
-      return withDiagnostics({ ...measured, consistency, ...(extendedMs > 0 && { extendedMs }) }, warnings)
+      return withCauses({ ...measured, consistency, ...(extendedMs > 0 && { extendedMs }) }, warnings)
     }
     draft?.show(() => complete(meter.soFar(), leader.report()), startedAt + AFTER_SAMPLE_MS)
 

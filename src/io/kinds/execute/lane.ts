@@ -18,7 +18,7 @@ import { Picker } from '../../lanes/load/picker.ts'
 import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
 import { movesData, OPS } from '../../shared/operations.ts'
 import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../shared/progress.ts'
-import { diagnostic } from '../../shared/results/diagnostics.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import { Operation, type Purpose } from '../../stores/operation.ts'
@@ -365,7 +365,7 @@ export class ExecuteLane implements Script {
   }
 
   #warnRanOut({ name }: Purpose): void {
-    if (this.#work.isEpoch !== true) this.#lane.warn(diagnostic('OBJECTS_RAN_OUT', { op: name }))
+    if (this.#work.isEpoch !== true) this.#lane.warn(causeOf('OBJECTS_RAN_OUT', { op: name }))
   }
 
   finish(lastEnd: number): void {

@@ -10,7 +10,7 @@ import { blockOf } from '../../lanes/load/workload-load.ts'
 import { IoError } from '../../shared/errors.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { hashText } from '../../shared/random.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { splitName } from '../../shared/uri.ts'
@@ -23,7 +23,7 @@ export interface DeviceLoad {
   readonly listings: readonly Listing[]
   /** Lanes open a device through its folder. */
   readonly containment: Containment
-  readonly warnings: readonly Diagnostic[]
+  readonly warnings: readonly AgentCause[]
   /** Aborted if a device is no longer held. */
   readonly lost: AbortSignal
   /** Call it if the stage has ended without errors. */
@@ -84,7 +84,7 @@ export async function loadOnDevices(
     listings,
     containment: { ...runtime.containment, allow: folders },
     warnings: [...new Set(unwritten.map(({ path }) => path))].map((device) =>
-      diagnostic('DEVICE_NOT_VERIFIED', { device }),
+      causeOf('DEVICE_NOT_VERIFIED', { device }),
     ),
     lost: AbortSignal.any(losses),
     noteComplete() {

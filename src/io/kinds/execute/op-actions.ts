@@ -4,7 +4,7 @@ import type { LaneContext } from '../../lanes/lane.ts'
 import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
 import { drawSize } from '../../shared/objects/sizes.ts'
-import { diagnostic } from '../../shared/results/diagnostics.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import type { Operation, Purpose } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
@@ -103,7 +103,7 @@ class LeastConnections {
     if (stores === undefined) {
       stores = this.#lane.alternativesTo(store)
       if (stores.length === 1) {
-        this.#lane.warn(diagnostic('ONLY_ONE_ENDPOINT', { uri: store.base }))
+        this.#lane.warn(causeOf('ONLY_ONE_ENDPOINT', { uri: store.base }))
       }
       this.#alternatives.set(store, stores)
     }

@@ -31,7 +31,7 @@ import { collectionsIn } from '../../shared/objects/collections.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
-import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { isUnderWay } from '../../shared/results/editions.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import type { ArmingOptions, ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
@@ -128,15 +128,15 @@ class Workload {
     const onlyReads = work.ops.every(({ op }) => OPERATIONS[op].does === 'read')
     if (onlyReads) stage.containment = allowReads(stage.containment, context.targets ?? [])
     for (const op of work.ops.filter((one) => !context.agents.some((agent) => isOwnOp(one, { agent })))) {
-      warnings.push(diagnostic('ENTRY_WITHOUT_AGENTS', { entry: op.name ?? op.op, named: op.agents?.join(', ') ?? '' }))
+      warnings.push(causeOf('ENTRY_WITHOUT_AGENTS', { entry: op.name ?? op.op, named: op.agents?.join(', ') ?? '' }))
     }
     if (
       work.verify &&
       plan?.sources.some((one, at) => one.kind === 'collections' && one.isHollow && isRead(work.ops[at]))
     ) {
-      warnings.push(diagnostic('HOLLOW_NOT_VERIFIED', {}))
+      warnings.push(causeOf('HOLLOW_NOT_VERIFIED', {}))
     }
-    for (const agent of plan?.lost ?? []) warnings.push(diagnostic('SHARE_UNFINISHED', { agent }))
+    for (const agent of plan?.lost ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
     // All ops of the workload may be for other agents.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
     const job = { ops: plan?.toList ?? [], work, context, containment: stage.containment, remote: stage.remote }
@@ -226,7 +226,7 @@ class Workload {
   async #idle(options: RunOptions): Promise<StageResult> {
     const startedAt = await announceStart(options)
     this.#remember(new Int32Array(0), true)
-    return withDiagnostics(plainResult({ startedAt, endedAt: startedAt }), this.#stage.warnings)
+    return withCauses(plainResult({ startedAt, endedAt: startedAt }), this.#stage.warnings)
   }
 
   async #launch(listings: readonly Listing[]): Promise<Launched> {
@@ -259,7 +259,7 @@ class Workload {
 
     for (const [position, { op, name = op }] of this.#work.ops.entries()) {
       const bytes = leftOut[position] ?? 0
-      if (bytes > 0) warnings.push(diagnostic('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
+      if (bytes > 0) warnings.push(causeOf('FILE_ENDS_LEFT_OUT', { entry: name, bytes }))
     }
   }
 
@@ -300,10 +300,7 @@ class Workload {
     const hasReplayedReads = work.replay != null && watched.stats.some(({ op }) => op === 'get')
     const verifies = work.verify && (hasReplayedReads || work.ops.some((op) => isOwnOp(op, job.context) && isRead(op)))
     const verified = { reads: headSum(boards, HEAD.VERIFIED), bytes: headSum(boards, HEAD.VERIFIED_BYTES) }
-    let result = withDiagnostics(
-      { ...watched, ...(verifies ? { verified } : {}) },
-      loadWarnings(launched, watched, halves),
-    )
+    let result = withCauses({ ...watched, ...(verifies ? { verified } : {}) }, loadWarnings(launched, watched, halves))
     result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)
     // A part of a load may have more errors than the whole. Then, as after faults, the results of all agents decide.
@@ -312,7 +309,7 @@ class Workload {
     if (tooMany !== null && isJudgedLater && work.errorShareMax) {
       // Results judge by this value, so 0.25 must not become 0.3. Only the noise of the multiplication goes.
       const percent = Number((100 * work.errorShareMax).toPrecision(12))
-      result = withDiagnostics(result, [diagnostic('ERROR_SHARE_EXCEEDED', { percent })])
+      result = withCauses(result, [causeOf('ERROR_SHARE_EXCEEDED', { percent })])
     } else if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     if (lost?.aborted === true) result = failResult({ ...result, status: 'ok' }, lost.reason)
     result = withAccelerators(this.#measure(result), work, job)
@@ -321,7 +318,7 @@ class Workload {
       result = { ...result, taken: work.ops.map((_, position) => cursors[position] ?? 0) }
     }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
-    return withDiagnostics(result, [...limits, this.#judgeReads(result)])
+    return withCauses(result, [...limits, this.#judgeReads(result)])
   }
 
   /** `cursors`: how many objects each op has taken. */

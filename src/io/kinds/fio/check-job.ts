@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
 import { commandEnvironment } from '../../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { Containment, FioWork, StageContext } from '../../shared/types.ts'
 import { checkFreeSpace, sizeOfFile } from '../../system/free-space.ts'
 import { datalessEngine } from './engines.ts'
@@ -86,7 +86,7 @@ export async function checkJob(
   work: FioWork,
   context: StageContext,
   containment: Containment,
-): Promise<{ version: string; warnings: Diagnostic[] }> {
+): Promise<{ version: string; warnings: AgentCause[] }> {
   const job = placeJob(work, context, containment)
   const version = await versionOf(job.env)
   for (const section of job.sections) {
@@ -136,13 +136,13 @@ async function versionOf(env: PlacedJob['env']): Promise<string> {
 }
 
 /** Throws IoError NO_SPACE if there isn't enough space for fio's files. */
-function checkSpace({ sections }: PlacedJob): Diagnostic[] {
+function checkSpace({ sections }: PlacedJob): AgentCause[] {
   const sizes = new Map<string, number>()
-  const open: Diagnostic[] = []
+  const open: AgentCause[] = []
   for (const section of sections) {
     const bytes = spaceOfEach(section)
     if (bytes === null && section.bytes !== null && !section.files.every(namesDevice)) {
-      open.push(diagnostic('FIO_SPACE_UNCHECKED', { job: section.name }))
+      open.push(causeOf('FIO_SPACE_UNCHECKED', { job: section.name }))
     }
     for (const file of section.files) sizes.set(file, Math.max(sizes.get(file) ?? 0, bytes ?? 0))
   }

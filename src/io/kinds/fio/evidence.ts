@@ -7,7 +7,7 @@ import type { MissingMounts } from '../../engine/meters/missing-mounts.ts'
 import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../engine/meters/reach.ts'
 import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
 import { orElse } from '../../shared/errors.ts'
-import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import type { WriteMode } from '../../shared/results/evidence.ts'
 import type { OpStats, Reach, StageResult } from '../../shared/types.ts'
 import type { PlacedJob } from './check-job.ts'
@@ -36,7 +36,7 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
   const withLimits = (measured: StageResult): StageResult => {
     const result = withWait(measured, waitOfRate(job.sections, measured.stats))
     const busy = busyPercent(result, busiestThread(sections, result.fioJson))
-    return withDiagnostics(result, [...cpuLimits(result), busy && diagnostic('FIO_THREAD_BUSY', busy)])
+    return withCauses(result, [...cpuLimits(result), busy && causeOf('FIO_THREAD_BUSY', busy)])
   }
   return {
     soFar: (result) => withLimits(reach.soFar(result)),

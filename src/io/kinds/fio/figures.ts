@@ -4,7 +4,7 @@ import { errnoName } from '../../shared/errno.ts'
 import { classOf, type ErrorClass } from '../../shared/errors.ts'
 import { meanBucket } from '../../shared/objects/sizes.ts'
 import { GROUPS, type MeasuredOp, OPERATIONS } from '../../shared/operations.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { countsOf, encodeRounded, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
 import { binsByOp } from '../../shared/results/latency-bins.ts'
 import { addReading, type CounterReading, emptyReading, intervalOf } from '../../shared/results/measuring.ts'
@@ -92,13 +92,13 @@ const binsOf = ({ bins }: FioLatency): Float64Array => countsOf(Object.entries(b
 const LAST_BIN_END_NS = 2 ** 34
 
 /** What a reader has to know about the figures. */
-export function notesOf(document: FioDocument): (Diagnostic | null)[] {
+export function notesOf(document: FioDocument): (AgentCause | null)[] {
   const ofJobs = document.jobs.flatMap((figures) => {
     const { ioengine: engine = '' } = figures['job options']
     const job = figures.jobname
     return [
-      datalessEngine(engine) === undefined ? null : diagnostic('FIO_MOVES_NO_DATA', { job, engine }),
-      isInRamp(figures) && figures.error === 0 ? diagnostic('FIO_ENDED_IN_RAMP', { job }) : null,
+      datalessEngine(engine) === undefined ? null : causeOf('FIO_MOVES_NO_DATA', { job, engine }),
+      isInRamp(figures) && figures.error === 0 ? causeOf('FIO_ENDED_IN_RAMP', { job }) : null,
     ]
   })
   return [percentileNote(document), ...ofJobs.filter((note) => note !== null).slice(0, NOTES_MAX)]
@@ -106,13 +106,13 @@ export function notesOf(document: FioDocument): (Diagnostic | null)[] {
 
 const NOTES_MAX = 10
 
-export function percentileNote({ jobs }: FioDocument): Diagnostic | null {
+export function percentileNote({ jobs }: FioDocument): AgentCause | null {
   const cut = jobs
     .flatMap(opsOf)
     .map(({ latency }) => latency)
     .filter(({ max, bins }) => max >= LAST_BIN_END_NS && Object.keys(bins).every((ns) => Number(ns) < LAST_BIN_END_NS))
   if (cut.length === 0) return null
-  return diagnostic('FIO_PERCENTILES_END', { seconds: (Math.max(...cut.map(({ max }) => max)) / 1e9).toFixed(1) })
+  return causeOf('FIO_PERCENTILES_END', { seconds: (Math.max(...cut.map(({ max }) => max)) / 1e9).toFixed(1) })
 }
 
 export function latenciesOf({ jobs }: FioDocument): LatencyBins[] {

@@ -2,7 +2,7 @@
 
 import { samplesMax } from '../../engine/meters/samples.ts'
 import { PROGRESS_INTERVAL_MS } from '../../shared/limits.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { editionBits, isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { SampleList } from '../../shared/results/measuring.ts'
@@ -103,18 +103,18 @@ export class FioMeter {
       .flatMap(opsOf)
       .every(({ latency }) => !this.#job.run.isSlow || latency.max / 1e6 <= PAUSE_MS_MIN)
     return {
-      ...withDiagnostics(figures, [this.#unsurePause(figures)]),
+      ...withCauses(figures, [this.#unsurePause(figures)]),
       perf: this.#perf.all(),
       ...(seesPauses === true && figures.stats.length > 0 ? this.#pauses.found() : {}),
     }
   }
 
   /** Pauses leave out the time in which this agent was stalled. But fio is another process, and may have waited for the storage then. */
-  #unsurePause({ stats }: StageResult): Diagnostic | null {
+  #unsurePause({ stats }: StageResult): AgentCause | null {
     const slowestMs = Math.max(0, ...stats.map(({ maxNs = 0 }) => maxNs / 1e6))
     if (this.#stalls.totalMs === 0 || slowestMs <= PAUSE_MS_MIN) return null
 
-    return diagnostic('PAUSE_UNSURE', { seconds: Math.round(slowestMs) / 1000 })
+    return causeOf('PAUSE_UNSURE', { seconds: Math.round(slowestMs) / 1000 })
   }
 
   #tick(): void {
@@ -205,8 +205,8 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
     ...(traffic ? { traffic } : {}),
     ...(parts === undefined || hasHiddenStarts ? {} : { parts }),
   }
-  const isEarly = (note: Diagnostic | null): boolean => isUnderWay(result) && note?.code === 'FIO_ENDED_IN_RAMP'
-  return withDiagnostics(
+  const isEarly = (note: AgentCause | null): boolean => isUnderWay(result) && note?.code === 'FIO_ENDED_IN_RAMP'
+  return withCauses(
     all,
     notesOf(document).filter((note) => !isEarly(note)),
   )

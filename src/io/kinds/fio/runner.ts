@@ -6,7 +6,7 @@ import { measureTraffic } from '../../engine/meters/traffic.ts'
 import { dropCache } from '../../engine/objects/drop-cache.ts'
 import type { Runner } from '../../engine/runtime.ts'
 import { orElse } from '../../shared/errors.ts'
-import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
 import { failResult } from '../../shared/results/result.ts'
 import type { FioWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
@@ -63,7 +63,7 @@ export const fio: Runner<FioWork> = {
       return { run: (options) => jobs.layOut(work, context, options) }
     }
     let lost: AbortSignal
-    let warning: Diagnostic | null = null
+    let warning: AgentCause | null = null
     try {
       // The fio that `recall` has started has the job's whole time.
       if ((context.lateByMs ?? 0) > 0) await jobs.startAgain(work, context, runtime.closing)
@@ -94,10 +94,10 @@ export const fio: Runner<FioWork> = {
         const inner = amending(options, (soFar) => {
           // The evidence reads fio's own report, which is too large to be sent each second.
           const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
-          return withDiagnostics(result, [warning])
+          return withCauses(result, [warning])
         })
         const ran = await jobs.run({ ...inner, signal: AbortSignal.any([options.signal, lost]) }, startMeters, context)
-        const result = withDiagnostics(lost.aborted ? failResult(ran, lost.reason) : ran, [warning])
+        const result = withCauses(lost.aborted ? failResult(ran, lost.reason) : ran, [warning])
         return (await evidence?.finish(result)) ?? result
       },
     }

@@ -9,7 +9,7 @@ import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
 import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
@@ -182,7 +182,7 @@ class IntegrityStages {
       if (held === null)
         return {
           run: (options) =>
-            runStage(options, async (at) => withDiagnostics(resultSince(at), [diagnostic('NO_ROOM_FOR_WRITER', {})])),
+            runStage(options, async (at) => withCauses(resultSince(at), [causeOf('NO_ROOM_FOR_WRITER', {})])),
         }
       place = await this.#open(work, work.phase === 'load' ? work.concurrency : auditLanes(work))
     } catch (error) {
@@ -200,9 +200,9 @@ class IntegrityStages {
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
       const unchecked = await uncheckedServers(work.bases, this.#runtime, work.store)
       const warned = (result: StageResult): StageResult =>
-        withDiagnostics(result, [
+        withCauses(result, [
           ...unchecked,
-          place.isCached() ? diagnostic('READS_CACHED', { uri: work.bases.join(', ') }) : null,
+          place.isCached() ? causeOf('READS_CACHED', { uri: work.bases.join(', ') }) : null,
         ])
       const running = {
         work,
@@ -295,13 +295,13 @@ class IntegrityStages {
     )
     await begun
     // The other warnings are about what hasn't happened by the end.
-    const warnings = (): (Diagnostic | null)[] => [
-      load.exceptions >= EXCEPTIONS_MAX ? diagnostic('WRITING_STOPPED', { count: load.exceptions }) : null,
+    const warnings = (): (AgentCause | null)[] => [
+      load.exceptions >= EXCEPTIONS_MAX ? causeOf('WRITING_STOPPED', { count: load.exceptions }) : null,
       work.objects < running.work.objects
-        ? diagnostic('FEWER_OBJECTS', { count: work.objects, wanted: running.work.objects })
+        ? causeOf('FEWER_OBJECTS', { count: work.objects, wanted: running.work.objects })
         : null,
     ]
-    options.draft?.show(() => withDiagnostics(soFar(), warnings()), meter.startedAt + AFTER_SAMPLE_MS)
+    options.draft?.show(() => withCauses(soFar(), warnings()), meter.startedAt + AFTER_SAMPLE_MS)
     const ended = held === undefined ? options.signal : AbortSignal.any([options.signal, held.lost])
     await sleep(meter.startedAt + work.durationMs - now(), ended).catch(() => {})
     stop.abort()
@@ -314,13 +314,13 @@ class IntegrityStages {
     // The result takes these to all agents, for the audit.
     const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
     const few =
-      load.cold < work.objects ? diagnostic('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
+      load.cold < work.objects ? causeOf('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
     const measured = { ...load.pace.complete(meter.finish(), meter.waitWarning), ledgers: [own, ...silent] }
     const unused = [
-      ...load.dead.map((index) => diagnostic('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
-      ...load.readOnly.map((index) => diagnostic('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
+      ...load.dead.map((index) => causeOf('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
+      ...load.readOnly.map((index) => causeOf('ENDPOINT_READ_ONLY', { uri: work.bases[index] ?? '' })),
     ]
-    const result = withDiagnostics(measured, [...warnings(), few, ...unused])
+    const result = withCauses(measured, [...warnings(), few, ...unused])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
     if (own.acknowledged > 0) return result
@@ -375,7 +375,7 @@ class IntegrityStages {
   /** Deletes what the audits so far have found right. */
   async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     this.#catchUp(context)
-    const notes: Diagnostic[] = []
+    const notes: AgentCause[] = []
     const silent = new Set<string>()
     let deleted = 0
     let failure: string | undefined
@@ -387,7 +387,7 @@ class IntegrityStages {
       this.#tellChecked(removable, context, true)
       // The evidence also names objects on the storage of other hosts.
       const kept = [...evidence].filter((name) => writers.length === 0 || writers.includes(writerOf(name) ?? ''))
-      if (kept.length > 0) notes.push(diagnostic('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
+      if (kept.length > 0) notes.push(causeOf('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
       // Each run would wait for the same storage again.
       if (silent.has(work.bases.join())) continue
 

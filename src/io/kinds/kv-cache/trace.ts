@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { IoError } from '../../shared/errors.ts'
 import { REPLAYED_OPS_MAX } from '../../shared/limits.ts'
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { isRow, Table, wordOf } from '../replay/delimited.ts'
 import { eachLine, firstRow } from '../replay/log-lines.ts'
 import { unreadable } from '../replay/log-rows.ts'
@@ -28,7 +28,7 @@ export interface KvTrace {
   readonly requests: readonly KvRequest[]
   /** Number of different blocks. */
   readonly blocks: number
-  readonly warnings: readonly Diagnostic[]
+  readonly warnings: readonly AgentCause[]
 }
 
 /** `at`: as the line has it. `unitMs`: the length of its unit, if the form of the line says it. */
@@ -138,8 +138,8 @@ export async function readKvTrace(file: string): Promise<KvTrace> {
   const origin = sorted[0]?.at ?? 0
   const known = unitMs ?? unitOfDate(origin)
   const warnings = [
-    ...(fault === null ? [] : [diagnostic('TRACE_ENDS_EARLY', { count: requests.length })]),
-    ...(known === null && looksLikeSeconds(sorted) ? [diagnostic('TRACE_UNIT_UNSURE', {})] : []),
+    ...(fault === null ? [] : [causeOf('TRACE_ENDS_EARLY', { count: requests.length })]),
+    ...(known === null && looksLikeSeconds(sorted) ? [causeOf('TRACE_UNIT_UNSURE', {})] : []),
   ]
   const timed = sorted.map((one) => ({ ...one, at: (one.at - origin) * (known ?? 1) }))
   return { requests: timed, blocks: numbers.size, warnings }

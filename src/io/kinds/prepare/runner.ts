@@ -9,7 +9,7 @@ import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { creationShares, objectsIn } from '../../shared/objects/shares.ts'
-import { diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { failResult } from '../../shared/results/result.ts'
 import type { PrepareWork, StageContext, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
@@ -71,7 +71,7 @@ function remember(work: PrepareWork, context: StageContext, runtime: PlanRuntime
 function judged({ skipVerification, forceOverwrite }: PrepareWork, result: StageResult): StageResult {
   const { objects, stats, errorSamples } = result
   if (skipVerification && !forceOverwrite && objects.existed > 0) {
-    return withDiagnostics(result, [diagnostic('OBJECTS_ASSUMED', { count: objects.existed })])
+    return withCauses(result, [causeOf('OBJECTS_ASSUMED', { count: objects.existed })])
   }
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
   const reason = `${errors} objects could not be created: ${errorSamples[0]?.message ?? 'unknown reasons'}`

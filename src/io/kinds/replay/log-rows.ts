@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { REPLAYED_OPS_MAX } from '../../shared/limits.ts'
 import { logNameOf, OPERATIONS, OPS } from '../../shared/operations.ts'
-import { type Diagnostic, describeDiagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
 import { schemeOf, shortUri } from '../../shared/schemes.ts'
 import type { OpName } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
@@ -54,7 +54,7 @@ export class ReplayRows {
     this.count += 1
   }
 
-  get warnings(): Diagnostic[] {
+  get warnings(): AgentCause[] {
     const { failed, nameless, other } = this.skipped
     const skipped = [
       [failed, 'operation', 'that had failed'],
@@ -62,13 +62,13 @@ export class ReplayRows {
       [other, 'row', 'without a whole get, put, stat, list or delete'],
     ] as const
     const warnings = skipped.flatMap(([count, word, what]) =>
-      count === 0 ? [] : [diagnostic('ROWS_SKIPPED', { rows: `${plural(count, word)} ${what}` })],
+      count === 0 ? [] : [causeOf('ROWS_SKIPPED', { rows: `${plural(count, word)} ${what}` })],
     )
-    if (this.sizeless > 0) warnings.push(diagnostic('LOG_WITHOUT_SIZES', { count: this.sizeless }))
+    if (this.sizeless > 0) warnings.push(causeOf('LOG_WITHOUT_SIZES', { count: this.sizeless }))
     const [cut, ...more] = this.cut
     if (cut === undefined) return warnings
     const where = more.length === 0 ? cut : `${cut} and ${plural(more.length, 'other file')}`
-    return [diagnostic('LOG_ENDS_EARLY', { where, count: this.count }), ...warnings]
+    return [causeOf('LOG_ENDS_EARLY', { where, count: this.count }), ...warnings]
   }
 
   #grow(): void {
@@ -95,7 +95,7 @@ export async function readReplayRows(log: string): Promise<ReplayRows> {
   if (rows.count === 0) {
     throw new IoError(
       'BAD_LOG',
-      [`${log} has no operations that could be repeated`, ...rows.warnings.map(describeDiagnostic)].join('. '),
+      [`${log} has no operations that could be repeated`, ...rows.warnings.map(describeAgentCause)].join('. '),
     )
   }
   return rows

@@ -11,7 +11,7 @@ import { fitsInMemory } from '../../shared/objects/amounts.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { parsePattern } from '../../shared/objects/glob.ts'
 import { givenTimeoutMs, onlyRaised, patienceOf } from '../../shared/progress.ts'
-import { type Diagnostic, withDiagnostics } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { devicePath, kindOf } from '../../shared/schemes.ts'
 import { signedBy } from '../../shared/store-options.ts'
@@ -58,7 +58,7 @@ async function validate(
   const { commands, jobs = [], works = [], logs = [], targets } = work
   const ms = patienceOf(work).silenceMs
   const failures: unknown[] = []
-  const warnings: (Diagnostic | null)[] = []
+  const warnings: (AgentCause | null)[] = []
   let fioVersion = ''
   const attempt = async (check: () => unknown): Promise<void> => {
     // Further checks would wait for the same mount.
@@ -132,7 +132,7 @@ async function validate(
   }
   // Deno may hide the size of the memory.
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
-  const result = withDiagnostics({ ...resultSince(startedAt), output: fioVersion }, [...warnings, ...limits])
+  const result = withCauses({ ...resultSince(startedAt), output: fioVersion }, [...warnings, ...limits])
   return failures.length === 0 ? result : failResult(result, joinFailures(failures))
 }
 

@@ -1,7 +1,7 @@
 /** How much data a plan creates and reads. Pure. */
 
 import { transferOf } from '../operations.ts'
-import { type Diagnostic, describeDiagnostic, diagnostic } from '../results/diagnostics.ts'
+import { type AgentCause, causeOf, describeAgentCause } from '../results/causes.ts'
 import { supports } from '../schemes.ts'
 import type { ExecuteWork, ObjectSet, StageWork, TreeSpec, WorkloadOp } from '../types.ts'
 import { collectionsOf } from './collections.ts'
@@ -51,16 +51,16 @@ export function leastMeanBytes(mix: readonly WorkloadOp[], { prepared, trees }: 
 }
 
 /** Null unless a workload reads so little data that it may come from the memory of the host. */
-export function fitsInMemory(work: StageWork, hostBytes: number | null): Diagnostic | null {
+export function fitsInMemory(work: StageWork, hostBytes: number | null): AgentCause | null {
   const bytes = cachedBytes(work)
   if (bytes === 0 || hostBytes === null || bytes > hostBytes) return null
-  return diagnostic('FITS_IN_MEMORY', { size: readable(bytes), memory: readable(hostBytes) })
+  return causeOf('FITS_IN_MEMORY', { size: readable(bytes), memory: readable(hostBytes) })
 }
 
 /** The same as a sentence. */
 export function cacheNote(work: StageWork, hostBytes: number | null): string | null {
   const found = fitsInMemory(work, hostBytes)
-  return found === null ? null : describeDiagnostic(found)
+  return found === null ? null : describeAgentCause(found)
 }
 
 /** Bytes of the prepared objects that a workload reads through the page cache, which nothing empties before. */

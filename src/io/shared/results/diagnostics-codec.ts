@@ -3,19 +3,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import { keepingEachKind } from '../shorten.ts'
 import {
+  type AgentCause,
+  causeOf,
   type Diagnosed,
-  type Diagnostic,
-  describeDiagnostic,
+  describeAgentCause,
   diagnosedWith,
-  diagnostic,
   IO_CAUSES,
   isHarmless,
   isLimit,
-} from './diagnostics.ts'
+} from './causes.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
 
 /** The diagnostics to send. If a program has changed `warnings` or `limits`, its sentences count. */
-export function diagnosticsToSend(result: Diagnosed): readonly Diagnostic[] {
+export function diagnosticsToSend(result: Diagnosed): readonly AgentCause[] {
   const { diagnostics = [] } = result
   const { warnings, limits } = diagnosedWith(diagnostics)
   const isUnchanged = isDeepStrictEqual([warnings, limits], [result.warnings, result.limits])
@@ -31,11 +31,11 @@ export function receivedDiagnostics({ diagnostics, warnings, limits }: Required<
   return diagnosedWith(fitted(isCoded ? diagnostics : ofSentences({ diagnostics: known, warnings, limits })))
 }
 
-function ofSentences({ diagnostics = [], warnings, limits }: Diagnosed): Diagnostic[] {
-  const coded = new Map(diagnostics.map((one) => [describeDiagnostic(one), one]))
+function ofSentences({ diagnostics = [], warnings, limits }: Diagnosed): AgentCause[] {
+  const coded = new Map(diagnostics.map((one) => [describeAgentCause(one), one]))
   return [
-    ...warnings.map((text) => coded.get(text) ?? diagnostic('OTHER_PROBLEM', { text })),
-    ...limits.map((text) => coded.get(text) ?? diagnostic('OTHER_LIMIT', { text })),
+    ...warnings.map((text) => coded.get(text) ?? causeOf('OTHER_PROBLEM', { text })),
+    ...limits.map((text) => coded.get(text) ?? causeOf('OTHER_LIMIT', { text })),
   ]
 }
 
@@ -43,7 +43,7 @@ function ofSentences({ diagnostics = [], warnings, limits }: Diagnosed): Diagnos
  * Cuts diagnostics down to what a peer accepts. Each code stays at least once, so 100 skipped links can't hide a failed cleanup.
  * If there are too many warnings or limits, the last one says how many are missing.
  */
-function fitted(all: readonly Diagnostic[]): Diagnostic[] {
+function fitted(all: readonly AgentCause[]): AgentCause[] {
   const warnings = surplusOf(
     all.filter((one) => !isLimit(one)),
     WARNINGS_MAX,
@@ -56,20 +56,20 @@ function fitted(all: readonly Diagnostic[]): Diagnostic[] {
   if (warnings.length > 0) {
     // Nobody can tell whether a cause that is missing had an excuse.
     const code = warnings.every(isHarmless) ? 'MORE_WARNINGS' : 'OTHER_PROBLEM'
-    kept.push(diagnostic(code, { text: `and ${warnings.length} more` }))
+    kept.push(causeOf(code, { text: `and ${warnings.length} more` }))
   }
-  if (limits.length > 0) kept.push(diagnostic('OTHER_LIMIT', { text: `and ${limits.length} more` }))
+  if (limits.length > 0) kept.push(causeOf('OTHER_LIMIT', { text: `and ${limits.length} more` }))
   return kept
 }
 
-function surplusOf(all: readonly Diagnostic[], max: number): Diagnostic[] {
+function surplusOf(all: readonly AgentCause[], max: number): AgentCause[] {
   if (all.length <= max) return []
 
   const kept = new Set(keepingEachKind(all, max - 1, ({ code }) => code))
   return all.filter((one) => !kept.has(one))
 }
 
-function shortened({ code, values }: Diagnostic): Diagnostic {
+function shortened({ code, values }: AgentCause): AgentCause {
   const entries = Object.entries(values).map(([name, value]) => {
     // JSON has no NaN or Infinity, so these travel as text.
     if (typeof value === 'number') return [name, Number.isFinite(value) ? value : String(value)] as const

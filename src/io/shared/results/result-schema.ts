@@ -191,7 +191,7 @@ export const resultSchema = z.object({
   errorSamples: z.array(z.object({ message: text(1000), count })).max(64),
   /** Why operations failed, the most frequent reason first. Results of format 1 don't say. */
   failures: z.array(failure).max(FAILURES_MAX).default([]),
-  /** What readers of the results must know. Add to it with `withDiagnostics`. Missing if there is nothing. */
+  /** What readers of the results must know. Add to it with `withCauses`. Missing if there is nothing. */
   diagnostics: z
     .array(diagnostic)
     .max(WARNINGS_MAX + LIMITS_MAX)

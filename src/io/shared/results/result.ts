@@ -2,7 +2,7 @@
 
 import { causeCodeOf, codeOf, IoError, messageOf } from '../errors.ts'
 import type { Measuring, StageResult } from '../types.ts'
-import { type Diagnostic, withDiagnostics } from './diagnostics.ts'
+import { type AgentCause, withCauses } from './causes.ts'
 
 const REASON_CHARS_MAX = 2000
 const CODE_CHARS_MAX = 64
@@ -67,13 +67,13 @@ export function failResult(result: StageResult, error: unknown): StageResult {
 /** What a cleanup has deleted besides the objects of its lanes. */
 export interface Removed {
   readonly deleted: number
-  readonly notes?: readonly Diagnostic[]
+  readonly notes?: readonly AgentCause[]
   /** Why something is left. */
   readonly failure?: string | undefined
 }
 
 export function withRemoved(result: StageResult, { deleted, notes = [], failure }: Removed): StageResult {
   const objects = { ...result.objects, deleted: result.objects.deleted + deleted }
-  const cleaned = withDiagnostics({ ...result, objects }, notes)
+  const cleaned = withCauses({ ...result, objects }, notes)
   return failure === undefined ? cleaned : failResult(cleaned, new IoError('CLEANUP_INCOMPLETE', failure))
 }

@@ -1,6 +1,6 @@
 /** `gs://`: Google Cloud Storage. HMAC keys use its XML API through the S3 client, and accounts use its JSON API. */
 
-import { type Diagnostic, diagnostic } from '../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { type Header, withValues } from '../http/checksum.ts'
 import type { Access } from '../http/endpoint.ts'
@@ -94,8 +94,8 @@ class XmlStore extends S3Store {
     return true
   }
 
-  override async createBucket(note: (found: Diagnostic) => void): Promise<void> {
+  override async createBucket(note: (found: AgentCause) => void): Promise<void> {
     await super.createBucket(note)
-    note(diagnostic('SOFT_DELETE', { bucket: `gs://${this.layout.bucket}` }))
+    note(causeOf('SOFT_DELETE', { bucket: `gs://${this.layout.bucket}` }))
   }
 }

@@ -1,7 +1,7 @@
 /** Is a target there, and may this agent do there what the plan wants to do? */
 
 import { causeCodeOf, codeOf, describeOpError, IoError, type IoErrorCode, isRefusal } from '../../shared/errors.ts'
-import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import type { AgentCause } from '../../shared/results/causes.ts'
 import { serviceOf } from '../../shared/schemes.ts'
 import { ObjectRef } from '../types.ts'
 import { BAD_CERTIFICATE } from './certificates.ts'
@@ -64,7 +64,7 @@ function keptBy(error: unknown, isVersion: boolean, read: Promise<void>): KeptPr
 }
 
 /** Creates the bucket if it is missing. One that exists stays as it is, and other problems show when it is used. */
-export async function provideBucket(store: HttpStore, note: (found: Diagnostic) => void): Promise<void> {
+export async function provideBucket(store: HttpStore, note: (found: AgentCause) => void): Promise<void> {
   const isMissing = (error: unknown): boolean => codeOf(error) === 'NOT_FOUND' || causeCodeOf(error) === NOT_A_BUCKET
   if ((await store.glance().catch(isMissing)) !== true) return
   await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () => store.createBucket(note))

@@ -5,7 +5,7 @@ import type { Content } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { Owned } from '../../shared/objects/ownership.ts'
-import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import type { AgentCause } from '../../shared/results/causes.ts'
 import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Store, Verify } from '../types.ts'
@@ -101,7 +101,7 @@ export abstract class HttpStore implements Store {
   /** Replaces the object's tags. */
   abstract tag(ref: ObjectRef, call?: Call): Promise<void>
   /** Also succeeds if another agent was faster. `note` gets what users should know about the new bucket. */
-  abstract createBucket(note: (found: Diagnostic) => void): Promise<void>
+  abstract createBucket(note: (found: AgentCause) => void): Promise<void>
 
   get bucket(): string {
     return this.layout.bucket

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { codeOf } from '../../shared/errors.ts'
 import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } from '../../shared/limits.ts'
 import type { Owned } from '../../shared/objects/ownership.ts'
-import type { Diagnostic } from '../../shared/results/diagnostics.ts'
+import type { AgentCause } from '../../shared/results/causes.ts'
 import type { OpOptions } from '../../shared/types.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/bulk/listing.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
@@ -194,7 +194,7 @@ export class S3Store extends HttpStore {
     }
   }
 
-  async createBucket(_note: (found: Diagnostic) => void): Promise<void> {
+  async createBucket(_note: (found: AgentCause) => void): Promise<void> {
     const { region } = this.#settings
     const place = `<CreateBucketConfiguration ${NAMESPACE}><LocationConstraint>${escapeText(region)}</LocationConstraint></CreateBucketConfiguration>`
     const tolerates = (status: number): boolean => status === 409

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { compareRuns, ResultsSoFar } from '../../../../src/cli/mod.ts'
 import { renderComparison, shownComparison } from '../../../../src/cli/report/mod.ts'
 import type { StageResult } from '../../../../src/io/mod.ts'
-import { diagnostic, withDiagnostics } from '../../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../../../src/io/shared/results/causes.ts'
 import { gets, planOf, summaryOf as summaryOfPlan } from '../../results/runs.ts'
 import { madeUpRun } from '../../samples.ts'
 
@@ -58,9 +58,9 @@ it('says a doubt of several runs once, colours no set-up stage, and shows no abs
   const plan = planOf('name: clean, type: cleanup', 'name: read, type: execute, repeat: 2')
   const limited = (count: number, percent: number) => {
     const { result, ...work } = gets(count)
-    const { warnings, limits, diagnostics } = withDiagnostics<Pick<StageResult, 'warnings' | 'limits' | 'diagnostics'>>(
+    const { warnings, limits, diagnostics } = withCauses<Pick<StageResult, 'warnings' | 'limits' | 'diagnostics'>>(
       { warnings: [], limits: [] },
-      [diagnostic('LANES_IDLE', { percent })],
+      [causeOf('LANES_IDLE', { percent })],
     )
     return { ...work, result: { ...result, warnings, limits, diagnostics: diagnostics ?? [] } }
   }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../../../src/cli/model/mod.ts'
 import { overviewOf } from '../../../../src/cli/report/mod.ts'
 import { lossOf } from '../../../../src/cli/results/diagnosis/host-evidence.ts'
-import { diagnostic, withDiagnostics } from '../../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../../../src/io/shared/results/causes.ts'
 import { statsOf, type Work } from '../../samples.ts'
 import { diagnose, namedInRun } from '../diagnosis/model.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
@@ -52,7 +52,7 @@ describe('a failing gateway', () => {
       { uri: 'gw1', ops: 500, bytes: 0, errors: atFirst },
       { uri: 'gw2', ops: 500, bytes: 0, errors: atSecond, retries: 125 - atSecond },
     ]
-    const retried = withDiagnostics({ warnings: [], limits: [] }, [diagnostic('RETRIED', { count: 125 })])
+    const retried = withCauses({ warnings: [], limits: [] }, [causeOf('RETRIED', { count: 125 })])
     const stats = [{ ...statsOf('get', Array(1000).fill(MS), 4096), errors: atFirst + atSecond }]
     return gets(1000, 1, { ...retried, stats, endpoints, hasEndpointsAlike: true })
   }

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { CpuRoom, NameRequests, Reach, StageResult } from '../../../../src/io/mod.ts'
-import { diagnostic, withDiagnostics } from '../../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../../../src/io/shared/results/causes.ts'
 import { plainResult } from '../../../../src/io/shared/results/result.ts'
 import { statsOf } from '../../samples.ts'
 import { planOf, summaryOf } from '../runs.ts'
@@ -129,7 +129,7 @@ describe('reached_storage', () => {
 })
 
 describe('client_had_room', () => {
-  const busyThread = withDiagnostics({ warnings: [], limits: [] }, [diagnostic('THREAD_BUSY', { percent: 99 })])
+  const busyThread = withCauses({ warnings: [], limits: [] }, [causeOf('THREAD_BUSY', { percent: 99 })])
 
   it.each<[string, Partial<CpuRoom>, RegExp]>([
     ['time to spare', {}, /^held passed .*30 %/],

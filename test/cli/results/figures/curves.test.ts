@@ -1,7 +1,7 @@
 /** The answer of a load curve: its best step within the limit, its knee, how it scales, and its slow hosts. */
 
 import { describe, expect, it } from 'vitest'
-import { diagnostic, withDiagnostics } from '../../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../../../src/io/shared/results/causes.ts'
 import { statsOf, type Work } from '../../samples.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
 
@@ -9,8 +9,8 @@ const READ = 'name: read, type: execute'
 const LIMITED = planOf(
   `${READ}, steps: { io_rate: [100, 200, 400] }, stop_when: { p99_above: 5ms }, expect: { p99_below: 5ms }`,
 )
-const told = (...found: Parameters<typeof withDiagnostics>[1]) => withDiagnostics({ warnings: [], limits: [] }, found)
-const BEHIND = diagnostic('RATE_NOT_REACHED', { reached: 300, planned: 400 })
+const told = (...found: Parameters<typeof withCauses>[1]) => withCauses({ warnings: [], limits: [] }, found)
+const BEHIND = causeOf('RATE_NOT_REACHED', { reached: 300, planned: 400 })
 const failing = (reason: string): Work => ({
   seconds: 1,
   latenciesNs: Array(300).fill(MS),

@@ -28,7 +28,7 @@ import {
   summarize,
   totalOf,
 } from '../../../../src/io/mod.ts'
-import { diagnosedWith } from '../../../../src/io/shared/results/diagnostics.ts'
+import { diagnosedWith } from '../../../../src/io/shared/results/causes.ts'
 import { HISTOGRAM_LENGTH } from '../../../../src/io/shared/results/histogram.ts'
 import { Prng } from '../../../sim/prng.ts'
 import { madeUpRun } from '../../samples.ts'

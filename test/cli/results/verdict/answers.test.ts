@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { exitOf, type RunSummary, summarySchema, verdictWords } from '../../../../src/cli/model/mod.ts'
-import { diagnostic, withDiagnostics } from '../../../../src/io/shared/results/diagnostics.ts'
+import { causeOf, withCauses } from '../../../../src/io/shared/results/causes.ts'
 import { statsOf, type Work } from '../../samples.ts'
 import { type Changes, gets, MS, planOf, summaryOf } from '../runs.ts'
 
@@ -71,14 +71,14 @@ describe('the answer', () => {
 })
 
 describe('the verdict', () => {
-  const told = (found: ReturnType<typeof diagnostic>): Work =>
-    gets(10, 1, withDiagnostics({ warnings: [], limits: [] }, [found]))
+  const told = (found: ReturnType<typeof causeOf>): Work =>
+    gets(10, 1, withCauses({ warnings: [], limits: [] }, [found]))
   const starved = gets(10, 1, { accelerators: { count: 2, busy: 0.5, needed: 0.9 } })
   const failed = { ...gets(10), failed: 'no luck' }
   const cases: readonly (readonly [string, RunSummary['verdict'], number, string, readonly Work[], Changes?])[] = [
     ['completed', 'passed', 0, '', [gets(10)]],
-    ['completed', 'passed', 0, '', [told(diagnostic('RETRIED', { count: 1 }))]],
-    ['completed with problems', 'doubtful', 0, '', [told(diagnostic('STALLED', { seconds: 3 }))]],
+    ['completed', 'passed', 0, '', [told(causeOf('RETRIED', { count: 1 }))]],
+    ['completed with problems', 'doubtful', 0, '', [told(causeOf('STALLED', { seconds: 3 }))]],
     ['completed with problems', 'doubtful', 0, '', [told({ code: 'OF_A_LATER_RELEASE', values: {} })]],
     ['completed with problems', 'doubtful', 0, '', [{ seconds: 1, latenciesNs: [1], failures: { gone: 1 } }]],
     ['completed with problems', 'doubtful', 0, ', until_steady: { window: 2, at_most: 2 }', [gets(100), gets(76)]],

@@ -4,7 +4,7 @@ import { RATE_SHARE_MIN } from '../../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../../engine/meters/unsent.ts'
 import { isOnlyBehind } from '../../../engine/meters/warnings.ts'
 import { type ByteRate, bytesPerSecondOf, missedThroughput } from '../../../shared/rates.ts'
-import { type Diagnostic, diagnostic, withDiagnostics } from '../../../shared/results/diagnostics.ts'
+import { type AgentCause, causeOf, withCauses } from '../../../shared/results/causes.ts'
 import { newSchedule, Schedule } from '../../../shared/schedule.ts'
 import type { StageResult } from '../../../shared/types.ts'
 
@@ -57,7 +57,7 @@ export class Pace {
   }
 
   /** Adds the operations that were due and never sent, in the mix of the others. `waited`: the warning about waits for a lane. */
-  complete(result: StageResult, waited: Diagnostic | null): StageResult {
+  complete(result: StageResult, waited: AgentCause | null): StageResult {
     if (this.#schedule === null || this.#startAt === null) return result
     const untilMs = Math.min(this.#endAt, this.#clock.now()) - this.#startAt
     const due = this.#schedule.backlog(untilMs)
@@ -71,15 +71,15 @@ export class Pace {
     const planned = this.#taken + countOf(due)
     const isShort = this.#taken + measuring.lanes < planned && this.#taken < RATE_SHARE_MIN * planned
     const said = isShort && !isOnlyBehind(result) ? this.#missed(planned, untilMs) : waited
-    return withDiagnostics({ ...result, stats, measuring }, [said])
+    return withCauses({ ...result, stats, measuring }, [said])
   }
 
-  #missed(planned: number, ms: number): Diagnostic {
+  #missed(planned: number, ms: number): AgentCause {
     const rateOf = (count: number): number => Math.round((1000 * count) / ms)
     const rates = { reached: rateOf(this.#taken), planned: rateOf(planned) }
-    if (this.#throughput === undefined) return diagnostic('INTEGRITY_RATE_MISSED', rates)
+    if (this.#throughput === undefined) return causeOf('INTEGRITY_RATE_MISSED', rates)
 
     const moved = (bytesPerSecondOf(this.#throughput) * this.#taken) / planned
-    return diagnostic('INTEGRITY_BYTE_RATE_MISSED', { ...rates, ...missedThroughput(this.#throughput, moved) })
+    return causeOf('INTEGRITY_BYTE_RATE_MISSED', { ...rates, ...missedThroughput(this.#throughput, moved) })
   }
 }

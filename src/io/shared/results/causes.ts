@@ -262,55 +262,52 @@ export const IO_CAUSES = {
 } as const satisfies CauseRows
 
 /** A cause as one agent reports it, in `StageResult.diagnostics`. */
-export interface Diagnostic {
+export interface AgentCause {
   readonly code: string
   readonly values: CauseValues
 }
 
 type IoCode = keyof typeof IO_CAUSES
 
-export function diagnostic<Code extends IoCode>(code: Code, values: ValuesOf<(typeof IO_CAUSES)[Code]>): Diagnostic {
+export function causeOf<Code extends IoCode>(code: Code, values: ValuesOf<(typeof IO_CAUSES)[Code]>): AgentCause {
   return { code, values }
 }
 
 const ROWS: Readonly<Record<string, CauseRow & { readonly text: string }>> = IO_CAUSES
 
 /** The sentence with its advice. */
-export function describeDiagnostic({ code, values }: Diagnostic): string {
+export function describeAgentCause({ code, values }: AgentCause): string {
   const { text = code, advice } = ROWS[code] ?? {}
   return fillIn(advice === undefined ? text : `${text}. ${advice}`, values)
 }
 
-export function isLimit({ code }: Diagnostic): boolean {
+export function isLimit({ code }: AgentCause): boolean {
   return ROWS[code]?.severity === 'limit'
 }
 
 /** Whether it is known to change no verdict. */
-export function isHarmless({ code }: Diagnostic): boolean {
+export function isHarmless({ code }: AgentCause): boolean {
   const row = ROWS[code]
   return row !== undefined && row.checks === undefined
 }
 
 export interface Diagnosed {
-  readonly diagnostics?: readonly Diagnostic[]
+  readonly diagnostics?: readonly AgentCause[]
   readonly warnings: readonly string[]
   readonly limits: readonly string[]
 }
 
 /** The members of a result that show these diagnostics. `warnings` and `limits` are made only here. */
-export function diagnosedWith(diagnostics: readonly Diagnostic[]): Diagnosed {
+export function diagnosedWith(diagnostics: readonly AgentCause[]): Diagnosed {
   return {
     ...(diagnostics.length === 0 ? {} : { diagnostics }),
-    warnings: diagnostics.filter((one) => !isLimit(one)).map(describeDiagnostic),
-    limits: diagnostics.filter(isLimit).map(describeDiagnostic),
+    warnings: diagnostics.filter((one) => !isLimit(one)).map(describeAgentCause),
+    limits: diagnostics.filter(isLimit).map(describeAgentCause),
   }
 }
 
 /** Adds diagnostics to a result, each one once. */
-export function withDiagnostics<Result extends Diagnosed>(
-  result: Result,
-  more: readonly (Diagnostic | null)[],
-): Result {
+export function withCauses<Result extends Diagnosed>(result: Result, more: readonly (AgentCause | null)[]): Result {
   const all = [...(result.diagnostics ?? []), ...more.filter((one) => one !== null)]
   const unique = new Map(all.map((one) => [JSON.stringify([one.code, one.values]), one]))
   return all.length === 0 ? result : { ...result, ...diagnosedWith([...unique.values()]) }
