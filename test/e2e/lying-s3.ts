@@ -25,7 +25,7 @@ export interface Lies {
   refusesQuotes?: boolean
   /** Lists an object this long after its last put, ms. */
   listsAfterMs?: number
-  /** An object that a single delete has removed is back after this time, ms. */
+  /** An object that a single delete has removed is back after this time, ms, unless a newer one has its key. */
   returnsAfterMs?: number
   /** Acknowledges every delete, and keeps the objects whose keys match. */
   keeps?: RegExp
@@ -127,7 +127,7 @@ export class LyingS3 {
     const object = this.objects.get(key)
     const { returnsAfterMs } = this.#lies
     if (object !== undefined && returnsAfterMs !== undefined)
-      this.#returning.add(setTimeout(() => this.objects.set(key, object), returnsAfterMs))
+      this.#returning.add(setTimeout(() => this.objects.set(key, this.objects.get(key) ?? object), returnsAfterMs))
     return this.objects.delete(key)
   }
 

@@ -19,8 +19,10 @@ export function lengthOf(history: History, hits: readonly Hit[]): Length {
   const usualMs = isFixed ? 0 : (1000 * lanes) / rate
   const counting = (ms: number): number => (ms > Math.max(COUNTS.ms, COUNTS.usualTimes * usualMs) ? ms : 0)
 
+  // A consistency stage gives a call up at `op_timeout`. Its store closes the request a little later, while nobody waits for it.
+  const patienceMs = history.stage === 'consistency' ? history.opTimeoutMs : Number.POSITIVE_INFINITY
   // A hang has no tolerance, except for rounding.
-  const hangs = hits.map((hit) => counting(Math.min(hit.untilMs, durationMs) - hit.fromMs) - 1)
+  const hangs = hits.map((hit) => counting(Math.min(hit.untilMs, durationMs, hit.fromMs + patienceMs) - hit.fromMs) - 1)
   const failures = isMeasured(history) ? failingSpans(hits).map((ms) => counting(ms) - TOLERANCE_MS) : []
 
   // A pause lasts from one success to the next, so a load can't measure it more exactly than its operations follow each other.

@@ -287,10 +287,14 @@ export class Leader {
     const agents = [agent]
     for (let more = 1 + random.below(left.length); more > 0; more--)
       agents.splice(random.below(agents.length + 1), 0, ...left.splice(random.below(left.length), 1))
-    return agents.map((name): Seat => ({ agent: name, way: peers.freeWay(name, random.next()) ?? 0 })) as [
-      Seat,
-      ...Seat[],
-    ]
+
+    // Only rounds between different mounts or endpoints count. So in the extra time, each seat takes the way after that of the one before.
+    const firstWay = this.extendedMs > 0 ? random.next() : undefined
+    const seats = agents.map((name, index): Seat => {
+      const wanted = firstWay === undefined ? random.next() : firstWay + index
+      return { agent: name, way: peers.freeWay(name, wanted) ?? 0 }
+    })
+    return seats as [Seat, ...Seat[]]
   }
 
   /** At once if another promise is broken, and otherwise at most once a second. */

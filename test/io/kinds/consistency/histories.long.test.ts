@@ -67,6 +67,13 @@ describe('the extra time', () => {
     },
   )
 
+  it('has only rounds between different mounts', async () => {
+    const played = await play({ ...slow, durationMs: 1, agents: 1, ways: 2, promises: ['read_after_write'] })
+
+    expect(sum(played, 'across')).toBeGreaterThanOrEqual(100)
+    expect(sum(played, 'rounds') - sum(played, 'across')).toBeLessThanOrEqual(1)
+  })
+
   it('has an end', async () => {
     expect((await play({ ...slow, extraMs: 4000 })).ms).toBeCloseTo(5300, -3)
   })
