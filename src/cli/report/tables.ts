@@ -134,7 +134,7 @@ function sourcesOf(of: Measurement): Source[] {
   return [top, ...others, ...namedParts(stages)].map((source, at) => ({ ...source, of, isFirst: at === 0 }))
 }
 
-/** Sections of a fio job, and workload entries with a name. Of several iterations, each value is the median. */
+/** Sections of a fio job, and workload entries with a name. Of several iterations, `max` is the highest, and the rest the median. */
 function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'counts' | 'value'>[] {
   const all = stages.flatMap(({ jobs, ops }) =>
     // A part that did all the work would repeat the rows above.
@@ -147,7 +147,8 @@ function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'count
     counts,
     value: (name) => {
       const values = counts.flatMap((figures) => metricOf(name)?.ofOp?.(figures) ?? [])
-      return values.length === 0 ? null : medianOf(values)
+      if (values.length === 0) return null
+      return metricOf(name)?.takesWorst ? Math.max(...values) : medianOf(values)
     },
   }))
 }

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../../src/cli/plan/mod.ts'
+import { overviewOf, renderOverview } from '../../../../src/cli/report/mod.ts'
 import { statsOf, type Work } from '../../samples.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
 
@@ -66,4 +67,33 @@ it.each([
   ['each_agent: { pause_below: 3s }', 'unknown key'],
 ])('a plan with %s is refused', (limit, why) => {
   expect(() => parsePlan(planOf(`type: execute, expect: { ${limit} }`))).toThrow(why)
+})
+
+it.each([
+  ['expect: { p50_below: 100ms }', 'broken', '300 ms at size 64KiB'],
+  ['expect: { p50_below: 400ms }', 'held', '300 ms at size 64KiB'],
+  ['expect: { ops_above: 50 }', 'held', 'at size 16KiB'],
+  ['expect: { p50_below: 100ms }, stop_when: { p99_above: 200ms }', 'held', 'at size 16KiB'],
+])('with a quick and a slow size, %s is %s', (keys, result, text) => {
+  const sizes = 'workload: [{ op: put, path: x/ }], steps: { size: [16KiB, 64KiB] }'
+
+  expect(checkOf(`${sizes}, ${keys}`, [gets(100, 5), gets(10, 300)])).toMatchObject({
+    result,
+    text: expect.stringContaining(text),
+  })
+})
+
+it('the row of an entry shows the highest latency of all runs', () => {
+  const runWith = (ms: number): Work => {
+    const stats = Object.entries({ log: ms * MS, data: MS }).map(([job, ns]) => ({
+      ...statsOf('get', [ns]),
+      job,
+      seconds: 1,
+    }))
+    return { seconds: 1, result: { stats } }
+  }
+  const plan = planOf(`type: execute, ${workload}, repeat: 3, steps: { concurrency: [1, 2] }`)
+
+  const text = renderOverview(overviewOf(summaryOf(plan, [5, 900, 5, 5, 5, 5].map(runWith))), { width: 160 })
+  expect(text).toMatch(/log: get .* 900 ms/)
 })
