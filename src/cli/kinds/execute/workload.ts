@@ -23,6 +23,7 @@ import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
 import { formatBytes, formatCount, formatSeconds, plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
 import { cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
 import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import {
@@ -208,7 +209,7 @@ function mixOf(op: WorkloadOp, work: ExecuteWork): WorkloadOp[] {
 }
 
 function shareOf(op: WorkloadOp, work: ExecuteWork): number {
-  const weights = mixOf(op, work).reduce((sum, { weight }) => sum + weight, 0)
+  const weights = sum(mixOf(op, work), ({ weight }) => weight)
   return op.weight / Math.max(1, weights)
 }
 
@@ -252,7 +253,17 @@ function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): stri
     for (const [at, { work, agents }] of shares.entries()) {
       const own = work.durationMs === null ? Number.POSITIVE_INFINITY : (work.durationMs + work.warmupMs) / 1000
       // `opsMax` doesn't limit the warm-up.
-      const counted = work.warmupMs > 0 ? null : work.opsMax
+      const opsMax = work.warmupMs > 0 ? null : work.opsMax
+      // Entries with their own lanes take from the same count: two tenants that only put don't put 20 objects each, but 20 in all.
+      const everywhere = work.ops.filter((op) => creates(op) && op.agents === undefined)
+      const counted =
+        opsMax === null
+          ? null
+          : opsMax /
+            Math.max(
+              1,
+              sum(everywhere, (op) => shareOf(op, work)),
+            )
       if (at === 0) seconds += own
       for (const op of work.ops.filter(creates)) {
         const rate = op.rate ?? work.rate
