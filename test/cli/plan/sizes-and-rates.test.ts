@@ -145,3 +145,10 @@ it.each([
 ] as const)('%s is refused with its line', (line, others, message) => {
   expect(() => planOf(line, ...others)).toThrow(new RegExp(`plan.yaml:2:\\d+: .*${message}`))
 })
+
+it('tenants are announced with one count of expected_tasks', () => {
+  const puts = ['a', 'b'].map((name) => `{ op: put, path: ${name}/, size: 1KiB, credentials: [${name}] }`)
+  const plan = parsePlan(`target: s3://bucket/\nstages: [{ type: hybrid, expected_tasks: 20, workload: [${puts}] }]`)
+
+  expect(describePlan(plan, 1).effects.join()).toContain('about 20 objects')
+})

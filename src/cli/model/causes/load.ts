@@ -171,6 +171,20 @@ export const LOAD_CAUSES = {
     merge: 'never',
     text: '"{name}" acted late: the first disturbance came {seconds} s after it had ended',
   },
+  COMMANDS_UNNOTICED: {
+    severity: 'note',
+    text: "The commands didn't disturb the load",
+    advice: 'Make sure that they took effect before the stage ended',
+  },
+  MISSED_BY_SOME_RUNS: {
+    severity: 'note',
+    text: '{missed} of {runs} runs missed "{limit}". The row has their median',
+  },
+  LIMIT_HAS_FEW_OPERATIONS: {
+    severity: 'note',
+    text: '"{limit}" is about one operation in {needed}, but the stage measured only {count}',
+    advice: 'Let it run longer',
+  },
   RECOVERED: {
     shown: 'as_answer',
     severity: 'note',

@@ -1,6 +1,14 @@
 /** Joins runs into one acceptance record with its exit code. src/cli/results/record judges each run that has results. Pure. */
 
-import { exitOf, isRequirement, type Outline, type RunSummary, rowOf, VERDICTS } from '../../model/mod.ts'
+import {
+  describeCause,
+  exitOf,
+  isRequirement,
+  type Outline,
+  type RunSummary,
+  rowOf,
+  VERDICTS,
+} from '../../model/mod.ts'
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
 import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeEnd } from '../causes/plan-end.ts'
@@ -51,6 +59,7 @@ function withoutResults(outline: Outline): JudgedRun {
     stage,
     rows: requirementsOf(stage).map((requirement) => ({ ...requirement, ...notRun })),
     steps: [],
+    remarks: [],
   }))
   return { stages, objections: [], isSound: false }
 }
@@ -148,6 +157,15 @@ function notesOf(summary: RunSummary, judged: JudgedRun): string[] {
   const doubts = judged.stages.flatMap(({ rows }) => rows).flatMap((row) => row.doubts)
   const untold = remarks.filter(({ code }) => !doubts.some((doubt) => rowOf(code)?.explainedBy?.includes(doubt.code)))
 
-  const notes = [noteOnMixedStorage(summary), ...others.map(({ text }) => text), ...untold.map(warningText)]
+  const ofLimits = judged.stages.flatMap((one) =>
+    one.remarks.map((cause) => `${describeCause(cause)} (stage ${one.stage.name})`),
+  )
+
+  const notes = [
+    noteOnMixedStorage(summary),
+    ...others.map(({ text }) => text),
+    ...untold.map(warningText),
+    ...new Set(ofLimits),
+  ]
   return notes.filter((note) => note !== null)
 }

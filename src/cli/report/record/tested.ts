@@ -70,7 +70,12 @@ function describeLoad({ name, iterations }: StageOutline, { stages }: RunSummary
     isTurn ? `once for each ${setting}` : `then with other values of ${setting}`,
   )
 
-  return `${name}: ${[first.description, ...writes, ...time, ...commands, ...steps].join(', ')}`
+  const runs = Math.max(
+    ...iterations.map(({ role, repeat }) => (role === 'answer' && repeat?.word === 'run' ? repeat.number : 1)),
+  )
+  const repeats = runs > 1 ? [`${runs} runs`] : []
+
+  return `${name}: ${[first.description, ...writes, ...time, ...repeats, ...commands, ...steps].join(', ')}`
 }
 
 const SYNCS: Readonly<Record<WriteMode['sync'], string>> = {

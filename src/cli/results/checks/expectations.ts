@@ -61,6 +61,11 @@ export function judgeExpectations(
   return expectations.flatMap((expectation) => judgeLimit(expectation, chosen, gaps))
 }
 
+/** Limits on latency and errors. Nobody expects the full rate from one lane, or from the smallest objects. */
+export function appliesToEachStep({ metric, side }: MetricExpectation): boolean {
+  return side === 'below' && (metric === 'errors' || metricOf(metric)?.unit === 'us')
+}
+
 /** For a step of a curve by itself. Iterations that never ran and agents that failed are causes of its whole stage already. */
 export function judgeLimitAtStep(expectation: MetricExpectation, step: Chosen): Cause[] {
   const gaps: Gaps = { lacking: [], excusedIn: ({ members }) => members }

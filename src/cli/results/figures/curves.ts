@@ -61,6 +61,20 @@ function isAboutBytes({ setting, value }: Point['steps'][number]): boolean {
   return setting === 'size' || setting === 'block_size' || (setting === 'io_rate' && value.endsWith('B/s'))
 }
 
+/**
+ * The answers, and the steps that differ from them only in the size of their objects. A user can choose the best concurrency, but not
+ * the sizes of an application. And at `io_rate: 200MiB/s`, chance decides which size has the highest throughput.
+ */
+export function answersOfEachSize(points: readonly Point[]): Point[] {
+  const withoutSize = ({ part, steps }: Point): string =>
+    JSON.stringify([part, steps.filter(({ setting }) => setting !== 'size')])
+  const hasSize = ({ steps, role }: Point): boolean =>
+    role === 'answer' && steps.some(({ setting }) => setting === 'size')
+
+  const answered = new Set(points.filter(({ isChosen }) => isChosen).map(withoutSize))
+  return points.filter((point) => point.isChosen || (hasSize(point) && answered.has(withoutSize(point))))
+}
+
 /** With `steps: { agents }`, only this many members work, from the first on. Undefined if all do. */
 export function agentsOfStep(steps: AnswerPoint['steps']): number | undefined {
   const step = steps.find(({ setting }) => setting === 'agents')

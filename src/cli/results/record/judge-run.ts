@@ -26,8 +26,9 @@ import {
 } from '../../model/mod.ts'
 import { doubtAboutWrites } from './buffered-writes.ts'
 import { type DirectedDoubt, doubtOf, doubtsAbout, doubtsIn, spoilsRun } from './doubts.ts'
+import { remarksOn } from './remarks.ts'
 import { type Requirement, requirementsOf } from './requirements.ts'
-import { appliesToEachStep, checkOfStep, isAbout, isSearch, type MeasuredPoint, pointsOf } from './steps.ts'
+import { checkOfStep, isAbout, isSearch, type MeasuredPoint, mustMeet, pointsOf } from './steps.ts'
 
 export interface Judged {
   readonly result: Check['result']
@@ -52,6 +53,8 @@ export interface JudgedStage {
   readonly rows: readonly JudgedRow[]
   /** Empty unless the stage is a curve. */
   readonly steps: readonly JudgedStep[]
+  /** About limits that held. */
+  readonly remarks: readonly Cause[]
 }
 
 export interface JudgedRun {
@@ -103,14 +106,24 @@ function judgeStage(facts: StageFacts): JudgedStage {
   const ofSteps = isSearch(stage, points) ? [] : requirements
   const steps = points.filter((point) => isCurve(point.steps)).map((point) => judgeStep(point, ofSteps, facts))
 
-  return { stage, steps, rows: requirements.map((one) => judgeRow(one, steps, facts)) }
+  const rows = requirements.map((one) => judgeRow(one, steps, facts))
+
+  return { stage, steps, rows, remarks: rows.flatMap((row) => remarksOfRow(row, facts)) }
+}
+
+function remarksOfRow({ limit, result }: JudgedRow, { stage, points }: StageFacts): Cause[] {
+  if (limit === null || result !== 'held') return []
+
+  const isListed = !isSearch(stage, points)
+  const judged = points.filter((point) => (point.isChosen ? isAbout(limit, point) : isListed && mustMeet(point, limit)))
+  return judged.flatMap((point) => remarksOn(stage, limit, point))
 }
 
 function judgeStep(point: MeasuredPoint, requirements: readonly Requirement[], facts: StageFacts): JudgedStep {
   const limits = new Map<string, Judged>()
 
   for (const { name, limit } of requirements) {
-    if (limit === null || !appliesToEachStep(limit) || !isAbout(limit, point)) continue
+    if (limit === null || !mustMeet(point, limit)) continue
 
     const check = checkOfStep(facts.stage, limit, point)
     limits.set(name, weigh(check, doubtsAboutLimit(limit, point.results, facts)))

@@ -6,13 +6,12 @@ import {
   checksFrom,
   isCurve,
   type MetricExpectation,
-  metricOf,
   type RunSummary,
   readingIn,
   type StageOutline,
   type StageSummary,
 } from '../../model/mod.ts'
-import { type Chosen, judgeLimitAtStep } from '../checks/expectations.ts'
+import { appliesToEachStep, type Chosen, judgeLimitAtStep } from '../checks/expectations.ts'
 
 /** A point of a stage's answer, with its iterations. */
 export type MeasuredPoint = AnswerPoint & Chosen
@@ -35,15 +34,17 @@ export function isSearch(stage: StageOutline, points: readonly MeasuredPoint[]):
   return points.some(({ steps, ended }) => isCurve(steps) && ended !== '')
 }
 
-/** Limits on latency and errors. Nobody expects the full rate from one lane. */
-export function appliesToEachStep({ metric, side }: MetricExpectation): boolean {
-  return side === 'below' && (metric === 'errors' || metricOf(metric)?.unit === 'us')
-}
-
 /** False for a limit on gets at a step or in a part that has only puts. */
 export function isAbout({ op }: MetricExpectation, { metrics, isWhole }: MeasuredPoint): boolean {
   if (op === null || !isWhole || metrics.length === 0) return true
   return readingIn(metrics, 'errors', op) !== undefined
+}
+
+/** Whether a listed step must meet the limit, even if it isn't the best one. */
+export function mustMeet(step: MeasuredPoint, limit: MetricExpectation): boolean {
+  const limitsItsPauses =
+    limit.metric === 'pause' && limit.side === 'below' && step.all.some((one) => one.watchesPauses)
+  return (appliesToEachStep(limit) || limitsItsPauses) && isAbout(limit, step)
 }
 
 export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {

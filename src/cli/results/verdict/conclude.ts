@@ -16,7 +16,7 @@ import {
   verdictOf,
 } from '../../model/mod.ts'
 import { completeRun } from '../checks/complete.ts'
-import { type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
+import { appliesToEachStep, type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
@@ -24,7 +24,7 @@ import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured
 import { checksOfStage, concernsAnswer } from '../checks/stage-checks.ts'
 import { withinLimit } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
-import { type CurveRules, chooseAmong, type Point } from '../figures/curves.ts'
+import { answersOfEachSize, type CurveRules, chooseAmong, type Point } from '../figures/curves.ts'
 import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
 import { describeUnsteady } from '../figures/steady.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
@@ -107,14 +107,13 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     latency: run.latency,
     excusedIn: run.countsWaiting ? excusedIn : null,
   })
-  const chosen = points.filter(({ isChosen }) => isChosen)
   for (const point of points) addCausesOfPoint(point, stage, run)
 
   // 2. Compare the answer with the limits of the plan.
   const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0)
   const isUnanswered = limited.some((cause) => resultOf(cause) === 'broken')
   const gaps = { lacking, excusedIn, isUnanswered, scaled: scaledIn(stage, points) }
-  const expected = run.isRecorded ? recordedCauses(stage.expect, results) : judgeInto(results, stage, chosen, gaps)
+  const expected = run.isRecorded ? recordedCauses(stage.expect, results) : judgeInto(results, stage, points, gaps)
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.
   const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
@@ -254,10 +253,16 @@ function onlyCleans({ metrics }: StageOutline, { ops }: StageSummary): boolean {
 function judgeInto(
   results: readonly StageSummary[],
   stage: StageOutline,
-  chosen: readonly Point[],
+  points: readonly Point[],
   gaps: Gaps,
 ): Cause[] {
-  const judged = judgeExpectations([...stage.expect, ...(stage.limits ?? []).filter(isNarrow)], chosen, gaps)
+  const chosen = points.filter(({ isChosen }) => isChosen)
+  const mayStop = stage.limit !== undefined || stage.mayStopEarly === true
+  const ofEachSize = mayStop ? chosen : answersOfEachSize(points)
+
+  const judged = [...stage.expect, ...(stage.limits ?? []).filter(isNarrow)].flatMap((limit) =>
+    judgeExpectations([limit], appliesToEachStep(limit) ? ofEachSize : chosen, gaps),
+  )
   for (const result of results)
     result.expectations = judged.filter(({ into }) => into === result).map(({ entry }) => entry)
   return judged.map(({ cause }) => cause)

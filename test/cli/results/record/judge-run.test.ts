@@ -102,3 +102,30 @@ describe('curves', () => {
     expect([isAccepted, runs[0]?.steps.length]).toEqual([true, 4])
   })
 })
+
+describe('notes on limits that held', () => {
+  function notesFor(keys: string, ...works: readonly Work[]) {
+    const { isAccepted, runs } = recordFor(keys, ...works)
+    expect(isAccepted).toBe(true)
+    return runs[0]?.notes.join('\n')
+  }
+
+  it('name the runs that the median hides', () => {
+    const keys = 'repeat: 3, expect: { p99_below: 5ms }'
+
+    expect(notesFor(keys, gets(400), gets(400, 20), gets(400))).toContain('1 of 3 runs missed "p99 below 5 ms"')
+    expect(notesFor(keys, gets(400), gets(400), gets(400))).not.toContain('missed')
+    expect(recordFor(keys, gets(400), gets(400), gets(400)).runs[0]?.tested[0]?.lines.join()).toContain('3 runs')
+  })
+
+  it.each([
+    ['p99_below: 5ms', 99, true],
+    ['p99_below: 5ms', 100, false],
+    ['errors_below: 0.1%', 999, true],
+    ['errors_below: 0%', 10, false],
+    ['ops_above: 1', 10, false],
+  ])('say whether %s needs more than %i operations', (limit, count, isNoted) => {
+    const work = { seconds: 1, result: { stats: [statsOf('get', Array(count).fill(MS))] } }
+    expect(notesFor(`expect: { ${limit} }`, work)?.includes(`measured only ${count}`)).toBe(isNoted)
+  })
+})
