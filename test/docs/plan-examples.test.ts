@@ -16,6 +16,8 @@ it('the examples of the guide to plans have the stages that the page describes',
   const stages = examples.map((text) => parsePlan(text).stages.map(({ type }) => type))
   expect(stages).toEqual([
     ['validation', 'prepare', 'execute', 'custom', 'execute', 'cleanup'],
+    // One step for each size.
+    ['validation', 'prepare', 'execute', 'execute', 'execute', 'cleanup'],
     // At most 25 rounds, then five runs.
     ['validation', 'prepare', ...Array(30).fill('execute')],
   ])
