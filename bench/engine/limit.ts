@@ -13,7 +13,7 @@ import { touchPages } from './pages.ts'
 /** Whether the system permits io_uring. */
 export function hasRing(): boolean {
   const library = native()
-  const lanes = library?.open(2, 16, 1, 8192, 0).length
+  const lanes = library?.open(2, 16, 1, 8192, 0, 0).length
   library?.close()
   return lanes === 2
 }

@@ -1,5 +1,6 @@
 /** Upper bounds for the memory that the engine needs for a stage, on any host. The constants are measured and rounded up. Pure. */
 
+import { mayGetFillers } from '../lanes/fillers.ts'
 import type { LaneWork } from '../lanes/jobs.ts'
 import {
   isLaneWork,
@@ -80,9 +81,11 @@ function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
   const hasFiles = replay == null ? needsRows(work) : replay.target === null || !isRemote(replay.target)
   if (!hasFiles) return 0
   const buffer = Math.ceil((transferBytes(work) + PAGE_BYTES) / LARGE_PAGE_BYTES) * LARGE_PAGE_BYTES
+  const buffers = mayGetFillers(work) ? 2 : 1
   const ops = isWorkload(work) ? Math.max(1, work.ops.length) : 1
   return (
-    WORKER_BYTES + Math.min(mostLanes(work), LANES_MAX) * (hasModule ? buffer + ops * COUNTERS_BYTES : WORKER_BYTES)
+    WORKER_BYTES +
+    Math.min(mostLanes(work), LANES_MAX) * (hasModule ? buffers * buffer + ops * COUNTERS_BYTES : WORKER_BYTES)
   )
 }
 

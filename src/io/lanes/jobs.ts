@@ -134,6 +134,8 @@ export interface KeptFiles {
   readonly folders: number
   /** Threads that lanes share through io_uring; 0: each lane has its own. */
   readonly shared: number
+  /** Each lane has a second thread and buffer for its next contents: see native/filler.h. */
+  readonly hasFillers: boolean
 }
 
 export interface Job {

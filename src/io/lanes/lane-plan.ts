@@ -204,7 +204,12 @@ const ROWS_OF_ALL = 32_768
 const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
 
 /** `threads`: JavaScript threads. `openMax`: how many files the process may have open. */
-export function keptFiles(work: LaneWork, lanes: number, threads: number, openMax = openFilesMax()): KeptFiles {
+export function keptFiles(
+  work: LaneWork,
+  lanes: number,
+  threads: number,
+  openMax = openFilesMax(),
+): Omit<KeptFiles, 'hasFillers'> {
   const left = Math.max(2, openMax - OTHER_FILES - LANE_FILES * lanes)
   const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
   return {

@@ -6,6 +6,7 @@
 enum {
   PARTS_PER_LANE = 4, // lanes take less at once towards the end, so that they finish together
   ROUNDS = 6,
+  PEEKED_ENTRIES_MAX = 32, // their progress is copied for each look
 };
 
 /** See shared/objects/selection.ts. */
@@ -40,7 +41,7 @@ static Int shuffled(Int index, Int count, Int seed) {
 
 Chooser new_chooser(Load *load, Int lane) {
   const Seat *seat = AT(Seat, load, load->seats) + lane;
-  Chooser c = {load, AT(Progress, load, seat->progress), 0, seat->seed};
+  Chooser c = {load, AT(Progress, load, seat->progress), 0, seat->seed, false};
   c.random = random_bits(&c.random);
   for (Int i = 0; i < load->entry_count; i++) c.weights += c.progress[i].weight;
   return c;
@@ -139,12 +140,17 @@ static bool choose_any(Chooser *c, const Entry *e, Row *r) {
   return point(c, r, part, select_in(c, part_at(c, part)));
 }
 
+/** Returns where the cursor was. */
+static Int advance(const Chooser *c, Entry *e, Int turns) {
+  return atomic_fetch_add(&e->cursor, c->only_peeks ? 0 : turns);
+}
+
 /** Takes the next turns of the cursor that all lanes share. */
 static bool take(Chooser *c, Entry *e, Progress *own) {
   Int left = e->turns - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
   if (left <= 0) return false;
   wanted = wanted > e->batch ? e->batch : wanted < 1 ? 1 : wanted;
-  own->first = atomic_fetch_add(&e->cursor, wanted);
+  own->first = advance(c, e, wanted);
   own->count = e->turns - own->first < wanted ? e->turns - own->first : wanted;
   return own->count > 0;
 }
@@ -164,7 +170,7 @@ static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
 static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
   // Outside of epochs, each file is renamed and at once renamed back.
   Int visits = e->kind == RENAME && !e->is_epoch ? 2 : 1;
-  if (RARELY(e->shares_stretch)) own->made = atomic_fetch_add(&e->cursor, 1);
+  if (RARELY(e->shares_stretch)) own->made = advance(c, e, 1);
   if (own->count == 0 || (e->is_epoch && own->made >= own->count)) return false;
 
   Int made = own->made++;
@@ -237,4 +243,14 @@ bool choose(Chooser *c, Row *r) {
     own->weight = 0, own->ran_out = 1;
   }
   return false;
+}
+
+bool peek(const Chooser *c, Row *r) {
+  if (c->load->entry_count > PEEKED_ENTRIES_MAX) return false;
+
+  Progress progress[PEEKED_ENTRIES_MAX];
+  for (Int i = 0; i < c->load->entry_count; i++) progress[i] = c->progress[i];
+
+  Chooser copy = {c->load, progress, c->weights, c->random, true};
+  return choose(&copy, r);
 }

@@ -10,6 +10,7 @@ typedef struct {
   Progress *progress;
   Int weights;
   uint64_t random;
+  bool only_peeks; // it leaves the cursors of all lanes as they are
 } Chooser;
 
 Chooser new_chooser(Load *load, Int lane);
@@ -18,5 +19,7 @@ Chooser new_chooser(Load *load, Int lane);
  * back. False if the lane has nothing left to do.
  */
 bool choose(Chooser *c, Row *r);
+/** What `choose` would give now, without taking it. Another lane may take it first. False if that isn't known. */
+bool peek(const Chooser *c, Row *r);
 
 #endif

@@ -2,9 +2,9 @@
 #include "contents.h"
 #include <string.h>
 
-enum { BLOCK_PAGES = 256, HALVINGS_MAX = 8, KEY_BYTES = 16, FLIP = 0x6d };
+enum { BLOCK_PAGES = 256, HALVINGS_MAX = 8, KEY_BYTES = 16, LINE_KEYS = 4, FLIP = 0x6d };
 
-uint32_t base_page[PAGE / 4];
+_Alignas(64) uint32_t base_page[PAGE / 4];
 
 uint32_t mix(uint32_t h) {
   h = (h ^ (h >> 16)) * 0x85ebca6b;
@@ -86,21 +86,55 @@ static uint32_t word_flips(uint32_t bits) { return ((bits & 15) * 0x204081 & 0x1
 static Words key_flips(uint32_t bits) { return (Words){word_flips(bits), 0, word_flips(bits >> 4), 0}; }
 
 /** `flips`: for the four keys of a line. */
-static void fill_page(char *restrict out, const Contents *c, const Words *flips, uint32_t page) {
-  uint32_t salt = salt_of(page), second = c->place ^ mix(salt), first = mix((c->name ^ salt) + second);
+static inline void write_keys(Words *keys, const Contents *c, const Words *flips, uint32_t page) {
+  uint32_t salt = salt_of(page);
+  uint32_t second = c->place ^ mix(salt);
+  uint32_t first = mix((c->name ^ salt) + second);
   uint32_t third = mix(first + salt);
   Words key = {first, second, third, mix(third ^ second)};
-  Words keys[4] = {key ^ flips[0], key ^ flips[1], key ^ flips[2], key ^ flips[3]};
+
+  for (int i = 0; i < LINE_KEYS; i++) keys[i] = key ^ flips[i];
+}
+
+/** Writes the start of the base page, with each line XORed with `keys`. `bytes` is a multiple of a line. */
+static inline void fill_lines(char *restrict out, const Words *restrict keys, uint32_t bytes) {
   const Words *from = (const Words *)base_page;
-  Words *to = (Words *)out, *end = (Words *)(out + c->filled);
-  // `filled` is a multiple of four keys.
-  for (; to < end; to += 4, from += 4) {
+  Words *end = (Words *)(out + bytes);
+
+  for (Words *to = (Words *)out; to < end; to += LINE_KEYS, from += LINE_KEYS) {
     to[0] = from[0] ^ keys[0];
     to[1] = from[1] ^ keys[1];
     to[2] = from[2] ^ keys[2];
     to[3] = from[3] ^ keys[3];
   }
-  if (c->filled < PAGE) memset(end, 0, PAGE - c->filled);
+}
+
+#ifdef __x86_64__
+typedef uint32_t TwoKeys __attribute__((vector_size(32), aligned(4), may_alias));
+
+/** The same with half as many instructions. */
+__attribute__((target("avx2"))) static void fill_lines_avx2(char *restrict out, const Words *keys, uint32_t bytes) {
+  TwoKeys front = ((const TwoKeys *)keys)[0];
+  TwoKeys back = ((const TwoKeys *)keys)[1];
+  const TwoKeys *from = (const TwoKeys *)base_page;
+  TwoKeys *end = (TwoKeys *)(out + bytes);
+
+  for (TwoKeys *to = (TwoKeys *)out; to < end; to += 2, from += 2) {
+    to[0] = from[0] ^ front;
+    to[1] = from[1] ^ back;
+  }
+}
+#endif
+
+static void fill_page(char *restrict out, const Contents *c, const Words *flips, uint32_t page) {
+  Words keys[LINE_KEYS];
+  write_keys(keys, c, flips, page);
+  if (c->filled < PAGE) memset(out + c->filled, 0, PAGE - c->filled);
+
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx2")) return fill_lines_avx2(out, keys, c->filled);
+#endif
+  fill_lines(out, keys, c->filled);
 }
 
 __attribute__((noinline)) void fill_pages(char *out, Contents c, uint32_t first, uint32_t pages) {

@@ -200,14 +200,28 @@ static int64_t check_device(int fd) {
   return failed ? failed : S_ISBLK(s.stx_mode) ? 0 : NOT_A_FILE;
 }
 
+/** The pages of up to one chunk at `offset`. `f`: the open file of a WRITE row, if the row doesn't know its size. */
+static Piece piece_at(const Files *io, const Row *r, const File *f, uint64_t offset, uint64_t left) {
+  Contents c = contents_of(r, r->form);
+  c.halvings = halvings_for(r->kind == WRITE && r->size < 0 ? f->size : r->size, c.copies);
+  c.variant = r->variant;
+  return (Piece){c, offset / PAGE, up(offset % PAGE + wanted(io, r, left, 0), PAGE) / PAGE};
+}
+
+/** Orders what follows the chunk at `offset`: the next one of the row, or the first one of the next row. */
+__attribute__((noinline)) static void order_next(Files *io, const Row *r, uint64_t offset, uint64_t left) {
+  uint64_t length = wanted(io, r, left, 0);
+  order_piece(io->filler, length < left ? piece_at(io, r, io->current, offset + length, left - length) : io->upcoming);
+}
+
 /** Makes the contents of up to one chunk at `offset`. They begin at `offset` % PAGE in the buffer. */
 static void fill(Files *io, const Row *r, uint64_t offset, uint64_t left) {
-  uint64_t length = wanted(io, r, left, 0);
-  if (length == 0) return;
-  Contents c = contents_of(r, r->form);
-  c.halvings = halvings_for(r->kind == WRITE && r->size < 0 ? io->current->size : r->size, c.copies);
-  c.variant = r->variant;
-  fill_pages(io->buffer, c, offset / PAGE, up(offset % PAGE + length, PAGE) / PAGE);
+  if (left == 0) return;
+  Piece piece = piece_at(io, r, io->current, offset, left);
+
+  bool is_made = RARELY(io->filler) && take_piece(io->filler, piece, &io->buffer);
+  if (RARELY(io->filler)) order_next(io, r, offset, left);
+  if (!is_made) fill_pages(io->buffer, piece.contents, piece.first, piece.pages);
 }
 
 /** The contents of the first chunk are in the buffer, and `done` bytes of it are written. */
@@ -303,6 +317,22 @@ __attribute__((noinline)) static int64_t check_odd_block(Files *io, File *f, Row
   return MISALIGNED;
 }
 
+/** For a row that doesn't know the size of its file. */
+static void pick_block(Row *r, const File *f) {
+  if (r->length > f->size) r->length = f->size;
+  r->offset = (uint64_t)(r->pick * (uint64_t)(f->size / r->length)) * r->length;
+}
+
+Piece first_piece(Files *io, Row *r) {
+  if (r->kind == PUT && !(r->flags & HOLLOW)) return piece_at(io, r, 0, 0, r->size);
+  if (r->kind != WRITE) return (Piece){0};
+
+  const File *f = held_file(io, r);
+  if (r->size < 0 && (!f || f->size == 0)) return (Piece){0};
+  if (r->size < 0) pick_block(r, f);
+  return piece_at(io, r, f, r->offset, r->length);
+}
+
 /** Opens the file of a RANGE or WRITE row unless it is open, and chooses the range if the row doesn't know the size. */
 static int64_t open_block(Files *io, Row *r, const char *name) {
   File *f = io->current = place_of(io, r);
@@ -310,8 +340,7 @@ static int64_t open_block(Files *io, Row *r, const char *name) {
   if (failed) return failed;
   if (RARELY(r->size < 0)) {
     if (f->size == 0) return release(io, f), EMPTY;
-    if (r->length > f->size) r->length = f->size;
-    r->offset = (uint64_t)(r->pick * (uint64_t)(f->size / r->length)) * r->length;
+    pick_block(r, f);
   }
   int64_t ends = (int64_t)r->offset | (int64_t)r->length;
   return MOSTLY(f->unit == 0 || (ends & (f->unit - 1)) == 0) ? 0 : check_odd_block(io, f, r);
@@ -492,7 +521,9 @@ static void prefer_large_pages(Files *io, const Row *r) {
   if (bytes >= 0 && bytes <= PAGE) return;
   io->has_large_pages = true;
   // The page after a block is only used by unaligned writes.
-  madvise(io->buffer, up(io->buffer_bytes - PAGE, LARGE_PAGE), MADV_HUGEPAGE);
+  size_t length = up(io->buffer_bytes - PAGE, LARGE_PAGE);
+  madvise(io->buffer, length, MADV_HUGEPAGE);
+  if (io->filler) madvise(io->filler->spare, length, MADV_HUGEPAGE);
 }
 
 int64_t make_ready(Files *io, Row *r, const char *name) {
@@ -506,6 +537,8 @@ int64_t make_ready(Files *io, Row *r, const char *name) {
     // While files are missing, creating them shows that too. Looking first would take the folder's lock twice, and halve the rate.
     if (r->flags & KEEP && !io->was_missing && is_there(io, r, name)) return KEPT;
     if (!(r->flags & HOLLOW)) fill(io, r, 0, r->size);
+  } else if (RARELY(io->filler)) {
+    order_piece(io->filler, io->upcoming);
   } else return 0;
   return 1;
 }

@@ -2,6 +2,7 @@
 #ifndef FILES_H
 #define FILES_H
 
+#include "filler.h"
 #include "row.h"
 
 /** How a file's `unit` is known. If the system names none, a page fits in any case, and less is tried out when a row needs it. */
@@ -26,12 +27,16 @@ typedef struct {
   bool expects_new; // whether the last file that was put was new
   bool was_missing; // whether the last file that a prepare looked for wasn't there
   double apart;     // time that the current row has spent on contents, ms
+  Filler *filler;   // null if the lane makes all contents itself
+  Piece upcoming;   // what the row after this one will probably write first
 } Files;
 
 /** What offsets of direct I/O must be multiples of; 0 if it isn't supported, -1 if the system doesn't say. */
 int known_unit(int fd);
 /** The open file of a RANGE or WRITE row; null if it isn't open. */
 File *held_file(Files *io, const Row *r);
+/** What a row would write first. It has no pages if the row writes nothing, or if that depends on a file that isn't open. */
+Piece first_piece(Files *io, Row *r);
 /** Does what isn't part of a row's latency, such as making contents. Returns 0, 1 if that took time, KEPT, or a failure. */
 int64_t make_ready(Files *io, Row *r, const char *name);
 /** Performs a row that is ready, and blocks the thread meanwhile. */

@@ -31,7 +31,9 @@ static bool join_load(Lane *l, Load *load, Int index) {
 }
 
 Lane *new_lane(Sizes s, Load *load, Int index) {
-  size_t shared = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME), mapped = shared + s.buffer_bytes + 2 * LARGE_PAGE;
+  size_t shared = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME);
+  size_t buffer_room = ((size_t)s.buffer_bytes + LARGE_PAGE - 1) / LARGE_PAGE * LARGE_PAGE;
+  size_t mapped = shared + LARGE_PAGE + (s.has_filler ? 2 : 1) * buffer_room;
   Lane *l = calloc(1, sizeof(Lane) + (s.files + 1) * sizeof(File));
   if (!l) return 0;
   // One mapping for the rows and the buffer, which is aligned to a large page: lanes start sooner than with two.
@@ -49,10 +51,12 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
     .buffer_bytes = s.buffer_bytes, .held = (File *)(l + 1), .held_count = s.files, .expects_new = true};
   for (uint32_t i = 0; i <= s.files; i++) l->io.held[i].fd = -1;
   if (load && !join_load(l, load, index)) return free_lane(l), (Lane *)0;
+  if (s.has_filler && start_filler(&l->filler, l->io.buffer + buffer_room)) l->io.filler = &l->filler;
   return l;
 }
 
 void free_lane(Lane *l) {
+  if (l->io.filler) dismiss_filler(l->io.filler);
   close_held(&l->io);
   close_folders(&l->folders, true);
   close_tallies(&l->tallies);
@@ -138,17 +142,42 @@ static void pretend(Row *r) {
   r->kind = NOTHING;
 }
 
+/** Gives a row that was chosen what its entry and its part say. */
+static void describe_row(const Load *load, const Entry *e, const Part *p, const Base *b, Row *r) {
+  r->kind = e->kind;
+  r->flags = e->flags | b->flags | p->flags;
+  r->op = e->op;
+  r->owner = -1 - 2 * r->part - (e->kind == WRITE);
+  r->length = e->kind == PUT || (r->size >= 0 && r->size < e->block) ? r->size : e->block;
+  r->offset += p->origin;
+  r->form = AT(Int, load, p->forms)[0];
+}
+
+/** What the lane will probably write first after its current row. */
+__attribute__((noinline)) static Piece foresee(Lane *l) {
+  Row next = {0};
+  if (!peek(&l->chooser, &next)) return (Piece){0};
+
+  const Part *p = AT(Part, l->load, l->load->parts) + next.part;
+  describe_row(l->load, AT(Entry, l->load, l->load->entries) + next.entry, p, base_of(&l->folders, p, next.number), &next);
+  if (next.kind != PUT && next.kind != WRITE) return (Piece){0};
+
+  const File *f = next.kind == WRITE ? held_file(&l->io, &next) : 0;
+  if (f) {
+    next.name = f->name;
+    next.place = f->place;
+  } else if (!name_ahead(&l->folders, p, &next)) return (Piece){0};
+  return first_piece(&l->io, &next);
+}
+
 /** Completes the row that was chosen. Returns 0, 1 if that took time, or a failure. */
 static int64_t aim(Lane *l, const Entry *e, Row *r) {
   const Part *p = AT(Part, l->load, l->load->parts) + r->part;
   const Base *b = base_of(&l->folders, p, r->number);
-  r->kind = e->kind, r->flags = e->flags | b->flags | p->flags, r->op = e->op, r->owner = -1 - 2 * r->part - (e->kind == WRITE);
-  r->length = e->kind == PUT || (r->size >= 0 && r->size < e->block) ? r->size : e->block;
-  r->offset += p->origin;
+  describe_row(l->load, e, p, b, r);
   if (RARELY(r->flags & EXACT) && r->flags & VERIFY) r->variant = p->variant;
   l->endpoint = b->endpoint;
   l->io.forms = AT(Int, l->load, p->forms), l->io.form_count = p->form_count;
-  r->form = l->io.forms[0];
   if (RARELY(!b->path)) {
     pretend(r);
     if (r->size == 0) return 0;
@@ -210,6 +239,7 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
 /** `state`: what `aim` has returned. */
 static void ready_row(Lane *l, Row *r, int64_t state, double *t) {
   if (MOSTLY(state >= 0 && !is_over(l, *t))) {
+    if (RARELY(l->io.filler)) l->io.upcoming = r == &l->own ? foresee(l) : (Piece){0};
     int64_t ready = make_ready(&l->io, r, name_of(l, r));
     if (ready != 0) state = ready;
   }

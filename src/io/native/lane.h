@@ -15,6 +15,7 @@ typedef struct {
   uint32_t files;        // that stay open, a power of two
   uint32_t buffer_bytes; // a multiple of the page size: the largest transfer, and one more page
   double origin;         // see ms_since
+  bool has_filler;       // see filler.h
 } Sizes;
 
 typedef struct {
@@ -37,6 +38,7 @@ typedef struct {
   Int taken_bytes;    // what the current row has taken of it
   double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
+  Filler filler;
 } Lane;
 
 /** `index`: among the lanes of the load. Null if there is no memory. */

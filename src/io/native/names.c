@@ -89,8 +89,10 @@ static void close_folder(Folder *folder) {
 /** Where a file is below its base: in the folder `index` of a tree, or at the start of a listed path. */
 typedef struct { Int index; const char *listed; size_t length; } Dir;
 
-__attribute__((noinline)) static bool open_folder(Folders *f, Folder *into, const Part *p, const Base *b, Dir dir) {
-  char path[PATH_MAX + 2];
+enum { PATH_ROOM = PATH_MAX + 2 };
+
+/** Writes the path of a folder, and the hash of its URI. False if it is too long. */
+static bool name_folder(const Folders *f, const Part *p, const Base *b, Dir dir, char *path, uint32_t *hash) {
   Text t = {path, path + PATH_MAX};
   add(&t, b->path ? text_at(f, b->path) : "");
   const char *below = t.at;
@@ -98,7 +100,13 @@ __attribute__((noinline)) static bool open_folder(Folders *f, Folder *into, cons
   if (dir.listed) add_bytes(&t, dir.listed, dir.length);
   else if (p->depth > 0) add_levels(&t, f, p, dir.index);
   if (t.at > t.end) return false;
-  into->hash = mix(hash_more(hash_more(0x811c9dc5 ^ FOLDER_SEED, text_at(f, b->uri)), below));
+  *hash = mix(hash_more(hash_more(0x811c9dc5 ^ FOLDER_SEED, text_at(f, b->uri)), below));
+  return true;
+}
+
+__attribute__((noinline)) static bool open_folder(Folders *f, Folder *into, const Part *p, const Base *b, Dir dir) {
+  char path[PATH_ROOM];
+  if (!name_folder(f, p, b, dir, path, &into->hash)) return false;
   into->fd = b->path ? open_allowed(f, path) : -1;
   return !b->path || into->fd >= 0;
 }
@@ -142,6 +150,19 @@ int64_t locate(Folders *f, const Part *p, Row *r, char *name) {
     r->place = p->key;
   }
   return !is_held;
+}
+
+bool name_ahead(const Folders *f, const Part *p, Row *r) {
+  const Base *b = base_of(f, p, r->number);
+  char name[NAME];
+  Text t = {name, name + NAME_MAX};
+  Dir dir = write_name(f, p, b, r->number, &t);
+
+  char path[PATH_ROOM];
+  uint32_t hash;
+  if (t.at > t.end || !name_folder(f, p, b, dir, path, &hash)) return false;
+  name_contents(r, name, hash);
+  return true;
 }
 
 void name_rename(const Folders *f, const char *tag, const Row *r, Int turn, bool is_back, char *name) {

@@ -14,6 +14,8 @@ typedef struct { const Load *load; Int lane; Folder *held, *last; bool at_once; 
 const Base *base_of(const Folders *f, const Part *p, Int number);
 /** Writes the name, and sets `folder` and the hashes of the row. Returns 0, 1 if it had to open the folder, or a failure. */
 int64_t locate(Folders *f, const Part *p, Row *r, char *name);
+/** Only sets the hashes of a file, and opens nothing. False if its name is too long. */
+bool name_ahead(const Folders *f, const Part *p, Row *r);
 /** Adds the other name of a rename: `tag`, the lane and `turn`. `is_back`: it comes first. */
 void name_rename(const Folders *f, const char *tag, const Row *r, Int turn, bool is_back, char *name);
 /** Closes the folder of the last row, or all. */

@@ -11,7 +11,7 @@ import { NAME_BYTES } from './rows.ts'
 
 /** See native/module.c. A queue's memory isn't shared for JavaScript, but threads of the module use it too. */
 export interface Native {
-  open(count: number, rows: number, files: number, bufferBytes: number, origin: number): ArrayBuffer[]
+  open(count: number, rows: number, files: number, bufferBytes: number, origin: number, fillers: number): ArrayBuffer[]
   close(): void
   turn(seen: number, ms: number): number
   clock(): number
@@ -73,11 +73,11 @@ const NS_PER_MS = 1e6
 export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
-  const { lanes, rows, files, shared, transferBytes } = sizes
+  const { lanes, rows, files, shared, transferBytes, hasFillers } = sizes
   const origin = library.clock() - performance.now() * NS_PER_MS
   const open = (count: number): RowQueue[] =>
     library
-      .open(count, rows, files, transferBytes + PAGE_BYTES, origin)
+      .open(count, rows, files, transferBytes + PAGE_BYTES, origin, Number(hasFillers))
       .map((memory) => new RowQueue(memory, rows, NAME_BYTES, count > 1))
   const queues: RowQueue[] = []
   // If a ring can't be opened, the remaining lanes get threads of their own.

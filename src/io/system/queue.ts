@@ -166,6 +166,8 @@ export interface LaneSizes {
   readonly transferBytes: number
   /** Threads that lanes share through io_uring; 0: each lane has its own. */
   readonly shared: number
+  /** Each lane has a second thread and buffer for its next contents: see native/filler.h. */
+  readonly hasFillers: boolean
   /** Of each lane with a fixed rate. Only workers need them: the C module has them in its load. */
   readonly schedules?: readonly (SharedSchedule | undefined)[]
 }

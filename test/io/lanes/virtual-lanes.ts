@@ -56,7 +56,7 @@ function jobFor(work: ExecuteWork): Job {
     replay: null,
     accelerators: null,
     unmade: [],
-    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, shared: 0 },
+    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, shared: 0, hasFillers: false },
     opLog: null,
     sentAt: 0,
   }

@@ -167,6 +167,84 @@ static void test_loads(int direct, uint32_t lanes_each) {
   CHECK(o.counted == FILES - 1 && o.told == 1 && !exists("item-49"));
 }
 
+enum { LARGE = 512 << 10 };
+
+/** A lane with a filler that the test drives itself. Its three files have a little more than two chunks each. */
+static Lane *lane_with_filler(Entry entry, Int ops_max) {
+  Example *x = new_load(1, 0, ops_max, 1, &entry);
+  strcpy(x->prefix, "large-");
+  x->part.size = 2 * LARGE + 100;
+  x->part.turns = x->part.count = x->part.end = x->entries[0].turns = 3;
+  x->progress[0][0].period = 1;
+
+  Lane *l = new_lane((Sizes){.rows = ROWS, .files = 4, .buffer_bytes = LARGE + PAGE, .has_filler = true}, &x->load, 0);
+  leave_load(&x->load);
+  l->marks->deadline = INFINITY;
+  resume(l, RUNS);
+  return l;
+}
+
+/** The lane foresees each row, and the file has exactly that row's bytes, whether the filler was in time or not. */
+static void test_filler(Entry entry, Int rows) {
+  static char found[3 * LARGE];
+  Lane *l = lane_with_filler(entry, rows);
+  Piece foreseen = {0};
+  double t = clock_of(l);
+
+  for (Int i = 0; i < rows; i++) {
+    Row *r = next_row(l, &t);
+    CHECK(r && r->result == 0);
+    Piece own = first_piece(&l->io, r);
+    if (i > 0 && l->io.filler) {
+      CHECK(foreseen.first == own.first && foreseen.pages == own.pages);
+      CHECK(memcmp(&foreseen.contents, &own.contents, offsetof(Contents, is_exact)) == 0);
+    }
+    foreseen = l->io.upcoming;
+    CHECK(perform(&l->io, r, l->own_name) == r->length);
+
+    char name[NAME];
+    snprintf(name, sizeof name, "large-%02d", (int)r->number);
+    int fd = openat(folder, name, O_RDONLY);
+    CHECK(__real_pread(fd, found, r->length, r->offset) == r->length && close(fd) == 0);
+    own.contents.is_exact = true;
+    CHECK(find_wrong(found, r->length, r->offset, own.contents, r->size) == -1);
+  }
+  free_lane(l);
+}
+
+/** A piece that differs from the order in any way must not be taken. */
+static void test_wrong_guesses(void) {
+  static char buffers[2][LARGE];
+  Filler f;
+  CHECK(start_filler(&f, buffers[1]));
+  Piece ordered = {.contents = {.name = 1, .place = 2, .copies = 1, .filled = PAGE}, .first = 3, .pages = LARGE / PAGE};
+  Piece asked;
+  Contents *c = &asked.contents;
+  uint32_t *changed[] = {&c->name, &c->place, &c->copies, &c->filled, &c->halvings, &c->variant, &asked.first, &asked.pages, 0};
+  char *buffer = buffers[0];
+
+  for (size_t i = 0; i < sizeof changed / sizeof *changed; i++) {
+    asked = ordered;
+    if (changed[i]) ++*changed[i];
+    order_piece(&f, ordered);
+    while (atomic_load(&f.state) != READY) usleep(100);
+    CHECK(take_piece(&f, asked, &buffer) == !changed[i]);
+  }
+  CHECK(buffer == buffers[1] && find_wrong(buffer, LARGE, 3 * PAGE, ordered.contents, -1) == -1);
+  dismiss_filler(&f);
+}
+
+static void test_fillers(void) {
+  Entry write = {.kind = WRITE, .order = RANDOM, .block = LARGE, .shuffle = -1};
+  test_wrong_guesses();
+  test_filler((Entry){.kind = PUT, .order = ONCE, .shuffle = -1}, 3);
+  test_filler(write, 20);
+
+  atomic_store(&refuses_threads, true);
+  test_filler(write, 2);
+  atomic_store(&refuses_threads, false);
+}
+
 /** Blocks of one file may come through different paths. A wrong bit is still found, wherever it is. */
 static void test_two_writers(uint32_t filled) {
   enum { SIZE = 3 * PAGE, FROM = 1001, TO = 5003 };
@@ -459,6 +537,7 @@ int main(void) {
   test_files(direct);
   test_loads(0, 1);
   test_loads(direct, has_ring() ? 4 : 1);
+  test_fillers();
   test_damage();
   test_two_writers(PAGE);
   test_two_writers(PAGE / 2);

@@ -42,7 +42,7 @@ describe.each<string>(platforms)('what is compiled for %s', (platform) => {
 
 it('threads of the module may end after the JavaScript thread that started them', () => {
   const file = JSON.stringify(made('src/io/native', `linux-${process.arch}`))
-  const thread = `const native = require(${file}); native.open(1, 16, 4, 8192, native.clock())`
+  const thread = `const native = require(${file}); native.open(1, 16, 4, 8192, native.clock(), 0)`
   const script = `
     const { Worker } = require('node:worker_threads')
     const start = (left) => left > 0 && new Worker(${JSON.stringify(thread)}, { eval: true }).on('exit', () => start(left - 1))
@@ -81,7 +81,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'row load maths skew system urgency cache contents tally progress files names choose schedule lane deputy ring threads module'.split(
+    'row load maths skew system urgency cache contents filler tally progress files names choose schedule lane deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`

@@ -1,6 +1,7 @@
 /** What all stages on lanes do: they check their folders, set up their lanes, and start them together. */
 
 import { CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
+import { getsFillers } from '../../lanes/fillers.ts'
 import type { LaneWork } from '../../lanes/jobs.ts'
 import {
   changedFolders,
@@ -169,7 +170,10 @@ export class LaneStage {
       replay: null,
       accelerators: null,
       unmade: [],
-      kept: keptFiles(work, lanes.length, threads.length),
+      kept: {
+        ...keptFiles(work, lanes.length, threads.length),
+        hasFillers: getsFillers(work, this.context, host.cpus),
+      },
       ...own(lanes.length),
     }
     const launched = new Launched(job, seats, threads, opLog)
