@@ -10,6 +10,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'engine', file: 'engine/main.ts', measures: 'the load engine beside fio' },
   { name: 'calibration', file: 'calibration/main.ts', measures: 'the figures beside a storage with known times' },
   { name: 'device', file: 'engine/device.ts', measures: 'a profile of a loop device beside fio; needs root' },
+  { name: 'stream', file: 'engine/stream.ts', measures: 'one lane of large direct writes beside fio' },
   { name: 'javascript', file: 'engine/javascript.ts', measures: "an agent's CPU time beside its lanes" },
   { name: 's3', file: 's3/main.ts', measures: 'CPU time and memory for object storage' },
   { name: 'fio', file: 'fio/main.ts', measures: 'how far apart hosts start a fio job' },

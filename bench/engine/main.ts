@@ -127,9 +127,14 @@ function systemsFor(one: Case, folder: string, limit: string | null): System[] {
 function waysOfFio(one: Case): FioWay[] {
   if (one.kind === 'start' || one.kind === 'folders' || !hasFio()) return []
   const copies = one.kind === 'small' ? one.step === 'create' || one.step === 'read' : one.kind !== 'null'
-  if (!one.direct) return copies ? ['fio', 'fio-align'] : ['fio']
-  if (!hasRing()) return ['fio']
-  return one.threads === 1 ? ['fio', 'fio-uring'] : ['fio', 'fio-uring', 'fio-ring1']
+  const writes = one.kind === 'write' || (one.kind === 'read' && one.writePercent === 100)
+
+  const ways: FioWay[] = ['fio']
+  if (writes) ways.push('fio-refill')
+  if (!one.direct && copies) ways.push('fio-align')
+  if (one.direct && hasRing()) ways.push('fio-uring')
+  if (one.direct && hasRing() && one.threads > 1) ways.push('fio-ring1')
+  return ways
 }
 
 function hasRate(one: Case): boolean {
@@ -232,14 +237,16 @@ function overall(rows: readonly Row[]): string[] {
   )
   const groups = Map.groupBy(ours, ({ system, case: one }) => `${groupOf(one)}, ${system}`)
   return [...groups].map(([name, group]) => {
-    const shares = ['limit', 'fio', 'fio-align', 'fio-uring', 'fio-ring1', 'elbencho', BEST].flatMap((peer) => {
-      const logs = group.flatMap(({ case: one, figures }) => {
-        const own = rows.filter((row) => row.case === one)
-        const other = peer === BEST ? fastestPeer(own) : own.find(({ system }) => system === peer)
-        return other === undefined ? [] : ratiosOf(figures, other.figures, one.unit).map(Math.log)
-      })
-      return logs.length === 0 ? [] : [`${Math.exp(sum(logs) / logs.length).toFixed(2)} of ${peer}`]
-    })
+    const shares = ['limit', 'fio', 'fio-align', 'fio-refill', 'fio-uring', 'fio-ring1', 'elbencho', BEST].flatMap(
+      (peer) => {
+        const logs = group.flatMap(({ case: one, figures }) => {
+          const own = rows.filter((row) => row.case === one)
+          const other = peer === BEST ? fastestPeer(own) : own.find(({ system }) => system === peer)
+          return other === undefined ? [] : ratiosOf(figures, other.figures, one.unit).map(Math.log)
+        })
+        return logs.length === 0 ? [] : [`${Math.exp(sum(logs) / logs.length).toFixed(2)} of ${peer}`]
+      },
+    )
     return `${name}: ${shares.join(', ')}`
   })
 }
