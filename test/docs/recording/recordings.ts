@@ -1,0 +1,148 @@
+/** The runs that the README and the guide show. A page names one with `<!-- recorded: NAME -->` above a block of text. */
+
+import { globSync } from 'node:fs'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
+import { launch } from '../../e2e/browser.ts'
+import { buildExecutable } from '../../e2e/executable.ts'
+import { diagnoseWith, FAULTS } from '../../hosts/faults.ts'
+import { root } from '../pages.ts'
+import { savedPlan } from '../readme.ts'
+import type { Demo } from './demo.ts'
+
+export interface Recording {
+  /** Returns the whole output. */
+  run(demo: Demo): Promise<string>
+  /** What the pages say about this run. An output without it changes no page. */
+  readonly shows: RegExp
+  /** The paragraphs of the excerpt. */
+  readonly paragraphs: readonly RegExp[]
+}
+
+const PASSED = /^PASSED /m
+const ACCEPTED = /^ACCEPTED /m
+const HEADLINES = /size x depth/
+const CHECKS = /^ +[✓✗] /m
+const RECORD_ROWS = /^ +requirement +limit/m
+
+export const RECORDINGS: Readonly<Record<string, Recording>> = {
+  quickstart: {
+    run: (demo) => demo.paceline('run', path.join(root, 'examples/quickstart.yaml'), '--kill', 'leader@mixed'),
+    shows: PASSED,
+    paragraphs: [HEADLINES, /^Killed the leader/m, PASSED],
+  },
+  profile: {
+    run: (demo) => demo.paceline('profile', demo.disk(), '--time', '24s'),
+    shows: PASSED,
+    paragraphs: [HEADLINES, PASSED],
+  },
+  curve: {
+    run: (demo) => runOnReference(demo, 'load.yaml', { ms: 10, slots: 16 }, '--agents', '1'),
+    shows: /at io_rate 1000 per agent[\s\S]*^PASSED /m,
+    paragraphs: [/<- best/, CHECKS, PASSED],
+  },
+  diagnosis: {
+    run: diagnoseSlowPath,
+    shows: /^path /m,
+    paragraphs: [/^ +large reads .* together/m, /^path /m],
+  },
+  failover: {
+    run: failOver,
+    shows: PASSED,
+    paragraphs: [HEADLINES, CHECKS, PASSED],
+  },
+  'kept-promises': {
+    run: async (demo) => demo.paceline('check', 's3://bench/', '--endpoint', await demo.minio()),
+    shows: PASSED,
+    paragraphs: [CHECKS, PASSED],
+  },
+  'broken-promise': {
+    run: (demo) =>
+      demo.paceline('check', ...demo.mounts(), '--promises', 'exclusive_create,range_lock', '--duration', '5s'),
+    shows: /range_lock is broken/,
+    paragraphs: [CHECKS, /^NOT MET /m],
+  },
+  etcd: {
+    run: (demo) => demo.paceline('accept', demo.disk(), '--for', 'etcd'),
+    shows: ACCEPTED,
+    paragraphs: [RECORD_ROWS, ACCEPTED],
+  },
+  contract: {
+    run: (demo) =>
+      demo.paceline('accept', demo.disk(), '--for', demo.save('contract.yaml', savedPlan('contract.yaml'))),
+    shows: /\(1\) It wasn't tested between different hosts or mounts/,
+    paragraphs: [RECORD_ROWS, /^ +\(1\) /m, /^NOT ACCEPTED /m],
+  },
+  'three-agents': {
+    run: (demo) => runOnReference(demo, 'plan.yaml', { ms: 20, bytesPerSecond: 200 * 2 ** 20 }),
+    shows: PASSED,
+    paragraphs: [HEADLINES, PASSED],
+  },
+  objects: {
+    run: (demo) => runOnReference(demo, 'objects.yaml', { ms: 10, putMs: 30 }, '--agents', '1'),
+    shows: PASSED,
+    paragraphs: [/^ +stage +time +op/m, /^Time to first byte/m, PASSED],
+  },
+  large: {
+    run: (demo) => demo.paceline('validate', demo.save('large.yaml', savedPlan('large.yaml')), '--agents', '8'),
+    shows: /^memory: /m,
+    paragraphs: [/^memory: /m],
+  },
+  comparison: {
+    run: (demo) => compareRuns(demo, [100, 130], '--fail-above', '10%'),
+    shows: /^Worse by more/m,
+    paragraphs: [/equal runs vary by/, /^Worse by more/m],
+  },
+  trend: {
+    run: (demo) => compareRuns(demo, [100, 100, 130, 130]),
+    shows: /^Slower since/m,
+    paragraphs: [/^Slower since/m],
+  },
+}
+
+/** Runs a plan of the guide on the reference storage, with at most 200 objects and for at most 10 s. */
+async function runOnReference(demo: Demo, name: string, behavior: Behavior, ...flags: string[]): Promise<string> {
+  const plan = savedPlan(name)
+    .replace(/^target: .*/m, 'target: s3://bucket/')
+    .replace(/^duration: \d\ds/m, 'duration: 10s')
+    .replace('count: 1000', 'count: 200')
+
+  const endpoint = await demo.referenceBucket(behavior)
+  return await demo.paceline('run', demo.save(name, plan), '--endpoint', endpoint, ...flags)
+}
+
+/** `answersMs`: the time that the storage takes for a get, in each run. */
+async function compareRuns(demo: Demo, answersMs: readonly number[], ...flags: string[]): Promise<string> {
+  for (const [at, ms] of answersMs.entries()) {
+    await runOnReference(demo, 'bench.yaml', { ms, putMs: 0 }, '--agents', '1', '--run-id', `night-${at + 1}`)
+  }
+
+  return await demo.paceline('report', '--compare', ...globSync('results/night-*', { cwd: demo.folder }), ...flags)
+}
+
+async function diagnoseSlowPath(): Promise<string> {
+  const fault = FAULTS.find(({ name }) => name === 'path')
+  if (fault === undefined) throw new Error('test/hosts/faults.ts has no fault "path"')
+
+  return (await diagnoseWith(fault, buildExecutable(), [])).text
+}
+
+async function failOver(demo: Demo): Promise<string> {
+  const output = await demo.paceline('run', path.join(root, 'examples/failover.yaml'))
+
+  const report = /^PASSED +(\S+)/m.exec(output)?.[1]
+  if (report !== undefined) await takePictures(path.join(demo.folder, report))
+  return output
+}
+
+async function takePictures(report: string): Promise<void> {
+  await using browser = await launch()
+  const page = await browser.newPage({ viewport: { width: 1240, height: 900 } })
+  await page.goto(pathToFileURL(report).href)
+
+  const chart = page.locator('.chart').first()
+  await chart.locator('canvas').waitFor()
+  await page.screenshot({ path: path.join(root, 'docs/pictures/report.png') })
+  await chart.screenshot({ path: path.join(root, 'docs/pictures/failover.png') })
+}
