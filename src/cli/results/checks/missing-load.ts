@@ -32,15 +32,15 @@ export function missingLoad(iteration: Checked): Cause[] {
   // A loss without an excuse is doubtful by itself, and `--kill` waits for the end of the work.
   const away = [...result.partial, ...result.missing].filter((name) => excused.includes(name) && !killed.includes(name))
   const share = lighterShare(iteration, away)
-  if (share <= bearableShare(iteration)) return []
+  if (share <= bearableShare(iteration, away)) return []
 
   return [causeOf('LOAD_MISSING', { away: away.join(', '), percent: Math.ceil(100 * share) })]
 }
 
 /** For how much of the measured time the load may be lighter, 0..1. */
-function bearableShare({ stage, planned, isChosen }: Checked): number {
+function bearableShare({ result, stage, planned, isChosen }: Checked, away: readonly string[]): number {
   // Nobody does the rest of a replay or an epoch, which may have been its hardest part.
-  if (planned.expectedSeconds === null) return 0
+  if (planned.expectedSeconds === null && !away.every((name) => wasContinued(name, result))) return 0
 
   // This step may only be the best one because the storage could catch up meanwhile.
   if (isChosen && isCurve(planned.steps)) return 0
@@ -50,6 +50,12 @@ function bearableShare({ stage, planned, isChosen }: Checked): number {
 
   // While all hosts restart in turn, one of them is always away. Such a test asks about pauses and data.
   return 1
+}
+
+/** A new process only continues a load with a duration. That of a `time_based` fio job isn't in the outline. */
+function wasContinued(name: string, { agents }: StageSummary): boolean {
+  const processes = agents.find((row) => row.name === name)?.processes ?? []
+  return processes.some(({ fromMs, untilMs, isFinal }) => isFinal && fromMs > 0 && untilMs > fromMs)
 }
 
 function isEasierWithLessLoad({ metric, side, entry, isOfEachAgent }: MetricExpectation): boolean {

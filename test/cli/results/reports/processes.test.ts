@@ -70,17 +70,21 @@ describe('the load that an absent agent leaves out', () => {
   /** Agent a is away between these seconds. At second 0, it has no edition yet. */
   function awayRun(from: number, until: number, stage: string, agents = 3): RunSummary {
     const others = Array.from({ length: agents - 1 }, (_, at) => `b${at}`)
+    const isFio = stage.includes('type: fio')
+    const own = isFio ? { parts: [] } : {}
     const last: Partial<StageSketch> = {
       leader: 'b0',
-      lost: from === 0 ? [] : [['a', worked(0, from)]],
+      lost: from === 0 ? [] : [['a', worked(0, from, own)]],
       works: {
         ...Object.fromEntries(others.map((name) => [name, worked(0, 100)])),
-        ...(until < 100 && { a: worked(until, 100) }),
+        ...(until < 100 && { a: worked(until, 100, own) }),
       },
       excluded: [{ ...restart('a', from), backAt: STARTED_AT + 1000 * until, dueAt: STARTED_AT + 600_000 }],
       returned: ['a'],
     }
-    return summaryOf(planOf(stage), [worked(0, 100)], { agents: ['a', ...others], last })
+    // A fio job lays out its files first.
+    const works = Array(isFio ? 2 : 1).fill(worked(0, 100))
+    return summaryOf(planOf(stage), works, { agents: ['a', ...others], last })
   }
 
   it.each([
@@ -101,6 +105,17 @@ describe('the load that an absent agent leaves out', () => {
   it('is never made up for in a replay', () => {
     const { verdict, checks } = awayRun(80, 100, 'type: replay, log: /log')
     expect([verdict, checks[0]?.text]).toEqual(['doubtful', expect.stringContaining('for 18 % of the time')])
+  })
+
+  it.each([
+    [20, 40, false],
+    [20, 90, true],
+    [80, 100, true],
+  ])('from second %i to %i of a fio job is too much: %s', (from, until, isMissing) => {
+    const job = JSON.stringify('[reader]\nfilename=/data/file\nsize=1m\ntime_based\nruntime=100\n')
+    const { checks } = awayRun(from, until, `type: fio, job: ${job}, ${P99}`)
+
+    expect(checks.flatMap(({ causes }) => causes).some(({ code }) => code === 'LOAD_MISSING')).toBe(isMissing)
   })
 
   it.each([
