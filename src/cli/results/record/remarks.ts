@@ -51,7 +51,8 @@ function tooFewOperations(limit: MetricExpectation, { results }: MeasuredPoint):
 
 /** A seamless failover looks like a command that did nothing. */
 function effectOfCommands({ actions, causes, disturbances = [], windows }: StageSummary): Cause[] {
-  if (actions.length > 0 && windows !== undefined && disturbances.length === 0) return [causeOf('COMMANDS_UNNOTICED', {})]
+  if (actions.length > 0 && windows !== undefined && disturbances.length === 0)
+    return [causeOf('COMMANDS_UNNOTICED', {})]
 
   return causes.filter(({ code }) => code === 'COMMAND_ACTED_LATE')
 }
