@@ -182,8 +182,13 @@ export const LOAD_CAUSES = {
   },
   LIMIT_HAS_FEW_OPERATIONS: {
     severity: 'note',
-    text: '"{limit}" is about one operation in {needed}, but the stage measured only {count}',
-    advice: 'Let it run longer',
+    text: '"{limit}" is about one operation in {needed}, but was judged on only {count}',
+    advice: 'Let the stage run longer',
+  },
+  NAMES_MAY_BE_CACHED: {
+    severity: 'note',
+    text: 'The client may have answered {op} from its cache: this file system does not count what reaches the storage',
+    advice: 'Compare with the counters of the storage',
   },
   RECOVERED: {
     shown: 'as_answer',

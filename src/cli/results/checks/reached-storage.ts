@@ -56,7 +56,8 @@ const bytesOf = ({ ops }: Pick<Agent, 'ops'>, group: 'get' | 'put'): number =>
 
 const countOf = ({ ops }: Pick<Agent, 'ops'>, op: string): number => sum(ops, (one) => (one.op === op ? one.count : 0))
 
-const isOnFileServer = ({ fileSystems }: Reach): boolean => fileSystems.some((one) => fileProtocolOf(one) !== null)
+export const isOnFileServer = ({ fileSystems }: Reach): boolean =>
+  fileSystems.some((one) => fileProtocolOf(one) !== null)
 
 function withReach(stage: StageSummary, agent: Agent, reach: Reach): Cause[] {
   const { on, inMemory, missingMount } = reach

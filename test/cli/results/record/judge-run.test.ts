@@ -126,6 +126,30 @@ describe('notes on limits that held', () => {
     ['ops_above: 1', 10, false],
   ])('say whether %s needs more than %i operations', (limit, count, isNoted) => {
     const work = { seconds: 1, result: { stats: [statsOf('get', Array(count).fill(MS))] } }
-    expect(notesFor(`expect: { ${limit} }`, work)?.includes(`measured only ${count}`)).toBe(isNoted)
+    expect(notesFor(`expect: { ${limit} }`, work)?.includes(`on only ${count}`)).toBe(isNoted)
+  })
+
+  it('count the operations of each run, and of each agent that is judged alone', () => {
+    expect(notesFor('repeat: 3, expect: { p99_below: 5ms }', gets(60), gets(50), gets(60))).toContain('on only 50')
+
+    const ofTwoAgents = (limits: string) => {
+      const plan = planOf(`type: execute, expect: { ${limits} }`)
+      const summary = summaryOf(plan, [[gets(60), gets(70)]], { agents: ['a', 'b'] })
+      const { runs } = recordOf([{ name: 'plan', outline: summary.outline, summary, folder: null, reason: '' }])
+      return runs[0]?.notes.join()
+    }
+    expect(ofTwoAgents('each_agent: { p99_below: 5ms }')).toContain('on only 60')
+    expect(ofTwoAgents('p99_below: 5ms')).not.toContain('on only')
+  })
+
+  it.each([
+    ['files', true],
+    ['objects', false],
+  ] as const)('say whether a cache may have answered stats of %s', (on, isNoted) => {
+    const clean = { inMemory: null, missingMount: null, hollowFile: null }
+    const reach: Reach = { on, reads: 'cached', syncs: 'none', fileSystems: ['ext4'], ...clean }
+    const work = { seconds: 1, result: { stats: [statsOf('stat', Array(200).fill(MS))], reach } }
+
+    expect(notesFor('expect: { ops_above: 100 }', work)?.includes('answered stat from its cache')).toBe(isNoted)
   })
 })
