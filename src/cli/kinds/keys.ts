@@ -78,7 +78,7 @@ export const stepped = {
       gain_below: percentage()
         .optional()
         .describe(
-          'Operations per second grew by less than this over the highest rate before. Steps over size compare their throughput.',
+          'Operations per second grew by less than this over the highest rate before. Steps over size or block_size compare their throughput.',
         ),
     })
     .optional()

@@ -171,6 +171,8 @@ export interface Scene {
   readonly steps: Readonly<Record<string, string>>
   /** Only in a search: the rate of this step, per agent, in the unit of the search. Null while it isn't known. */
   readonly searched?: number | null
+  /** The step may be too much for the storage on purpose. */
+  readonly mayOverload: boolean
   /** Counts runs, rounds or the part's own `times` from 1. */
   readonly number: number
   readonly isSetup: boolean

@@ -46,12 +46,25 @@ describe('steps over the size', () => {
     expect(memoryOf('1GiB')).toBeGreaterThan(memoryOf('1'))
   })
 
-  it('end when the throughput no longer grows', () => {
-    const rule = planOf(PUT, SIZES, 'stop_when: { gain_below: 5% }').stages[1]?.stopWhen ?? expect.fail()
+  it.each([
+    [PUT, SIZES],
+    ['workload: [{ op: read, path: "data/*", block_size: 4KiB }]', 'steps: { block_size: [4KiB, 64KiB] }'],
+  ])('end when the throughput no longer grows: %s', (workload, steps) => {
+    const rule = planOf(workload, steps, 'stop_when: { gain_below: 5% }').stages[1]?.stopWhen ?? expect.fail()
     const step = (opsPerSecond: number, meanBytes: number) => ({ opsPerSecond, meanBytes, p99Ns: 1 })
     expect(reasonToStop(rule, [step(1000, 4), step(100, 64)])).toBeNull()
     expect(reasonToStop(rule, [step(1000, 4), step(50, 64)])).toMatch(/^the throughput fell by 20/)
   })
+})
+
+it.each([
+  [[], undefined],
+  [['stop_when: { gain_below: 5% }'], undefined],
+  [['stop_when: { p99_above: 5ms }'], true],
+  [['stop_when: { p99_above: 5ms }', 'error_handling: { max_error_share: 0.2 }'], undefined],
+])('listed rates with %j may overload the storage: %s', (lines, mayOverload) => {
+  const work = planOf(PUT, 'steps: { io_rate: [10, 1000] }', ...lines).stages[1]?.workFor('a') as ExecuteWork
+  expect(work.mayOverload).toBe(mayOverload)
 })
 
 describe('a rate in bytes', () => {

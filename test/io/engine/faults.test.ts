@@ -84,6 +84,12 @@ describe('storage that misbehaves', () => {
       reason: `${share} % of all operations failed; max_error_share allows 10 %: does not exist (ENOENT)`,
       failures: [{ op: 'get', reason: 'does not exist (ENOENT)', count: errors }],
     })
+
+    // In a load curve, only the results of all steps show whether an overload explains the errors.
+    const step = await runStage(engine, { ...gets(0.1), mayOverload: true })
+    expect(step.status).toBe('ok')
+    expect(JSON.stringify(step)).toContain('ERROR_SHARE_EXCEEDED')
+
     expect((await runStage(engine, gets(0.5))).status).toBe('ok')
     expect((await runStage(engine, gets())).status).toBe('ok')
   })

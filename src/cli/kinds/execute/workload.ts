@@ -163,6 +163,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: rateIn(on, written.io_rate),
     ...(on.searched === undefined ? {} : { errorShareMax: SEARCH_ERROR_SHARE_MAX }),
+    ...(on.mayOverload ? { mayOverload: true } : {}),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
   }

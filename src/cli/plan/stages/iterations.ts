@@ -50,6 +50,8 @@ export interface Repeats extends Omit<Turns, 'values'> {
   /** The first one changes from step to step of a curve. With a second one, there is a curve for each of its values. */
   readonly settings: readonly { readonly setting: string; readonly values: readonly string[]; readonly isTurn?: true }[]
   readonly stopWhen: StopRule | null
+  /** Its listed steps go on until the load is too much for the storage. */
+  readonly mayOverload: boolean
   readonly rounds: { readonly count: number; readonly ms: number; readonly steady: SteadyRule } | null
   readonly runs: number | null
 }
@@ -157,9 +159,16 @@ export function readRepeats(
     ...ofAgents,
     settings,
     stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written, settings[0]?.setting),
+    mayOverload: mayOverload(written, at),
     rounds: readRounds(written, at),
     runs,
   }
+}
+
+/** A `max_error_share` that the plan writes applies to overloaded steps too. A search has its own share. */
+function mayOverload({ steps, stop_when: rule }: WrittenRepeats, { source }: Reading): boolean {
+  if (steps?.io_rate === 'auto') return false
+  return rule?.p99_above !== undefined && !source.has(['error_handling', 'max_error_share'])
 }
 
 /** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
@@ -172,7 +181,7 @@ function axisRank(setting: string): number {
 /** `axis`: the setting that changes along a curve. */
 function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats, axis: string | undefined): StopRule | null {
   const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
-  if (own !== undefined && axis === 'size') return { ...own, gainsBytes: true }
+  if (own !== undefined && (axis === 'size' || axis === 'block_size')) return { ...own, gainsBytes: true }
   if (steps?.accelerators === 'auto') return { ...(own ?? NEVER), busyBelow: pace?.needed ?? 0 }
   return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
 }

@@ -113,6 +113,7 @@ export class Schedule {
       place: { ...place, ...endpointOf(stage, steps) },
       steps: bySetting(steps),
       ...(stage.repeats.stopWhen?.searchFrom === undefined ? {} : { searched: rate ?? null }),
+      mayOverload: stage.repeats.mayOverload,
       number: repeat?.number ?? 1,
       isSetup: role === 'setup',
       durationMs,

@@ -178,7 +178,7 @@ function excuseIteration(
   run: Run,
 ): Checked & Pick<RunSummary, 'disturbances'> {
   const losses = lossesIn(result, run.losses)
-  const overload = overloadOf(result, points)
+  const overload = overloadOf(result, stage, points)
   const given: Circumstances = { ...losses, limits, isOverloaded: overload !== undefined }
 
   const hasFigures = points.some(({ sequences }) => sequences.includes(result.sequence))
@@ -208,19 +208,34 @@ function excuseIteration(
 }
 
 /** Undefined unless the iteration belongs to a step outside the limit of its curve. */
-function overloadOf(result: StageSummary, points: readonly Point[]): Checked['overload'] {
+function overloadOf(result: StageSummary, stage: StageOutline, points: readonly Point[]): Checked['overload'] {
   const chosen = points.filter(({ isChosen }) => isChosen)
   const outside = points.filter((point) => point.outside !== undefined)
   const own = outside.find(({ all }) => all.includes(result))
   // Without an answer, the causes of such steps say why there is none.
   if (own === undefined || chosen.length === 0) return undefined
 
+  // If 100 ops/s get "busy" answers and 1,000 get none, the load wasn't the reason. A search measures such a step again.
+  if (result.failures.length > 0 && !stage.limit?.isSearch && !followsStepsWithin(own, points)) return undefined
+
   const isBound = chosen.some((answer) => {
-    const curve = outside.filter((one) => one.part === answer.part && one.steps[1]?.value === answer.steps[1]?.value)
+    const curve = outside.filter((one) => isOnSameCurve(one, answer))
     const next = curve.find((one) => points.indexOf(one) > points.indexOf(answer))
     return own === next || own === curve.at(-1)
   })
   return { isBound }
+}
+
+/** Whether its curve has steps within the limit, and all of them come before it. */
+function followsStepsWithin(step: Point, points: readonly Point[]): boolean {
+  const lastWithin = points.findLastIndex(
+    (one) => isOnSameCurve(one, step) && one.role === 'answer' && one.isWhole && one.outside === undefined,
+  )
+  return lastWithin >= 0 && lastWithin < points.indexOf(step)
+}
+
+function isOnSameCurve(a: Point, b: Point): boolean {
+  return a.part === b.part && a.steps[1]?.value === b.steps[1]?.value
 }
 
 function scaledIn({ iterations }: StageOutline, points: readonly Point[]): Scaled[] {

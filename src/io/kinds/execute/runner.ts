@@ -303,8 +303,8 @@ class Workload {
     let result = withCauses({ ...watched, ...(verifies ? { verified } : {}) }, loadWarnings(launched, watched, halves))
     result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)
-    // A part of a load may have more errors than the whole. Then, as after faults, the results of all agents decide.
-    const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true
+    // A part of a load may have more errors than the whole. Then, as after faults and overloads, the results of all agents decide.
+    const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true || work.mayOverload === true
     // A stage that allows no error at all lacks work after one.
     if (tooMany !== null && isJudgedLater && work.errorShareMax) {
       // Results judge by this value, so 0.25 must not become 0.3. Only the noise of the multiplication goes.

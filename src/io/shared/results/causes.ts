@@ -48,7 +48,7 @@ export const IO_CAUSES = {
     result: 'broken',
     verdict: 'failed',
     tells: 'errors',
-    text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault',
+    text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault, or for the overload at the end of a load curve',
   },
   LANES_ABANDONED: { ...missing, text: '{count} lanes hang in an operation and were abandoned' },
   SHARE_UNFINISHED: {
@@ -120,6 +120,7 @@ export const IO_CAUSES = {
     result: 'broken',
     tells: 'pause',
     text: '{operations}',
+    when: 'Operations ended long after the time of the stage was over',
   },
   RETRIED: {
     severity: 'warning',
@@ -255,7 +256,7 @@ export const IO_CAUSES = {
   MORE_WARNINGS: { severity: 'note', when: 'A report has no room for all warnings of its agent', text: '{text}' },
 
   // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
-  OTHER_PROBLEM: { ...missing, text: '{text}' },
+  OTHER_PROBLEM: { ...missing, text: '{text}', when: 'A problem that has only a sentence, and no code of its own' },
   OTHER_LIMIT: { ...limit, shown: 'for_run', text: '{text}' },
 
   ...KIND_CAUSES,

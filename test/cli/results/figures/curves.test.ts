@@ -54,6 +54,19 @@ describe('a curve with a limit', () => {
     expect(summaryOf(LIMITED, [gets(100), gets(200), failing('no space (ENOSPC)')]).verdict).toBe('doubtful')
   })
 
+  it('is doubtful if a lighter step than the answer got "busy" answers', () => {
+    expect(summaryOf(LIMITED, [gets(100), failing('503 SlowDown'), gets(400)]).verdict).toBe('doubtful')
+  })
+
+  it.each([
+    ['503 SlowDown', 2, 'passed'],
+    ['503 SlowDown', 0, 'failed'],
+    ['no space (ENOSPC)', 2, 'failed'],
+  ])('with too many errors "%s" in step %i has %s', (reason, at, verdict) => {
+    const tooMany = { ...failing(reason), result: told(causeOf('ERROR_SHARE_EXCEEDED', { percent: 10 })) }
+    expect(summaryOf(LIMITED, [gets(100), gets(200), gets(400)].with(at, tooMany)).verdict).toBe(verdict)
+  })
+
   const busy = (waited: { waitedMs?: number } = {}) => ({
     room: { cpus: 2, hostCpus: 2, busy: 1, quota: null, throttled: 0, ...waited },
   })
