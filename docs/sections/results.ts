@@ -76,8 +76,7 @@ const FAMILIES: Readonly<Record<string, string>> = { expect: 'a key of `expect`'
 /** The table of causes, by their checks. */
 export function causesTable(): string {
   const rows = Object.entries(CAUSES).map(([code, row]) => {
-    // The check and the result already say what is unknown.
-    const meaning = withNames(row.when ?? String(row.text)).replace(/^It is unknown whether .*?, because /, '')
+    const meaning = withNames(row.when ?? String(row.text))
     return { title: titleOf(row), cells: [`\`${code}\``, marksOf(code, row).join('; '), meaning] }
   })
   return titledLists(rows.sort((a, b) => Number(a.title > b.title) - Number(a.title < b.title)))

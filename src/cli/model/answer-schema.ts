@@ -102,7 +102,7 @@ export const answerSchema = z.object({
   points: z
     .array(pointSchema)
     .describe(
-      'metrics of each step and part, from the iterations in `counted`; `metrics` comes from those with `isChosen`, and is the worst of steps with `isTurn`. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
+      'one for each step and part, so three for `concurrency: [1, 8, 64]`. `counted` lists the iterations that its metrics come from. `isChosen` marks the points that give the answer: the best step of a curve, or all turns (`isTurn`), of which the worst counts. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
     ),
 })
 

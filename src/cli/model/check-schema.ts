@@ -25,7 +25,7 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
     .enum(['fault', 'kill', 'return', 'overload', 'no_answer'])
     .optional()
     .describe(
-      'why no check counts it: it is the result of a `fault` that you asked for, of a `kill`, of a `return` within `rejoin`, or of the `overload` of a step; or it is about figures that are `no_answer`',
+      "why no check counts it: it is the result of a `fault` that you asked for, of a `kill`, of a `return` within `rejoin`, or of the `overload` of a step. `no_answer` means that the iteration doesn't give the answer of its stage, such as a set-up, or a step outside the limit of its curve",
     ),
 })
 

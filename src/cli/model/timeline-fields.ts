@@ -77,7 +77,7 @@ export const timelineFields = {
     })
     .optional()
     .describe(
-      'if processes were lost in its load: the longest pause that their loss may hide, or null if that is unknown. `ops` is empty, because their work is in the totals; in format 5, it has their operations',
+      'only if processes were lost in its load. Its `mayHideMs` is the longest pause that their loss may hide, or null if that is unknown. Its `ops` lists their operations in format 5, and is empty in format 6, where the totals include them',
     ),
 }
 

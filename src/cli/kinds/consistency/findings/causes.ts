@@ -30,7 +30,11 @@ export const causes = {
     when: 'No round broke it, but it had too few rounds of some kind',
   },
   NAMED_PROMISE_UNCHECKED: { ...open, verdict: 'not_met', when: 'It is unchecked, and the plan names it' },
-  PROMISE_NOT_MADE: { ...open, verdict: 'doubtful', when: 'No round broke it, but such a mount is known to' },
+  PROMISE_NOT_MADE: {
+    ...open,
+    verdict: 'doubtful',
+    when: 'No round broke the promise, but this kind of mount is known to break it',
+  },
   PROMISE_NOT_RETESTED: { ...untested, verdict: 'doubtful', when: 'No round was contested after the last fault' },
   NAMED_PROMISE_NOT_RETESTED: { ...untested, verdict: 'not_met', when: 'The same, for a promise that the plan names' },
   ALL_PROMISES_UNCHECKED: { ...open, verdict: 'failed', when: 'No promise of the stage could be checked' },
