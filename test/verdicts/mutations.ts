@@ -55,7 +55,7 @@ export const mutations: readonly VerdictMutation[] = [
   ),
   bug(
     'a pause is measured at a quarter of its length',
-    'execute: heals too slowly',
+    'execute: faults in a row',
     'io/shared/results/pauses.ts',
     'ms: Math.round(pause.ms)',
     'ms: Math.round(pause.ms / 4)',
