@@ -84,6 +84,14 @@ class PlanEngine implements AgentEngine {
     return armed.then((stage) => ({ ...stage, run: (options) => withEditions(options, stage.run) }))
   }
 
+  async loadAfterMs(work: StageWork, context: StageContext): Promise<number> {
+    const runner = runnerOf(work)
+    if (runner.loadAfterMs === undefined) return 0
+
+    await this.#runtime.handover.catchUp(context, this.#runtime.closing)
+    return runner.loadAfterMs(work, context, this.#runtime)
+  }
+
   /** After a restart, the other agents say what the former processes have found and written. */
   async #catchUp(context: StageContext): Promise<void> {
     if (this.#hasCaughtUp || (this.#past.length === 0 && context.lateByMs === undefined)) return

@@ -5,6 +5,8 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
+import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { reportOf } from '../../src/cli/report/data.ts'
 import { readHeard, readResults } from '../../src/cli/results/mod.ts'
@@ -144,4 +146,50 @@ it('finds the one write of a killed process that the storage has lost', async ()
   const { code, summary, output } = await roll(cluster, 'type: integrity, objects: 4, size: 4KiB', loseOneOf)
   expect([code, summary.verdict], output).toEqual([8, 'data_lost'])
   expect(summary.stages.at(-1)?.integrity).toMatchObject({ lost: 1, corrupt: 0, unchecked: 0 })
+}, 240_000)
+
+it('a restart finds the start of an integrity load that its cold objects have delayed', async () => {
+  await using cluster = await Cluster.create()
+  // Only the first processes of b and c are slow: their 60 cold objects take 9 s. Names begin with writer, lane and slot.
+  const service = new Service({ ms: 300, only: '^put .*/[bc]\\.[23]\\.' })
+  const bucket = await startBucket(service)
+  onTestFinished(bucket.close)
+  const options = {
+    args: ['--allow', 's3://bucket/'],
+    env: { ...BUCKET_ENVIRONMENT, AWS_ENDPOINT_URL: bucket.endpoint },
+  }
+  const plan = `
+target: s3://bucket/
+concurrency: 4
+barrier: { type: majority, rejoin: 2m }
+stages:
+  - { name: long, type: integrity, duration: ${SECONDS}s, objects: 60, size: 4KiB, io_rate: 20, expect: { pause_below: 30s } }
+`
+  const untilWritten = (pattern: RegExp) =>
+    vi.waitUntil(() => [...service.objects.keys()].some((key) => pattern.test(key)), WAIT_MS)
+  const restart = async (name: string): Promise<void> => {
+    cluster.peers.get(name)?.kill('SIGKILL')
+    await cluster.peers.get(name)?.ended
+    cluster.start(name, options)
+    await cluster.until(`${name} is back`, () => cluster.of('plan.accepted', name).length === 2, WAIT_MS)
+  }
+  for (const name of THREE) cluster.start(name, options)
+  await cluster.met(THREE, WAIT_MS)
+  const submit = await cluster.submit(plan, ['--agents', '3'])
+
+  // Agent a is lost 2 s into the cold writes, and b early in the load. Lanes 0 and 1 are hot, 2 and 3 cold.
+  await untilWritten(/\/b\.2\.6\./)
+  await restart('a')
+  await untilWritten(/\/b\.0\.9\./)
+  await restart('b')
+
+  expect((await submit.ended).code, submit.stdout + submit.stderr).toBe(0)
+  const summary = (await cluster.summary()) as unknown as RunSummary
+  expectPassed(summary, ['rate_reached'])
+
+  const [load] = summary.stages
+  const ends = load?.agents.map(({ endedAt, offsetMs }) => endedAt + offsetMs) ?? []
+  expect(load?.unseen).toEqual([])
+  expect(ends).toHaveLength(3)
+  expect(Math.max(...ends) - Math.min(...ends)).toBeLessThan(3000)
 }, 240_000)

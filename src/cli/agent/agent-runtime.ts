@@ -233,6 +233,16 @@ export class AgentRuntime {
     return prepared?.plan.stages[sequence - 1]?.waitsUntilArmed === true && this.reasonToSkip(sequence) === undefined
   }
 
+  /** For the stage in which this process is admitted: how long after its start the load began, ms. Infinite if it hasn't yet. */
+  async loadAfterMs(sequence: number, members: readonly Member[]): Promise<number> {
+    if (this.reasonToSkip(sequence) !== undefined) return 0
+
+    const { plan, engine } = await this.#prepared
+    await this.#recalled
+    const { work, context } = this.#partIn(plan, sequence, members, this.#incarnations)
+    return await engine.loadAfterMs(work, context)
+  }
+
   /** Names of the commands that the submitter runs during the stage. */
   async submitterCommands(sequence: number): Promise<string[]> {
     const prepared = await this.#prepared.catch(() => null)

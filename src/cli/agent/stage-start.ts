@@ -20,7 +20,7 @@ export interface Start {
   readonly startAt: number
   /** Leader's clock minus the own one, as used to compute it. */
   readonly offsetMs: number
-  /** Only in the stage in which this process was admitted: how long it has run at `startAt`. */
+  /** Only in the stage in which this process was admitted: how long its load has run at `startAt`. */
   readonly lateByMs?: number
 }
 
@@ -68,9 +68,14 @@ async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
     return { startAt, offsetMs, lateByMs: startAt - common.startAt }
   }
 
-  await runtime.arm(sequence, members, byMs).catch(() => {})
+  // If the others wrote their first objects for 20 s, a process that enters at second 50 is only 30 s late for the load.
+  // What fails here also fails the arming, and the stage then says why.
+  const loadAfterMs = await runtime.loadAfterMs(sequence, members).catch(() => 0)
+  const lateAfter = (delayMs: number): number => Math.max(0, byMs + delayMs - loadAfterMs)
+
+  await runtime.arm(sequence, members, lateAfter(0)).catch(() => {})
   const delayMs = now() > event.startAt ? now() + ARM_AGAIN_MS - event.startAt : 0
-  return { startAt: event.startAt + delayMs, offsetMs, lateByMs: byMs + delayMs }
+  return { startAt: event.startAt + delayMs, offsetMs, lateByMs: lateAfter(delayMs) }
 }
 
 /** Finishes the arming, and waits for the other agents. Null if the stage has failed or was cancelled: it then waits for nobody. */

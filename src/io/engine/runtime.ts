@@ -64,6 +64,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
   takeUp?(work: Work, lateByMs: number): Work | null
+  /** For a kind whose load begins later than its stage. See `AgentEngine.loadAfterMs`; the other agents' states have arrived. Default: 0. */
+  loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
   /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
   mountWaitMs?(work: Work, lateByMs?: number): number | null
   /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */

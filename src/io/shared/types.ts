@@ -334,7 +334,7 @@ export interface StageContext {
   /** The same for the members' present processes, by name. For a PastStage: when it began. Default for a missing name: 0. */
   readonly incarnations?: Readonly<Record<string, number>>
   /**
-   * Only for a process that enters a running stage: the time from the stage's start until the `startAt` of `run`, ms. `agents` are
+   * Only for a process that enters a running stage: the time from the start of its load until the `startAt` of `run`, ms. `agents` are
    * then those that began the stage, and `recall` gets the stages before it. The engine shortens warm-up and duration, and starts
    * no command of `during` whose time has passed. Times in progress and result stay on the stage's clock, so `startedAt` is this
    * much before the real start; `seconds` is what was measured. A prepare, an audit and a cleanup are done again. Work that can't be
@@ -499,4 +499,9 @@ export interface Engine {
 export interface AgentEngine extends Engine {
   /** For an agent that comes back: the next `arm` first learns what these stages have left. */
   recall(stages: readonly PastStage[]): void
+  /**
+   * For an agent that comes back: how long after the start of the running stage its load began, ms. Infinite if it hasn't yet. That
+   * time doesn't count for `lateByMs`. Only ask once the other agents hear this process.
+   */
+  loadAfterMs(work: StageWork, context: StageContext): Promise<number>
 }

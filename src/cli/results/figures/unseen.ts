@@ -21,7 +21,9 @@ export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
   const eventful = members.filter((name) => !byAgent.get(name)?.some(isFinal))
   if (eventful.length === 0) return {}
 
-  const starts = processes.map(({ result, offsetMs }) => result.startedAt + offsetMs)
+  // A process that was lost before its load doesn't know when that began.
+  const begun = processes.filter((one) => !isBeforeLoad(one))
+  const starts = (begun.length > 0 ? begun : processes).map(({ result, offsetMs }) => result.startedAt + offsetMs)
   // Losses have the time of the deciding leader, and that may not be the one with which the agents compared their clocks.
   const leaderOffsetMs = byAgent.get(decision.leader)?.[0]?.offsetMs ?? 0
   const load: Load = {
@@ -33,6 +35,11 @@ export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
     return unseenOf(byAgent.get(agent) ?? [], losses, load).map((one) => ({ agent, ...one }))
   })
   return { unseen }
+}
+
+/** An edition of a warm-up has no measured time either, but it looks for pauses. */
+function isBeforeLoad({ result }: AgentStage): boolean {
+  return result.soFar !== undefined && result.seconds === 0 && result.pauses === undefined
 }
 
 function isLoss(reason: Exclusion['reason']): boolean {

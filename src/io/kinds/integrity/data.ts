@@ -157,6 +157,8 @@ export const ledgerSchema = z.object({
   at: time,
   /** When the writer began, by the same clock. */
   since: time.exactOptional(),
+  /** How long after the start of the stage the writer's load began, ms. Missing before that, and for a writer that came later. */
+  loadAfterMs: count.exactOptional(),
   /** The writer has stopped. Otherwise it may have written more since. */
   isFinal: z.boolean(),
   /** Until then: how soon a newer ledger would have followed this one, and the most writes that one ledger has added. */

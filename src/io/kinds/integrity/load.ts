@@ -44,6 +44,8 @@ export interface LoadOptions {
   readonly sequence: number
   /** Its name as a writer. */
   readonly agent: string
+  /** It takes the place of a lost process, whose cold objects are still at rest. So it writes none, and its load begins at once. */
+  readonly isSuccessor?: boolean
   readonly place: Pick<Place, 'isAtomic' | 'lanes'>
   readonly clock: Clock
   readonly measure: Measure
@@ -114,6 +116,8 @@ function marksOf(lanes: readonly Lane[], at: number): NonNullable<Ledger['marks'
 export class Load {
   /** Set it before the first ledger is made or heard. */
   home: Home | undefined
+  /** For its ledgers, once the load has begun. */
+  loadAfterMs: number | undefined
   readonly pace: Pace
   readonly #options: LoadOptions
   readonly #own: Writer
@@ -250,6 +254,7 @@ export class Load {
     return {
       ...{ run, sequence, writer: agent, base, size: work.size, at, since: this.#since, isFinal: this.#isOver },
       ...(this.home && { home: this.home }),
+      ...(this.loadAfterMs !== undefined && { loadAfterMs: this.loadAfterMs }),
       ...this.#counts,
       lanes: lanes.map(({ record }) => record.snapshot(at, times)),
       coldFrom: lanes.length / 2,
@@ -260,7 +265,9 @@ export class Load {
 
   /** The rate doesn't apply. If the load begins first, they get half of it; time in which the storage is away doesn't count. */
   async #writeCold(access: Access, lane: Lane, stop: AbortSignal): Promise<void> {
-    const { work, clock } = this.#options
+    const { work, clock, isSuccessor } = this.#options
+    if (isSuccessor) return
+
     const { record } = lane
     let leftMs = work.durationMs / 2
     while (record.steps < record.slots && leftMs > 0 && this.exceptions < EXCEPTIONS_MAX) {

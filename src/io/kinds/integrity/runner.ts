@@ -70,10 +70,17 @@ export function integrityFolder(planId: string, loadSequence: number): string {
   return folderOf(runOf(planId, loadSequence))
 }
 
+/** Infinite while all writers still write their cold objects. */
+function heardLoadAfterMs(channel: Channel, sequence: number): number {
+  const ledgers = channel.snapshot(ledgerTopic).filter((one) => one.sequence === sequence)
+  return Math.min(...ledgers.flatMap((one) => one.loadAfterMs ?? []))
+}
+
 export const integrity: Runner<IntegrityWork> = {
   recall: ({ work, context }, runtime) => runtime.stateOf(IntegrityStages).recall(work, context),
   losses: () => [],
   takeUp: (work, lateByMs) => (work.phase === 'load' ? forTimeLeft(work, lateByMs) : work),
+  loadAfterMs: (work, { sequence }, { channel }) => (work.phase === 'load' ? heardLoadAfterMs(channel, sequence) : 0),
   // An audit waits by itself, and says which objects it couldn't read.
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
@@ -243,13 +250,17 @@ class IntegrityStages {
   async #load(running: Running): Promise<StageResult> {
     const { context, run, place, options, held } = running
     const work = { ...running.work, objects: held?.objects ?? running.work.objects }
-    const { agentIndex, sequence } = context
+    const { agentIndex, sequence, lateByMs = 0 } = context
+    const isSuccessor = context.lateByMs !== undefined
     const writer = writerName(context.agent, writerNumber(context))
     const meter = meterOf(running, (seconds) => Math.min(1, (1000 * seconds) / work.durationMs))
-    const load = new Load({ work, run, sequence, agent: writer, agentIndex, place, clock, measure: meter.measure })
+    const { measure } = meter
+    const load = new Load({ work, run, sequence, agent: writer, agentIndex, isSuccessor, place, clock, measure })
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
     const latestOf = (agent: string) => [...heard.values()].findLast(({ ledger }) => isOfAgent(ledger, agent))?.ledger
-    const others = () => context.agents.filter((name) => name !== context.agent).map(latestOf)
+    // A process that is late for the load waits for nobody.
+    const awaited = lateByMs > 0 ? [] : context.agents.filter((name) => name !== context.agent)
+    const others = () => awaited.map(latestOf)
     const stop = new AbortController()
     const begun = untilLoad({ meter, load, others, signal: AbortSignal.any([stop.signal, options.signal]) })
     const soFar = (): StageResult => {
@@ -263,7 +274,7 @@ class IntegrityStages {
       // Storage that is frozen at the start gets as long as a write that hangs.
       const created = meter.beforeWrites(this.#create(running))
       load.home = await within(work.durationMs + patienceOf(work).silenceMs, created, options.signal)
-      if (writer !== context.agent) await this.#announce(load.ledger(), running)
+      if (isSuccessor) await this.#announce(load.ledger(), running)
     } catch (cause) {
       stop.abort()
       const error = new IoError(
@@ -294,6 +305,7 @@ class IntegrityStages {
       (error: unknown) => error,
     )
     await begun
+    if (!isSuccessor) load.loadAfterMs = Math.max(0, Math.round(meter.startedAt - options.startAt))
     // The other warnings are about what hasn't happened by the end.
     const warnings = (): (AgentCause | null)[] => [
       load.exceptions >= EXCEPTIONS_MAX ? causeOf('WRITING_STOPPED', { count: load.exceptions }) : null,
@@ -313,8 +325,8 @@ class IntegrityStages {
     tellLast(own)
     // The result takes these to all agents, for the audit.
     const silent = [...heard.values()].flatMap(({ ledger, at }) => (isSilent(ledger, now() - at) ? ledger : []))
-    const few =
-      load.cold < work.objects ? causeOf('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
+    const lacksCold = !isSuccessor && load.cold < work.objects
+    const few = lacksCold ? causeOf('FEW_COLD_OBJECTS', { count: load.cold, wanted: work.objects }) : null
     const measured = { ...load.pace.complete(meter.finish(), meter.waitWarning), ledgers: [own, ...silent] }
     const unused = [
       ...load.dead.map((index) => causeOf('ENDPOINT_SILENT', { uri: work.bases[index] ?? '' })),
@@ -323,7 +335,9 @@ class IntegrityStages {
     const result = withCauses(measured, [...warnings(), few, ...unused])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
-    if (own.acknowledged > 0) return result
+    // At a low rate, a process that comes for the last second may get no turn to write.
+    const hadNoTurn = isSuccessor && own.unknown === 0
+    if (own.acknowledged > 0 || hadNoTurn) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
   }
