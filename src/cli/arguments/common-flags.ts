@@ -104,7 +104,11 @@ export const skips = {
   skipPrepare: toggle('use objects that an earlier run has created'),
   noCleanup: toggle('keep the objects'),
 }
-export const cleanupRun = optional('ID', peerName, 'only delete what the run with this ID has left behind')
+export const cleanupRun = optional(
+  'ID',
+  peerName,
+  "only delete the plan's prepared objects, and what the run with this ID has put",
+)
 export const kill = (help: string) =>
   optional('WHO@STAGE', z.string().regex(/^[\w.-]{1,64}@.{1,256}$/, 'must be leader@STAGE or AGENT@STAGE'), help)
 export const skipsPrepare = {

@@ -85,6 +85,6 @@ export async function runWithLauncher(
 export async function launcherOfRun(command: Options<'run'>, runId: string, site: Site | null): Promise<Launcher> {
   const maker = (chosenBy(command) ?? LAUNCHERS[site?.kind ?? 'local']).maker
   if (maker !== null) return await (await maker()).forAttach(command, runId, site)
-  const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes`
+  const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes. For a run on this machine, give its result folder to "paceline report"`
   throw new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
 }

@@ -197,7 +197,7 @@ export const planSchema = z.strictObject({
   cleanup_run: text('the ID of a run')
     .refine((id) => plainName.pattern.test(id), `must be ${plainName.words}`)
     .optional()
-    .describe('Only delete what the run with this ID has left behind, as --cleanup-run does.'),
+    .describe("Only delete the plan's prepared objects, and what the run with this ID has put, as --cleanup-run does."),
   agent_names: z
     .array(peerName())
     .min(1)
