@@ -60,7 +60,7 @@ export const CLIENT_CAUSES = {
     advice: 'For a latency, use one lane or an io_rate',
   },
   ROOM_NOT_REPORTED: roomUnknown(
-    'these results come from a prepare, a command or an older release, and lack its CPU limits',
+    'these results come from a command or an older release, and lack its CPU limits',
     'Measure again with a workload',
   ),
   TOO_SHORT_FOR_CPU: roomUnknown('the stage took less than {seconds} s', 'Make it longer'),

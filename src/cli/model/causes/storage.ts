@@ -211,7 +211,7 @@ export const STORAGE_CAUSES = {
   REACH_NOT_REPORTED: {
     ...storage.unchecked,
     direction: 'none',
-    text: "It is unknown whether the load reached the storage, because these results come from a prepare, a command or an older release, and don't say where the load went",
+    text: "It is unknown whether the load reached the storage, because these results come from a command or an older release, and don't say where the load went",
     advice: 'Measure again with a workload',
   },
 
