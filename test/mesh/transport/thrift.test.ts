@@ -45,7 +45,10 @@ async function goThrough(peers: readonly TestPeer[], stages: number): Promise<vo
 describe('a message', () => {
   test('is written at once, encrypted with prepared keys, and read without throwing errors', async () => {
     await using world = await World.create()
-    const peers = [await world.peer('a'), await world.peer('b')]
+    // Only b knows an address. If both dialled, the handshake of the second connection could be counted as a message.
+    const a = await world.peer('a')
+    const b = await world.peer('b', { join: [a.address], rendezvousDir: `${world.folder}/of-b` })
+    const peers = [a, b]
     await met(peers)
     await led(peers)
     const write = vi.spyOn(Socket.prototype, '_write')
