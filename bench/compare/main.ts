@@ -72,8 +72,13 @@ interface Run {
 async function runsIn(dir: string): Promise<Run[]> {
   const summary = await readSummary(dir)
   const perf = await readPerf(dir, summary)
+  // A comparison pairs the stages of two runs by these names.
+  const answers = summary.answers.map((answer) => ({
+    ...answer,
+    points: answer.points.map((point) => ({ ...point, part: 'write' })),
+  }))
   return summary.stages.map((stage) => ({
-    summary: { ...summary, stages: [{ ...stage, name: 'write' }] },
+    summary: { ...summary, answers, stages: [{ ...stage, name: 'write' }] },
     perf: perf.filter((row) => row.stage === stage.name).map((row) => ({ ...row, stage: 'write' })),
   }))
 }
@@ -84,6 +89,8 @@ function compare(kind: keyof typeof alarms, base: Run | undefined, other: Run | 
   if (base === undefined || other === undefined) throw new Error('A run is missing')
   const comparison = compareRuns(base.summary, other.summary, { logs: [base.perf, other.perf] })
   const figures = comparison.stages[0]?.measures.filter(({ name }) => name === 'IOPS' || name === 'p99') ?? []
+  if (figures.length === 0) throw new Error('The comparison has no figures, so it could raise no alarm')
+
   const percent = (share: number | null = null) => (share === null ? 'unknown' : `${(100 * share).toFixed(1)} %`)
   const texts = figures.map(({ name, change, noise }) => `${name} ${percent(change)} (noise ${percent(noise)})`)
   const isWorse = judge(comparison, LIMIT).changes.some(({ verdict }) => verdict === 'worse')
