@@ -12,8 +12,6 @@ export interface Length {
 const TOLERANCE_MS = 200
 /** A shorter wait needn't count. Nor does one of under five usual operations, whose time the product only estimates. */
 const COUNTS = { ms: 1300, usualTimes: 10 }
-/** Two faults must stay two if the later one would leave the successes between them with less than this chance. */
-const CHANCE_MAX = 1e-6
 
 /** Of one run. */
 export function lengthOf(history: History, hits: readonly Hit[]): Length {
@@ -31,7 +29,7 @@ export function lengthOf(history: History, hits: readonly Hit[]): Length {
   const blurMs = isMeasured(history) ? 0 : 2 * usualMs + 4000 / rate
   return {
     leastMs: Math.max(0, ...hangs, ...failures),
-    mostMs: Math.max(0, ...troubledSpans(history, hits).map((ms) => ms + TOLERANCE_MS + blurMs)),
+    mostMs: Math.max(0, ...troubledSpans(hits).map((ms) => ms + TOLERANCE_MS + blurMs)),
   }
 }
 
@@ -44,28 +42,16 @@ function failingSpans(hits: readonly Hit[]): number[] {
 }
 
 /** The lengths of the times in which there was a fault without a break, or a request still waited because of one. */
-function troubledSpans(history: History, hits: readonly Hit[]): number[] {
+function troubledSpans(hits: readonly Hit[]): number[] {
   const spans: { fromMs: number; untilMs: number }[] = []
   for (const hit of hits.toSorted((a, b) => a.fault.fromMs - b.fault.fromMs)) {
     const { fromMs } = hit.fault
     const untilMs = Math.max(hit.untilMs, hit.fault.untilMs)
     const last = spans.at(-1)
-    if (last !== undefined && fromMs <= last.untilMs + unseenMs(history, hit))
-      last.untilMs = Math.max(last.untilMs, untilMs)
+    if (last !== undefined && fromMs <= last.untilMs) last.untilMs = Math.max(last.untilMs, untilMs)
     else spans.push({ fromMs, untilMs })
   }
   return spans.map(({ fromMs, untilMs }) => untilMs - fromMs)
-}
-
-/**
- * For how long a fault may have been there before a request met it. If it breaks one object in 20, then 44 successes after an earlier
- * fault don't show that all was well, so both may count as one. Measured histories leave enough successes between their faults.
- */
-function unseenMs(history: History, { fault }: Hit): number {
-  if (isMeasured(history)) return 0
-
-  const successes = Math.log(CHANCE_MAX) / Math.log(1 - fault.share)
-  return (1000 * successes * history.ops.length) / history.rate
 }
 
 /** What is wrong with the metric `pause` of a run, or with its sentence; null if nothing is. */
