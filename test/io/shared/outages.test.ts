@@ -80,6 +80,37 @@ it('an object that stays broken after a pause has one outage, although it is sel
   }
 })
 
+describe('at 5 gets a second, all objects fail for 2 s, and later every third get fails for 6 s', () => {
+  /** Each object is chosen once. Only `isBack` repeats one that has failed, in the time between the faults. */
+  function lengthsOf(between: number, isBack: boolean): number[] {
+    const turns = [...'x'.repeat(10), ...'.'.repeat(between), ...'x..'.repeat(10), 'x']
+    let successes = 0
+    const tracker = new OutageTracker(() => successes)
+    for (const [at, turn] of turns.entries()) {
+      const key = keyOf(0, isBack && at === 10 ? 0 : at)
+      if (turn === 'x') {
+        tracker.failed('get', key, 200 * at, 200 * at)
+      } else {
+        successes++
+        tracker.succeeded(key, 200 * at)
+      }
+    }
+    return tracker.finish(END_MS).map(({ ms }) => ms)
+  }
+
+  it('they are two outages if 20 gets succeed in between, and a broken object works again', () => {
+    expect(lengthsOf(20, true)).toEqual([6000, 1800])
+  })
+
+  it('they are one outage if no broken object is seen to work', () => {
+    expect(lengthsOf(20, false)).toEqual([12_000])
+  })
+
+  it('they are one outage if 8 gets succeed in between, which may be luck', () => {
+    expect(lengthsOf(8, true)).toEqual([9600])
+  })
+})
+
 describe('with an operation that waits from second 2 to 12', () => {
   type Step = { readonly successes: number; readonly waiting: number }
 

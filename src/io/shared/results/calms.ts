@@ -12,6 +12,11 @@ import { endOf, PAUSE_MS_MIN, type Span, TOLERANCE_MS } from './spans.ts'
 const NEIGHBOURS = 16
 /** A gap is a calm if failures as frequent as its neighbours would leave it with less than this chance: 20 successes if every second operation fails. */
 const CHANCE_MAX = 1e-6
+/**
+ * Any of thousands of gaps in a fault may be long by luck, so CHANCE_MAX is tiny. But a fault only ends once. If broken objects work
+ * again in a gap of over 1 s that stands out on one side, this chance is enough on the other side.
+ */
+const CHANCE_MAX_OTHER_SIDE = 0.01
 /** If nine of ten operations fail, a few successes in a row are still luck. A slow load has few in any calm, so there time counts. */
 const SUCCESSES_MIN = { short: 5, long: 2 }
 /** Of more calms, the oldest are forgotten. */
@@ -26,6 +31,7 @@ export interface Calm extends Span {
 interface Candidate extends Calm {
   ms: number
   readonly successes: number
+  readonly gapsBefore: readonly number[]
   readonly gapsAfter: number[]
 }
 
@@ -53,8 +59,9 @@ export class CalmFinder {
     const gap = successes - last.successes
     this.#followCandidates(gap, fromMs)
 
-    const candidate = { fromMs: last.untilMs, ms: fromMs - last.untilMs, hasRecovery, successes: gap, gapsAfter: [] }
-    if (standsOut(candidate, this.#gaps)) this.#candidates.push(candidate)
+    const span = { fromMs: last.untilMs, ms: fromMs - last.untilMs }
+    const candidate = { ...span, hasRecovery, successes: gap, gapsBefore: this.#gaps, gapsAfter: [] }
+    if (isCalm(candidate)) this.#candidates.push({ ...candidate, gapsBefore: [...this.#gaps] })
 
     this.#gaps.push(gap)
     if (this.#gaps.length > NEIGHBOURS) this.#gaps.shift()
@@ -62,7 +69,7 @@ export class CalmFinder {
 
   /** The earliest first. */
   calms(): Calm[] {
-    return [...this.#calms, ...this.#candidates.filter((one) => standsOut(one, one.gapsAfter))]
+    return [...this.#calms, ...this.#candidates.filter(isCalm)]
   }
 
   #followCandidates(gap: number, failedFromMs: number): void {
@@ -76,20 +83,40 @@ export class CalmFinder {
     if (oldest?.gapsAfter.length !== NEIGHBOURS) return
 
     this.#candidates.shift()
-    if (standsOut(oldest, oldest.gapsAfter)) this.#calms.push(oldest)
+    if (isCalm(oldest)) this.#calms.push(oldest)
     if (this.#calms.length > CALMS_MAX) this.#calms.shift()
   }
 }
 
-function standsOut({ ms, successes }: Candidate, gaps: readonly number[]): boolean {
+function isCalm({ ms, successes, hasRecovery, gapsBefore, gapsAfter }: Candidate): boolean {
   if (ms <= TOLERANCE_MS) return false
-  if (successes < (ms > PAUSE_MS_MIN ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return false
 
+  const isLong = ms > PAUSE_MS_MIN
+  if (successes < (isLong ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return false
+
+  const [otherSide, ...more] = [gapsBefore, gapsAfter].filter((gaps) => !standsOut(successes, gaps))
+  if (otherSide === undefined) return true
+  return more.length === 0 && isLong && hasRecovery && chanceOf(successes, otherSide) < CHANCE_MAX_OTHER_SIDE
+}
+
+/** True without gaps, so a candidate is a calm until later failures say otherwise. */
+function standsOut(successes: number, gaps: readonly number[]): boolean {
   // The largest gap is left out, because it may be another calm.
   const others = gaps.toSorted((a, b) => a - b).slice(0, Math.max(1, gaps.length - 1))
   const succeeded = others.reduce((sum, gap) => sum + gap, 0)
   const share = succeeded / Math.max(1, succeeded + others.length)
   return share ** successes < CHANCE_MAX
+}
+
+/**
+ * The chance that a gap gets at least this many successes, if it shares one rate of failures with these gaps. It assumes no rate, so it
+ * also holds for few gaps: 9 successes beside one gap of 1 have a chance of 2 in 11.
+ */
+function chanceOf(successes: number, gaps: readonly number[]): number {
+  const succeeded = gaps.reduce((sum, gap) => sum + gap, 0)
+  let chance = 1
+  for (let count = 1; count <= gaps.length; count++) chance *= (succeeded + count) / (succeeded + successes + count)
+  return chance
 }
 
 /** The parts of a span between the calms, which must be in order. Seconds 2 to 11, with a calm from 6 to 10, are 2 to 6 and 10 to 11. */
