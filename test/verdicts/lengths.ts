@@ -41,11 +41,12 @@ function failingSpans(hits: readonly Hit[]): number[] {
   )
 }
 
-/** The lengths of the times in which there was a fault without a break, or a request still waited because of one. */
+/** The lengths of the times in which there was a fault without a break that requests could show, or a request still waited because of one. */
 function troubledSpans(hits: readonly Hit[]): number[] {
   const spans: { fromMs: number; untilMs: number }[] = []
-  for (const hit of hits.toSorted((a, b) => a.fault.fromMs - b.fault.fromMs)) {
-    const { fromMs } = hit.fault
+  const startOf = ({ continues, fault }: Hit): number => (continues ?? fault).fromMs
+  for (const hit of hits.toSorted((a, b) => startOf(a) - startOf(b))) {
+    const fromMs = startOf(hit)
     const untilMs = Math.max(hit.untilMs, hit.fault.untilMs)
     const last = spans.at(-1)
     if (last !== undefined && fromMs <= last.untilMs) last.untilMs = Math.max(last.untilMs, untilMs)

@@ -12,6 +12,11 @@ export interface Hit {
   readonly fault: Fault
   /** The host in its URL, and its method. With one endpoint, each agent has a host of its own. */
   readonly sender: string
+  /**
+   * The fault in which its object last failed for this sender, if none of the sender's failed objects has worked since.
+   * The requests are then the same as if that fault had lasted until now.
+   */
+  readonly continues: Fault | null
   readonly fromMs: number
   untilMs: number
 }
@@ -71,6 +76,8 @@ export class Storage {
   readonly #objects = new Map<string, { readonly body: Buffer; readonly version: number }>()
   /** For each name, a number in 0..1 that says to which shares it belongs. */
   readonly #places = new Map<string, number>()
+  /** By sender, then by path: the objects that have failed since one of them last worked. */
+  readonly #failed = new Map<string, Map<string, Fault>>()
   #versions = 0
   #load: { readonly startAt: number; readonly faults: readonly Fault[]; readonly hits: Hit[] } | null = null
 
@@ -93,6 +100,7 @@ export class Storage {
   /** `startAt`: when the load began. `hits` gets the requests that meet the faults. */
   begin(startAt: number, faults: readonly Fault[], hits: Hit[]): void {
     this.#load = { startAt, faults, hits }
+    this.#failed.clear()
   }
 
   /** Faults that never heal end with their run, so that the verdict can't rely on a later one, or on the audit. */
@@ -112,9 +120,11 @@ export class Storage {
     const fault = this.#load?.faults.find(
       (one) => ms >= one.fromMs && ms < one.untilMs && isOnWay(one) && this.#isIn(one, request),
     )
+    const sender = `${agent} ${request.method}`
+    const continues = this.#follow(sender, request.path, fault)
     const note = (): void => {
       if (fault === undefined) return
-      line.hit = { fault, sender: `${agent} ${request.method}`, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
+      line.hit = { fault, sender, continues, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
       this.#load?.hits.push(line.hit)
     }
     if (fault?.effect !== 'wrong data') note()
@@ -136,6 +146,20 @@ export class Storage {
       body[at] = (body[at] ?? 0) ^ this.#random.int(1, 255)
       reply(operation, { ...answer, body })
     })
+  }
+
+  /** Notes what a request meets, and returns its `continues`. */
+  #follow(sender: string, path: string, fault: Fault | undefined): Fault | null {
+    const failed = this.#failed.get(sender) ?? new Map<string, Fault>()
+    this.#failed.set(sender, failed)
+    const earlier = failed.get(path) ?? null
+
+    if (fault?.effect === 'errors') {
+      failed.set(path, fault)
+      return earlier
+    }
+    if (earlier !== null) failed.clear()
+    return null
   }
 
   #isIn({ share, isRandom }: Fault, { path, query }: HttpRequest): boolean {
