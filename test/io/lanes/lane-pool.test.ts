@@ -1,6 +1,6 @@
 /** The thread that plans stages starts with the engine. Nothing is left after the engine's end, whenever that is. */
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { newPool } from '../../../src/io/engine/tasks/run-task.ts'
@@ -16,9 +16,9 @@ function workOf(concurrency: number) {
   return execute([op('put', 'null://x/')], { concurrency })
 }
 
-/** Number of threads of this process. */
-function threads(): number {
-  return Number(/^Threads:\s*(\d+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1])
+/** The IDs of this process's threads. Their number says less, because Linux still lists a thread for a moment after it was joined. */
+function threads(): string[] {
+  return readdirSync('/proc/self/task')
 }
 
 it('an engine that is closed while it arms a stage starts no more threads', async () => {
@@ -51,10 +51,11 @@ it.skipIf(native() === null)('each lane has a small thread, which ends with the 
   await runStage(engine, workOf(1))
   const before = threads()
   const armed = await engine.arm(workOf(200), context())
-  expect(threads()).toBe(before + 200)
+  const added = (): number => threads().filter((id) => !before.includes(id)).length
+  expect(added()).toBe(200)
   const { measuring, status } = await armed.run({ startAt: 0, signal: new AbortController().signal })
   expect([status, measuring.lanes]).toEqual(['ok', 200])
-  await expect.poll(threads).toBeLessThanOrEqual(before)
+  await expect.poll(added).toBe(0)
 })
 
 // On Deno, two event queues of the runtime stay open for each engine that has worked.
