@@ -80,10 +80,11 @@ it('an object that stays broken after a pause has one outage, although it is sel
   }
 })
 
-describe('at 5 gets a second, all objects fail for 2 s, and later every third get fails for 6 s', () => {
-  /** Each object is chosen once. Only `isBack` repeats one that has failed, in the time between the faults. */
-  function lengthsOf(between: number, isBack: boolean): number[] {
-    const turns = [...'x'.repeat(10), ...'.'.repeat(between), ...'x..'.repeat(10), 'x']
+describe('at 5 gets a second, all objects fail for 2 s, and later some fail for 6 s', () => {
+  /** Each object is chosen once. Only `isBack` repeats one that has failed, between the faults. In the second one, a get in `oneIn` fails. */
+  function lengthsOf(between: number, isBack: boolean, oneIn = 3): number[] {
+    const later = 'x'.padEnd(oneIn, '.').repeat(30 / oneIn)
+    const turns = [...'x'.repeat(10), ...'.'.repeat(between), ...later, 'x']
     let successes = 0
     const tracker = new OutageTracker(() => successes)
     for (const [at, turn] of turns.entries()) {
@@ -108,6 +109,10 @@ describe('at 5 gets a second, all objects fail for 2 s, and later every third ge
 
   it('they are one outage if 8 gets succeed in between, which may be luck', () => {
     expect(lengthsOf(8, true)).toEqual([9600])
+  })
+
+  it('the first outage does not last until the later errors, if under a tenth of the gets after it fail', () => {
+    expect(lengthsOf(20, false, 15)).toContain(1800)
   })
 })
 

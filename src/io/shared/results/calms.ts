@@ -19,17 +19,21 @@ const CHANCE_MAX = 1e-6
 const CHANCE_MAX_OTHER_SIDE = 0.01
 /** If nine of ten operations fail, a few successes in a row are still luck. A slow load has few in any calm, so there time counts. */
 const SUCCESSES_MIN = { short: 5, long: 2 }
+/** A wave of failures is only an outage while each failure has at most this many successes beside it: one operation in ten fails. */
+export const WAVE_GAP_MAX = 9
 /** Of more calms, the oldest are forgotten. */
 const CALMS_MAX = 2000
 
 export interface Calm extends Span {
-  /** An object that had failed worked again in it. Otherwise the load may just not have come to the broken objects. */
-  readonly hasRecovery: boolean
+  /** It also divides the failures of one object. Otherwise it only divides a wave, and the load may just not have come to that object. */
+  readonly dividesObjects: boolean
 }
 
 /** A calm, unless the failures after it turn out to be as rare. */
-interface Candidate extends Calm {
+interface Candidate extends Span {
   ms: number
+  /** An object that had failed worked again in it. */
+  readonly hasRecovery: boolean
   readonly successes: number
   readonly gapsBefore: readonly number[]
   readonly gapsAfter: number[]
@@ -61,7 +65,7 @@ export class CalmFinder {
 
     const span = { fromMs: last.untilMs, ms: fromMs - last.untilMs }
     const candidate = { ...span, hasRecovery, successes: gap, gapsBefore: this.#gaps, gapsAfter: [] }
-    if (isCalm(candidate)) this.#candidates.push({ ...candidate, gapsBefore: [...this.#gaps] })
+    if (calmOf(candidate) !== null) this.#candidates.push({ ...candidate, gapsBefore: [...this.#gaps] })
 
     this.#gaps.push(gap)
     if (this.#gaps.length > NEIGHBOURS) this.#gaps.shift()
@@ -69,7 +73,7 @@ export class CalmFinder {
 
   /** The earliest first. */
   calms(): Calm[] {
-    return [...this.#calms, ...this.#candidates.filter(isCalm)]
+    return [...this.#calms, ...this.#candidates.flatMap((one) => calmOf(one) ?? [])]
   }
 
   #followCandidates(gap: number, failedFromMs: number): void {
@@ -83,27 +87,34 @@ export class CalmFinder {
     if (oldest?.gapsAfter.length !== NEIGHBOURS) return
 
     this.#candidates.shift()
-    if (isCalm(oldest)) this.#calms.push(oldest)
+    const calm = calmOf(oldest)
+    if (calm !== null) this.#calms.push(calm)
     if (this.#calms.length > CALMS_MAX) this.#calms.shift()
   }
 }
 
-function isCalm({ ms, successes, hasRecovery, gapsBefore, gapsAfter }: Candidate): boolean {
-  if (ms <= TOLERANCE_MS) return false
+/** Null if it is none. */
+function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: Candidate): Calm | null {
+  if (ms <= TOLERANCE_MS) return null
 
   const isLong = ms > PAUSE_MS_MIN
-  if (successes < (isLong ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return false
+  if (successes < (isLong ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return null
 
   const [otherSide, ...more] = [gapsBefore, gapsAfter].filter((gaps) => !standsOut(successes, gaps))
-  if (otherSide === undefined) return true
-  return more.length === 0 && isLong && hasRecovery && chanceOf(successes, otherSide) < CHANCE_MAX_OTHER_SIDE
+  if (otherSide === undefined) return { fromMs, ms, dividesObjects: hasRecovery }
+  if (more.length > 0 || !isLong) return null
+  if (hasRecovery && chanceOf(successes, otherSide) < CHANCE_MAX_OTHER_SIDE) return { fromMs, ms, dividesObjects: true }
+
+  // All puts fail, then 40 succeed, and then one in 20 fails. These errors are too rare to carry the wave on.
+  const isTooRare = successes + sumOf(otherSide) > WAVE_GAP_MAX * (otherSide.length + 1)
+  return isTooRare ? { fromMs, ms, dividesObjects: false } : null
 }
 
 /** True without gaps, so a candidate is a calm until later failures say otherwise. */
 function standsOut(successes: number, gaps: readonly number[]): boolean {
   // The largest gap is left out, because it may be another calm.
   const others = gaps.toSorted((a, b) => a - b).slice(0, Math.max(1, gaps.length - 1))
-  const succeeded = others.reduce((sum, gap) => sum + gap, 0)
+  const succeeded = sumOf(others)
   const share = succeeded / Math.max(1, succeeded + others.length)
   return share ** successes < CHANCE_MAX
 }
@@ -113,10 +124,14 @@ function standsOut(successes: number, gaps: readonly number[]): boolean {
  * also holds for few gaps: 9 successes beside one gap of 1 have a chance of 2 in 11.
  */
 function chanceOf(successes: number, gaps: readonly number[]): number {
-  const succeeded = gaps.reduce((sum, gap) => sum + gap, 0)
+  const succeeded = sumOf(gaps)
   let chance = 1
   for (let count = 1; count <= gaps.length; count++) chance *= (succeeded + count) / (succeeded + successes + count)
   return chance
+}
+
+function sumOf(gaps: readonly number[]): number {
+  return gaps.reduce((sum, gap) => sum + gap, 0)
 }
 
 /** The parts of a span between the calms, which must be in order. Seconds 2 to 11, with a calm from 6 to 10, are 2 to 6 and 10 to 11. */

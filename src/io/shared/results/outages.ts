@@ -1,7 +1,7 @@
 /** Finds outages from failed operations: times in which some objects can't be used while others can. Pure. */
 
 import { z } from 'zod'
-import { CalmFinder, cutAt } from './calms.ts'
+import { CalmFinder, cutAt, WAVE_GAP_MAX } from './calms.ts'
 import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, pauseSchema } from './spans.ts'
 
 /** `hasHung`: it is one operation that got no answer for this long. Otherwise operations failed. */
@@ -42,8 +42,7 @@ const KEPT_MS = 10_000
 const WAITED_MS = 900
 /** An object still fails at the end if its last failure is less than this many of its usual gaps ago. */
 const OPEN_GAPS = 5
-/** A wave goes on while one operation in ten fails: each failure allows for this many successes, and they add up to a limit. */
-const CREDIT = 9
+/** Each failure of a wave allows for WAVE_GAP_MAX successes. This credit adds up to a limit, and the wave ends when it is used up. */
 const CREDIT_MAX = 60
 const WAVE_FAILURES_MIN = 10
 /** A wave is random if its objects work at their next turn this much more often than they fail again. */
@@ -165,7 +164,7 @@ export class OutageTracker {
     if (known !== undefined && successes - known.successes > known.credit) this.#endWave(known)
     const wave = this.#waves.get(first.op) ?? { ...first, credit: 0, successes, back: 0 }
     this.#waves.set(first.op, wave)
-    wave.credit = Math.min(CREDIT_MAX, wave.credit - (successes - wave.successes) + CREDIT)
+    wave.credit = Math.min(CREDIT_MAX, wave.credit - (successes - wave.successes) + WAVE_GAP_MAX)
     wave.successes = successes
     return wave
   }
@@ -221,7 +220,7 @@ export class OutageTracker {
    */
   #partsOf({ isOpen, ...found }: Found): Found[] {
     const calms = this.#calms.get(found.op)?.calms() ?? []
-    const parts = cutAt(found, found.inRow === null ? calms : calms.filter(({ hasRecovery }) => hasRecovery))
+    const parts = cutAt(found, found.inRow === null ? calms : calms.filter(({ dividesObjects }) => dividesObjects))
     return parts
       .map((part) => ({ ...found, ...part, ...(isOpen && part === parts.at(-1) && { isOpen }) }))
       .filter(({ ms }) => ms > PAUSE_MS_MIN)
