@@ -9,6 +9,8 @@ interface Storage {
   readonly name: string
   /** A bucket, or two mounts. */
   readonly targets: readonly [string, ...string[]]
+  /** Its listings may keep deleted objects, so the test looks into the folder that its script names. */
+  readonly listsDeleted?: true
   readonly broken: readonly PromiseName[]
   /** A real fault that most runs miss. */
   readonly rarelyBroken?: PromiseName
@@ -23,6 +25,7 @@ const STORAGES: readonly Storage[] = [
   {
     name: 'rclone',
     targets: BUCKET,
+    listsDeleted: true,
     broken: ['exclusive_create', 'compare_and_swap', 'upload_in_parts', 'atomic_replace'],
   },
   { name: 'swift', targets: BUCKET, broken: ['upload_in_parts'], notOffered: ['exclusive_create', 'compare_and_swap'] },
@@ -46,13 +49,14 @@ function expectNoFailure({ code, output, summary }: Ran): void {
 }
 
 describe.skipIf(noLab !== null).each(STORAGES)('$name', { timeout: 300_000 }, (storage) => {
-  const { name, targets, broken, rarelyBroken, notOffered = [] } = storage
+  const { name, targets, listsDeleted, broken, rarelyBroken, notOffered = [] } = storage
   const isBucket = targets === BUCKET
   let lab: StorageLab
 
   /** Looks without Paceline. */
   async function expectEmpty(): Promise<void> {
-    if (isBucket) expect(await lab.do('s3', 'bench')).not.toContain('<Key>')
+    if (listsDeleted) expect(await lab.do('run', 'sh', '-c', 'find "$BUCKET_FOLDER" -type f')).toBe('')
+    else if (isBucket) expect(await lab.do('s3', 'bench')).not.toContain('<Key>')
     else expect(await lab.do('run', 'find', targets[0], '-type', 'f')).toBe('')
   }
 

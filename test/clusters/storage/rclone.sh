@@ -1,5 +1,8 @@
 # rclone as an S3 gateway to a folder, for ../storage.sh. The known answers are those of this version.
 
+# After racing puts, rclone may still list an object that it has deleted. Its folder shows what is really there.
+export BUCKET_FOLDER=$dir/data/bench
+
 install_server() { need_from_conda rclone=1.73.3; }
 
 start_server() {
