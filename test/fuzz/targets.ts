@@ -134,6 +134,11 @@ const http = target(
   },
 )
 
+/** Keys may be in any order: a failure of an older format gets its `class` at the end, and has it in the middle when it is read again. */
+function isSameJson(a: unknown, b: unknown): boolean {
+  return isDeepStrictEqual(JSON.parse(JSON.stringify(a)), JSON.parse(JSON.stringify(b)))
+}
+
 const results = target(
   'results',
   (prng) => {
@@ -144,7 +149,7 @@ const results = target(
     try {
       const result = decodeResult(text)
       const again = decodeResult(encodeResult(result))
-      mustBe(JSON.stringify(again) === JSON.stringify(result), 'a result is said again the same')
+      mustBe(isSameJson(again, result), 'a result is said again the same')
     } catch (error) {
       mustBe(error instanceof IoError, `decodeResult threw ${error}`)
     }
