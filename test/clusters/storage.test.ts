@@ -9,7 +9,7 @@ interface Storage {
   readonly name: string
   /** A bucket, or two mounts. */
   readonly targets: readonly [string, ...string[]]
-  /** Its listings may keep deleted objects, so the test looks into the folder that its script names. */
+  /** Its listings may keep deleted objects, with an empty ETag. So the test also looks into the folder that its script names. */
   readonly listsDeleted?: true
   readonly broken: readonly PromiseName[]
   /** A real fault that most runs miss. */
@@ -55,9 +55,14 @@ describe.skipIf(noLab !== null).each(STORAGES)('$name', { timeout: 300_000 }, (s
 
   /** Looks without Paceline. */
   async function expectEmpty(): Promise<void> {
-    if (listsDeleted) expect(await lab.do('run', 'sh', '-c', 'find "$BUCKET_FOLDER" -type f')).toBe('')
-    else if (isBucket) expect(await lab.do('s3', 'bench')).not.toContain('<Key>')
-    else expect(await lab.do('run', 'find', targets[0], '-type', 'f')).toBe('')
+    if (listsDeleted) {
+      expect(await lab.do('s3', 'bench')).not.toMatch(/<ETag>[^<]/)
+      expect(await lab.do('run', 'sh', '-c', 'find "$BUCKET_FOLDER" -type f')).toBe('')
+    } else if (isBucket) {
+      expect(await lab.do('s3', 'bench')).not.toContain('<Key>')
+    } else {
+      expect(await lab.do('run', 'find', targets[0], '-type', 'f')).toBe('')
+    }
   }
 
   beforeAll(async () => {
