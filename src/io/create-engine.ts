@@ -1,12 +1,14 @@
 /** The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage. */
 
+import { crewOf } from './engine/attendance.ts'
 import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
+import type { Inventory } from './engine/inventory/inventory.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
-import { IoError, orElse } from './shared/errors.ts'
+import { IoError } from './shared/errors.ts'
 import { describeAgentCause } from './shared/results/causes.ts'
 import { plainResult } from './shared/results/result.ts'
 import type {
@@ -65,10 +67,10 @@ class PlanEngine implements AgentEngine {
     runtime.devices.recall(stages)
     for (const [at, past] of stages.entries()) {
       const { work, context } = past
-      runtime.gaps.enter(context)
-      orElse(() => runtime.claim(work), undefined)
+      runtime.attendance.enter(context)
+      runtime.claim(work)
       if (this.#past.includes(past)) continue
-      const own = { ...past, context: amongWorkers(context) }
+      const own = { ...past, context: crewOf(context) }
       try {
         await runnerOf(work).recall?.(own, runtime, works.slice(at + 1))
       } catch (error) {
@@ -78,10 +80,15 @@ class PlanEngine implements AgentEngine {
     if (errors.length > 0) throw errors[0]
   }
 
-  arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
+  async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
+    const stage = await this.#armInTurn(work, context)
+    return { ...stage, run: (options) => withEditions(options, stage.run) }
+  }
+
+  #armInTurn(work: StageWork, context: StageContext): Promise<ArmedStage> {
     const armed = this.#arming.then(() => this.#arm(work, context))
     this.#arming = armed.catch(() => {})
-    return armed.then((stage) => ({ ...stage, run: (options) => withEditions(options, stage.run) }))
+    return armed
   }
 
   async loadAfterMs(work: StageWork, context: StageContext): Promise<number> {
@@ -134,7 +141,8 @@ class PlanEngine implements AgentEngine {
     let targets: readonly string[] = []
     const { uris = [], ms = Number.POSITIVE_INFINITY } = runner.needsAnswer?.(work) ?? {}
     let describe: Awaited<ReturnType<TargetLog['watch']>>
-    runtime.variants.enter(work, context)
+    let inventory: Inventory
+    const effects = runtime.effectsOf(work)
     try {
       await this.#disarm()
       await untilAnswering(uris, ms, runtime.closing)
@@ -150,18 +158,20 @@ class PlanEngine implements AgentEngine {
       if (context.agents[context.agentIndex] === undefined) {
         throw new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
       }
-      runtime.gaps.enter(context)
+      runtime.attendance.enter(context)
       await runtime.checkConsent(work, context, false)
-      await runtime.retention.guard(runner.fills?.(work) ?? [], context, runtime, store, runtime.closing)
+      await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
+      inventory = await runtime.inventory.before(context)
     } catch (error) {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
-      return { ...onClock({ run: () => Promise.resolve(failedNow(error)) }), finishArming: async () => false }
+      return { ...failing(error), run: onClock(failing(error)).run }
     }
     runtime.locks.inherit(context)
-    const own = { ...amongWorkers(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
-    const armed = own.agentIndex < own.agents.length ? await runner.arm(work, own, runtime) : idle
+    const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
+    const armed = own.agentIndex < own.agents.length ? await runner.arm(work, own, runtime, inventory) : idle
     this.#armed = armed
-    return {
+    const usesObjects = (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
+    const stage: ArmedStage = {
       finishArming: async (options) => {
         // An empty mount point must not be listed. `run` waits for the mount, and arms the stage anew.
         if (needsMounts && runtime.knownMounts.fault(targets) !== null) return true
@@ -173,20 +183,29 @@ class PlanEngine implements AgentEngine {
         if (needsMounts && runtime.knownMounts.fault(targets) !== null)
           return await this.#runIfMounted(whole, context, targets, options)
         this.#armed = null
-        runtime.variants.start(context)
         runtime.devices.releaseBefore(context.sequence)
         runtime.devices.tell(context.agent)
         const result = await onClock(withFirstDraft(armed)).run(
           amending(options, (soFar) => ({ ...soFar, ...runtime.devices.forResult() })),
         )
         runtime.devices.tell(context.agent)
-        return {
+        const isMountDead = result.code === 'LANE_LOST'
+        const seesLocks =
+          usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
+        const complete = {
           ...result,
+          ...(seesLocks && { forInventory: { ...result.forInventory, seesLocks } }),
           ...runtime.devices.forResult(),
-          storage: result.code === 'LANE_LOST' ? [] : await describe(),
+          storage: isMountDead ? [] : await describe(),
         }
+        runtime.inventory.noteEnd(whole, context, complete)
+        return complete
       },
     }
+    if (!usesObjects) return stage
+
+    const isOutdated = (): boolean => this.#armed === armed && runtime.inventory.hasGuessedWrong(context)
+    return armedAgainIf(isOutdated, stage, () => this.#armInTurn(whole, context))
   }
 
   /** For a running stage that this process can't take up. The next stage learns what the former process may have left. */
@@ -223,11 +242,35 @@ class PlanEngine implements AgentEngine {
   }
 }
 
-/** The agents that work share the work among them. The index of any other agent is beyond their list. */
-function amongWorkers(context: StageContext): StageContext {
-  const { agent, agents, working, turnOf } = context
-  if (turnOf === undefined) return { ...context, agents: agents.slice(0, working) }
-  return { ...context, agents: [turnOf], agentIndex: turnOf === agent ? 0 : 1 }
+/** A stage is armed before the reports of the other agents arrive. If they change its objects, it is armed again. */
+function armedAgainIf(isOutdated: () => boolean, first: ArmedStage, arm: () => Promise<ArmedStage>): ArmedStage {
+  let second: Promise<ArmedStage> | undefined
+  const current = async (signal: AbortSignal): Promise<ArmedStage> => {
+    if (!signal.aborted && isOutdated()) second ??= arm()
+    return second === undefined ? first : await unlessCancelled(second, signal)
+  }
+  return {
+    finishArming: async (options) => (await (await current(options.signal)).finishArming?.(options)) ?? true,
+    run: async (options) => await (await current(options.signal)).run(options),
+  }
+}
+
+/** Arming may wait for a mount, but a cancelled stage must end at once. */
+async function unlessCancelled(arming: Promise<ArmedStage>, signal: AbortSignal): Promise<ArmedStage> {
+  const { promise, resolve } = Promise.withResolvers<ArmedStage>()
+  const cancel = (): void => resolve(failing(new IoError('CANCELLED', 'The stage was cancelled before it started')))
+  signal.addEventListener('abort', cancel)
+  if (signal.aborted) cancel()
+
+  try {
+    return await Promise.race([arming, promise]).catch(failing)
+  } finally {
+    signal.removeEventListener('abort', cancel)
+  }
+}
+
+function failing(error: unknown): Required<ArmedStage> {
+  return { finishArming: () => Promise.resolve(false), run: () => Promise.resolve(failedNow(error)) }
 }
 
 /** A kind that shows nothing, such as a custom stage, still gets what the steps around it add to its editions. */

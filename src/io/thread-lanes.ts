@@ -263,7 +263,6 @@ async function runLanes(
   timing.startAt = (clock[0] ?? 0) - timing.toEngineClock
   const [first] = lanes
   if (first === undefined) return
-  state.load?.memory.expectVariants()
   news.keepSending()
   if (job.remote === null && threads !== null) runRows(state, lanes, threads, news)
   else await runTogether(state, lanes, threads)

@@ -21,6 +21,7 @@ import {
   now,
   type PastStage,
   patienceOf,
+  type ReleasedStage,
   type StageContext,
   type StageWork,
   untilAnswering,
@@ -31,6 +32,7 @@ import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
+import { Releases } from './releases.ts'
 import { withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
@@ -87,6 +89,7 @@ export class AgentRuntime {
   readonly isReturned: boolean
   readonly channelEnd: ChannelEnd
   readonly #options: AgentRuntimeOptions
+  readonly #releases: Releases
   readonly #opLog = Promise.withResolvers<string | null>()
   readonly #prepared: Promise<Prepared>
   /** The next stage, armed. If its members or those that finished the last one change, it is armed again. */
@@ -113,6 +116,7 @@ export class AgentRuntime {
     this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
     this.isReturned = options.wasMember === true || !start.members.some(({ peer }) => peer === self.peer)
     this.#missed = this.isReturned ? [] : null
+    this.#releases = new Releases(start)
     this.#prepared = this.#prepare()
     if (!this.isReturned) this.arm(1, start.members)
     else this.#prepared.catch(() => {})
@@ -142,6 +146,13 @@ export class AgentRuntime {
       channel,
       works: own === plan ? works : worksOf(own),
       stages: own.stages.map((stage) => stage.workFor(this.agent)),
+      ...(own.objects && {
+        inventory: own.objects.beforeRun(
+          this.agent,
+          this.start.members.map(({ name }) => name),
+        ),
+      }),
+      released: (sequence) => this.#released(own, sequence),
       surroundings: {
         commandsIn: own.stages.flatMap(({ during = [] }, at) => (during.length > 0 ? at + 1 : [])),
         targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
@@ -191,7 +202,20 @@ export class AgentRuntime {
     this.#turns.note(decision)
     this.#incarnationsAt.set(decision.sequence + 1, this.#incarnations)
     this.#kept = []
-    if (decision.kind !== 'start') this.#unfinished.set(decision.sequence, unfinishedIn(decision))
+    if (decision.kind === 'start') return
+
+    this.#unfinished.set(decision.sequence, unfinishedIn(decision))
+    this.#releases.note(decision)
+  }
+
+  /** See `InventoryOptions.released`. */
+  #released(plan: Plan, sequence: number): ReleasedStage | null | undefined {
+    const release = this.#releases.take(sequence)
+    if (release === undefined) return undefined
+    if (this.reasonToSkip(sequence) !== undefined) return null
+
+    const { work, context } = this.#partIn(plan, sequence, release.members, this.#incarnationsAt.get(sequence))
+    return { work, context, receipts: release.receipts, late: release.late }
   }
 
   /** Call for each change of members. */
@@ -306,7 +330,8 @@ export class AgentRuntime {
     const gone = start.members.flatMap(({ name }) => (names.includes(name) ? [] : [name]))
     const planned = plan.stages[sequence - 1]
     if (planned === undefined) throw new Error(`The plan has no stage ${sequence}`)
-    const own = planned.workFor(agent, names, this.searchedRate(sequence))
+    // An agent that was away must still learn who shared its places.
+    const own = planned.workFor(agent, agentIndex < 0 ? [...names, agent] : names, this.searchedRate(sequence))
     // A best effort doesn't depend on other agents, so it doesn't look for them.
     const isAlone = planned.spec.barrier.policy === 'best_effort'
     const works = planned.validates ? plan.stages.map((one) => one.workFor(agent, names)) : []

@@ -1,7 +1,15 @@
 /** The stages of one plan on this agent. It runs each one, publishes its editions, arms the next one, and reports ready. */
 
 import type { Member, Output, StartDecision } from '../../barrier/mod.ts'
-import { type Edition, NOT_BEGUN, now, type StageProgress, type StageResult, type ToldAction } from '../../io/mod.ts'
+import {
+  type Edition,
+  NOT_BEGUN,
+  now,
+  receiptOf,
+  type StageProgress,
+  type StageResult,
+  type ToldAction,
+} from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { type Outage, stepLoadOf } from '../results/mod.ts'
 import { type ReportContent, reportShare, type ToldReport, toldReport } from '../results/reports/stage-report.ts'
@@ -136,7 +144,7 @@ export class OwnStages {
         exchange.publish(sequence, reportOf(edition.result, this.#outages.soFar()), edition.samples),
     })
     const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
-    return { ...reportOf(result, this.#outages.take()), load }
+    return { ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) }
   }
 
   /** The returned function adds to a result what the engine doesn't know. */

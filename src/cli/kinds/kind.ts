@@ -1,7 +1,7 @@
 /** What every kind of stage provides. The table of kinds is in table.ts; CONTRIBUTING.md shows how to add one. */
 
 import type { z } from 'zod'
-import type { DeviceRegion, ExecuteWork, FioWork, StageWork } from '../../io/mod.ts'
+import type { DeviceRegion, ExecuteWork, FioWork, ObjectSet, StageWork, TreeSpec } from '../../io/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
@@ -164,8 +164,8 @@ export interface Scene {
   readonly whole: Whole
   /** `whole.prepared`, with the sets of other steps marked as repeats. */
   readonly prepared: readonly PrepareTemplate[]
-  /** How many of them come before this stage. */
-  readonly preparedBefore: number
+  /** Whether earlier stages, or an earlier run, have prepared objects of this set since the last cleanup. */
+  exists(set: ObjectSet | TreeSpec): boolean
   readonly place: AgentPlace
   /** The value of each setting that `steps` changes. */
   readonly steps: Readonly<Record<string, string>>

@@ -2,13 +2,13 @@
 
 import {
   type DeviceUse,
+  distinctSets,
   type ExecuteWork,
   isOnRawDevice,
   kindOf,
   type LaneWork,
   mayRequest,
   mostLanes,
-  namesFolders,
   type ObjectSet,
   patternsOf,
   type SizeSpec,
@@ -88,10 +88,16 @@ export function setsOf(
   }
 }
 
+/** What a prepare stage with these templates creates. */
+export function createdIn(prepares: readonly PrepareTemplate[], place: AgentPlace): ReturnType<typeof setsOf> {
+  const { objects, trees } = setsOf(prepares, place)
+  return { objects: distinctSets(objects), trees }
+}
+
 /** The agents for which an entry's path leads to the same place, to spread into an op. */
 function sharersOf(place: AgentPlace, template: OpTemplate): Pick<WorkloadOp, 'sharers'> {
   const urisAt = (at: Place): readonly string[] => expandOps([template], at)[0]?.uris ?? []
-  const sharers = place.members.sharersOf(place, `entry ${template.path}`, urisAt)
+  const sharers = place.members.sharersOf(place, `entry ${template.spread} ${template.path}`, urisAt)
   return sharers === undefined ? {} : { sharers }
 }
 
@@ -113,7 +119,7 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
     expandOps([template], on.place).map((op) => ({
       ...op,
       ...(template.agents === undefined ? {} : { agents: template.agents.map(nameOf) }),
-      ...(op.op === 'delete' || namesFolders(op) ? sharersOf(on.place, template) : {}),
+      ...sharersOf(on.place, template),
       ...(isOnRawDevice(op) ? { device: deviceUseOf(on, template) } : {}),
     })),
   )
@@ -122,8 +128,7 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
 /** Operations on the plan's objects with the plan's settings, but without a rate or an end. `threads`: those of the stage. */
 export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number, threads?: number): ExecuteWork {
   const { place } = on
-  const { objects, trees } = setsOf(on.prepared, place)
-  const before = setsOf(on.prepared.slice(0, on.preparedBefore), place)
+  const { objects, trees } = markedSetsOf(on, on.prepared)
   return {
     type: 'execute',
     ops: opsOf(on, ops),
@@ -135,28 +140,21 @@ export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: n
     ...on.plan.settings,
     ...ownedStoreOf(on),
     rate: { opsPerSecond: null, arrivals: 'fixed' },
-    prepared: withRepeats(objects, before.objects.length),
-    trees: withRepeats(trees, before.trees.length),
+    prepared: objects,
+    trees,
     endpointStrategy: place.endpointStrategy,
     ...(place.endpoints !== null && place.endpoints.length > 1 ? { endpoints: place.endpoints } : {}),
   }
 }
 
-/**
- * Marks the sets whose names another set has too. Of those, the stage uses the largest among the first `before`, which earlier stages
- * have prepared, and of equal ones the latest.
- */
-function withRepeats<T extends ObjectSet | TreeSpec>(sets: readonly T[], before: number): T[] {
-  const namesOf = (set: ObjectSet | TreeSpec) =>
-    'count' in set
-      ? [set.baseUris, set.namePrefix, set.prefixShards]
-      : [set.baseUris, set.width, set.depth, set.filesPerDir, set.distribution, set.dirMask, set.fileMask]
-  const countOf = (set: ObjectSet | TreeSpec): number => ('count' in set ? set.count : 0)
-  const ranked = [...sets.slice(before).reverse(), ...sets.slice(0, before).sort((a, b) => countOf(a) - countOf(b))]
-  const used = new Set(
-    new Map(ranked.filter(({ isRepeat }) => !isRepeat).map((set) => [JSON.stringify(namesOf(set)), set])).values(),
-  )
-  return sets.map((set) => (used.has(set) ? set : { ...set, isRepeat: true }))
+/** The sets of these prepares. Those that don't exist when the stage begins are marked as repeats. */
+export function markedSetsOf(
+  { place, exists }: Scene,
+  prepares: readonly PrepareTemplate[],
+): ReturnType<typeof setsOf> {
+  const { objects, trees } = setsOf(prepares, place)
+  const marked = <One extends ObjectSet | TreeSpec>(set: One): One => (exists(set) ? set : { ...set, isRepeat: true })
+  return { objects: objects.map(marked), trees: trees.map(marked) }
 }
 
 /** An operation in a folder, on objects that the engine names itself. */

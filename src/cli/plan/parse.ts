@@ -13,6 +13,7 @@ import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
+import { objectFaults, reportFaults } from './object-faults.ts'
 import { noteLargeCopies } from './pitfalls.ts'
 import { checkSkews } from './skews.ts'
 import { checkRejoin, noteUnusedSettings } from './stages/barriers.ts'
@@ -66,7 +67,7 @@ export function parsePlan(
   const yaml = source.changed
   const pathsFor = (agent: string): string[] => foldersAmong(pathsOfAgent(paths, distributed.agents, agent))
   const iterations = schedule.iterations(written)
-  return {
+  const plan: Plan = {
     yaml,
     hash: createHash('sha256').update(yaml).digest('hex'),
     stages: iterations,
@@ -79,6 +80,11 @@ export function parsePlan(
     pathsFor,
     placesFor: (agentName) => usedPlaces(context, schedule.whole, schedule.placeOf(agentName)),
     claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),
+    objects: {
+      beforeRun: (agentName, members) => schedule.preparedSets.beforeRun(schedule.placeOf(agentName, members)),
+      faultsWith: (members) => objectFaults(plan, schedule, source, members),
+      report: (faults) => reportFaults(faults, text, file),
+    },
     wanted: wantedOf(context.agents, mostAgents(iterations)),
     ...(stages.some(({ repeats }) => repeats.needsNames) ? { needsNames: true } : {}),
     alike: (members) => alikeAmong(context, members),
@@ -91,6 +97,7 @@ export function parsePlan(
     ssh: sshOf(distributed),
     notices: source.notices,
   }
+  return plan
 }
 
 function setKey(source: PlanSource, key: string, value: string): void {
@@ -98,8 +105,15 @@ function setKey(source: PlanSource, key: string, value: string): void {
   else source.prepend(`${key}: ${value}`)
 }
 
-/** The plan with a turn for each of these agents, if it needs their names. Iterations must be known before the agents start. */
+/** The plan for a run with these agents. Throws PlanError if a stage would then have no objects to work on. */
 export function withAgents(plan: Plan, names: readonly string[]): Plan {
+  const named = withNames(plan, names)
+  const notices = plan.objects?.report(named.objects?.faultsWith(names) ?? []) ?? []
+  return notices.length === 0 ? named : { ...named, notices: [...named.notices, ...notices] }
+}
+
+/** The plan with a turn for each of these agents, if it needs their names. Iterations must be known before the agents start. */
+function withNames(plan: Plan, names: readonly string[]): Plan {
   if (plan.needsNames !== true) return plan
   const source = new PlanSource(plan.yaml, 'the plan')
   if (isDeepStrictEqual(checkPlan(source).agent_names, names)) return plan

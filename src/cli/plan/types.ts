@@ -1,8 +1,9 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
-import type { Claim, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
+import type { Claim, Inventory, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
+import type { Path } from '../language/schema-walk.ts'
 import type { Outline } from '../model/mod.ts'
 import type { CurveStep, Expectation } from './deprecated.ts'
 import type { StopRule } from './stages/iterations.ts'
@@ -61,6 +62,23 @@ export interface Notice {
   readonly message: string
 }
 
+/** An entry or a prepare that can't work with the objects that exist at its time. */
+export interface ObjectFault {
+  readonly path: Path
+  readonly message: string
+  /** False if it may work all the same, or if its stage is optional. */
+  readonly isCertain: boolean
+}
+
+/** What a plan knows about its objects. */
+export interface PlanObjects {
+  /** The inventory of an agent before the first stage. */
+  beforeRun(agentName: string, members: readonly string[]): Inventory
+  faultsWith(members: readonly string[]): readonly ObjectFault[]
+  /** Throws PlanError for certain faults, with the lines of the text that the user has written. */
+  report(faults: readonly ObjectFault[]): readonly Notice[]
+}
+
 export interface Plan {
   readonly yaml: string
   /** SHA-256 of the YAML text, hex. */
@@ -81,6 +99,7 @@ export interface Plan {
   readonly placesFor: (agentName: string) => ValidationWork['targets']
   /** The data that the plan owns on an agent, which a cleanup deletes. */
   readonly claimFor: (agentName: string) => Claim
+  readonly objects?: PlanObjects
   readonly wanted: Wanted
   /** Its iterations depend on names that it doesn't have in `distributed.agents`: see `withAgents`. */
   readonly needsNames?: boolean

@@ -96,6 +96,8 @@ export class Locks {
   #renewal: Promise<unknown> | null = null
   #isClosed = false
   #isResumed = false
+  /** `lookOnce` may look. After a restart or a second validation, another agent may have written a lock, which proves nothing. */
+  #mayLook = false
   readonly #rulesOf: (work: StageWork) => LockRules
   readonly #isKept: (base: string) => boolean
 
@@ -122,6 +124,7 @@ export class Locks {
     access: StorageAccess,
     signal: AbortSignal,
   ): Promise<void> {
+    this.#mayLook = this.#folders.size === 0 && !this.#isResumed
     this.#run = context.run
     await settleAll(
       this.#wantedBy(works, context).map(async (wanted) => {
@@ -218,6 +221,23 @@ export class Locks {
     if (watched?.stamp !== file.stamp) folder.watched &&= { stamp: file.stamp, since: now() }
     else if (now() - watched.since >= STAND_IN_MS) own.add(lock)
     if (own.has(lock)) await files.touch(lock, this.#run)
+  }
+
+  /**
+   * Whether this agent finds all locks of shared objects, which proves that it has the storage of the agent that wrote them. Call it in
+   * a stage after the validation. Later calls say false, which proves nothing.
+   */
+  async lookOnce({ agents }: StageContext): Promise<boolean> {
+    const folders = [...this.#folders.values()].filter(({ lock }) => lock === LOCK)
+    if (!this.#mayLook || folders.length === 0 || agents.length === 1) return false
+    this.#mayLook = false
+
+    let found = 0
+    const look = async (folder: Folder): Promise<void> => {
+      if ((await ownerOf(folder))?.run === this.#run) found++
+    }
+    await patiently(forEach(folders, look))
+    return found === folders.length
   }
 
   /** Call it for each stage. Takes over the files of lost agents. */

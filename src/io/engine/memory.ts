@@ -25,8 +25,8 @@ import { treeFiles } from '../shared/objects/amounts.ts'
 import { HISTOGRAM_LENGTH } from '../shared/results/histogram.ts'
 import type { ExecuteWork, StageWork } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
+import { mayNeedListing } from './inventory/outlook.ts'
 import { isDivided } from './objects/op-listing.ts'
-import { mayNeedListing } from './objects/sources.ts'
 
 const MIB = 1024 * 1024
 

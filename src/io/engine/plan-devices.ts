@@ -51,8 +51,6 @@ export interface OpRegion extends Region {
 const nameOf = (uri: string): string => devicePath(uri) ?? uri
 
 export class PlanDevices {
-  /** What epochs of this plan have written, and in which stage. */
-  readonly filled: (OpRegion & { readonly sequence: number })[] = []
   readonly #containment: Containment
   readonly #channel: Channel
   /** By the device's number, because it may have several names. `sequence`: of the last stage that writes to it. */

@@ -4,18 +4,19 @@ import { checkLoss, type Loss } from '../shared/containment.ts'
 import { orElse } from '../shared/errors.ts'
 import { type Claim, type Owners, Ownership } from '../shared/objects/ownership.ts'
 import type { Removed } from '../shared/results/result.ts'
-import type { ArmedStage, Containment, PastStage, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
+import type { ArmedStage, Containment, PastStage, StageContext, StageWork } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
+import { Attendance } from './attendance.ts'
 import { Channel, type Topic } from './channel.ts'
 import { Handover } from './handover.ts'
+import type { Effects } from './inventory/effects.ts'
+import type { Inventory } from './inventory/inventory.ts'
+import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
 import { KnownMounts } from './known-mounts.ts'
 import { type LockRules, Locks } from './locks.ts'
 import { MissingMounts } from './meters/missing-mounts.ts'
 import type { Changes } from './objects/changes.ts'
-import { Gaps } from './objects/gaps.ts'
 import { KeptListings, type Surroundings } from './objects/kept-listings.ts'
-import { KnownVariants, type Writes } from './objects/known-variants.ts'
-import type { Consumed } from './objects/select.ts'
 import { OpLog } from './op-log.ts'
 import { PlanDevices } from './plan-devices.ts'
 import { Retention } from './retention.ts'
@@ -33,8 +34,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
   /** Called by a validation stage. Throws if the work is impossible. */
   check?(work: Work, context: StageContext, runtime: PlanRuntime): void
-  /** The data that the stage makes the plan's own, so that other stages may destroy it without `--allow`. Default: none. */
-  owns?(work: Work): Claim
+  /** What the stage creates, replaces and removes, on any agent. Default: it leaves the plan's objects alone, but may change any listing. */
+  effects?(work: Work): Effects
   /**
    * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
    * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.
@@ -45,20 +46,12 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
     runtime: PlanRuntime,
     isAhead: boolean,
   ): Iterable<Loss> | AsyncIterable<Loss>
-  /** Where any agent may write contents that `verify` accepts. Default: nowhere. */
-  writes?(work: Work, context: StageContext): Writes | undefined
-  /** Where any agent may create, replace or remove objects, so that earlier listings are outdated. Default: anywhere. */
-  changes?(work: Work): Changes
-  /** It deletes what the plan owns. */
-  readonly cleans?: boolean
-  /** The folders in which it creates objects that a cleanup deletes. If the plan has one, they must allow that. */
-  fills?(work: Work): readonly string[]
   /** Folders that must answer before the stage is armed, and how long they may take, ms. */
   needsAnswer?(work: Work): { readonly uris: readonly string[]; readonly ms: number | undefined }
   /** URIs that the stage uses beside the plan's targets. Results say what they are stored on. */
   targets?(work: Work, runtime: PlanRuntime, context: StageContext): readonly string[]
   /**
-   * For an agent that comes back: restores what the stage would have left in the runtime. Called for each earlier stage, in order.
+   * For an agent that comes back: restores what the stage has left beside the inventory. Called for each earlier stage, in order.
    * `later`: the works after it, up to the one that is being armed. If it throws, that one fails.
    */
   recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
@@ -69,7 +62,7 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
   mountWaitMs?(work: Work, lateByMs?: number): number | null
   /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
-  arm(work: Work, context: StageContext, runtime: PlanRuntime): Armed | Promise<Armed>
+  arm(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Armed | Promise<Armed>
 }
 
 /** What one kind keeps from stage to stage. See `PlanRuntime.stateOf`. */
@@ -80,11 +73,9 @@ export interface KindState {
   close?(): Promise<void>
 }
 
-export interface EngineOptions {
+export interface EngineOptions extends InventoryOptions {
   /** The plan's stages. If they need lanes, the engine starts their thread before the first stage is armed. */
   readonly works?: readonly StageWork[]
-  /** The work of each sequence from 1 on. Unlike `works`, it includes stages that may be left out. */
-  readonly stages?: readonly StageWork[]
   /** With this and `stages`, listings are kept from stage to stage. Default: each stage lists anew. */
   readonly surroundings?: Surroundings
   /** S3 endpoint for `s3:` targets without a host. Default: from the environment and `~/.aws`. */
@@ -109,21 +100,12 @@ export class PlanRuntime {
   readonly closing: AbortSignal
   readonly locks: Locks
   readonly devices: PlanDevices
-  readonly variants: KnownVariants
+  readonly inventory: InventoryKeeper
   readonly listings: KeptListings
-  readonly retention = new Retention((work) => this.runnerOf(work).cleans === true)
+  readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
   readonly pool = newPool()
   readonly mounts = new MissingMounts()
-  /** Objects that lost, late or failed agents haven't created. */
-  readonly gaps = new Gaps()
-  /** What deletes have removed, by the collections' IDs. */
-  readonly consumed = new Map<string, Consumed>()
-  /** Collections in which puts may have replaced objects. */
-  readonly overwritten = new Set<string>()
-  /** Collections in which an epoch has written every byte. */
-  readonly filled = new Set<string>()
-  /** The puts and writes of earlier stages. */
-  written: readonly WorkloadOp[] = []
+  readonly attendance = new Attendance()
   /** Where each folder of the plan was, links resolved, when a stage first used it. */
   readonly places = new Map<string, string>()
   /** When the previous workload was to start, by the engine's clock, ms. */
@@ -147,21 +129,23 @@ export class PlanRuntime {
     this.handover = new Handover(this.channel, { now, sleep }, handedOver)
     this.knownMounts = new KnownMounts(this.channel, undefined, options.mayBeReplaced === true)
     this.devices = new PlanDevices(containment, this.channel)
-    this.variants = new KnownVariants(this.channel, options.stages ?? [], (work, context) =>
-      runnerOf(work).writes?.(work, context),
-    )
+    this.inventory = new InventoryKeeper(this, options, options.surroundings?.commandsIn)
     this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
     this.runnerOf = runnerOf
     this.closing = closing
     this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base))
 
     const { stages, surroundings } = options
-    const changesOf = (work: StageWork): Changes => runnerOf(work).changes?.(work) ?? null
+    const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null
     this.listings = new KeptListings(this, stages && surroundings ? { stages, ...surroundings, changesOf } : null)
 
     this.retention.expect(options.works ?? [])
-    // A stage with invalid work reports that when it is armed.
-    for (const work of options.works ?? []) orElse(() => this.claim(work), undefined)
+    for (const work of options.works ?? []) this.claim(work)
+  }
+
+  /** A stage with invalid work reports that when it is armed, and does nothing. */
+  effectsOf(work: StageWork): Effects {
+    return orElse(() => this.runnerOf(work).effects?.(work), undefined) ?? {}
   }
 
   /** What the plan owns: the data of the stages in `EngineOptions.works`, and of all others that were checked for consent so far. */
@@ -171,7 +155,7 @@ export class PlanRuntime {
 
   /** Makes the data of a stage the plan's own. */
   claim(work: StageWork): void {
-    const claim = this.runnerOf(work).owns?.(work)
+    const claim = this.effectsOf(work).owns
     if (claim !== undefined) this.#claims.set(JSON.stringify(claim), claim)
   }
 

@@ -1,5 +1,6 @@
 /** How each type of work runs. The kinds of stages that ask for this work are in src/cli/kinds. */
 
+import type { Effects } from '../engine/inventory/effects.ts'
 import type { Runner } from '../engine/runtime.ts'
 import type { StageWork, Works } from '../shared/types.ts'
 import { checkpoint, isCheckpoint } from './checkpoint/runner.ts'
@@ -29,4 +30,9 @@ const runners: Runners = {
 export function runnerOf(work: StageWork): Runner {
   // Released programs give a checkpoint the type `execute`.
   return isCheckpoint(work) ? checkpoint : runners[work.type]
+}
+
+/** Throws IoError BAD_WORK. */
+export function effectsOf(work: StageWork): Effects {
+  return runnerOf(work).effects?.(work) ?? {}
 }

@@ -1,7 +1,7 @@
 /** Messages between the engine and its lane threads. */
 
+import type { PreparedSet } from '../shared/objects/collections.ts'
 import type { Selection } from '../shared/objects/selection.ts'
-import type { Share } from '../shared/objects/shares.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
 import type { Suspected } from '../shared/results/outages.ts'
 import type { SharedSchedule } from '../shared/schedule.ts'
@@ -23,9 +23,21 @@ import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 /** Stages that need lanes: all but validation and commands. */
 export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
 
-/** The objects of one collection that an op may use. */
-export interface SourcePart {
-  readonly collection: number
+/** What reads must find in some objects. */
+export interface Expected {
+  /** The contents that they may have. Writes use the first. */
+  readonly forms: readonly DataSpec[]
+  /** See shared/contents/variants.ts. */
+  readonly variant: number
+}
+
+/** The objects of one set that an op may use. */
+export interface PreparedPart extends Expected {
+  readonly set: PreparedSet
+  /** Parts with the same index have the same file for each number, so they may share open files. */
+  readonly index: number
+  /** True if the objects have the sizes of the set, because no put replaces them. */
+  readonly isSized: boolean
   /** The same on all agents. A delete only has what is left of this agent's share. */
   readonly numbers: Selection
   /** The position of an object that the first agent has created: the others follow in turn. */
@@ -34,18 +46,33 @@ export interface SourcePart {
   readonly run: number
 }
 
-/** Where an op takes its objects from. The engine decides this for all lanes. */
+export interface ListedPart extends Expected {
+  /** Its position in `Job.listings`. */
+  readonly listing: number
+  /** The agents that have the same listing. Undefined: all. */
+  readonly sharers: readonly string[] | undefined
+}
+
+/** The objects of one collection that an agent of a cleanup looks after. */
+export interface Leftovers {
+  /** Any agent may delete any of them, so these are the numbers of all agents, and the lanes divide them. */
+  readonly isShared: boolean
+  /** Also those that are gone, whose old versions may be left. */
+  readonly all: Selection
+  readonly there: Selection
+  readonly unsure: Selection
+}
+
+/** Where an op takes its objects from. The inventory decides this for all lanes. */
 export type Source =
   | {
-      readonly kind: 'collections'
-      readonly parts: readonly SourcePart[]
-      /** True if the objects have the sizes in the plan, because no put replaces them. */
-      readonly sized: boolean
-      /** Set if parts of the files may never have been written, so that reads can't be verified. */
-      readonly isHollow?: true
+      readonly kind: 'objects'
+      readonly prepared: readonly PreparedPart[]
+      readonly listed: readonly ListedPart[]
+      /** Parts of the files may never have been written, so that reads can't be verified. */
+      readonly isHollow: boolean
     }
-  | { readonly kind: 'listing'; readonly listing: number; readonly isHollow?: true }
-  | { readonly kind: 'fresh' }
+  | { readonly kind: 'fresh'; readonly variant: number }
   | { readonly kind: 'folders' }
 
 /** Names that a listing found, in shared memory: their paths below a base, as UTF-8, one after another. */
@@ -63,8 +90,8 @@ export interface Listing {
   readonly region?: DeviceFile
   /** It has only the share that this agent works on. Default: all agents have the same listing. */
   readonly isDealt?: boolean
-  /** Puts of this plan have created all its objects. Only known if the stage verifies. */
-  readonly hasOnlyOwnPuts?: boolean
+  /** Somebody else may have written some of its objects, so any variant is right. Default: no. */
+  readonly mayBeForeign?: boolean
 }
 
 /** The operations of a log in order of time, in shared memory. */
@@ -165,17 +192,10 @@ export interface Job {
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
   readonly cursors: SharedArrayBuffer
   readonly sources: readonly Source[]
-  /** For each op: the contents that its objects may have, if the plan hasn't prepared them or has replaced them. */
-  readonly forms?: readonly (readonly DataSpec[])[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean
   /** The only variant that the stage writes, or that its script reads. Default: each rewrite gets another one. */
   readonly variant?: number | undefined
-  /**
-   * Float64: the variant that reads must find in each collection, and then in the listed or new objects of each op. It is filled in at
-   * the start, because it depends on the results of other agents. Default: unknown.
-   */
-  readonly variants?: SharedArrayBuffer | undefined
   readonly listings: readonly Listing[]
   /** This agent's operations, if the stage is an epoch. */
   readonly epochLength?: number | undefined
@@ -183,8 +203,8 @@ export interface Job {
   readonly replay: ReplayPart | null
   /** Null if no accelerators set the pace. */
   readonly accelerators: SharedArrayBuffer | null
-  /** For a cleanup: shares of its collections, by their position, that agents may not have created completely. */
-  readonly unmade: readonly (readonly Share[])[]
+  /** For a cleanup: one for each of its collections. */
+  readonly leftovers: readonly Leftovers[]
   readonly kept: KeptFiles
   /** Null if operations aren't logged. */
   readonly opLog: OpLogLink | null

@@ -8,7 +8,6 @@ import type { Random } from '../shared/random.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
 import type { OutageTracker } from '../shared/results/outages.ts'
 import type { Failure, OpName } from '../shared/types.ts'
-import { isRemote } from '../shared/uri.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
 import { type Board, CONTROL, HEAD, type Recorder } from './counters/board.ts'
@@ -135,15 +134,11 @@ export function endLane({ recorder, control, timing }: LaneContext, at: number):
 }
 
 export function storesOf(lane: LaneContext): CollectionStores[] {
-  const { work, context, sources } = lane.job
-  const used = sources.flatMap((source) => (source.kind === 'collections' ? source.parts : []))
-  // A workload has no client for the services of prepared objects that it doesn't use.
-  const isUnused = (index: number): boolean => 'ops' in work && used.every((part) => part.collection !== index)
+  const { work, context } = lane.job
   return collectionsIn(work, context).map((collection, index) => ({
     collection,
     index,
-    stores:
-      isUnused(index) && collection.bases.some(isRemote) ? [] : collection.bases.map((base) => lane.openStore(base)),
+    stores: collection.bases.map((base) => lane.openStore(base)),
   }))
 }
 

@@ -55,7 +55,7 @@ interface Prepared {
   readonly data: DataSpec
   /** Files get their size without being written. Default: no. */
   readonly isHollow?: boolean
-  /** Another set of the workload has the same names, so operations don't choose from this one. Default: no. */
+  /** The stage doesn't choose from it: its objects don't exist at that time, or are for another step. Default: no. */
   readonly isRepeat?: boolean
   /** The objects are in this folder below each base, such as `size-4KiB/`. Paths match them as if they weren't. Default: none. */
   readonly subfolder?: string
@@ -135,7 +135,7 @@ export interface WorkloadOp {
   readonly name?: string
   /** The agents that perform it. Default: all. */
   readonly agents?: readonly string[]
-  /** For a delete, or a path of folders: the agents that see the same objects, including this one. They divide them. Default: all. */
+  /** The agents that see the same listed objects, including this one. They divide them. Default: all. */
   readonly sharers?: readonly string[]
   /** It has lanes of its own, which keep this rate. Default: it shares the lanes and the rate of the stage. */
   readonly rate?: RateSpec
@@ -289,6 +289,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly putsAreShallow?: boolean
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
+  /** The plan says that all agents reach the same storage. Default: unknown. */
+  readonly isShared?: boolean
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
   readonly removesFolders?: boolean
   readonly sharing: SharingMode

@@ -1,7 +1,7 @@
 /** Target URIs. Paths are taken as written: `file:///a%20b` is a folder called `a%20b`. */
 
 import { IoError, messageOf } from './errors.ts'
-import { kindOf, SCHEMES, type Scheme, schemeOf, shortUri } from './schemes.ts'
+import { kindOf, localPath, SCHEMES, type Scheme, schemeOf, schemesWith, shortUri } from './schemes.ts'
 
 export interface TargetUri {
   readonly scheme: Scheme
@@ -59,4 +59,15 @@ export function splitName(uri: string): readonly [string, string] {
 export function levelsBelow(folder: string, targets: readonly string[]): number {
   const above = targets.map(asFolder).filter((target) => folder.startsWith(target))
   return above.length === 0 ? 0 : Math.min(...above.map((target) => folder.slice(target.length).split('/').length - 1))
+}
+
+/** The same for all URIs that differ only in their way to an object, such as `file:` and `direct:`. */
+export function placeOf(uri: string): string {
+  return localPath(uri) ?? shortUri(uri)
+}
+
+/** The URI with each scheme that reaches its place. */
+export function waysTo(uri: string): string[] {
+  const path = localPath(uri)
+  return path === null ? [uri] : schemesWith('files').map((scheme) => scheme + path)
 }

@@ -2,9 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { Gaps } from '../../../src/io/engine/objects/gaps.ts'
-import { planSources } from '../../../src/io/engine/objects/sources.ts'
-import { newPool } from '../../../src/io/engine/tasks/run-task.ts'
+import { EMPTY_INVENTORY } from '../../../src/io/engine/inventory/inventory.ts'
+import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
 import type { ExecuteWork } from '../../../src/io/mod.ts'
 import { agentOf } from '../../io/works.ts'
 
@@ -20,19 +19,14 @@ it.each([
   ['more of them after it', [fill(60), deletes, fill(100)], [60]],
   ['fewer of them before it', [fill(100), fill(60), deletes], [100]],
   ['others in another folder', [fill(60), fill(7, 'more/'), deletes], [60, 7]],
+  ['others only after it', [fill(60), deletes, fill(7, 'more/')], [60]],
+  ['fewer of them after a cleanup', [fill(100), { type: 'cleanup' }, fill(60), deletes], [60]],
   ['a tree again', [tree, deletes, tree], [10]],
-])('a stage has each object once if the plan prepares %s', async (_, written, counts) => {
+])('a stage has each object once if the plan prepares %s', (_, written, counts) => {
   const stages = written.map((stage, at) => ({ name: `stage-${at}`, ...stage }))
   const plan = parsePlan(JSON.stringify({ target: 'file:///mnt/test/', stages }))
   const work = plan.stages[written.indexOf(deletes)]?.workFor('a') as ExecuteWork
-  const past = {
-    overwritten: new Set<string>(),
-    gaps: new Gaps(),
-    consumed: new Map(),
-    pool: newPool(),
-    closing: new AbortController().signal,
-  }
-  const { sources, collections } = await planSources(work, agentOf(['a'], 0), past)
-  const parts = sources.flatMap((source) => (source.kind === 'collections' ? source.parts : []))
-  expect(parts.map(({ collection }) => collections[collection]?.count)).toEqual(counts)
+  const { sources } = resolve(EMPTY_INVENTORY, work, agentOf(['a'], 0))
+  const parts = sources.flatMap((source) => (source.kind === 'objects' ? source.prepared : []))
+  expect(parts.map(({ numbers }) => numbers.count)).toEqual(counts)
 })

@@ -6,7 +6,15 @@ import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
 import { createEngine } from '../../../src/io/create-engine.ts'
 import { Channel } from '../../../src/io/engine/channel.ts'
-import { now, resolveContainment, type StageContext, type StageResult, type StageWork } from '../../../src/io/mod.ts'
+import {
+  now,
+  type ReleasedStage,
+  receiptOf,
+  resolveContainment,
+  type StageContext,
+  type StageResult,
+  type StageWork,
+} from '../../../src/io/mod.ts'
 import { planOf, startAgents } from '../../cli/agents.ts'
 import {
   agentOf,
@@ -28,16 +36,29 @@ const SIZE = { kind: 'fixed', bytes: 8192 } as const
 
 /** Each call of the result runs a stage and gives its failed operations. As in a mesh, agents arm it before the barrier's results arrive. */
 function startPlan(uri: string, agents = ['a'], stages: readonly StageWork[] = []) {
-  let [sequence, delivered, ended] = [0, [] as StageResult[], [] as StageResult[]]
-  const link = { id: randomUUID(), publish: () => {}, send: () => {}, lastResults: () => delivered }
-  const engines = agents.map(() =>
-    createEngine(resolveContainment([uri], false), { channel: new Channel(link), stages }),
+  let sequence = 0
+  let ended: StageResult[] = []
+  let last: Pick<ReleasedStage, 'work' | 'context'> | undefined
+  const releases = new Map<number, ReleasedStage>()
+  const releasedTo = (agent: string) => (number: number) => {
+    const stage = releases.get(number)
+    return stage && { ...stage, context: { ...stage.context, agent } }
+  }
+  const link = { id: randomUUID(), publish: () => {}, send: () => {} }
+  const engines = agents.map((agent) =>
+    createEngine(resolveContainment([uri], false), { channel: new Channel(link), stages, released: releasedTo(agent) }),
   )
   for (const engine of engines) onCleanup(() => engine.close())
   return async (work: StageWork, more: Partial<StageContext> = {}): Promise<number> => {
     sequence++
     const armed = await Promise.all(engines.map((one, at) => one.arm(work, agentOf(agents, at, { sequence, ...more }))))
-    delivered = ended
+    const receipts = new Map(ended.map((result, at) => [agents[at] ?? '', receiptOf(result)]))
+    if (last !== undefined) releases.set(sequence - 1, { ...last, receipts, late: [] })
+    for (; sequence < (more.sequence ?? 0); sequence++) {
+      const missed = { work: stages[sequence - 1] as StageWork, context: agentOf(['other'], 0, { sequence }) }
+      releases.set(sequence, { ...missed, receipts: new Map(), late: [] })
+    }
+    last = { work, context: agentOf(agents, 0, { sequence, ...more }) }
     ended = await Promise.all(armed.map((one) => one.run({ startAt: now(), signal: new AbortController().signal })))
     expect(ended.map(({ reason }) => reason).join('')).toBe('')
     if ('verify' in work && work.ops.some(({ op }) => op === 'get' || op === 'read'))

@@ -1,6 +1,8 @@
 /** The sections of collections, and how the agents of a cleanup share them and the run's puts. */
 
 import { expect, it } from 'vitest'
+import { EMPTY_INVENTORY } from '../../../src/io/engine/inventory/inventory.ts'
+import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
 import { preparedShareOf } from '../../../src/io/kinds/cleanup/prepared-share.ts'
 import { PutShare } from '../../../src/io/kinds/cleanup/put-share.ts'
 import { collectionsIn, FlatSet, laneTag, putNames, shardFolder } from '../../../src/io/shared/objects/collections.ts'
@@ -22,7 +24,12 @@ const trees = (['all', 'bottom'] as const).flatMap((distribution) =>
 
 it.each([...sets, ...trees])('gives each prepared object to one agent, in a section that lists it (%#)', (work) => {
   const collection = collectionsIn(work, context())[0] ?? expect.unreachable()
-  const shares = AGENTS.map((_, at) => preparedShareOf(work, { context: agentOf(AGENTS, at), unmade: [] }))
+  const shares = AGENTS.map((_, at) =>
+    preparedShareOf(work, {
+      context: agentOf(AGENTS, at),
+      leftovers: leftoversOf(EMPTY_INVENTORY, work, agentOf(AGENTS, at)),
+    }),
+  )
   const sections = shares.flatMap((share) => share.sections.flat())
 
   expect(objectsIn(sections.flatMap((section) => section.shares))).toBe(collection.count)
@@ -48,16 +55,6 @@ it.each([1, 16, 256, 65_536])(
     expect(sections.reduce((sum, { shares }) => sum + Math.ceil(objectsIn(shares) / 1000), 0)).toBeLessThan(1300)
   },
 )
-
-it('lets a late agent also delete what it may have prepared after the others', () => {
-  const unmade = [[{ first: 0, step: 3, count: 30 }]]
-  const work = cleanup([objectSet(BASE, { count: 90 })])
-  const counts = AGENTS.map(
-    (_, at) => preparedShareOf(work, { context: agentOf(AGENTS, at, { unfinished: ['a'] }), unmade }).count,
-  )
-
-  expect(counts).toEqual([60, 30, 30])
-})
 
 it.each([1, 4, 256, 1000])('gives each put in %i shards to one agent, and nothing else to any', (putShards) => {
   const work = cleanup([], { putUris: [`${BASE}c-`, `${BASE}sub/c-`], putsAreLiteral: true, putShards })

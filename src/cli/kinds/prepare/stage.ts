@@ -7,7 +7,7 @@ import { formatBytes } from '../../shared/format.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type Amount, type Reading, type Scene, type Shares, type StageDraft, stageKind } from '../kind.ts'
 import { secondsOfSets } from '../slow-storage.ts'
-import { lanesOf, lanesText, notePlaceless, ownedStoreOf, setsOf, sizesText, threadsOf } from '../work.ts'
+import { createdIn, lanesOf, lanesText, notePlaceless, ownedStoreOf, sizesText, threadsOf } from '../work.ts'
 
 export const prepare = stageKind({
   about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
@@ -63,7 +63,7 @@ function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefin
   const { written } = template
   return {
     type: 'prepare',
-    ...setsOf(on.whole.createdBy(template), on.place),
+    ...createdIn(on.whole.createdBy(template), on.place),
     sharing,
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,

@@ -13,6 +13,7 @@ import type { WrittenPlan } from '../keys/schema.ts'
 import type { PlanStage } from '../types.ts'
 import { resolveBarrier } from './barriers.ts'
 import { countOf, type Iteration, iterationsOf } from './iterations.ts'
+import { PreparedSets } from './prepared-sets.ts'
 import type { Stage } from './read-stages.ts'
 import { StepSets } from './step-sets.ts'
 
@@ -26,12 +27,12 @@ interface Scheduled extends Iteration {
 
 export class Schedule {
   readonly whole: Whole
+  readonly preparedSets: PreparedSets
   readonly #plan: PlanContext
   readonly #all: readonly Scheduled[]
   /** As the plan has written them. */
   readonly #prepared: readonly PrepareTemplate[]
   readonly #sets: StepSets
-  readonly #preparedBefore = new Map<Stage, number>()
   /** Stages are asked for the work of one member after another, with the same list of members each time. */
   readonly #places = new WeakMap<readonly string[], { all: Places; byAgent: Map<string, AgentPlace> }>()
   /** Every validation stage asks for the same needs. */
@@ -53,12 +54,6 @@ export class Schedule {
     this.#prepared = [...new Set(prepared.length === 0 && plan.prepare !== null ? [plan.prepare] : prepared)]
     this.#sets = new StepSets(source, plan, written, this.#prepared)
     const createdBy = (prepare: PrepareTemplate): PrepareTemplate[] => this.#sets.createdBy(prepare)
-
-    const before = new Set<PrepareTemplate>()
-    for (const stage of written) {
-      this.#preparedBefore.set(stage, before.size)
-      if (stage.prepares != null) for (const one of createdBy(stage.prepares)) before.add(one)
-    }
 
     // Without stages that prepare or put, the plan's sections say what an earlier run has left.
     const ops = written.some((stage) => stage.ops !== undefined)
@@ -85,6 +80,11 @@ export class Schedule {
         return all
       },
     }
+    this.preparedSets = new PreparedSets(plan, this.whole, stages, written)
+  }
+
+  stageAt(sequence: number): Stage | undefined {
+    return this.#all[sequence - 1]?.stage
   }
 
   placeOf(agent: string, members: readonly string[] = [agent]): AgentPlace {
@@ -109,7 +109,7 @@ export class Schedule {
       plan: this.#plan,
       whole: this.whole,
       prepared: this.#prepared.flatMap((prepare) => this.#sets.seenIn(prepare, stage, bySetting(steps).size)),
-      preparedBefore: this.#preparedBefore.get(stage) ?? 0,
+      exists: (set) => this.preparedSets.exists(set, stage, place),
       place: { ...place, ...endpointOf(stage, steps) },
       steps: bySetting(steps),
       ...(stage.repeats.stopWhen?.searchFrom === undefined ? {} : { searched: rate ?? null }),

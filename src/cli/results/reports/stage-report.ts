@@ -11,7 +11,9 @@ import {
   IoError,
   orElse,
   plainResult,
+  type Receipt,
   readResult,
+  receiptSchema,
   type StageResult,
   type ToldAction,
 } from '../../../io/mod.ts'
@@ -34,6 +36,8 @@ export interface ReportContent {
   readonly about: About
   /** If a rule may end the load curve that the stage belongs to. */
   readonly load?: StepLoad | undefined
+  /** For the inventories of the other agents. Only in a final report. */
+  readonly receipt?: Receipt | undefined
   /** Why this step of a load curve was left out. */
   readonly skipped?: string | undefined
   /** The rate of this step of a search, in operations per second and agent. */
@@ -183,6 +187,13 @@ export function stepIn(payload: string): Pick<ReportContent, 'load' | 'kill'> {
 /** Undefined if the report has none, or can't be read. */
 export function loadIn(payload: string): StepLoad | undefined {
   return stepIn(payload).load
+}
+
+const receiptEnvelope = z.object({ receipt: receiptSchema })
+
+/** Undefined if the report has none, or can't be read. */
+export function receiptIn(payload: string): Receipt | undefined {
+  return ifReadable((text) => receiptEnvelope.parse(JSON.parse(text)).receipt, payload)
 }
 
 /** Whether one of these values of `--kill` ends an agent in this iteration. `starter`: the leader when it began. */

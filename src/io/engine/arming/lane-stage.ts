@@ -169,7 +169,7 @@ export class LaneStage {
       listings: [],
       replay: null,
       accelerators: null,
-      unmade: [],
+      leftovers: [],
       kept: {
         ...keptFiles(work, lanes.length, threads.length),
         hasFillers: getsFillers(work, this.context, host.cpus),

@@ -5,7 +5,7 @@ import type { Listing, Source } from '../../lanes/jobs.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { IoError } from '../../shared/errors.ts'
-import type { Collection } from '../../shared/objects/collections.ts'
+import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { onlyRaised, patienceOf } from '../../shared/progress.ts'
@@ -75,19 +75,20 @@ export function dropForWorkload(
 
 /** Paths of the prepared files that a workload reads through the page cache. */
 export function* preparedToRead(
-  { ops }: ExecuteWork,
-  { collections, sources }: { collections: readonly Collection[]; sources: readonly Source[] },
+  { ops, sharing }: ExecuteWork,
+  sources: readonly Source[],
+  agent: string,
 ): Iterable<string> {
   for (const [position, source] of sources.entries()) {
-    if (source.kind !== 'collections' || !isRead(ops[position])) continue
-    for (const { collection, numbers } of source.parts) {
-      const all = collections[collection]
-      const bases = all?.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null)) ?? []
+    if (source.kind !== 'objects' || !isRead(ops[position])) continue
+    for (const { set, numbers } of source.prepared) {
+      const all = collectionOf(set, agentFolder(sharing, agent))
+      const bases = all.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null))
       if (bases.every((base) => base === null)) continue
       for (let at = 0; at < numbers.count; at++) {
         const number = numberAt(numbers, at)
-        const base = bases[all?.baseOf(number) ?? 0] ?? null
-        if (base !== null) yield base + all?.pathOf(number)
+        const base = bases[all.baseOf(number)] ?? null
+        if (base !== null) yield base + all.pathOf(number)
       }
     }
   }

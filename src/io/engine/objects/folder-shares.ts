@@ -2,7 +2,6 @@
 
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { IoError } from '../../shared/errors.ts'
 import { folderPatternsOf, namesFolders, parentOf } from '../../shared/objects/folder-paths.ts'
 import { placesOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
@@ -23,16 +22,17 @@ function havePlaceInCommon(one: WorkloadOp, other: WorkloadOp): boolean {
   return foldersOf(one).some((a) => foldersOf(other).some((b) => a.startsWith(b) || b.startsWith(a)))
 }
 
-/** Throws IoError BAD_WORK if an op may work within a folder that another one renames. It would fail on a healthy storage. */
-export function checkFolderRenames(ops: readonly WorkloadOp[]): void {
+/** Null unless an op may work within a folder that another one renames. It would fail on a healthy storage. */
+export function folderRenameFault(ops: readonly WorkloadOp[]): string | null {
   for (const rename of ops.filter((op) => op.op === 'rename' && namesFolders(op))) {
     // Entries with the same path divide its folders.
     const victim = ops.find((other) => other.uris[0] !== rename.uris[0] && havePlaceInCommon(rename, other))
     if (victim === undefined) continue
 
     const conflict = `A rename of ${rename.uris[0]} may take away folders that the ${victim.op} of ${victim.uris[0]} needs`
-    throw new IoError('BAD_WORK', `${conflict}. Give each of them its own folder, or its own stage`)
+    return `${conflict}. Give each of them its own folder, or its own stage`
   }
+  return null
 }
 
 /**

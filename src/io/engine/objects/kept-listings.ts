@@ -9,13 +9,14 @@ import { OPERATIONS } from '../../shared/operations.ts'
 import { onlyRaised, patienceOf } from '../../shared/progress.ts'
 import type { ArmingOptions, Containment, ExecuteWork, StageWork, WorkloadOp } from '../../shared/types.ts'
 import type { Watched } from '../../system/answering.ts'
+import type { Attendance } from '../attendance.ts'
+import { rivalsOf } from '../inventory/listed-shares.ts'
+import { mayNeedListing } from '../inventory/outlook.ts'
 import { inOwnThread, inThread, type Threads } from '../tasks/run-task.ts'
 import { type Changes, mayAffect } from './changes.ts'
 import { mayContestFolders } from './folder-shares.ts'
-import type { Gaps } from './gaps.ts'
 import { COUNTER, type ListAccess } from './listing.ts'
-import { type Listed, type ListJob, listingKey, queryOf } from './op-listing.ts'
-import { mayNeedListing } from './sources.ts'
+import { type Asked, type Listed, type ListJob, listingKey, pathsIn, queryOf } from './op-listing.ts'
 import type { ListedObjects, Query } from './survey.ts'
 
 /** How often the number of listed names is told, ms. */
@@ -37,7 +38,7 @@ export interface Course extends Surroundings {
 
 interface Host extends Threads {
   readonly containment: Containment
-  readonly gaps: Gaps
+  readonly attendance: Attendance
   readonly places: ReadonlyMap<string, string>
 }
 
@@ -75,18 +76,22 @@ export class KeptListings {
     const { sequence } = context
     const { containment, pool } = this.#host
     const withTargets = allowReads(containment, context.targets ?? [])
-    const ask = (need: Omit<Need, 'sequence'>): Query => queryOf(need.op, need.work, context, containment, withTargets)
+    const ask = (asked: Asked, of: ExecuteWork): Query => queryOf(asked, of, job, containment, withTargets)
 
-    // Only its listing shows whether the entry of another agent works on folders.
-    const performed = job.ops.filter((op) => isOwnOp(op, context))
-    const needed = job.ops.filter((op) => performed.some((one) => one === op || mayContestFolders(one, op)))
-    const own = needed.filter(({ op }) => op !== 'rmdir').map((op) => ask({ op, work }))
+    // Only its listing shows whether the entry of another agent works on folders, or has a sample.
+    const paths = pathsIn(job)
+    const isContested = paths.some(({ op }) => rivalsOf(op, paths, work, context).length > 0)
+    const performed = job.toList.filter(({ op }) => isOwnOp(op, context))
+    const needed = job.toList.filter((other) =>
+      performed.some((one) => one === other || isContested || mayContestFolders(one.op, other.op)),
+    )
+    const own = needed.filter(({ op }) => op.op !== 'rmdir').map((one) => ask(one, work))
     const keys = new Set(own.map(({ key }) => key))
     this.#forgetChanged(sequence)
     const spareBytes = this.#makeRoom(keys, sequence)
 
     const missing = own.filter(({ key }) => !this.#kept.has(key))
-    const foreseen = missing.length === 0 ? [] : this.#foresee(job).map(ask)
+    const foreseen = missing.length === 0 ? [] : this.#foresee(job).map((need) => ask(need, need.work))
     const all = joinQueries([...missing, ...foreseen])
     const survey = {
       queries: all.filter(({ key }) => keys.has(key)),
@@ -96,7 +101,7 @@ export class KeptListings {
     }
     const known = new Map([...this.#kept].flatMap(([key, { objects }]) => (keys.has(key) ? [[key, objects]] : [])))
 
-    const folders = job.ops.flatMap(patternsOf).map(({ folder }) => folder)
+    const folders = job.toList.flatMap(({ op }) => patternsOf(op)).map(({ folder }) => folder)
     const { watched, access } = watchListing(folders, job, signal)
     const tell = (): void => {
       const count = access.counters[COUNTER.NAMES] as number
@@ -118,13 +123,16 @@ export class KeptListings {
 
   /** Call it when a stage starts. Frees what no later one needs. */
   release(sequence: number): void {
-    for (const key of this.#kept.keys()) if (this.#needsAfter(key, sequence).length === 0) this.#kept.delete(key)
+    for (const [key, { query }] of this.#kept) {
+      // The plan doesn't say which stages will meet unsure objects.
+      if (query.only === undefined && this.#needsAfter(key, sequence).length === 0) this.#kept.delete(key)
+    }
   }
 
   /** An agent that was late or lost may still be working on an earlier stage while this one lists. */
   #firstUnsettled(sequence: number): number {
     for (let first = sequence; first > 1; first--) {
-      const { began, finished } = this.#host.gaps.membersOf(first - 1)
+      const { began, finished } = this.#host.attendance.membersOf(first - 1)
       const done = new Set(finished)
       if (began.length > 0 && began.every((agent) => done.has(agent))) return first
     }
@@ -157,7 +165,7 @@ export class KeptListings {
 
     const patterns = patternsOf(path)
     return stages.slice(first - 1, end - 1).some((work) => {
-      const changes = orElse(() => changesOf(work), null)
+      const changes = changesOf(work)
       return changes?.some((folder) => patterns.some((one) => mayAffect(folder, one, targets, resolve))) ?? true
     })
   }
@@ -205,7 +213,7 @@ export class KeptListings {
   #allNeeds(): ReadonlyMap<string, readonly Need[]> {
     const needsOf = (work: StageWork, at: number): Need[] =>
       'ops' in work ? work.ops.filter(usesObjects).map((op) => ({ sequence: at + 1, op, work })) : []
-    this.#needs ??= Map.groupBy(this.#course?.stages.flatMap(needsOf) ?? [], ({ op, work }) => listingKey(op, work))
+    this.#needs ??= Map.groupBy(this.#course?.stages.flatMap(needsOf) ?? [], (need) => listingKey(need, need.work))
     return this.#needs
   }
 }

@@ -1,4 +1,4 @@
-/** Lists what the ops of a workload work on, if no prepare stage names it, and takes this agent's share. */
+/** Lists what the ops of a workload work on, if the inventory doesn't know it, and takes this agent's share. */
 
 import type { Listing } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
@@ -6,12 +6,14 @@ import { ListedNames } from '../../lanes/load/parts.ts'
 import { blockOf, hasBlocksAsTurns, hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
-import { agentFolder, putNames } from '../../shared/objects/collections.ts'
+import { agentFolder, collectionOf, putNames } from '../../shared/objects/collections.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
-import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import { commonStart, numbersByPath } from '../../shared/objects/sections.ts'
+import { has, numberAt } from '../../shared/objects/selection.ts'
+import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import { movesData, OPERATIONS } from '../../shared/operations.ts'
-import { hashText } from '../../shared/random.ts'
-import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { signedBy } from '../../shared/store-options.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -19,17 +21,21 @@ import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import type { RemoteSettings } from '../../stores/remote.ts'
 import { ObjectRef } from '../../stores/types.ts'
+import { takesAway } from '../inventory/choices.ts'
+import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../inventory/listed-shares.ts'
+import { performersAmong } from '../inventory/places.ts'
+import type { LotToList, PathToList, Resolved, ToList } from '../inventory/resolve.ts'
 import { outerFolders, sideOf } from './folder-shares.ts'
-import { type ListAccess, openReader, packNames, type Reader, withProfile } from './listing.ts'
+import { type ListAccess, openReader, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
-import { takesAway } from './select.ts'
 import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
 
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
 
-export interface ListJob {
-  readonly ops: readonly WorkloadOp[]
+export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'> {
+  /** No agent begins its load before all have listed. */
+  readonly startsTogether: boolean
   readonly work: ExecuteWork
   readonly context: StageContext
   readonly containment: Containment
@@ -45,8 +51,9 @@ export interface ListTask {
 }
 
 export interface Listed {
-  /** One for each op: what this agent works on. */
+  /** These two have one for each of `toList`: what this agent works on, and whether anything was found for any agent. */
   readonly listings: Listing[]
+  readonly haveMatches: boolean[]
   /** By `listingKey`: what all agents work on. */
   readonly objects: ReadonlyMap<string, ListedObjects>
   readonly warnings: AgentCause[]
@@ -82,45 +89,78 @@ function profileOf({ credentials }: WorkloadOp, { store }: ExecuteWork): string 
   return signedBy(store, credentials).credentials?.[0] ?? null
 }
 
+/** Whether positions in the listing divide the objects among agents or entries. */
+function isOrdered(op: WorkloadOp, work: ExecuteWork): boolean {
+  return isDivided(op, work) || work.pathSelection !== 'random' || work.ops.some(takesAway)
+}
+
+/** What decides about a listing. */
+export type Asked = LotToList | (Pick<PathToList, 'op'> & Partial<PathToList>)
+
 /** The same for ops that can use the same listing. */
-export function listingKey(op: WorkloadOp, work: ExecuteWork): string {
-  return JSON.stringify([
-    op.uris,
-    op.pattern,
-    isDivided(op, work),
-    op.skew !== undefined,
-    linksOf(op, work),
-    profileOf(op, work),
-    work.store,
-  ])
+export function listingKey(asked: Asked, work: ExecuteWork): string {
+  const { op } = asked
+  const names =
+    'set' in asked
+      ? [asked.set, asked.all.count, numberAt(asked.all, 0)]
+      : [op.uris, op.pattern, asked.onlyPuts === true, isOrdered(op, work), op.skew !== undefined, linksOf(op, work)]
+  return JSON.stringify([names, isDivided(op, work), profileOf(op, work), work.store])
 }
 
 /** `allowed`: the agent's places. `targets`: the same with all of the plan's targets. */
 export function queryOf(
-  op: WorkloadOp,
+  asked: Asked,
   work: ExecuteWork,
-  context: StageContext,
+  { context, putShards }: Pick<ListJob, 'context' | 'putShards'>,
   allowed: Containment,
   targets: Containment,
 ): Query {
-  const { uris, pattern } = op
-  return {
-    key: listingKey(op, work),
+  const { op } = asked
+  const common = {
+    key: listingKey(asked, work),
     profile: profileOf(op, work),
+    most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
+    wantsSizes: wantsSizes(op, work),
+  }
+  if ('set' in asked) {
+    const collection = collectionOf(asked.set, agentFolder(work.sharing, context.agent))
+    const pattern = collection.layout.depth === 0 ? `${commonStart(collection)}*` : '**'
+    const uris = collection.bases.map((base) => base + pattern)
+    return {
+      ...common,
+      uris,
+      pattern,
+      only: { set: asked.set, numbers: asked.all },
+      sorts: true,
+      isDistinct: uris.length > 1,
+      linksTo: null,
+    }
+  }
+
+  const { uris, pattern } = op
+  const { runTag, agentTag } = putNames(context, context.agent)
+  return {
+    ...common,
     uris,
     ...(pattern === undefined ? {} : { pattern }),
-    most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
-    sorts: isDivided(op, work),
-    isDistinct: op.skew !== undefined,
-    runTag: putNames(context, context.agent).runTag,
+    sorts: isOrdered(op, work),
+    // Equal names behind several endpoints are one object. A choice at random may take each way to it.
+    isDistinct: op.skew !== undefined || (uris.length > 1 && isOrdered(op, work)),
+    runTag,
+    putShards,
+    onlyPuts: asked.onlyPuts === true,
+    ...(work.sharing === 'isolated' && { agentTag }),
     linksTo: { none: null, allowed, targets }[linksOf(op, work)],
-    wantsSizes: wantsSizes(op, work),
   }
 }
 
 /** The folders that an op works on. Undefined if it works on files. */
-export function foldersFor(op: WorkloadOp, work: ExecuteWork, objects: Listed['objects']): Matches | undefined {
-  return OPERATIONS[op.op].acceptsFolders ? objects.get(listingKey(op, work))?.folders : undefined
+export function foldersFor(asked: Asked, work: ExecuteWork, objects: Listed['objects']): Matches | undefined {
+  return OPERATIONS[asked.op.op].acceptsFolders ? objects.get(listingKey(asked, work))?.folders : undefined
+}
+
+export function pathsIn({ toList }: Pick<ListJob, 'toList'>): PathToList[] {
+  return toList.filter((one): one is PathToList => !('set' in one))
 }
 
 /** It blocks the thread. */
@@ -128,151 +168,140 @@ export async function listAll(task: ListTask): Promise<Listed> {
   const reader = await openReader(task.access)
   try {
     const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
-    const { listings, warnings }: Omit<Listed, 'objects'> = { listings: [], warnings: [] }
-    for (const op of task.job.ops) listings.push(await listFor(op, { ...task.job, reader, objects, warnings }))
-    return { listings, objects, warnings }
+    const listed: Listed = { listings: [], haveMatches: [], warnings: [], objects }
+    const lister = { ...task.job, reader, objects, warnings: listed.warnings }
+
+    for (const wanted of task.job.toList) {
+      const all = matchesFor(wanted, lister)
+      listed.haveMatches.push(all.listing.count > 0)
+      listed.listings.push(all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister))
+    }
+    return listed
   } finally {
     reader.close()
   }
 }
 
-/** Throws IoError NO_OBJECTS if there is nothing, unless the stage itself creates it. */
-async function listFor(op: WorkloadOp, lister: Lister): Promise<Listing> {
-  const { work, context, reader } = lister
-  if (!isOwnOp(op, context)) return await packNames([], [])
-  if (op.op === 'rmdir') return await listFolders(op, lister)
+function matchesFor(wanted: ToList, lister: Lister): Matches {
+  const { work, context, objects } = lister
+  const { op } = wanted
+  if (!isOwnOp(op, context)) return { listing: new NameSample(0, 0).finish([], false, lister.reader.beat), found: 0 }
 
-  const { warnings, ...files } = lister.objects.get(listingKey(op, work)) as ListedObjects
-  const folders = foldersFor(op, work, lister.objects)
-  const { listing, found } = folders ?? files
-  lister.warnings.push(...warnings)
-  if (listing.count === 0 && !isFed(op, work)) failEmpty(op, warnings)
-  if (found > listing.count) {
-    lister.warnings.push(causeOf('LISTING_SAMPLED', { uri: op.uris.join(', '), found, used: listing.count }))
+  const files = objects.get(listingKey(wanted, work)) as ListedObjects
+  const all = op.op === 'rmdir' ? madeFolders(op, lister) : (foldersFor(wanted, work, objects) ?? files)
+  if (op.op !== 'rmdir') lister.warnings.push(...files.warnings)
+  if (all.found > all.listing.count) {
+    lister.warnings.push(
+      causeOf('LISTING_SAMPLED', { uri: op.uris.join(', '), found: all.found, used: all.listing.count }),
+    )
+  }
+  return all
+}
+
+async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Listing> {
+  const { work } = lister
+  const { op } = wanted
+  const { listing } = all
+  const reader = withProfile(lister.reader, profileOf(op, work))
+  if (!('set' in wanted) && usesFolders(wanted, lister)) {
+    return { ...partOf(listing, shareOfFolders(wanted, all, lister), reader), isDealt: true }
   }
 
-  if (folders !== undefined) return { ...partOf(listing, shareOfFolders(listing, op, lister), reader), isDealt: true }
+  const { numbers, isDealt = false } =
+    'set' in wanted ? { numbers: await shareOfLot(wanted, listing, reader) } : shareOfFiles(wanted, all, lister)
+  const needsSizes = hasBlocksAsTurns(op, work) || isPacedBySize(op, work)
+  if (needsSizes) await findSizes(listing, numbers, reader)
 
-  const countsBlocks = hasBlocksAsTurns(op, work)
-  const share = uncontested(listing, dealt(listing, op, lister, countsBlocks), op, lister)
-  const needsSizes = countsBlocks || isPacedBySize(op, work)
-  if (needsSizes) await findSizes(listing, share, withProfile(reader, profileOf(op, work)))
-
-  const { sizes, ...own } = share === null ? listing : partOf(listing, share, reader)
+  const { sizes, ...own } = numbers === null ? listing : partOf(listing, numbers, reader)
   return {
     ...own,
     ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}),
-    isDealt: share !== null,
-    hasOnlyOwnPuts: work.verify && hasOnlyOwnPuts(own, lister),
+    isDealt,
+    mayBeForeign: work.verify && !('set' in wanted) && !hasOnlyOwnPuts(own, lister),
   }
 }
 
-/** The agents that perform an op, and the position of the one whose share this agent works on. */
-function performersOf(op: WorkloadOp, { work, context }: Lister): { agents: string[]; chosen: number } {
-  const sharers = new Set(op.sharers ?? context.agents)
-  const agents = context.agents.filter((agent) => sharers.has(agent) && isOwnOp(op, { agent }))
-  return { agents, chosen: (agents.indexOf(context.agent) + (work.shift ?? 0)) % agents.length }
-}
-
-/**
- * This agent's share of a listing, if names must decide it instead of positions: a shift needs to know who has put an object, and an
- * agent may list while another one already deletes or renames. Null: positions decide.
- */
-function dealt(listing: Listing, op: WorkloadOp, lister: Lister, countsBlocks: boolean): number[] | null {
-  const { work } = lister
-  // The hot objects must be the same on all agents.
-  if (op.skew !== undefined) return null
-
-  const isNeeded = countsBlocks ? op.order !== 'interleaved' : takesAway(op) || work.shift !== undefined
-  if (!isNeeded || work.sharing === 'isolated') return null
-
-  const { own, isEven } = dealByNames(listing, op, lister)
-  // Otherwise the agents divide the blocks, which also works for a single file.
-  return countsBlocks && !isEven ? null : own
-}
-
-/** An agent gets what it has created, and a hash divides the rest. `isEven`: there is no rest, and each agent has created something. */
-function dealByNames(listing: Listing, op: WorkloadOp, lister: Lister): { own: number[]; isEven: boolean } {
-  const { context } = lister
-  const { agents, chosen } = performersOf(op, lister)
-  const { runTag, agentTag } = putNames(context, context.agent)
-  const makers = new Map(agents.map((agent, at) => [putNames(context, agent).agentTag, at]))
-  const [names, place] = [new ListedNames(listing), { dir: '', name: '' }]
-  const own: number[] = []
-  const seen = new Set<number | undefined>()
-  for (let number = 0; number < listing.count; number++) {
-    lister.reader.beat()
-    names.locate(number, place)
-    const [path, from] = [place.dir + place.name, place.name.indexOf(runTag)]
-    const maker = from < 0 ? undefined : makers.get(place.name.slice(from, from + agentTag.length))
-    // Another agent has created it in this stage, maybe as the other name of a rename.
-    if (maker !== undefined && place.name.startsWith(`${context.plan}_${context.sequence}_`, from + agentTag.length))
-      continue
-    seen.add(maker)
-    if ((maker ?? ownerOf(path, agents, lister)) === chosen) own.push(number)
-  }
-  return { own, isEven: !seen.has(undefined) && seen.size >= agents.length }
-}
-
-/** The position of the agent that gets a path whose name has no agent's tag. */
-function ownerOf(path: string, agents: readonly string[], { work, context }: Lister): number {
-  if (work.sharing !== 'isolated') return hashText(path) % agents.length
-
-  // Isolated agents divide nothing, but they may see each other's trees.
-  const owner = agents.findIndex((agent) => `/${path}/`.includes(`/${agentFolder(work.sharing, agent)}`))
-  return owner >= 0 ? owner : agents.indexOf(context.agent)
-}
-
-/**
- * The folders that this agent uses for a stat or a rename. Names decide, not positions: so each folder of a mkdir is used once, whether
- * the agents share a file system or each sees only its own folders. Throws IoError NO_OBJECTS.
- */
-function shareOfFolders(listing: Listing, op: WorkloadOp, lister: Lister): number[] {
-  const { work, reader } = lister
-  const numbers = isDivided(op, work)
-    ? dealByNames(listing, op, lister).own
-    : Array.from({ length: listing.count }, (_, number) => number)
-  if (numbers.length === 0 && work.shift !== undefined && !namesFolders(op)) {
-    const { agents, chosen } = performersOf(op, lister)
-    const fault = `${op.op} has no objects: ${op.uris.join(', ')} matches no folder of ${agents[chosen]}`
-    throw new IoError('NO_OBJECTS', `${fault}. With shift, all agents must make their folders in one file system`)
-  }
-
+/** The entry's part of the prepared objects that were found, without files that an agent has only begun. */
+async function shareOfLot(
+  { set, numbers, otherSizes }: LotToList,
+  listing: Matches['listing'],
+  reader: Reader,
+): Promise<number[]> {
+  const collection = collectionOf(set)
   const names = new ListedNames(listing)
-  const outer = op.op === 'rename' ? outerFolders(listing) : new Set()
-  const isLeft = foldersLeftTo(op, lister)
-  return numbers.filter((number) => {
+  const numberOf = numbersByPath(collection, (number) => has(numbers, number))
+  const preparedAt = (at: number): number => {
     reader.beat()
-    const path = names.pathOf(number)
+    return numberOf(names.pathOf(at))
+  }
+
+  const own = allNumbers(listing).filter((at) => preparedAt(at) >= 0)
+  if (otherSizes === null) return own
+
+  await findSizes(listing, own, reader)
+  return own.filter((at) => {
+    const size = names.sizeOf(at)
+    return (
+      size === collection.sizeOf(preparedAt(at)) ||
+      otherSizes.some((one) => smallestOf(one) <= size && size <= largestOf(one))
+    )
+  })
+}
+
+/** `areWhole`: no listing that divides these names is a sample, or has links, which only some entries follow. */
+function foundIn(wanted: PathToList, listing: Listing, areWhole: boolean, lister: Lister): Found {
+  const { work, context, putShards, reader, startsTogether } = lister
+  const names = new ListedNames(listing)
+  const pathOf = (number: number): string => {
+    reader.beat()
+    return names.pathOf(number)
+  }
+  const { bases, count } = listing
+  return { ...wanted, work, context, putShards, bases, count, pathOf, isSameForAll: startsTogether && areWhole }
+}
+
+function shareOfFiles(wanted: PathToList, { listing }: Matches, lister: Lister): ReturnType<typeof listedShare> {
+  const { work, context, objects } = lister
+  const rivals = rivalsOf(wanted.op, pathsIn(lister), work, context)
+  const areWhole = (rivals.length === 0 ? [] : pathsIn(lister)).every((one) => {
+    const theirs = objects.get(listingKey(one, work))
+    return theirs === undefined || (theirs.found === theirs.listing.count && !theirs.hasLinks)
+  })
+  return listedShare(foundIn(wanted, listing, areWhole, lister), rivals)
+}
+
+function usesFolders(wanted: PathToList, { work, objects }: Lister): boolean {
+  return wanted.op.op === 'rmdir' || foldersFor(wanted, work, objects) !== undefined
+}
+
+/** Each folder of a mkdir is used once, whether the agents share a file system or each sees only its own. Throws IoError NO_OBJECTS. */
+function shareOfFolders(wanted: PathToList, { listing }: Matches, lister: Lister): number[] {
+  const { work, context } = lister
+  const { op } = wanted
+  const found = foundIn(wanted, listing, true, lister)
+  const names = new ListedNames(listing)
+
+  const users = pathsIn(lister).filter(
+    (one) => one === wanted || (performersAmong(context.agents, one.op).length > 0 && usesFolders(one, lister)),
+  )
+  const isLeft = sideOf(
+    op,
+    users.map((one) => one.op),
+    putNames(context, context.agent).runTag,
+  )
+  const outer = op.op === 'rename' ? outerFolders(listing) : new Set()
+  const left = allNumbers(listing).filter((number) => {
+    const path = found.pathOf(number)
     return !outer.has(path) && isLeft(listing.bases[names.baseOf(number)] + path)
   })
-}
+  if (op.op !== 'rmdir' && !isDivided(op, work)) return left
 
-function foldersLeftTo(op: WorkloadOp, { ops, work, context, objects }: Lister): (uri: string) => boolean {
-  const usesFolders = (one: WorkloadOp): boolean => one.op === 'rmdir' || foldersFor(one, work, objects) !== undefined
-  const users = ops.filter((one) => one === op || (one.weight > 0 && usesFolders(one)))
-  return sideOf(op, users, putNames(context, context.agent).runTag)
-}
-
-/** An object that several deletes of a stage match goes to one of them. Its name decides, so all agents choose the same one. */
-function uncontested(listing: Listing, share: number[] | null, op: WorkloadOp, lister: Lister): number[] | null {
-  const { ops, work, context, reader } = lister
-  const sharers = work.sharing === 'isolated' ? [context.agent] : (op.sharers ?? context.agents)
-  const rivals = ops
-    .filter((one) => one.op === 'delete' && sharers.some((agent) => isOwnOp(one, { agent })))
-    .map((one) => ({ isOwn: one === op, paths: pathsOf(one) }))
-  if (op.op !== 'delete' || rivals.length < 2) return share
-
-  const names = new ListedNames(listing)
-  const numbers = share ?? Array.from({ length: listing.count }, (_, number) => number)
-  return numbers.filter((number) => {
-    reader.beat()
-    const uri = `${listing.bases[names.baseOf(number)]}${names.pathOf(number)}`
-    const takers = rivals.filter(({ isOwn, paths }) => isOwn || paths.test(uri))
-    // Agents may reach the folder through different endpoints. The seed differs from the one that chooses the agent.
-    const name = uri.slice(uri.lastIndexOf('/') + 1)
-    return takers[hashText(name, 1) % takers.length]?.isOwn === true
-  })
+  const { own, unseen } = dealByNames(found, left)
+  if (unseen !== undefined && unseen !== context.agent && !namesFolders(op)) {
+    const fault = `${op.op} has no objects: ${op.uris.join(', ')} matches no folder of ${unseen}`
+    throw new IoError('NO_OBJECTS', `${fault}. With shift, all agents must make their folders in one file system`)
+  }
+  return own
 }
 
 function partOf(listing: Listing, numbers: readonly number[], { beat }: Reader): ListedObjects['listing'] {
@@ -298,34 +327,26 @@ function hasOnlyOwnPuts(listing: Listing, { context, reader }: Lister): boolean 
   return true
 }
 
-/** The folders that this agent has made with mkdir. With a shift: those of another agent. */
-async function listFolders(op: WorkloadOp, lister: Lister): Promise<Listing> {
-  const { work, context, reader } = lister
-  const { agents, chosen } = performersOf(op, lister)
-  const maker = agents[chosen] ?? context.agent
+/** The folders that a mkdir of this run has made. An isolated agent only uses its own. */
+function madeFolders(op: WorkloadOp, { work, context, reader }: Lister): Matches {
+  const { runTag, agentTag } = putNames(context, context.agent)
   const places = patternsOf(op)
-  const names: { path: string; base: number }[] = []
+  // Several endpoints may show the same folders.
+  const sample = new NameSample(Number.POSITIVE_INFINITY, context.seed, places.length > 1)
+
   for (const [base, { folder, prefix }] of places.entries()) {
     const store = reader.open(folder)
+    const start = prefix + (work.sharing === 'isolated' ? agentTag : runTag)
     try {
-      const dirs =
-        store instanceof FileStore
-          ? store.foldersCalled(prefix + putNames(context, maker).agentTag, '', reader.beat)
-          : []
-      for (const dir of dirs) if (!dir.endsWith('d/')) names.push({ path: dir.slice(0, -1), base })
+      const dirs = store instanceof FileStore ? store.foldersCalled(start, '', reader.beat) : []
+      for (const dir of dirs) if (!dir.endsWith('d/')) sample.add(dir.slice(0, -1), base, -1)
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') throw error
     }
   }
-  // Several endpoints may show the same folders.
-  const distinct = [...new Map(names.map((name) => [name.path, name])).values()]
-  if (distinct.length === 0 && !isFed(op, work)) failEmpty(op)
 
-  const isLeft = foldersLeftTo(op, lister)
-  return await packNames(
-    places.map(({ folder }) => folder),
-    distinct.filter(({ path, base }) => isLeft(places[base]?.folder + path)),
-  )
+  const bases = places.map(({ folder }) => folder)
+  return { listing: sample.finish(bases, true, reader.beat), found: sample.found }
 }
 
 /** Fills in the sizes that the listing lacks, so later stages have them too. `numbers` null: of all objects. */
@@ -348,20 +369,4 @@ async function findSizes(listing: ListedObjects['listing'], numbers: number[] | 
     }
   }
   await Promise.all(Array.from({ length: SIZES_AT_ONCE }, askInTurn))
-}
-
-/** Throws IoError NO_OBJECTS, because the stage could only measure errors. */
-export function failEmpty(op: WorkloadOp, causes: readonly AgentCause[] = []): never {
-  const where = op.uris.join(', ')
-  const maker = op.op === 'rmdir' || namesFolders(op) ? 'a mkdir' : 'a prepare stage'
-  const mayMeanFolders = OPERATIONS[op.op].acceptsFolders && !namesFolders(op) && !op.uris.some(isRemote)
-  const forFolders = mayMeanFolders ? '. For existing folders, end it with */' : ''
-  const hint =
-    causes.map(describeAgentCause).join('. ') || `Add ${maker} that creates them, or correct the path${forFolders}`
-  throw new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
-}
-
-/** Whether the stage itself creates what the op removes. */
-export function isFed({ op }: WorkloadOp, { ops }: ExecuteWork): boolean {
-  return ops.some((other) => other.op === OPERATIONS[op].maker)
 }

@@ -3,8 +3,8 @@
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
-import { takesAway } from './select.ts'
-import { possibleSources } from './sources.ts'
+import { takesAway } from '../inventory/choices.ts'
+import { possibleSources } from '../inventory/outlook.ts'
 
 /** Continues a sentence that begins with "skew". Null if the op has no skew, or can follow it. */
 export function skewFault(op: WorkloadOp, work: ExecuteWork): string | null {
@@ -19,11 +19,11 @@ function faultOfEntry(spec: WorkloadOp, work: ExecuteWork): string | null {
   if (takesAway(spec)) return `has no meaning for ${op}, which takes one object after another. Remove it`
   if (order !== 'random') return `needs pattern: random, because ${order} uses all blocks equally often`
 
-  const { collections, mayList } = possibleSources(spec, work)
-  if (collections.length === 0 && op === 'put') {
+  const { sets, mayList } = possibleSources(spec, work)
+  if (sets.length === 0 && op === 'put') {
     return 'has no meaning for a put of new objects. To replace objects, put into the folder of a directory_structure'
   }
-  if (collections.length === 0 && !mayList) return 'needs objects to choose from: add a prepare that creates them'
+  if (sets.length === 0 && !mayList) return 'needs objects to choose from: add a prepare that creates them'
 
   if (!isOnBlocks && patternsOf(spec).every(({ single }) => single)) {
     return 'needs several objects, but the path names one. Use a wildcard, or op: read for hot blocks'

@@ -4,9 +4,19 @@ import { realpathSync, statSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Listing } from '../../lanes/jobs.ts'
 import { allowedRoot, resolvePath } from '../../shared/containment.ts'
+import {
+  aboveOf,
+  collectionOf,
+  isPutFolder,
+  type PreparedSet,
+  type PutFolders,
+  withoutPutFolder,
+} from '../../shared/objects/collections.ts'
 import { type FolderPattern, folderPatternsOf } from '../../shared/objects/folder-paths.ts'
 import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
 import { isMark } from '../../shared/objects/ownership.ts'
+import { numbersByPath } from '../../shared/objects/sections.ts'
+import { has, type Selection } from '../../shared/objects/selection.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { localPath } from '../../shared/schemes.ts'
 import type { Containment, WorkloadOp } from '../../shared/types.ts'
@@ -29,6 +39,14 @@ export interface Query extends Pick<WorkloadOp, 'uris' | 'pattern'> {
   readonly isDistinct?: boolean
   /** Tells the folders that this run has made. Without it, no folders are collected. */
   readonly runTag?: string
+  /** Puts of the run also match as if they weren't in one of this many shards, or in the folder of a lane. Default: 1. */
+  readonly putShards?: number
+  /** Of the names with the run's tag, it only wants those that have this one. */
+  readonly agentTag?: string
+  /** It only wants names with the run's tag. */
+  readonly onlyPuts?: boolean
+  /** It only wants these prepared objects. `uris` have the bases of the set. */
+  readonly only?: { readonly set: PreparedSet; readonly numbers: Selection }
   /** A link to a file in these places stands for that file; null leaves all links out. */
   readonly linksTo: Containment | null
   /** Only object storage has them in its listings. */
@@ -79,13 +97,13 @@ async function surveyOfTenant(
   { queries, later, spareBytes, seed }: Survey,
   reader: Reader,
 ): Promise<Map<string, ListedObjects>> {
-  const patterns = queries.flatMap(patternsOf).filter(({ single }) => !single)
+  const patterns = queries.flatMap(walksFor).filter(({ single }) => !single)
   const walks: Pattern[] = []
   for (const pattern of patterns.toSorted((a, b) => startOf(a).length - startOf(b).length)) {
     if (!walks.some((walk) => covers(walk, pattern))) walks.push(pattern)
   }
 
-  const spare = later.filter((query) => patternsOf(query).every((one) => walks.some((walk) => covers(walk, one))))
+  const spare = later.filter((query) => walksFor(query).every((one) => walks.some((walk) => covers(walk, one))))
   const collectors = [...queries, ...spare].map((query) => new Collector(query, seed))
   const spareUsed = (): number => collectors.slice(queries.length).reduce((sum, { bytes }) => sum + bytes, 0)
 
@@ -111,6 +129,24 @@ async function surveyOfTenant(
   return new Map(collectors.map((collector) => [collector.query.key, collector.finish(reader.beat)]))
 }
 
+/** Sharded puts that match `new/a-*` start with their shard, and not with `a-`. */
+function walksFor(query: Query): Pattern[] {
+  return patternsOf(query).map((pattern) => ((query.putShards ?? 1) > 1 ? { ...pattern, prefix: '' } : pattern))
+}
+
+/** Whether a query wants a name that its pattern matches. */
+function filterOf({ only, runTag, agentTag = '', onlyPuts = false }: Query): (path: string, base: number) => boolean {
+  if (only === undefined)
+    return (path) => (runTag !== undefined && path.includes(runTag) ? path.includes(agentTag) : !onlyPuts)
+
+  const collection = collectionOf(only.set)
+  const numberOf = numbersByPath(collection, (number) => has(only.numbers, number))
+  return (path, base) => {
+    const number = numberOf(path)
+    return number >= 0 && collection.baseOf(number) === base
+  }
+}
+
 const startOf = ({ folder, prefix }: Pattern): string => folder + prefix
 
 /** Whether the listing for one pattern passes all objects of another. A subfolder may be a link, which a walk doesn't follow. */
@@ -134,6 +170,8 @@ class Collector {
   readonly #folderPatterns: readonly FolderPattern[]
   /** Links that were left out, by folder. */
   readonly #skipped = new Map<string, { count: number; example: string }>()
+  readonly #wants: ReturnType<typeof filterOf>
+  readonly #putFolders: PutFolders | null
   #sought: readonly Sought[] = []
   #hasLinks = false
 
@@ -141,10 +179,13 @@ class Collector {
     this.query = query
     this.sample = new NameSample(query.most, seed, query.isDistinct)
     this.#patterns = patternsOf(query)
+    this.#wants = filterOf(query)
+    this.#putFolders = query.runTag === undefined ? null : { runTag: query.runTag, shards: query.putShards ?? 1 }
     // Several endpoints may show the same folders.
     this.#folders = new NameSample(query.most, seed, true)
     this.#folderPatterns = query.runTag === undefined ? [] : folderPatternsOf(query, query.runTag)
-    for (const [base, { single, prefix }] of this.#patterns.entries()) if (single) this.sample.add(prefix, base, -1)
+    for (const [base, { single, prefix }] of this.#patterns.entries())
+      if (single && this.#wants(prefix, base)) this.sample.add(prefix, base, -1)
   }
 
   get bytes(): number {
@@ -159,6 +200,9 @@ class Collector {
   }
 
   mayMatchIn(dir: string): boolean {
+    const mayHavePuts = this.#putFolders !== null && isPutFolder(dir, this.#putFolders)
+    if (mayHavePuts && this.#sought.some(({ rest }) => rest.allowsStart(aboveOf(dir)))) return true
+
     return this.#sought.some(
       ({ rest, base }) => this.#foldersSoughtIn(base)?.mayMatchBelow(dir.slice(0, -1)) ?? rest.allowsStart(dir),
     )
@@ -167,7 +211,7 @@ class Collector {
   takeFolder(dir: string): void {
     const path = dir.slice(0, -1)
     for (const { base } of this.#sought)
-      if (this.#foldersSoughtIn(base)?.matches(path)) this.#folders.add(path, base, -1)
+      if (this.#foldersSoughtIn(base)?.matches(path) && this.#wants(path, base)) this.#folders.add(path, base, -1)
   }
 
   /** After the first file, folders no longer matter. */
@@ -181,18 +225,26 @@ class Collector {
       names.forEach((name, at) => {
         if (!name.startsWith(lead)) return
         const path = name.slice(lead.length)
+        if (!this.#matches(rest, path) || isMark(path) || !this.#wants(path, base)) return
         // A lane takes a known size of 0 as intended, and would count a range of nothing as a very fast read. So it has to ask.
-        if (rest.test(path) && !isMark(path)) this.sample.add(path, base, sizes[at] || -1)
+        this.sample.add(path, base, sizes[at] || -1)
       })
       if (links.length > 0) this.#takeLinks(sought, links)
     }
+  }
+
+  #matches(rest: Pattern['rest'], path: string): boolean {
+    if (rest.test(path)) return true
+
+    const plain = this.#putFolders === null ? path : withoutPutFolder(path, this.#putFolders)
+    return plain !== path && rest.test(plain)
   }
 
   #takeLinks({ folder, rest, base }: Sought, links: readonly string[]): void {
     const { linksTo } = this.query
     const root = resolvePath(parseUri(folder).path)
 
-    for (const link of links.filter((path) => rest.test(path))) {
+    for (const link of links.filter((path) => rest.test(path) && this.#wants(path, base))) {
       this.#hasLinks = true
       const file = linksTo && linkedFile(`${root}/${link}`, linksTo)
       if (file !== null) {

@@ -1,9 +1,12 @@
 /** Work that blocks its thread, so threads.ts runs it in another one. Arguments and results are copied. */
 
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
+import { after } from '../inventory/after.ts'
+import { leftoversOf } from '../inventory/leftovers.ts'
+import { listingOps } from '../inventory/outlook.ts'
+import { resolve } from '../inventory/resolve.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../objects/foreign-names.ts'
 import { listAll } from '../objects/op-listing.ts'
-import { selectObjects } from '../objects/select.ts'
 import { checkFolder } from './folder-check.ts'
 import { checkSpace } from './space.ts'
 
@@ -15,6 +18,9 @@ export const TASKS = {
   hasForeignMatch,
   hasForeignObject,
   measureEpoch,
-  selectObjects,
+  after,
+  leftoversOf,
+  listingOps,
+  resolve,
   list: listAll,
 }

@@ -1,6 +1,6 @@
 /** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
 
-import type { Gaps } from '../../engine/objects/gaps.ts'
+import type { Attendance } from '../../engine/attendance.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPS } from '../../shared/operations.ts'
@@ -21,17 +21,16 @@ interface Part {
   readonly bytes: number
 }
 
-/** `gaps` knows the members of earlier stages. */
 export async function scriptOfCheckpoint(
   work: ExecuteWork,
   spec: CheckpointSpec,
   context: StageContext,
-  gaps: Gaps,
+  attendance: Attendance,
 ): Promise<Scripted> {
   const { agent } = context
   const op = spec.stagesAgo === null ? 'put' : 'get'
   const sequence = context.sequence - (spec.stagesAgo ?? 0)
-  const { began, finished } = gaps.membersOf(sequence)
+  const { began, finished } = attendance.membersOf(sequence)
   const folders = work.ops.flatMap(patternsOf).map(({ folder }) => folder)
   const all = partsOf(spec, folders, { ...context, sequence, agents: began })
   const sharers = work.sharing === 'isolated' ? [agent] : (spec.sharers ?? context.agents)

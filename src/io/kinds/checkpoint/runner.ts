@@ -2,9 +2,9 @@
 
 import { LaneStage } from '../../engine/arming/lane-stage.ts'
 import { wantedFolder } from '../../engine/locks.ts'
-import type { Runner } from '../../engine/runtime.ts'
-import type { ExecuteWork, StageWork } from '../../shared/types.ts'
-import { remember } from '../execute/remember.ts'
+import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
+import type { ExecuteWork, StageContext, StageWork } from '../../shared/types.ts'
+import { claimsOfWorkload } from '../execute/effects.ts'
 import { armWorkload, workload } from '../execute/runner.ts'
 import type { CheckpointSpec } from './data.ts'
 import { scriptOfCheckpoint } from './parts.ts'
@@ -22,16 +22,26 @@ export const checkpoint: Runner<Work> = {
   readsShared: () => false,
   takeUp: () => null,
   // Its names are its own, so it changes no other data.
-  writes: () => undefined,
-  recall({ work, context, startAt }, runtime) {
+  effects: (work) => ({ ...claimsOfWorkload(work), scripts: work }),
+  recall({ work, startAt }, runtime) {
     runtime.lastStart = Math.max(startAt, runtime.lastStart + work.checkpoint.everyMs)
-    remember(work, context, runtime, { plan: null, isLog: false, cursors: [], isComplete: true })
   },
-  arm: (work, context, runtime) =>
-    armWorkload(work, new LaneStage(context, runtime), async () => {
-      const { variants, gaps } = runtime
-      const { stagesAgo } = work.checkpoint
-      const variant = stagesAgo === null ? variants.newFor(context) : variants.usedIn(context.sequence - stagesAgo)
-      return { ...(await scriptOfCheckpoint(work, work.checkpoint, context, gaps)), variant }
-    }),
+  arm: (work, context, runtime, inventory) =>
+    armWorkload(work, new LaneStage(context, runtime), inventory, async () => ({
+      ...(await scriptOfCheckpoint(work, work.checkpoint, context, runtime.attendance)),
+      variant: variantOf(work, context, runtime),
+    })),
+}
+
+/** Each part is written once, with the variant of its stage. Agents without a link have each used another one. */
+function variantOf(
+  { checkpoint: { stagesAgo } }: Work,
+  context: StageContext,
+  runtime: PlanRuntime,
+): number | undefined {
+  if (stagesAgo === null) return runtime.inventory.variantFor(context)
+
+  const sequence = context.sequence - stagesAgo
+  const isCommon = runtime.channel.isDirect || runtime.attendance.membersOf(sequence).began.length === 1
+  return isCommon ? runtime.inventory.variantUsedIn(sequence) : undefined
 }

@@ -4,27 +4,22 @@ import { beat, isMissing, type LaneContext, storesOf } from '../../lanes/lane.ts
 import { messageOf } from '../../shared/errors.ts'
 import { isRenamed, shardFolders } from '../../shared/objects/collections.ts'
 import type { Ownership } from '../../shared/objects/ownership.ts'
-import { deletionOf } from '../../shared/objects/subtrees.ts'
 import { causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
+import { preparedShareOf } from './prepared-share.ts'
 
 /**
  * Removes the folders in which all agents have deleted files. Each agent tries all of them, and the last one succeeds. Lanes have
  * already removed subtrees with their files. The folders that the plan itself names stay.
  */
 export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Ownership): void {
-  const { sharing } = work
   for (const { folder } of owned.puts) {
     for (const dir of shardFolders(work.putShards)) removeFolder(lane, lane.openStore(folder), dir)
   }
   const all = storesOf(lane)
-  const { trees } = deletionOf(
-    sharing,
-    all.map(({ collection }) => collection),
-    lane.job.context,
-  )
+  const { trees } = preparedShareOf(work, lane.job)
   removeNewFolders(lane, owned)
   for (const [at, { collection, stores }] of all.entries()) {
     const below = trees.find((tree) => tree.collection === at)?.subtrees.level ?? Number.POSITIVE_INFINITY

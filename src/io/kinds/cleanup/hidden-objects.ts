@@ -4,18 +4,19 @@
  */
 
 import { atOnce } from '../../lanes/bulk-work.ts'
+import type { Leftovers } from '../../lanes/jobs.ts'
 import { isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { describeOpError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { type Owned, type Ownership, ownedPrepared } from '../../shared/objects/ownership.ts'
-import { isIn, seatAmong } from '../../shared/objects/shares.ts'
+import { seatAmong } from '../../shared/objects/shares.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { asFolder, isRemote, levelsBelow } from '../../shared/uri.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
 import { type Listed, objectsOf, wasFound } from './listing.ts'
-import { preparedShareOf } from './prepared-share.ts'
+import { preparedShareOf, rangeOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
 
 /** Maximum number of names to look at, because the plan's folders may contain any number of other objects. */
@@ -62,12 +63,13 @@ function preparedPlaces(lane: LaneContext, work: CleanupWork): Place[] {
 
   return storesOf(lane).flatMap(({ collection, index, stores }) => {
     const { agentIndex, agents } = seatAmong(collection.sharers, lane.job.context)
+    const { all } = lane.job.leftovers[index] as Leftovers
     const abortsUploads = work.sharing === 'isolated' || index % agents === agentIndex
 
     return stores.map((store, at) => {
       const owned = ownedPrepared(collection, at)
-      const ranges = (sections[index] ?? []).map(({ start, shares }) => {
-        const { hasObject } = ownedPrepared(collection, at, (number) => shares.some((share) => isIn(share, number)))
+      const ranges = (sections[index] ?? []).map((section) => {
+        const { start, hasObject } = rangeOf(collection, at, section, all)
         return { ...owned, start, hasObject }
       })
       return { store, owned, abortsUploads, ranges, checked: ranges }

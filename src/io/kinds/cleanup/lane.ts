@@ -4,8 +4,9 @@
  */
 
 import { HEAD } from '../../lanes/counters/board.ts'
-import type { Job } from '../../lanes/jobs.ts'
+import type { Job, Leftovers } from '../../lanes/jobs.ts'
 import {
+  beat,
   endLane,
   forEachDeleted,
   isMissing,
@@ -19,12 +20,13 @@ import {
   takeNext,
 } from '../../lanes/lane.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
-import { type LoadEntry, newEntry } from '../../lanes/load/load.ts'
-import { type CollectionStores, loadParts, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
+import { type LoadEntry, newEntry, newPart } from '../../lanes/load/load.ts'
+import { type CollectionStores, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
 import { codeOf, describeOpError, messageOf } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
-import { isIn, objectsIn, type Share } from '../../shared/objects/shares.ts'
-import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
+import { allBelow, has, intersection, union } from '../../shared/objects/selection.ts'
+import { objectsIn, type Share } from '../../shared/objects/shares.ts'
+import type { TreeShare } from '../../shared/objects/subtrees.ts'
 import { OPS } from '../../shared/operations.ts'
 import { causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
@@ -34,13 +36,18 @@ import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
 import { noteFound, objectsOf } from './listing.ts'
-import { preparedShareOf } from './prepared-share.ts'
+import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
+import { unsureObjects } from './unsure-objects.ts'
 
 /** Objects that a lane takes at once if JavaScript chooses them. */
 const CHOSEN_AT_ONCE = 64
 /** Objects that one request deletes. */
 const BATCH = 1000
+/** A lane takes at most this many numbers for each object that it deletes. */
+const SPACING_MAX = 1000
+/** After passing over this many numbers, a lane lets its thread read the answers of the other lanes. */
+const SKIPPED_AT_ONCE = 65_536
 /** Names of leftover objects in one warning. */
 const NAMED_MAX = 10
 /** How often a lane on S3 checks whether the other lanes have caught up, ms. */
@@ -50,17 +57,24 @@ const DELETE = OPS.indexOf('delete')
 const LIST = OPS.indexOf('list')
 
 /** The prepared objects, except for subtrees. Those are scripted like the run's puts, because their folders must follow their files. */
-export function describeCleanup({ context }: Job, work: CleanupWork): LoadEntry[] {
-  const collections = collectionsIn(work, context)
-  const parts = loadParts(collections, deletionOf(work.sharing, collections, context).shares, false)
+export function describeCleanup(job: Job, work: CleanupWork): LoadEntry[] {
+  const { sections } = preparedShareOf(work, job)
+  const parts = collectionsIn(work, job.context).flatMap((collection, index) => {
+    const share = sections[index]?.[0]?.shares[0]
+    if (share === undefined || collection.bases.some(isRemote)) return []
+
+    const { there, unsure } = job.leftovers[index] as Leftovers
+    const numbers = intersection({ ...share, table: null }, union(there, unsure))
+    const naming = { kind: 'numbered', collection, index, isSized: false } as const
+    return numbers.count === 0 ? [] : newPart(naming, [collection.data], allBelow(numbers.count), { numbers })
+  })
   return [newEntry({ name: 'delete', op: DELETE, step: 'delete', order: 'once', batch: TAKEN_AT_ONCE, parts })]
 }
 
 /** What the agent deletes. It may have thousands of parts, so the lanes of a thread share it. */
-interface Deletes {
+interface Deletes extends PreparedShare {
   /** `collection`: its index. */
   readonly parts: readonly (Share & { readonly collection: number })[]
-  readonly trees: readonly TreeShare[]
   readonly places: readonly PutPlace[]
   /** When a lane of this thread last deleted an object, by the thread's clock, ms. */
   deletedAt: number
@@ -72,11 +86,11 @@ function deletesOf(job: Job, work: CleanupWork): Deletes {
   const known = deletesByJob.get(job)
   if (known !== undefined) return known
 
-  const { sections, trees } = preparedShareOf(work, job)
-  const parts = sections.flatMap((own, collection) =>
+  const prepared = preparedShareOf(work, job)
+  const parts = prepared.sections.flatMap((own, collection) =>
     own.flatMap(({ shares }) => shares.map((share) => ({ ...share, collection }))),
   )
-  const deletes = { parts, trees, places: new PutShare(work, job.context).places, deletedAt: 0 }
+  const deletes = { ...prepared, parts, places: new PutShare(work, job.context).places, deletedAt: 0 }
   deletesByJob.set(job, deletes)
   return deletes
 }
@@ -88,8 +102,6 @@ export class CleanupLane implements Script {
   readonly #deletes: Deletes
   /** Number of objects that JavaScript has to choose from its parts. */
   #count: number
-  /** Number of collections that belong to this agent or are shared. The ones after them belonged to lost agents. */
-  readonly #ownCollections: number
   readonly #steps: Iterator<Next>
   /** What `#steps` fills in, and whether all earlier operations have ended. */
   #op = new Operation()
@@ -99,6 +111,7 @@ export class CleanupLane implements Script {
   /** The first objects that couldn't be deleted, and the number of all. */
   readonly #left: string[] = []
   #leftCount = 0
+  #skipped = 0
   /** Time spent removing folders, ms. */
   #foldersMs = 0
   readonly resumeAt = 0
@@ -108,8 +121,6 @@ export class CleanupLane implements Script {
   constructor(lane: LaneContext, work: CleanupWork) {
     this.#lane = lane
     this.#work = work
-    const { context } = lane.job
-    this.#ownCollections = collectionsIn(work, { agent: context.agent }).length
     this.#deletes = deletesOf(lane.job, work)
     this.#stores = storesOf(lane)
     this.#count = objectsIn(this.#deletes.parts)
@@ -140,14 +151,13 @@ export class CleanupLane implements Script {
   *#plan(): Generator<Next> {
     yield* this.#removePrepared()
     yield* this.#removeTrees()
+    yield* this.#removeUnsure()
 
     const { job, seat } = this.#lane
     for (const { puts, ranges } of this.#deletes.places) {
       const own = ranges.filter(({ group }) => group % job.threads === seat.index % job.threads)
       for (const same of Map.groupBy(own, ({ kind }) => kind).values()) {
-        // Lanes begin at different ranges, so that these are listed at the same time. Then they help with the others.
-        const first = Math.floor((seat.index * same.length) / job.lanes)
-        for (const range of [...same.slice(first), ...same.slice(0, first)]) yield* this.#removePuts(puts, range)
+        for (const range of this.#fromOwnStart(same)) yield* this.#removePuts(puts, range)
       }
       if (this.#deletes.places.length > 1) yield* this.#meetOthers(puts.folder + puts.prefix)
     }
@@ -178,14 +188,18 @@ export class CleanupLane implements Script {
   }
 
   *#removePrepared(): Generator<Next> {
-    const take = () => takeNext(this.#lane, this.#count, this.#batches === null ? CHOSEN_AT_ONCE : BATCH)
+    // If only every third number is this agent's, a lane takes 3,000 for one batch. Its names then stay close to each other.
+    const spacing = Math.max(1, Math.min(SPACING_MAX, Math.floor(this.#count / Math.max(1, this.#deletes.count))))
+    const take = () => takeNext(this.#lane, this.#count, spacing * (this.#batches === null ? CHOSEN_AT_ONCE : BATCH))
     let taken = take()
     let before = 0
 
     for (const { collection, first, step, count } of this.#deletes.parts) {
       while (taken !== null && taken.first < before + count) {
         yield* this.#removeNumber(collection, first + (taken.first - before) * step)
-        if (++taken.first === taken.end) taken = take()
+        if (++taken.first < taken.end) continue
+        if (spacing > 1) yield* this.#flush()
+        taken = take()
       }
       before += count
     }
@@ -194,11 +208,41 @@ export class CleanupLane implements Script {
 
   *#removeNumber(collection: number, number: number): Generator<Next> {
     const from = this.#stores[collection]
-    if (from === undefined) return
+    const store = from?.stores[from.collection.baseOf(number)]
+    if (from === undefined || store === undefined) return
 
-    this.#op.ref.point(from.collection, from.index, number)
-    this.#op.store = from.stores[from.collection.baseOf(number)] ?? null
-    yield* this.#remove()
+    const { there, unsure } = this.#lane.job.leftovers[collection] as Leftovers
+    if (has(there, number) || (has(unsure, number) && !isRemote(store.base))) {
+      this.#op.ref.point(from.collection, from.index, number)
+      this.#op.store = store
+      yield* this.#remove()
+    } else if (++this.#skipped % SKIPPED_AT_ONCE === 0) {
+      beat(this.#lane)
+      yield 'later'
+    }
+  }
+
+  /** Threads take different sections. */
+  *#removeUnsure(): Generator<Next> {
+    const { job, seat } = this.#lane
+    for (const from of this.#stores) {
+      const { unsure } = job.leftovers[from.index] as Leftovers
+      const sections = unsure.count === 0 ? [] : (this.#deletes.sections[from.index] ?? [])
+      const own = sections.filter((_, at) => at % job.threads === seat.index % job.threads)
+
+      for (const section of this.#fromOwnStart(own)) {
+        for (const [at, store] of from.stores.entries()) {
+          const list = () => unsureObjects(this.#lane, from, at, section, unsure)
+          if (isRemote(store.base)) yield* this.#removeListed(store, [from.index, at, section.start], list)
+        }
+      }
+    }
+  }
+
+  /** Lanes begin at different ranges, so that these are listed at the same time. Then they help with the others. */
+  #fromOwnStart<Range>(ranges: readonly Range[]): Range[] {
+    const first = Math.floor((this.#lane.seat.index * ranges.length) / this.#lane.job.lanes)
+    return [...ranges.slice(first), ...ranges.slice(0, first)]
   }
 
   /** Deletes one subtree after another, each with its folders. */
@@ -234,16 +278,28 @@ export class CleanupLane implements Script {
     yield 'ready'
   }
 
-  /** Lists a range, and takes this lane's share of the names, so that no list has to be kept. */
   *#removePuts({ folder, prefix }: PutPlace['puts'], range: PutRange): Generator<Next> {
-    const { walks } = this.#lane
     const store = this.#lane.openStore(folder)
-    const key = JSON.stringify([folder, prefix, range.start])
+    const hasFound = yield* this.#removeListed(store, [folder, prefix, range.start], () =>
+      objectsOf(this.#lane, store, range),
+    )
+    if (hasFound) noteFound(this.#lane, range)
+  }
+
+  /** Takes this lane's share of a listing, so that no list has to be kept. Returns whether it got any names. */
+  *#removeListed(
+    store: Store,
+    identity: readonly unknown[],
+    list: () => ReturnType<Store['walk']>,
+  ): Generator<Next, boolean> {
+    const { walks } = this.#lane
+    const key = JSON.stringify(identity)
+    let hasFound = false
     for (;;) {
       let names: ReturnType<typeof walks.next>
       const from = performance.now()
       try {
-        names = walks.next(key, () => objectsOf(this.#lane, store, range))
+        names = walks.next(key, list)
       } catch (error) {
         if (!isMissing(error)) this.#failToList(store, from, error)
         break
@@ -254,7 +310,7 @@ export class CleanupLane implements Script {
         yield 'later'
         continue
       }
-      noteFound(this.#lane, range)
+      hasFound = true
       for (const path of names) {
         const cut = path.lastIndexOf('/') + 1
         this.#op.store = store
@@ -263,6 +319,7 @@ export class CleanupLane implements Script {
       }
     }
     yield* this.#flush()
+    return hasFound
   }
 
   #failToList(store: Store, from: number, error: unknown): void {
@@ -316,11 +373,9 @@ export class CleanupLane implements Script {
     else this.#report('delete', op)
   }
 
-  /** Lost, late and failed agents may not have created everything, or in places that this host can't see. */
   #mayBeMissing({ ref: { collection, collectionIndex, number } }: Operation): boolean {
-    if (collection === null) return false
-    const unmade = this.#lane.job.unmade[collectionIndex] ?? []
-    return collectionIndex >= this.#ownCollections || unmade.some((share) => isIn(share, number))
+    const unsure = collection === null ? undefined : this.#lane.job.leftovers[collectionIndex]?.unsure
+    return unsure !== undefined && has(unsure, number)
   }
 
   #report(name: 'delete' | 'list', op: Operation): void {

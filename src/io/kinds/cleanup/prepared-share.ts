@@ -2,48 +2,59 @@
 
 import type { Job } from '../../lanes/jobs.ts'
 import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
+import { type Owned, ownedPrepared } from '../../shared/objects/ownership.ts'
 import { commonStart, type Section, sectionsOf } from '../../shared/objects/sections.ts'
-import { objectsIn, type Share, seatAmong, stretchOf } from '../../shared/objects/shares.ts'
+import { has, type Selection } from '../../shared/objects/selection.ts'
+import { isIn, objectsIn, type Share, seatAmong, stretchOf } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 
 /** What one agent deletes. */
 export interface PreparedShare {
-  /** For each collection: its sections, with only this agent's objects. */
+  /** For each collection: the sections of this agent. It deletes those of their objects that are in its `Leftovers`. */
   readonly sections: readonly (readonly Section[])[]
   /** Only of files. */
   readonly trees: readonly TreeShare[]
-  /** Number of objects in both. */
+  /** About how many objects that is. */
   readonly count: number
 }
 
 export function preparedShareOf(
   work: CleanupWork,
-  { context, unmade }: Pick<Job, 'context' | 'unmade'>,
+  { context, leftovers }: Pick<Job, 'context' | 'leftovers'>,
 ): PreparedShare {
   const collections = collectionsIn(work, context)
   const isOnObjects = collections.map(({ bases }) => bases.some(isRemote))
   const ofFiles = deletionOf(work.sharing, collections, context)
 
   const sections = collections.map((collection, at): Section[] => {
-    const start = commonStart(collection)
-    if (isOnObjects[at] !== true) return [{ start, shares: ofFiles.shares.slice(at, at + 1) }]
-    if (work.sharing === 'isolated') return sectionsOf(collection)
+    const isShared = leftovers[at]?.isShared === true
+    const all = { first: 0, step: 1, count: collection.count }
+    if (leftovers[at]?.all.count === 0) return []
+    if (isOnObjects[at] !== true)
+      return [{ start: commonStart(collection), shares: isShared ? ofFiles.shares.slice(at, at + 1) : [all] }]
+    if (work.sharing === 'isolated' || !isShared) return sectionsOf(collection)
 
     // With the same order for each collection, the first agent would get the objects of all that have only one.
     const { agentIndex, agents } = seatAmong(collection.sharers, context)
-    const all = { first: 0, step: 1, count: collection.count }
-    const own = sectionsIn(collection, stretchOf(all, (agentIndex + at) % agents, agents, false))
-
-    // An agent that is late since its prepare may have created objects after the others had deleted them.
-    const late = context.unfinished?.includes(context.agent) === true ? (unmade[at] ?? []) : []
-    return late.length === 0 ? own : [...own, { start, shares: late }]
+    return sectionsIn(collection, stretchOf(all, (agentIndex + at) % agents, agents, false))
   })
+  const trees = ofFiles.trees.filter(({ collection: at }) => isOnObjects[at] !== true && leftovers[at]?.isShared)
 
-  const trees = ofFiles.trees.filter(({ collection }) => isOnObjects[collection] !== true)
-  const inTrees = trees.reduce((sum, { count, subtrees }) => sum + count * subtrees.objects, 0)
-  return { sections, trees, count: inTrees + objectsIn(sections.flat().flatMap(({ shares }) => shares)) }
+  const counts = leftovers.map(({ there, unsure }, at) => {
+    const tree = trees.find(({ collection }) => collection === at)
+    const numbers =
+      objectsIn(sections[at]?.flatMap(({ shares }) => shares) ?? []) + (tree ? tree.count * tree.subtrees.objects : 0)
+    return (numbers * (there.count + unsure.count)) / (collections[at]?.count ?? 1)
+  })
+  return { sections, trees, count: Math.round(counts.reduce((sum, count) => sum + count, 0)) }
+}
+
+/** The names of a section that have one of these numbers, in the collection's base number `at`. */
+export function rangeOf(collection: Collection, at: number, { start, shares }: Section, numbers: Selection): Owned {
+  const includes = (number: number): boolean => has(numbers, number) && shares.some((share) => isIn(share, number))
+  return { ...ownedPrepared(collection, at, includes), start }
 }
 
 /**

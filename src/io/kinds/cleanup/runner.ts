@@ -2,14 +2,17 @@
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { amending } from '../../engine/editor.ts'
+import type { Inventory } from '../../engine/inventory/inventory.ts'
+import { leftoversOf } from '../../engine/inventory/leftovers.ts'
+import { areFew } from '../../engine/inventory-keeper.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
+import type { Armed, Runner } from '../../engine/runtime.ts'
+import { compute } from '../../engine/tasks/run-task.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { checkAllowed, narrowed } from '../../shared/containment.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
 import { withRemoved } from '../../shared/results/result.ts'
-import type { CleanupWork, StageContext, StageResult } from '../../shared/types.ts'
+import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
@@ -18,15 +21,13 @@ import { PutShare } from './put-share.ts'
 export const cleanup: Runner<CleanupWork> = {
   ...onLanes,
   inherits: true,
-  cleans: true,
   // The former process has deleted some of the objects.
   takeUp: (work) => (work.mode === 'strict' ? { ...work, mode: 'tolerant' } : work),
-  owns: (work) => work,
+  effects: (work) => ({ cleans: work, owns: work }),
   locks: (work, context) => locksOfObjects(work, context, false),
-  recall: ({ work, context }, runtime) => forget(work, context, runtime),
-  async arm(work, context, runtime) {
+  async arm(work, context, runtime, inventory) {
     const stage = new LaneStage(context, runtime)
-    const { disarm, run } = await stage.arm(() => setUp(stage, work))
+    const { disarm, run } = await stage.arm(() => setUp(stage, work, inventory))
     const untilFree = await runtime.locks.guard(work, context, runtime)
     return {
       disarm,
@@ -48,7 +49,7 @@ export const cleanup: Runner<CleanupWork> = {
   },
 }
 
-async function setUp(stage: LaneStage, work: CleanupWork): Promise<Armed['run']> {
+async function setUp(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
   const { context, runtime } = stage
   await stage.connect(work, { createsBuckets: false })
   if (work.removesFolders === true) for (const uri of context.targets ?? []) checkAllowed(uri, stage.containment)
@@ -57,22 +58,16 @@ async function setUp(stage: LaneStage, work: CleanupWork): Promise<Armed['run']>
   stage.containment = narrowed(stage.containment, own)
   for (const uri of uris) checkAllowed(uri, stage.containment)
 
-  const unmade = collectionsIn(work, context).map((collection) => runtime.gaps.of(collection).map(({ share }) => share))
-  const launched = await stage.launch(work, () => ({ unmade, cursors: cursorsFor(new PutShare(work, context)) }))
+  const leftovers = areFew(inventory, work)
+    ? leftoversOf(inventory, work, context)
+    : await compute(runtime, 'leftoversOf', inventory, work, context)
+  const launched = await stage.launch(work, () => ({ leftovers, cursors: cursorsFor(new PutShare(work, context)) }))
 
   const { count } = preparedShareOf(work, launched.job)
-  return async (options) => {
-    const result = await stage.watch(launched, options, {
+  return (options) =>
+    stage.watch(launched, options, {
       // The number of puts is only known when their listings have ended.
       done: () => (work.putUris.length > 0 ? null : objectsDone(launched.boards, count)),
       usualOp: 'delete',
     })
-    forget(work, context, runtime)
-    return result
-  }
-}
-
-function forget(work: CleanupWork, context: StageContext, { consumed, filled }: PlanRuntime): void {
-  consumed.clear()
-  for (const { id } of collectionsIn(work, context)) filled.delete(id)
 }

@@ -42,7 +42,7 @@ export function consistencyFolder(planId: string, sequence: number): string {
 export const consistency: Runner<ConsistencyWork> = {
   losses: () => [],
   takeUp: forTimeLeft,
-  fills: ({ bases }) => bases,
+  effects: ({ bases }) => ({ fills: bases }),
   recall: ({ work, context }, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   arm: (work, context, runtime) => runtime.stateOf(ConsistencyStages).arm(work, context),
 }

@@ -7,6 +7,7 @@ import type { CustomWork } from '../../shared/types.ts'
 export const custom: Runner<CustomWork> = {
   // A user who allows commands allows all that they do.
   losses: () => [],
+  effects: () => ({ isUnknown: true }),
   // The command may be the one that mounts the volume.
   mountWaitMs: () => null,
   arm(work, context, { containment, harmless }) {

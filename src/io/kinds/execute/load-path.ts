@@ -2,8 +2,8 @@
 
 import { type LoadPath, SAMPLES_MAX } from '../../engine/meters/reach.ts'
 import { isRead } from '../../engine/objects/drop-cache.ts'
-import type { SourcePlan } from '../../engine/objects/sources.ts'
-import type { Listing } from '../../lanes/jobs.ts'
+import type { Job, Listing } from '../../lanes/jobs.ts'
+import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { isOnRawDevice, placesOf } from '../../shared/objects/glob.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
@@ -13,8 +13,10 @@ import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 
 const isBuffered = (op: WorkloadOp): boolean => placesOf(op).some((uri) => supports(uri, 'pageCache'))
 
-/** `plan`: null for a log or a script, whose files aren't searched for holes. */
-export function loadPathOf(work: ExecuteWork, plan: SourcePlan | null, listings: readonly Listing[]): LoadPath {
+type Objects = Pick<Job, 'context' | 'sources' | 'listings'>
+
+/** A log or a script has no sources, so its files aren't searched for holes. */
+export function loadPathOf(work: ExecuteWork, objects: Objects): LoadPath {
   const writes = work.ops.filter(({ op }) => transferOf(op) === 'put')
   const isSynced = (op: WorkloadOp): boolean => op.syncs === true || work.syncsScripted === true || !isBuffered(op)
   const hasSyncs = writes.some((op) => isSynced(op) || op.syncs === 'end')
@@ -26,10 +28,7 @@ export function loadPathOf(work: ExecuteWork, plan: SourcePlan | null, listings:
     reads: !readers.some(isBuffered) ? 'direct' : work.dropsCache === true ? 'dropped' : 'cached',
     syncs: !hasSyncs ? 'none' : writes.every(isSynced) ? 'each' : 'some',
     writes: writes.map((op) => ({ isDirect: !isBuffered(op), sync: syncOf(op, work) })),
-    samples:
-      plan === null || work.ops.some(isOnRawDevice)
-        ? []
-        : samplesOf(work, plan, listings).flatMap((uri) => localPath(uri) ?? []),
+    samples: work.ops.some(isOnRawDevice) ? [] : samplesOf(work, objects).flatMap((uri) => localPath(uri) ?? []),
   }
 }
 
@@ -45,19 +44,18 @@ function spread(count: number): number[] {
 }
 
 /** URIs of a few objects of each entry that reads. */
-function samplesOf({ ops }: ExecuteWork, { sources, collections }: SourcePlan, listings: readonly Listing[]): string[] {
+function samplesOf({ ops, sharing }: ExecuteWork, { sources, listings, context }: Objects): string[] {
   const uris = sources.flatMap((source, position) => {
-    if (!isRead(ops[position])) return []
-    if (source.kind === 'listing') return listedIn(listings[source.listing])
-    if (source.kind !== 'collections') return []
-    return source.parts.slice(0, SAMPLES_MAX).flatMap(({ collection, numbers }) => {
-      const all = collections[collection]
-      if (all === undefined) return []
+    if (!isRead(ops[position]) || source.kind !== 'objects') return []
+
+    const prepared = source.prepared.slice(0, SAMPLES_MAX).flatMap(({ set, numbers }) => {
+      const all = collectionOf(set, agentFolder(sharing, context.agent))
       return spread(numbers.count).map((at) => {
         const number = numberAt(numbers, at)
         return all.bases[all.baseOf(number)] + all.pathOf(number)
       })
     })
+    return [...prepared, ...source.listed.flatMap(({ listing }) => listedIn(listings[listing]))]
   })
   return [...new Set(uris)].slice(0, 4 * SAMPLES_MAX)
 }

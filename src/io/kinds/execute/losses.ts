@@ -1,10 +1,12 @@
 /** Finds the data that a stage would destroy although its plan doesn't own it. Such a stage needs `--allow` for that place. */
 
 import { lstat } from 'node:fs/promises'
+import { EMPTY_INVENTORY } from '../../engine/inventory/inventory.ts'
+import { listingOps } from '../../engine/inventory/outlook.ts'
+import { areFew } from '../../engine/inventory-keeper.ts'
 import { watchListing } from '../../engine/objects/kept-listings.ts'
 import { inTurns, openReader, pagesIn } from '../../engine/objects/listing.ts'
 import { queryOf } from '../../engine/objects/op-listing.ts'
-import { listingOps } from '../../engine/objects/sources.ts'
 import type { ListedObjects } from '../../engine/objects/survey.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import { compute, inOwnThread } from '../../engine/tasks/run-task.ts'
@@ -14,7 +16,6 @@ import { checkLoss, isAllowed, type Loss, mayLose } from '../../shared/containme
 import { codeOf } from '../../shared/errors.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { isOnRawDevice, patternsOf } from '../../shared/objects/glob.ts'
-import type { Claim } from '../../shared/objects/ownership.ts'
 import { OPERATIONS, OPS } from '../../shared/operations.ts'
 import type { ExecuteWork, ReplaySpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../../shared/uri.ts'
@@ -22,19 +23,9 @@ import { settingsFor } from '../../stores/remote.ts'
 import { encodeName } from '../../system/names.ts'
 import { isWriting } from '../replay/lane.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
-import { TRACE_FORMATS } from '../traces.ts'
 
 /** Files that are looked for at the same time. */
 const LOOKUPS_AT_ONCE = 64
-
-/** The prepared objects that a workload knows of, and what its operations or its trace create. */
-export function claimOfWorkload(work: ExecuteWork): Claim {
-  const { ops, prepared, trees, sharing } = work
-  const patterns = ops.filter(({ op }) => OPERATIONS[op].does === 'create').flatMap(patternsOf)
-  const traced = TRACE_FORMATS.flatMap((format) => format.putFolders(work))
-  const putUris = [...patterns.map(({ folder, prefix }) => folder + prefix), ...traced]
-  return { objects: prepared, trees, sharing, putUris, putsAreLiteral: true }
-}
 
 /**
  * New objects get names that contain the run's ID, so they never replace anything.
@@ -51,7 +42,8 @@ export async function* lossesOfWorkload(
   const destroying = work.ops.filter((op) => OPERATIONS[op.op].destroys !== undefined && !isOnRawDevice(op))
   if (destroying.length === 0) return
 
-  for (const op of await listingOps({ ...work, ops: destroying }, context, runtime)) {
+  const asked = { ...work, ops: destroying }
+  for (const op of areFew(EMPTY_INVENTORY, work) ? listingOps(asked) : await compute(runtime, 'listingOps', asked)) {
     for (const loss of unallowedLosses(op, runtime)) {
       const mayBeOwn =
         (namesFolders(op) || runtime.ownership(context).putsInto(loss.uri)) && isAllowed(loss.uri, runtime.containment)
@@ -106,7 +98,7 @@ async function meetsForeign(
     ? await inOwnThread(
         watched,
         'hasForeignMatch',
-        queryOf(op, work, context, containment, containment),
+        queryOf({ op }, work, { context, putShards: 1 }, containment, containment),
         claims,
         context,
         access,

@@ -1,33 +1,33 @@
 /** A workload on raw devices. For the lanes, the region of each op is a listing with one file. */
 
+import type { Inventory } from '../../engine/inventory/inventory.ts'
+import { distinctForms } from '../../engine/inventory/puts.ts'
 import { packNames } from '../../engine/objects/listing.ts'
-import type { SourcePlan } from '../../engine/objects/sources.ts'
 import type { OpRegion } from '../../engine/plan-devices.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import type { Listing, Source } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { blockOf } from '../../lanes/load/workload-load.ts'
-import { IoError } from '../../shared/errors.ts'
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { IoError, orElse } from '../../shared/errors.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { hashText } from '../../shared/random.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
-import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
+import type { Containment, DataSpec, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { splitName } from '../../shared/uri.ts'
 import { regionIn } from '../../stores/device/device.ts'
 
 export interface DeviceLoad {
   /** With the links in its URIs resolved. */
   readonly work: ExecuteWork
-  readonly plan: SourcePlan
+  readonly sources: readonly Source[]
   readonly listings: readonly Listing[]
   /** Lanes open a device through its folder. */
   readonly containment: Containment
   readonly warnings: readonly AgentCause[]
   /** Aborted if a device is no longer held. */
   readonly lost: AbortSignal
-  /** Call it if the stage has ended without errors. */
-  noteComplete(): void
 }
 
 /** Throws IoError if an op can't work on its device. It writes nothing. */
@@ -50,8 +50,8 @@ export async function loadOnDevices(
   work: ExecuteWork,
   context: StageContext,
   runtime: PlanRuntime,
+  inventory: Inventory,
 ): Promise<DeviceLoad> {
-  const { filled } = runtime.devices
   const all = work.ops.map((op) => (isOwnOp(op, context) && op.weight > 0 ? usedBy(op, runtime) : null))
   const own = all.filter((used) => used !== null)
   const writes = own.filter(({ op }) => op.op === 'write')
@@ -63,15 +63,23 @@ export async function loadOnDevices(
     runtime.devices.checkRecognized(uri)
     losses.push(lost)
   }
+
+  // A device that can't be looked at any more isn't one of this stage.
+  const filled = inventory.devices.fills
+    .filter(({ incarnation }) => work.verify && incarnation === (context.incarnation ?? 0))
+    .flatMap(({ op }) => orElse(() => [usedBy(op, runtime)], []))
   const isWritten = (read: OpRegion): boolean =>
-    filled.some(({ path, offset, bytes, op, sequence }) => {
-      const { began, finished } = runtime.gaps.membersOf(sequence)
-      const isWhole = writersOf(op, began).every((agent) => finished.includes(agent))
-      return isWhole && path === read.path && offset <= read.offset && offset + bytes >= read.offset + read.bytes
-    })
+    filled.some(
+      ({ path, offset, bytes }) =>
+        path === read.path && offset <= read.offset && offset + bytes >= read.offset + read.bytes,
+    )
   const unwritten = own.filter((used) => work.verify && used.op.op === 'read' && !isWritten(used))
-  const sources = all.map((used, listing): Source => {
-    return { kind: 'listing', listing, ...(used !== null && unwritten.includes(used) && { isHollow: true }) }
+  const isRewritten = work.ops.some(({ op }) => op === 'write')
+  const variant = (isRewritten ? null : inventory.devices.variant) ?? UNKNOWN_VARIANT
+  const sources = work.ops.map((op, listing): Source => {
+    const forms = op.op === 'write' ? [op.data] : deviceForms(op, inventory, work)
+    const listed = [{ listing, forms, variant, sharers: op.device?.sharers }]
+    return { kind: 'objects', prepared: [], listed, isHollow: unwritten.some((used) => used.op === op) }
   })
   const listings = await Promise.all(all.map((used) => (used === null ? packNames([], []) : listingOf(used, context))))
   const ops = work.ops.map((op, at) =>
@@ -80,28 +88,20 @@ export async function loadOnDevices(
   const folders = own.map(({ path }) => splitName(`file://${path}`)[0].slice(0, -1))
   return {
     work: { ...work, ops },
-    plan: { collections: [], sources, toList: [], lost: [] },
+    sources,
     listings,
     containment: { ...runtime.containment, allow: folders },
     warnings: [...new Set(unwritten.map(({ path }) => path))].map((device) =>
       causeOf('DEVICE_NOT_VERIFIED', { device }),
     ),
     lost: AbortSignal.any(losses),
-    noteComplete() {
-      const whole = work.isEpoch === true ? writes.filter(({ op }) => fillsAll(op, work, context)) : []
-      filled.push(...whole.map((used) => ({ ...used, sequence: context.sequence })))
-    },
   }
 }
 
-function writersOf(op: WorkloadOp, agents: readonly string[]): string[] {
-  return agents.filter((agent) => isOwnOp(op, { agent }) && (op.device?.sharers?.includes(agent) ?? true))
-}
-
-/** Whether the shares of an epoch all end up on this agent's device. On another host, the same name may be another device. */
-function fillsAll(op: WorkloadOp, { sharing }: ExecuteWork, { agents, agentsOnHost = 1 }: StageContext): boolean {
-  const isAlone = sharing === 'isolated' || writersOf(op, agents).length === 1
-  return isAlone || op.device?.isShared === true || agentsOnHost >= agents.length
+/** A device may have several names, so it may have the contents of any write to a device. */
+function deviceForms(read: WorkloadOp, { written }: Inventory, { ops }: ExecuteWork): DataSpec[] {
+  const writes = [...written.map(({ op }) => op), ...ops].filter((one) => one.op === 'write' && isOnRawDevice(one))
+  return distinctForms([...writes, read].map(({ data }) => data))
 }
 
 async function listingOf({ op, path, offset, bytes }: OpRegion, { run, plan }: StageContext): Promise<Listing> {

@@ -3,6 +3,10 @@
 import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import type { Launched } from '../../engine/arming/launched.ts'
 import { amending } from '../../engine/editor.ts'
+import type { Inventory } from '../../engine/inventory/inventory.ts'
+import { type Resolved, resolve } from '../../engine/inventory/resolve.ts'
+import { writesOnce } from '../../engine/inventory/rewrites.ts'
+import { areFew } from '../../engine/inventory-keeper.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
 import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
@@ -17,17 +21,16 @@ import {
   withWait,
 } from '../../engine/meters/warnings.ts'
 import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } from '../../engine/objects/drop-cache.ts'
-import { foldersFor, type ListJob, listingKey } from '../../engine/objects/op-listing.ts'
+import { foldersFor, listingKey } from '../../engine/objects/op-listing.ts'
+import { checkOps, isSpecial } from '../../engine/objects/possible-ops.ts'
 import { skewFault } from '../../engine/objects/skew-fault.ts'
-import { checkOps, formsOf, isSpecial, planSources, type SourcePlan } from '../../engine/objects/sources.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
-import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
+import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
@@ -41,12 +44,11 @@ import { untilComputed, withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
+import { claimsOfWorkload } from './effects.ts'
 import { loadPathOf } from './load-path.ts'
-import { checkListed, claimOfWorkload, lossesOfWorkload } from './losses.ts'
+import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
-import { readsMixedFiles } from './origins.ts'
-import { changesOfWorkload, recallWorkload, remember } from './remember.ts'
-import { expectVariants, filledBy, writesOfWorkload, writesOnce } from './variants.ts'
+import { checkSupply, withTaken } from './supply.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
 const START_AHEAD_MS = 50
@@ -66,15 +68,14 @@ export const workload: Runner<ExecuteWork> = {
     checkDeviceOps(work, context, runtime)
     if (work.ops.some((op) => isSpecial(op) || namesFolders(op))) checkOps(work)
   },
-  owns: claimOfWorkload,
-  fills: (work) => claimOfWorkload(work).putUris.map((uri) => uri.slice(0, uri.lastIndexOf('/') + 1)),
+  effects: (work) => ({ ...claimsOfWorkload(work), loads: work }),
   losses: lossesOfWorkload,
-  writes: writesOfWorkload,
-  changes: changesOfWorkload,
   readsShared: ({ pathSelection, isEpoch, shift, ops }) =>
     (pathSelection !== 'exclusive' || isEpoch === true || shift !== undefined) &&
     ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
-  recall: recallWorkload,
+  recall({ startAt }, runtime) {
+    runtime.lastStart = startAt
+  },
   takeUp(work, lateByMs) {
     const { durationMs, opsMax, replay, isEpoch, pace, ops } = work
     // Nobody knows how far the former process has come, or which objects it has taken away.
@@ -82,20 +83,28 @@ export const workload: Runner<ExecuteWork> = {
     const takesAway = ops.some(({ op }) => OPERATIONS[op].destroys === 'deletes' || op === 'rename')
     return durationMs === null || hasOrder || takesAway ? null : forTimeLeft({ ...work, durationMs }, lateByMs)
   },
-  arm: (work, context, runtime) => armWorkload(work, new LaneStage(context, runtime)),
+  arm: (work, context, runtime, inventory) => armWorkload(work, new LaneStage(context, runtime), inventory),
 }
 
 /** `script`: for a kind that chooses all operations before the start. */
-export function armWorkload(work: ExecuteWork, stage: LaneStage, script?: () => Promise<Scripted>): Promise<Armed> {
-  return stage.arm(async () => new Workload(stage, work).setUp(await script?.()))
+export function armWorkload(
+  work: ExecuteWork,
+  stage: LaneStage,
+  inventory: Inventory,
+  script?: () => Promise<Scripted>,
+): Promise<Armed> {
+  return stage.arm(async () => new Workload(stage, work, inventory).setUp(await script?.()))
 }
 
 class Workload {
   readonly #stage: LaneStage
+  readonly #inventory: Inventory
   /** A log or a trace fills in its operations. */
   #work: ExecuteWork
   /** Lanes either choose objects from sources, or replay. */
-  #plan: SourcePlan | null = null
+  #sources: readonly Source[] = []
+  /** Null on raw devices, and for a replay. */
+  #resolved: Resolved | null = null
   #replay: ReplayPart | null = null
   #script: Scripted | null = null
   #devices: DeviceLoad | null = null
@@ -105,7 +114,8 @@ class Workload {
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
   #reach: ReachWatch | undefined
 
-  constructor(stage: LaneStage, work: ExecuteWork) {
+  constructor(stage: LaneStage, work: ExecuteWork, inventory: Inventory) {
+    this.#inventory = inventory
     this.#stage = stage
     this.#work = work
   }
@@ -122,8 +132,9 @@ class Workload {
       this.#devices === null ? work : { ...work, ops: work.ops.filter((op) => isOwnOp(op, context) && op.weight > 0) }
     await stage.connect(used, { createsBuckets: true })
     if (work.ops.length === 0) throw new IoError('BAD_WORK', 'This stage has no operations to do')
-    const plan = this.#devices?.plan ?? (this.#replay === null ? await planSources(work, context, runtime) : null)
-    this.#plan = plan
+    const resolved = this.#devices === null && this.#replay === null ? await this.#resolve() : null
+    this.#resolved = resolved
+    this.#sources = (resolved ?? this.#devices)?.sources ?? []
     // Links in a data set may point to other folders of the plan's target.
     const onlyReads = work.ops.every(({ op }) => OPERATIONS[op].does === 'read')
     if (onlyReads) stage.containment = allowReads(stage.containment, context.targets ?? [])
@@ -132,42 +143,57 @@ class Workload {
     }
     if (
       work.verify &&
-      plan?.sources.some((one, at) => one.kind === 'collections' && one.isHollow && isRead(work.ops[at]))
+      resolved?.sources.some((one, at) => one.kind === 'objects' && one.isHollow && isRead(work.ops[at]))
     ) {
       warnings.push(causeOf('HOLLOW_NOT_VERIFIED', {}))
     }
-    for (const agent of plan?.lost ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
+    for (const agent of resolved?.unfinished ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
     // All ops of the workload may be for other agents.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
-    const job = { ops: plan?.toList ?? [], work, context, containment: stage.containment, remote: stage.remote }
     const cached = this.#script?.cached ?? []
-    if (work.dropsCache === true && this.#devices === null && (plan !== null || cached.length > 0)) {
-      const files = plan === null ? cached : preparedToRead(work, plan)
+    if (work.dropsCache === true && this.#devices === null && (resolved !== null || cached.length > 0)) {
+      const files = resolved === null ? cached : preparedToRead(work, resolved.sources, context.agent)
       const warning = await dropForWorkload(files, work, runtime.closing)
       if (warning !== null) warnings.push(warning)
     }
-    if (plan === null || plan.toList.length === 0) {
+    if (resolved === null || resolved.toList.length === 0) {
+      if (resolved !== null) warnings.push(...checkSupply(work, context, resolved, null))
       const launched = await this.#launch(this.#devices?.listings ?? [])
       return async (options) => this.#run(launched, await this.#whenDue(options))
     }
     await runtime.pool.take(1)
-    return { finish: (options) => this.#listAndLaunch(job, options) }
+    return { finish: (options) => this.#listAndLaunch(resolved, options) }
+  }
+
+  async #resolve(): Promise<Resolved> {
+    const { context, runtime } = this.#stage
+    const inventory = this.#inventory
+    const work = this.#work
+    checkOps(work)
+    return areFew(inventory, work)
+      ? resolve(inventory, work, context)
+      : await compute(runtime, 'resolve', inventory, work, context)
   }
 
   /** Other agents may change the names until the stage before has ended, so this can't be done ahead. */
-  async #listAndLaunch(job: ListJob, options: ArmingOptions): Promise<Armed['run']> {
-    const { warnings, runtime, context } = this.#stage
-    const { work } = job
+  async #listAndLaunch(resolved: Resolved, options: ArmingOptions): Promise<Armed['run']> {
+    const { warnings, runtime, context, containment, remote } = this.#stage
+    const { toList, putShards } = resolved
+    const work = this.#work
+    const startsTogether =
+      context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
+    const job = { toList, putShards, startsTogether, work, context, containment, remote }
     const listed = await runtime.listings.list(job, options)
     options.onAllListed?.()
-    warnings.push(...listed.warnings)
+    warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
 
     const cached = new Set<Listing>()
-    for (const op of job.ops.filter((one) => isOwnOp(one, context))) {
-      const all = listed.objects.get(listingKey(op, work))?.listing
+    for (const wanted of toList.filter(({ op }) => isOwnOp(op, context))) {
+      const { op } = wanted
+      const all = listed.objects.get(listingKey(wanted, work))?.listing
       if (all === undefined) continue
-      const folders = foldersFor(op, work, listed.objects)
-      await checkListed(op, { listing: all, ...(folders && { folders }) }, context, runtime)
+      const folders = foldersFor(wanted, work, listed.objects)
+      if (!('set' in wanted)) await checkListed(op, { listing: all, ...(folders && { folders }) }, context, runtime)
       if (readsCached(op)) cached.add(all)
     }
 
@@ -182,7 +208,7 @@ class Workload {
 
   async #useDevices(): Promise<void> {
     const stage = this.#stage
-    this.#devices = await loadOnDevices(this.#work, stage.context, stage.runtime)
+    this.#devices = await loadOnDevices(this.#work, stage.context, stage.runtime, this.#inventory)
     this.#work = this.#devices.work
     stage.containment = this.#devices.containment
     stage.warnings.push(...this.#devices.warnings)
@@ -225,33 +251,30 @@ class Workload {
 
   async #idle(options: RunOptions): Promise<StageResult> {
     const startedAt = await announceStart(options)
-    this.#remember(new Int32Array(0), true)
     return withCauses(plainResult({ startedAt, endedAt: startedAt }), this.#stage.warnings)
   }
 
   async #launch(listings: readonly Listing[]): Promise<Launched> {
     const [stage, work] = [this.#stage, this.#work]
     const { runtime, context } = stage
-    const slots = collectionsIn(work, context).length + work.ops.length
-    if (work.isEpoch === true && this.#plan !== null) await this.#measureEpoch(this.#plan, listings)
+    const sources = this.#sources
+    if (work.isEpoch === true && sources.length > 0) await this.#measureEpoch(sources, listings)
     const launched = await stage.launch(work, (lanes) => ({
-      variant: work.verify && writesOnce(work) ? runtime.variants.newFor(context) : this.#script?.variant,
-      variants: work.verify && this.#plan !== null ? new SharedArrayBuffer(8 * slots) : undefined,
+      variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
-      sources: this.#plan?.sources ?? [],
-      forms: formsOf(work, stage.runtime.written),
-      readsMixedFiles: readsMixedFiles(work, this.#plan?.sources ?? [], stage.runtime.written),
+      sources,
+      readsMixedFiles: this.#resolved?.readsMixedFiles === true,
       listings,
       epochLength: work.isEpoch === true ? this.#epochLength : undefined,
       replay: this.#replay,
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
     }))
     this.#judgeReads = watchDirectReads(urisOf(work))
-    this.#reach = watchReach(loadPathOf(work, this.#plan, listings), stage.runtime.mounts)
+    this.#reach = watchReach(loadPathOf(work, launched.job), stage.runtime.mounts)
     return launched
   }
 
-  async #measureEpoch({ sources }: SourcePlan, listings: readonly Listing[]): Promise<void> {
+  async #measureEpoch(sources: readonly Source[], listings: readonly Listing[]): Promise<void> {
     const { runtime, context, warnings } = this.#stage
     const job = { context, sources, listings, lanes: 1 }
     const { length, leftOut } = await compute(runtime, 'measureEpoch', job, this.#work)
@@ -278,16 +301,11 @@ class Workload {
     const lost = this.#devices?.lost
     lost?.throwIfAborted()
     const signal = lost === undefined ? options.signal : AbortSignal.any([options.signal, lost])
-    const { variants, listings } = this.#stage.runtime
-    listings.release(job.context.sequence)
-    expectVariants(job, work, variants)
+    this.#stage.runtime.listings.release(job.context.sequence)
 
     const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, halves, options)
     const result = complete(await this.#stage.watch(launched, amending({ ...options, signal }, complete), rules))
-    if (result.status === 'ok' && result.stats.every(({ errors }) => errors === 0)) this.#devices?.noteComplete()
     await untilComputed(result, options.signal)
-    this.#remember(new Int32Array(job.cursors), result.status === 'ok')
-    if (job.variant !== undefined) variants.claim(filledBy(job, work), job.variant, result, job.context)
     return result
   }
 
@@ -313,19 +331,14 @@ class Workload {
     } else if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     if (lost?.aborted === true) result = failResult({ ...result, status: 'ok' }, lost.reason)
     result = withAccelerators(this.#measure(result), work, job)
-    const cursors = new Int32Array(job.cursors)
-    if (this.#plan !== null && work.ops.some(({ op }) => op === 'delete')) {
-      result = { ...result, taken: work.ops.map((_, position) => cursors[position] ?? 0) }
+    if (this.#resolved !== null) result = withTaken(result, work, job)
+    if (work.replay != null) {
+      // A trace only uses names of its own.
+      const does = (name: string): boolean => this.#script === null && work.ops.some(({ op }) => op === name)
+      result = { ...result, forInventory: { log: { puts: does('put'), deletes: does('delete') } } }
     }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
     return withCauses(result, [...limits, this.#judgeReads(result)])
-  }
-
-  /** `cursors`: how many objects each op has taken. */
-  #remember(cursors: Int32Array, isComplete: boolean): void {
-    const { runtime, context } = this.#stage
-    const did = { plan: this.#plan, isLog: this.#replay?.times === null, cursors, isComplete }
-    remember(this.#work, context, runtime, did)
   }
 }
 

@@ -21,6 +21,7 @@ import { namesDevice } from './paths.ts'
 import { whileWorking } from './silence.ts'
 
 export const fio: Runner<FioWork> = {
+  effects: () => ({ isUnknown: true }),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
     for (const file of runtime.stateOf(FioStages).made) runtime.harmless.add(file)

@@ -85,7 +85,7 @@ export const integrity: Runner<IntegrityWork> = {
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
   ahead: async (work, runtime) => runtime.stateOf(IntegrityStages).expect(work),
-  fills: ({ bases, device }) => (device === undefined ? bases : []),
+  effects: ({ bases, device }) => ({ fills: device === undefined ? bases : [] }),
   arm: (work, context, runtime) => runtime.stateOf(IntegrityStages).arm(work, context),
 }
 
@@ -350,7 +350,7 @@ class IntegrityStages {
       const sequence = context.sequence - 1 - 2 * age
       const run = runOf(this.#channel.id, sequence)
       const evidence = this.#removable.get(run)?.evidence ?? new Set()
-      return { run, evidence, writers: this.#runtime.gaps.membersOf(sequence).began, load: this.#loadOf(run) }
+      return { run, evidence, writers: this.#runtime.attendance.membersOf(sequence).began, load: this.#loadOf(run) }
     }
     const ledgers = this.#channel.snapshot(ledgerTopic)
     for (const ledger of ledgers) this.#loadOf(ledger.run)?.hear(ledger)

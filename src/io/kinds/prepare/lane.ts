@@ -76,7 +76,7 @@ const SHUFFLE_SEED = 0
 export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
   if (work.skipVerification && !work.forceOverwrite) return []
   const { collections, whole } = sharesOf(job, work)
-  const parts = loadParts(collections, whole, true)
+  const parts = loadParts(collections, whole)
   const order = {
     order: 'once',
     batch: TAKEN_AT_ONCE,

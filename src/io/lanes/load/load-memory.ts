@@ -20,7 +20,7 @@ import { isWorkload } from '../lane-plan.ts'
 import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, turnsOf } from './load.ts'
 import { ARRIVALS, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
-import { expectedVariants, rewritesOf } from './rewrites.ts'
+import { rewritesOf } from './rewrites.ts'
 
 /** Sizes that differ are passed as a table. With more objects than this, JavaScript chooses the operations. */
 const SIZES_MAX = 20_000_000
@@ -48,7 +48,6 @@ export class LoadMemory {
   readonly #job: Job
   readonly #writer = new LoadWriter()
   readonly #entriesAt: number
-  readonly #partsAt: number
   /** By lane. */
   readonly #progressAt: readonly number[]
   /** Where the C module has each schedule. */
@@ -69,7 +68,7 @@ export class LoadMemory {
       entries.map((entry) => this.#entry(entry)),
     )
     this.#progressAt = seats.map((seat) => this.#progress(seat))
-    this.#partsAt = writer.records(
+    const partsAt = writer.records(
       'Part',
       this.parts.map((part) => this.#part(part)),
     )
@@ -80,7 +79,7 @@ export class LoadMemory {
       owners: 1,
       entries: this.#entriesAt,
       entry_count: entries.length,
-      parts: this.#partsAt,
+      parts: partsAt,
       seats: writer.records(
         'Seat',
         seats.map((seat) => this.#seat(seat)),
@@ -97,17 +96,6 @@ export class LoadMemory {
     this.#words = new BigInt64Array(memory)
     const count = new Int32Array(memory, offsetOf('Load', 'watching'), 1)
     this.watchList = { keys: new Int32Array(memory, watched, WATCHED), count }
-  }
-
-  /** Call it when the stage starts, before the lanes do. */
-  expectVariants(): void {
-    for (const [index, variant] of this.parts.map(expectedVariants(this.#job)).entries()) {
-      if (variant === UNKNOWN_VARIANT) continue
-      const at = this.#partsAt + 8 * index * LAYOUT.Part.length
-      const flagsAt = at + offsetOf('Part', 'flags')
-      this.#words[flagsAt / 8] = BigInt(this.#read(flagsAt) | FLAG.EXACT)
-      this.#words[(at + offsetOf('Part', 'variant')) / 8] = BigInt(variant)
-    }
   }
 
   /** Shows other threads how far the lanes are in their schedules. `atMs`: now, after the start of the stage. */
@@ -198,6 +186,7 @@ export class LoadMemory {
     const forms = part.forms.slice(0, FORMS_MAX).map(formOf)
     const bases = basesOf(naming).map((uri, at) => this.#base(uri, prefixOf(naming, at, this.#job)))
     const region = regionOf(naming)
+    const isExact = part.variant !== UNKNOWN_VARIANT
     return {
       naming: NAMINGS.indexOf(naming.kind),
       bases: writer.records('Base', bases),
@@ -206,7 +195,8 @@ export class LoadMemory {
       ...this.#names(naming),
       forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** 16)),
       form_count: forms.length,
-      flags: (part.isHollow ? FLAG.HOLLOW : 0) | (region === null ? 0 : FLAG.DEVICE),
+      flags: (part.isHollow ? FLAG.HOLLOW : 0) | (region === null ? 0 : FLAG.DEVICE) | (isExact ? FLAG.EXACT : 0),
+      variant: isExact ? part.variant : 0,
       origin: region?.offset ?? 0,
       key: region?.key ?? 0,
       ...{ turns, first, step, count, low, end, run, foreign, shuffle, all, blocks },

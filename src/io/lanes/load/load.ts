@@ -9,6 +9,7 @@
  * object from 1, that is position 1 + 2 * 3 = 7. Unless the part shuffles or selects its numbers, the object is `prepared-00000007.dat`.
  */
 
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import type { Collection } from '../../shared/objects/collections.ts'
 import type { Pattern } from '../../shared/objects/glob.ts'
 import type { Selection } from '../../shared/objects/selection.ts'
@@ -38,8 +39,8 @@ export interface LoadPart extends Partition {
   readonly naming: Naming
   /** The contents that the objects may have. Writes use the first. */
   readonly forms: readonly DataSpec[]
-  /** Its position in `Job.variants`; -1: none. */
-  readonly variantSlot: number
+  /** The variant that reads must find. */
+  readonly variant: number
   /** Puts give the files their size without writing them. */
   readonly isHollow: boolean
   readonly turns: number
@@ -102,7 +103,7 @@ export function newPart(
   return {
     naming,
     forms,
-    variantSlot: -1,
+    variant: UNKNOWN_VARIANT,
     turns: count,
     first,
     step,

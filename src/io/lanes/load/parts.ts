@@ -45,10 +45,10 @@ export function pointIn(parts: readonly OwnPart[], turn: number, ref: ObjectRef)
 /** Most objects that a lane of a prepare or cleanup takes at once: lanes in different folders don't wait for each other. */
 export const TAKEN_AT_ONCE = 1024
 
-/** The agent's shares of the collections as parts of a load. `isSized`: their sizes matter. */
-export function loadParts(collections: readonly Collection[], shares: readonly Share[], isSized: boolean): LoadPart[] {
+/** The agent's shares of the collections as parts of a load. */
+export function loadParts(collections: readonly Collection[], shares: readonly Share[]): LoadPart[] {
   return collections.flatMap((collection, index) => {
-    const naming = { kind: 'numbered', collection, index, isSized } as const
+    const naming = { kind: 'numbered', collection, index, isSized: true } as const
     const part = newPart(naming, [collection.data], shares[index], { isHollow: collection.isHollow })
     return part.count === 0 ? [] : [part]
   })

@@ -1,5 +1,6 @@
 /** Chooses the objects of one lane from its load, as native/choose.c does. It also names those that the C module has chosen. */
 
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { laneTag, renameTag, shardFolder } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
 import { lastUpTo, numberAt } from '../../shared/objects/selection.ts'
@@ -10,7 +11,7 @@ import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { LaneContext } from '../lane.ts'
 import { basesOf, type LoadEntry, type LoadPart, regionOf, turnsOf } from './load.ts'
 import { ListedNames } from './parts.ts'
-import { expectedVariants, type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
+import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
 
 /** One entry in one lane. */
 interface Progress {
@@ -33,7 +34,6 @@ interface OpenPart {
 
 export class Picker {
   readonly #lane: LaneContext
-  readonly #expected: ReturnType<typeof expectedVariants>
   readonly #progress: readonly Progress[]
   readonly #open = new Map<LoadPart, OpenPart>()
   readonly #tags: string[] = []
@@ -45,7 +45,6 @@ export class Picker {
 
   constructor(lane: LaneContext) {
     this.#lane = lane
-    this.#expected = expectedVariants(lane.job)
     const { index, count } = lane.seat.peers
     this.#progress = lane.entries.map((entry) => {
       const [turns, stretch] = [turnsOf(entry), entry.stretchOf(index, count)]
@@ -225,7 +224,7 @@ export class Picker {
     op.verifies = entry.verifies
     op.forms = this.#part?.forms ?? []
     op.data = op.forms[0] ?? null
-    op.variant = entry.verifies ? this.#expected(this.#part) : variantAt(own.rewrites, own.written++)
+    op.variant = entry.verifies ? (this.#part?.variant ?? UNKNOWN_VARIANT) : variantAt(own.rewrites, own.written++)
     op.keeps = entry.keeps
     op.hollow = this.#part?.isHollow === true ? op.size : -1
     op.syncs = spec?.syncs ?? false

@@ -1,7 +1,7 @@
-/** Which variant of its contents each put and write of a lane gets, and each read must find: see shared/contents/variants.ts. */
+/** Which variant of its contents each put and write of a lane gets: see shared/contents/variants.ts. */
 
 import { formOf } from '../../shared/contents/content.ts'
-import { anyVariant, UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { anyVariant } from '../../shared/contents/variants.ts'
 import { hashNumbers, hashText, mix32 } from '../../shared/random.ts'
 import type { Job, LaneSeat } from '../jobs.ts'
 import type { LoadEntry, LoadPart } from './load.ts'
@@ -18,12 +18,6 @@ const SAMPLES = 64
 /** `written`: earlier writes of the lane. As `next_variant` in native/choose.c. */
 export function variantAt({ seed, period }: Rewrites, written: number): number {
   return period === 0 ? seed : mix32(seed + Math.floor(written / period))
-}
-
-/** Only valid once the stage has started. */
-export function expectedVariants({ variants }: Job): (part: LoadPart | null | undefined) => number {
-  const all = variants === undefined ? [] : new Float64Array(variants)
-  return (part) => (part == null || part.variantSlot < 0 ? undefined : all[part.variantSlot]) ?? UNKNOWN_VARIANT
 }
 
 export function rewritesOf(entry: LoadEntry, { context, work, variant }: Job, { peers }: LaneSeat): Rewrites {

@@ -1,6 +1,7 @@
 /** Describes the load of a workload on one agent: see load.ts. Pure. */
 
-import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { numberAt, type Selection } from '../../shared/objects/selection.ts'
 import {
@@ -16,22 +17,21 @@ import { type SkewSpec, skewOf } from '../../shared/objects/skew.ts'
 import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import { isFixedRate } from '../../shared/rates.ts'
-import type { DataSpec, ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
+import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import { rowsOf } from '../counters/board.ts'
-import type { Job, Source } from '../jobs.ts'
+import type { Expected, Job, ListedPart, PreparedPart, Source } from '../jobs.ts'
 import { isOwnOp, laneGroups } from '../lane-plan.ts'
-import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, turnsOf } from './load.ts'
+import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf, turnsOf } from './load.ts'
 
 const ALONE: Seat = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
 const DEFAULT_BLOCK_BYTES = 4096
 
-type Given = Pick<Job, 'context' | 'sources' | 'forms' | 'listings' | 'lanes'>
+type Given = Pick<Job, 'context' | 'sources' | 'listings' | 'lanes'>
 
 /** The objects of one collection or listing that an op may use. */
-interface Group {
+interface Group extends Expected {
   readonly naming: Naming
-  readonly forms: readonly DataSpec[]
   readonly count: number
   /** This agent among those that perform the op on these objects. With a shift: the agent whose share it works on. */
   readonly seat: Seat
@@ -43,7 +43,6 @@ interface Group {
 
 /** One entry for each op, also for those of other agents. */
 export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
-  const collections = collectionsIn(work, job.context)
   const rows = rowsOf(work)
   const groups = laneGroups(work, job.context)
   const lanesFor = (position: number): number =>
@@ -51,12 +50,10 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
 
   return work.ops.map((spec, position) => {
     const op = OPS.indexOf(spec.op)
-    const source = job.sources[position] ?? { kind: 'fresh' }
+    const source = job.sources[position] ?? { kind: 'fresh', variant: UNKNOWN_VARIANT }
     const block = blockOf(spec)
-    const describer = new Describer(job, work, spec, position, collections)
+    const describer = new Describer(job, work, spec, position)
     const choice: Choice = isOwnOp(spec, job.context) ? describer.describe(source) : { order: 'once', parts: [] }
-    const slotOf = (naming: Naming): number =>
-      naming.kind === 'numbered' ? naming.index : collections.length + position
     return newEntry({
       // Strings that came in a message are compared character by character, this constant isn't.
       name: OPS[op] ?? spec.op,
@@ -67,9 +64,8 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       block,
       isEpoch: work.isEpoch === true,
       limit: spec.concurrency !== null && spec.concurrency < lanesFor(position) ? spec.concurrency : 0,
-      verifies: work.verify && transferOf(spec.op) === 'get' && !('isHollow' in source),
+      verifies: work.verify && transferOf(spec.op) === 'get' && !(source.kind === 'objects' && source.isHollow),
       ...choice,
-      parts: choice.parts.map((part) => ({ ...part, variantSlot: slotOf(part.naming) })),
     })
   })
 }
@@ -96,15 +92,14 @@ function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
   if (spec === undefined || !OPERATIONS[spec.op].isOnBlocks || !isOwnOp(spec, job.context)) return 0
   const block = blockOf(spec)
   const restOf = (size: number): number => (size > block ? size % block : 0)
-  if (source?.kind === 'listing') {
-    const sizes = new Float64Array(job.listings[source.listing]?.sizes ?? new ArrayBuffer(0))
-    return sizes.reduce((sum, size) => sum + restOf(size), 0)
-  }
-  const collections = collectionsIn(work, job.context)
+  if (source?.kind !== 'objects') return 0
+
   let bytes = 0
-  for (const { collection: index, numbers } of source?.kind === 'collections' ? source.parts : []) {
-    const collection = collections[index]
-    if (collection === undefined) continue
+  for (const { listing } of source.listed) {
+    for (const size of new Float64Array(job.listings[listing]?.sizes ?? new ArrayBuffer(0))) bytes += restOf(size)
+  }
+  for (const { set, numbers } of source.prepared) {
+    const collection = collectionOf(set)
     const { count } = numbers
     if (collection.size.kind === 'fixed') bytes += count * restOf(collection.size.bytes)
     else for (let at = 0; at < count; at++) bytes += restOf(collection.sizeOf(numberAt(numbers, at)))
@@ -130,23 +125,27 @@ class Describer {
   readonly #work: ExecuteWork
   readonly #spec: WorkloadOp
   readonly #position: number
-  readonly #collections: readonly Collection[]
   /** For orders that differ from stage to stage. */
   readonly #seed: number
 
-  constructor(job: Given, work: ExecuteWork, spec: WorkloadOp, position: number, collections: readonly Collection[]) {
+  constructor(job: Given, work: ExecuteWork, spec: WorkloadOp, position: number) {
     this.#job = job
     this.#work = work
     this.#spec = spec
     this.#position = position
-    this.#collections = collections
     this.#seed = hashNumbers(job.context.seed, job.context.sequence)
   }
 
   describe(source: Source): Choice {
     const { op, skew } = this.#spec
-    if (source.kind === 'fresh' || source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
-    const groups = this.#groupsOf(source)
+    if (source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
+    if (source.kind === 'fresh') return { order: 'fresh', parts: [{ ...this.#freshPart(), variant: source.variant }] }
+
+    // The inventory counts on a delete taking its prepared objects first.
+    const groups = [
+      ...source.prepared.map((part) => this.#preparedGroup(part)),
+      ...source.listed.map((part) => this.#listedGroup(part)),
+    ]
     if (skew !== undefined) return this.#skewed(groups, skew)
     if (OPERATIONS[op].maker !== undefined) return this.#removals(groups)
     if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
@@ -163,38 +162,26 @@ class Describer {
     return newPart({ kind: 'new', places, maker: this.#position, shards: prefixShards, hasLaneFolders }, [data])
   }
 
-  #groupsOf(source: Extract<Source, { kind: 'collections' | 'listing' }>): Group[] {
-    const { op, data } = this.#spec
-    const mayHave = transferOf(op) === 'put' ? [data] : (this.#job.forms?.[this.#position] ?? [data])
-    if (source.kind === 'listing') {
-      const listing = this.#job.listings[source.listing]
-      if (listing === undefined) throw new RangeError(`Listing ${source.listing} is missing`)
-      const naming = { kind: 'listed', listing, index: source.listing } as const
-      const all = { count: listing.count, rotation: 0, run: 1, numbers: null }
-      return [
-        {
-          naming,
-          forms: mayHave,
-          seat: listing.isDealt === true ? ALONE : this.#seatAmong(this.#spec.device?.sharers),
-          ...all,
-        },
-      ]
+  #preparedGroup({ set, index, isSized, ...part }: PreparedPart): Group {
+    const collection = collectionOf(set, agentFolder(this.#work.sharing, this.#job.context.agent))
+    const naming = { kind: 'numbered', collection, index, isSized } as const
+    return { ...part, naming, seat: this.#seatAmong(set.sharers), count: part.numbers.count }
+  }
+
+  #listedGroup({ listing: index, sharers, forms, variant }: ListedPart): Group {
+    const listing = this.#job.listings[index]
+    if (listing === undefined) throw new RangeError(`Listing ${index} is missing`)
+
+    return {
+      naming: { kind: 'listed', listing, index },
+      forms,
+      variant: listing.mayBeForeign === true ? UNKNOWN_VARIANT : variant,
+      seat: listing.isDealt === true ? ALONE : this.#seatAmong(sharers),
+      count: listing.count,
+      rotation: 0,
+      run: 1,
+      numbers: null,
     }
-    const isSized = source.sized || hasBlocksAsTurns(this.#spec, this.#work)
-    return source.parts.flatMap(({ collection: index, numbers, rotation, run }) => {
-      const collection = this.#collections[index]
-      if (collection === undefined) return []
-      return {
-        naming: { kind: 'numbered', collection, index, isSized },
-        // Blocks get the contents that their file was prepared with, so that any read can be verified.
-        forms: op === 'write' || (source.sized && op !== 'put') ? [collection.data] : mayHave,
-        seat: this.#seatAmong(collection.sharers),
-        count: numbers.count,
-        rotation,
-        run,
-        numbers,
-      }
-    })
   }
 
   #seatAmong(sharers: readonly string[] | undefined): Seat {
@@ -212,8 +199,8 @@ class Describer {
     return { ...seat, weights: present.map((agent) => accelerators.get(agent) ?? usual) }
   }
 
-  #partOf({ naming, forms, numbers }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
-    return newPart(naming, forms, share, { numbers, ...more })
+  #partOf({ naming, forms, variant, numbers }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
+    return newPart(naming, forms, share, { numbers, variant, ...more })
   }
 
   /** What the agent of the group's seat has created in the prepare. */
@@ -229,7 +216,7 @@ class Describer {
     const { pathSelection, partitionOverlap = DEFAULT_OVERLAP, shift } = this.#work
     const shifted = shift === undefined ? null : this.#sharePart(group)
     if (shifted !== null && shifted.count > 0) return shifted
-    const selection = group.naming.kind === 'listed' ? 'random' : pathSelection
+    const selection = regionOf(group.naming) === null ? pathSelection : 'random'
     const rule = { selection, overlap: partitionOverlap, ...group.seat }
     return { ...this.#wholePart(group), ...partitionOf(group.run, { first: 0, end: group.count }, rule) }
   }
@@ -283,7 +270,9 @@ class Describer {
     const { order = 'random', op } = this.#spec
     const isEpoch = this.#work.isEpoch === true
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
-    const isDealt = order !== 'interleaved' && groups.every(({ count, seat }) => count % seat.agents === 0)
+    const isEven = order !== 'interleaved' && groups.every(({ count, seat }) => count % seat.agents === 0)
+    // One stretch can't go through files that different agents share.
+    const isDealt = isEven || groups.some(({ seat }) => seat.agents !== groups[0]?.seat.agents)
     const parts = groups.map((group) => this.#inBlocks(isDealt ? this.#sharePart(group) : this.#wholePart(group)))
     const all = { first: 0, step: 1, count: turnsOf({ parts }) }
     const { agentIndex = 0, agents = 1 } = isDealt ? {} : (groups[0]?.seat ?? {})

@@ -37,8 +37,7 @@ export abstract class Collection {
   readonly sharers: readonly string[] | undefined
   /** A prepare gives the files their size without writing them. */
   readonly isHollow: boolean
-  readonly isRepeat: boolean
-  /** The same on all agents. Later stages look up what earlier ones did to the collection by this ID. */
+  /** Tells it from collections with other places or names. */
   readonly id: string
   readonly #seed: number
   abstract readonly count: number
@@ -55,7 +54,6 @@ export abstract class Collection {
     this.size = spec.size
     this.sharers = spec.sharers
     this.isHollow = spec.isHollow === true
-    this.isRepeat = spec.isRepeat === true
     this.id = `${this.logicalBases.join(' ')} ${subfolder}${kind}${mask}`
     this.#seed = hashText(mask)
   }
@@ -265,6 +263,45 @@ export function renameTag(context: Tagged): string {
 /** Whether a name with the tag of a run comes from a rename, and not from a put. */
 export function isRenamed(name: string): boolean {
   return /_renamed_\d+_\d+$/.test(name)
+}
+
+/** What tells the subfolders in which the puts of a run are. */
+export interface PutFolders {
+  readonly runTag: string
+  readonly shards: number
+}
+
+/** Whether the last folder of a path, which ends with a slash, is a shard or the folder of a lane. */
+export function isPutFolder(dir: string, { runTag, shards }: PutFolders): boolean {
+  const name = dir.slice(aboveOf(dir).length)
+  return name === shardFolder(Number.parseInt(name, 16) || 0, shards) || (name.endsWith('_d/') && name.includes(runTag))
+}
+
+/** `a/` for `a/b/`. */
+export function aboveOf(dir: string): string {
+  return dir.slice(0, dir.lastIndexOf('/', dir.length - 2) + 1)
+}
+
+/** Without the shard or the folder of a lane in which a put of this run is: `new/0a/obj_…` gives `new/obj_…`. */
+export function withoutPutFolder(path: string, folders: PutFolders): string {
+  const nameAt = path.lastIndexOf('/') + 1
+  if (nameAt === 0 || !path.includes(folders.runTag, nameAt)) return path
+
+  const dir = path.slice(0, nameAt)
+  return isPutFolder(dir, folders) ? aboveOf(dir) + path.slice(nameAt) : path
+}
+
+export type PreparedSet = ObjectSet | TreeSpec
+
+/** `folder`: see `agentFolder`. */
+export function collectionOf(set: PreparedSet, folder = ''): Collection {
+  return 'count' in set ? new FlatSet(set, folder) : new Tree(set, folder)
+}
+
+/** The sets and trees of a stage that have objects, in the order of `collectionsIn`. */
+export function setsIn(work: Pick<PrepareWork, 'objects' | 'trees'> | ExecuteWork): PreparedSet[] {
+  const sets = 'prepared' in work ? work.prepared : work.objects
+  return [...sets.filter(({ count }) => count > 0), ...work.trees.filter(({ filesPerDir }) => filesPerDir > 0)]
 }
 
 /** The sets and trees of a stage as collections. Lanes and engine refer to them by their position in this list. */

@@ -8,8 +8,8 @@ import { IoError } from '../errors.ts'
 import { OPERATIONS } from '../operations.ts'
 import { devicePath } from '../schemes.ts'
 import type { WorkloadOp } from '../types.ts'
-import { splitName } from '../uri.ts'
-import { Automaton, literalSteps, type Step } from './automaton.ts'
+import { splitName, waysTo } from '../uri.ts'
+import { Automaton, literalSteps, type State, type Step } from './automaton.ts'
 
 export interface Pattern {
   /** The part before the first wildcard, cut after its last slash: where a listing starts. */
@@ -42,6 +42,11 @@ export function parsePattern(uri: string, pattern = uri): Pattern {
 /** Matches the whole URIs of an op's objects, on any of its endpoints. */
 export function pathsOf(op: Pick<WorkloadOp, 'uris' | 'pattern'>): Automaton {
   return new Automaton(patternsOf(op).map(({ folder, steps }) => [...literalSteps(folder), ...steps]))
+}
+
+/** The state of `pathsOf` after any of these folders, by any way to them. */
+export function stateIn(paths: Automaton, folders: readonly string[]): State {
+  return paths.anyOf(folders.flatMap(waysTo).map((folder) => paths.after(paths.start, folder)))
 }
 
 /** Where an op finds or puts its objects, one pattern per endpoint. */

@@ -11,6 +11,7 @@
 
 import type { Automaton, State } from './automaton.ts'
 import type { Collection, NameLayout } from './collections.ts'
+import { stateIn } from './glob.ts'
 import {
   allBelow,
   copyBits,
@@ -78,7 +79,7 @@ class Matching {
     this.#paths = paths
     this.#count = count
     this.#layout = layout
-    this.#base = paths.anyOf(logicalBases.map((base) => paths.after(paths.start, base)))
+    this.#base = stateIn(paths, logicalBases)
   }
 
   isElsewhere(): boolean {

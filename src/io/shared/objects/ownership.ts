@@ -3,9 +3,8 @@
  * cleanup and the notes about leftovers all ask here. Pure.
  */
 
-import { localPath, shortUri } from '../schemes.ts'
 import type { CleanupWork, StageContext } from '../types.ts'
-import { asFolder } from '../uri.ts'
+import { asFolder, placeOf } from '../uri.ts'
 import { type Collection, collectionsOf, isRenamed, putNames, shardFolders } from './collections.ts'
 import { type Pattern, parsePattern } from './glob.ts'
 import { commonStart, numbersByPath } from './sections.ts'
@@ -151,9 +150,4 @@ export function isMark(path: string): boolean {
 
 function hasNameStart(path: string, start: string): boolean {
   return path.startsWith(start, path.lastIndexOf('/') + 1)
-}
-
-/** `file:` and `direct:` reach the same files. */
-function placeOf(uri: string): string {
-  return localPath(uri) ?? shortUri(uri)
 }

@@ -66,6 +66,45 @@ export function numberAt({ first, step, table }: Selection, position: number): n
   throw new RangeError(`Position ${position} is beyond the selected objects`)
 }
 
+export function has({ first, step, count, table }: Selection, number: number): boolean {
+  const member = table === null ? number : rankIn(table, number)
+  return member >= first && member < first + count * step && (member - first) % step === 0
+}
+
+/** The members of a table before this number; -1 if it isn't one itself. */
+function rankIn({ before, stored, words }: NumberTable, number: number): number {
+  const page = Math.floor(number / PAGE_NUMBERS)
+  if (page >= stored.length) return -1
+
+  const start = (stored[page] as number) * STORED_WORDS
+  const at = (number % PAGE_NUMBERS) >>> 5
+  const upToNumber = (words[start + PAGE_BLOCKS + at] as number) << (31 - (number % 32))
+  if (upToNumber >= 0) return -1
+
+  const block = Math.floor(at / BLOCK_WORDS)
+  let rank = (before[page] as number) + (words[start + block] as number) + bitsIn(upToNumber) - 1
+  for (let word = block * BLOCK_WORDS; word < at; word++) rank += bitsIn(words[start + PAGE_BLOCKS + word] as number)
+  return rank
+}
+
+/** Asks about each member in rising order, which takes about a second for 100 million. */
+export function filtered(all: Selection, keeps: (number: number, position: number) => boolean): Selection {
+  if (all.count === 0) return NO_NUMBERS
+
+  const pageAt = pagesOf(all)
+  let position = 0
+  return fromPages(endOf(all), (index) =>
+    pageAt(index).map((members, at) => {
+      let kept = 0
+      for (let word = members | 0; word !== 0; word &= word - 1) {
+        const bit = word & -word
+        if (keeps(index * PAGE_NUMBERS + at * 32 + 31 - Math.clz32(bit), position++)) kept |= bit
+      }
+      return kept
+    }),
+  )
+}
+
 /** The position of the last of the sorted `values` that isn't above `value`. */
 export function lastUpTo(values: ArrayLike<number>, value: number, from = 0, to = values.length): number {
   let low = from
@@ -113,6 +152,7 @@ export function union(a: Selection, b: Selection): Selection {
   if (a.count === 0) return b
   if (b.count === 0 || isRangeAround(a, b)) return a
   if (continuesAt(a, a.count, b)) return { ...a, count: a.count + b.count }
+  if (continuesAt(b, b.count, a)) return { ...b, count: a.count + b.count }
   return combine(a, b, Math.max(endOf(a), endOf(b)), (one, other) => one | other)
 }
 

@@ -53,7 +53,7 @@ export function deletionShares(sharing: SharingMode, collections: readonly Share
   })
 }
 
-const modulo = (value: number, by: number): number => ((value % by) + by) % by
+export const modulo = (value: number, by: number): number => ((value % by) + by) % by
 
 /** An agent's share of the numbers from `low` to before `end`. The first agent has the number `rotation`, the next one the next. */
 export function shareOf({ agentIndex, agents }: Seat, rotation: number, low: number, end: number): Share {

@@ -134,6 +134,16 @@ const diagnostic = z.object({
   values: z.record(text(64), z.unknown()).transform(knownValues).pipe(values),
 })
 
+/** What only this agent knows about the plan's objects. No figure depends on it. */
+const forInventory = z.object({
+  /** Each object that `taken` counts was deleted. A lane may have failed, or taken one just before its time was up. */
+  hasDeletedAllTaken: z.boolean().exactOptional(),
+  /** It has read the lock files that the first agent has written. */
+  seesLocks: z.boolean().exactOptional(),
+  /** What the log of a replay does to objects that may be prepared ones. */
+  log: z.object({ puts: z.boolean(), deletes: z.boolean() }).exactOptional(),
+})
+
 export const resultSchema = z.object({
   ...KIND_RESULTS,
   status: z.enum(['ok', 'failed']),
@@ -164,8 +174,9 @@ export const resultSchema = z.object({
   firstByte: z.array(firstByte).max(2).exactOptional(),
   /** Only with `verify`: measured reads whose data was compared and right, and their bytes. */
   verified: z.object({ reads: count, bytes: count }).exactOptional(),
-  /** Only with deletes: how many objects each op has taken, so that a process that replaces this one continues after them. */
+  /** Only with deletes: how many objects each op has taken, so that all agents know which ones are gone. */
   taken: z.array(count).max(STATS_MAX).exactOptional(),
+  forInventory: forInventory.exactOptional(),
   /** Only on raw devices: what the agent found, so that a process that replaces this one notices another disk under the same name. */
   rawDevices: z.array(seenDevice).max(STATS_MAX).exactOptional(),
   /** Missing if the devices of the workload's files are unknown. */

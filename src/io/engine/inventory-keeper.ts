@@ -1,0 +1,191 @@
+/** Keeps an agent's inventory from stage to stage. It folds the agreed reports, so a process that comes back gets the same one. */
+
+import { isDeepStrictEqual } from 'node:util'
+import type { LaneWork } from '../lanes/jobs.ts'
+import { collectionOf, setsIn } from '../shared/objects/collections.ts'
+import { hashNumbers, hashText } from '../shared/random.ts'
+import type { StageContext, StageResult, StageWork } from '../shared/types.ts'
+import { crewOf } from './attendance.ts'
+import { after } from './inventory/after.ts'
+import { type Effects, type Receipt, receiptOf } from './inventory/effects.ts'
+import { EMPTY_INVENTORY, type Inventory } from './inventory/inventory.ts'
+import { mayRewrite, withoutVariants } from './inventory/rewrites.ts'
+import { compute, type Threads } from './tasks/run-task.ts'
+
+/** Up to this many objects are divided on the calling thread, which takes less time than asking another one. The answer is the same. */
+const FEW_OBJECTS = 20_000
+
+export function areFew({ lots }: Inventory, work: LaneWork | undefined): boolean {
+  const sets = [...lots.map(({ set }) => set), ...(work === undefined ? [] : setsIn(work))]
+  return sets.reduce((sum, set) => sum + collectionOf(set).count, 0) <= FEW_OBJECTS
+}
+
+/** A stage whose barrier was released. */
+export interface ReleasedStage {
+  readonly work: StageWork
+  /** With the members that began it. */
+  readonly context: StageContext
+  /** These two as in `Outcome`. */
+  readonly receipts: ReadonlyMap<string, Receipt>
+  readonly late: readonly string[]
+}
+
+export interface InventoryOptions {
+  /** The work of each sequence from 1 on. Unlike `works`, it includes stages that may be left out. */
+  readonly stages?: readonly StageWork[]
+  /** What exists before the first stage. Default: the objects that a workload names as prepared. */
+  readonly inventory?: Inventory
+  /**
+   * Gives a stage once its barrier is released, and is then not asked for it again. Null if it was left out. Without this option, the
+   * engine only knows its own results, so deletes by several agents leave objects unsure.
+   */
+  readonly released?: (sequence: number) => ReleasedStage | null | undefined
+}
+
+interface Ended extends Pick<ReleasedStage, 'work' | 'context'> {
+  readonly receipt: Receipt
+}
+
+interface Host extends Threads {
+  readonly channel: { readonly id: string }
+  effectsOf(work: StageWork): Effects
+}
+
+export class InventoryKeeper {
+  readonly #host: Host
+  readonly #options: InventoryOptions
+  readonly #commandsIn: readonly number[]
+  #inventory: Inventory
+  /** The number of stages that have been released, and those of them that the inventory doesn't contain yet. */
+  #released = 0
+  readonly #unfolded: ReleasedStage[] = []
+  /** The stage that the last answer of `before` has guessed at. */
+  #guessed: ReleasedStage | null = null
+  /** The last stage of this process, until it is released. */
+  #ended: Ended | null = null
+  /** The sequences of stages that this process has finished for its predecessor. */
+  readonly #madeUp = new Set<number>()
+  /** The variants of ended stages. A program may give all its stages the same sequence, and each must write new bytes. */
+  readonly #used = new Map<number, number>()
+  #lastRewrite: number | undefined
+
+  /** `commandsIn`: the sequences of the stages that have commands of `during`. */
+  constructor(host: Host, options: InventoryOptions, commandsIn: readonly number[] = []) {
+    this.#host = host
+    this.#options = options
+    this.#commandsIn = commandsIn
+    this.#inventory = options.inventory ?? EMPTY_INVENTORY
+  }
+
+  /** Whether the agents learn of each other's work, and start their loads together. */
+  get isAgreed(): boolean {
+    return this.#options.released !== undefined
+  }
+
+  /** For a stage that writes each byte once. It is the same on all agents, and differs from stage to stage and from run to run. */
+  variantFor({ sequence }: StageContext): number {
+    return hashNumbers(hashText(this.#host.channel.id), sequence, this.#used.get(sequence) ?? 0) || 1
+  }
+
+  /** Undefined unless this process has run the stage. */
+  variantUsedIn(sequence: number): number | undefined {
+    return this.#used.get(sequence)
+  }
+
+  noteEnd(work: StageWork, context: StageContext, result: StageResult): void {
+    this.#used.set(context.sequence, this.variantFor(context))
+    this.#ended = { work, context, receipt: receiptOf(result) }
+  }
+
+  noteMadeUp({ sequence }: StageContext): void {
+    this.#madeUp.add(sequence)
+  }
+
+  /**
+   * The inventory at the start of a stage. Until the barrier before it is released, this is a guess: that the other agents have done
+   * what this one has. The pool must have no job.
+   */
+  async before(context: StageContext): Promise<Inventory> {
+    this.#takeReleased(context)
+    for (let [stage] = this.#unfolded; stage !== undefined; [stage] = this.#unfolded) {
+      this.#inventory = await this.#after(stage)
+      this.#unfolded.shift()
+    }
+    this.#guessed = this.#ended && asIfAllAlike(this.#ended)
+    const inventory = this.#guessed === null ? this.#inventory : await this.#after(this.#guessed)
+
+    // Other agents may begin a later stage while this one still reads.
+    this.#lastRewrite ??=
+      1 + (this.#options.stages ?? []).findLastIndex((work) => mayRewrite(this.#host.effectsOf(work)))
+    return context.mayFallBehind === true && context.sequence < this.#lastRewrite
+      ? withoutVariants(inventory)
+      : inventory
+  }
+
+  /** Whether the reports have shown since the last call of `before` that its guess was wrong. */
+  hasGuessedWrong(context: StageContext): boolean {
+    this.#takeReleased(context)
+    const guessed = this.#guessed
+    return this.#unfolded.some(
+      ({ context: { sequence }, receipts, late }) =>
+        sequence !== guessed?.context.sequence || late.length > 0 || !isDeepStrictEqual(receipts, guessed.receipts),
+    )
+  }
+
+  #takeReleased(next: StageContext): void {
+    const { released } = this.#options
+    if (released === undefined) {
+      if (this.#ended !== null) this.#take(withoutReports(this.#ended, next))
+      return
+    }
+
+    while (this.#released + 1 < next.sequence) {
+      const stage = released(this.#released + 1)
+      if (stage === undefined) return
+      this.#take(stage)
+    }
+  }
+
+  #take(stage: ReleasedStage | null): void {
+    this.#released++
+    if (stage === null) return
+
+    this.#unfolded.push(stage)
+    if (stage.context.sequence === this.#ended?.context.sequence) this.#ended = null
+  }
+
+  async #after({ work, context, receipts, late }: ReleasedStage): Promise<Inventory> {
+    const { sequence, agent } = context
+    const effects: Effects = {
+      ...this.#host.effectsOf(work),
+      ...(this.#commandsIn.includes(sequence) && { isUnknown: true }),
+    }
+    const outcome = {
+      crew: crewOf(context),
+      receipts: this.#madeUp.has(sequence) ? new Map([[agent, { isFinished: true }]]) : receipts,
+      late,
+      variant: this.variantUsedIn(sequence) ?? this.variantFor(context),
+    }
+
+    const inventory = this.#inventory
+    const isQuick = areFew(inventory, effects.prepares ?? effects.loads)
+    return isQuick
+      ? after(inventory, effects, outcome)
+      : await compute(this.#host, 'after', inventory, effects, outcome)
+  }
+}
+
+function asIfAllAlike({ work, context, receipt }: Ended): ReleasedStage {
+  return { work, context, receipts: new Map(context.agents.map((agent) => [agent, receipt])), late: [] }
+}
+
+/** Only the members of the next stage show who has finished. Agents that share objects must all know the same about deletes. */
+function withoutReports({ work, context, receipt }: Ended, { agents, unfinished = [] }: StageContext): ReleasedStage {
+  const { taken: _, forInventory: { hasDeletedAllTaken: __, ...forInventory } = {}, ...rest } = receipt
+  const isAlone = context.agents.length === 1 || ('sharing' in work && work.sharing === 'isolated')
+  const own = isAlone ? receipt : { ...rest, forInventory }
+
+  const finished = agents.filter((agent) => !unfinished.includes(agent))
+  const receipts = new Map(finished.map((agent) => [agent, agent === context.agent ? own : { isFinished: true }]))
+  return { work, context, receipts, late: unfinished }
+}

@@ -1,0 +1,99 @@
+/**
+ * Deals the prepared objects of a delete to its agents. Each takes its own in order, so the number in its report tells all others which
+ * ones are gone. Pure.
+ */
+
+import { atPositions, filtered, NO_NUMBERS, numberAt, type Selection, slice } from '../../shared/objects/selection.ts'
+import { modulo, shareOf } from '../../shared/objects/shares.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import type { Choice } from './choices.ts'
+import { madeBy } from './preparing.ts'
+
+/** The first performer gets the object with the number or position `rotation`, and the others follow in turn. */
+export interface Deal extends Choice {
+  readonly by: 'number' | 'position'
+  readonly rotation: number
+}
+
+/**
+ * An agent gets what it has prepared, or with a shift what another one has. That is uneven if other agents delete than have prepared, if
+ * the path is like `*7.dat`, or if it leaves one short of its `expected_tasks`. Then they take turns instead.
+ */
+export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0, opsMax }: ExecuteWork): Deal[] {
+  const some = choices.filter(({ numbers }) => numbers.count > 0)
+  const followsMakers = some.every(
+    ({ lot, performers, matches }) => matches.table === null && lot.makers.agents.join() === performers.join(),
+  )
+  const byMaker = some.map((choice) => dealByMaker(choice, shift))
+  if (followsMakers && isEnough(byMaker, opsMax === null ? 1 : opsMax * (op.batch ?? 1))) return byMaker
+
+  let before = 0
+  return some.map((choice) => {
+    const rotation = shift - before
+    before += choice.numbers.count
+    return { ...choice, by: 'position', rotation }
+  })
+}
+
+function dealByMaker(choice: Choice, shift: number): Deal {
+  const { numbers, lot } = choice
+  const rotation = lot.makers.rotation + shift
+  const isRange = numbers.table === null && numbers.step === 1
+  // Positions need no look at each object.
+  if (isRange) return { ...choice, by: 'position', rotation: rotation - numberAt(numbers, 0) }
+  return { ...choice, by: 'number', rotation }
+}
+
+/** Whether each agent gets what it needs, or at least what an even deal would give it. */
+function isEnough(deals: readonly Deal[], needed: number): boolean {
+  return [...Map.groupBy(deals, ({ performers }) => performers.join()).values()].every((same) => {
+    const counts = same.map(countsOf).reduce((sums, more) => sums.map((sum, seat) => sum + (more[seat] ?? 0)))
+    const even = Math.floor(counts.reduce((sum, count) => sum + count) / counts.length)
+    const isEven = counts.every((count) => count === even || count === even + 1)
+    return isEven || counts.every((count) => count >= needed)
+  })
+}
+
+function seatOf({ by, rotation, performers }: Deal, number: number, position: number): number {
+  return modulo((by === 'number' ? number : position) - rotation, performers.length)
+}
+
+/** How many objects each performer gets. */
+export function countsOf(deal: Deal): number[] {
+  const { by, numbers, performers, rotation } = deal
+  const agents = performers.length
+  if (by === 'position')
+    return performers.map((_, agentIndex) => shareOf({ agentIndex, agents }, rotation, 0, numbers.count).count)
+
+  const counts = performers.map(() => 0)
+  filtered(numbers, (number, position) => {
+    const seat = seatOf(deal, number, position)
+    counts[seat] = (counts[seat] ?? 0) + 1
+    return false
+  })
+  return counts
+}
+
+export function dealtTo(agent: string, { by, set, numbers, performers, rotation }: Deal): Selection {
+  if (by === 'number')
+    return madeBy(agent, { set, numbers, makers: { agents: performers, rotation, arePresumed: false } })
+
+  const agentIndex = performers.indexOf(agent)
+  if (agentIndex < 0) return NO_NUMBERS
+  return atPositions(numbers, shareOf({ agentIndex, agents: performers.length }, rotation, 0, numbers.count))
+}
+
+/** The first objects of each performer, as many as `taken` says. It must not be more than they were dealt. */
+export function firstOf(deal: Deal, taken: readonly number[]): Selection {
+  const { by, numbers, performers } = deal
+  const total = taken.reduce((sum, count) => sum + count, 0)
+  const reached = by === 'position' ? slice(numbers, 0, Math.max(...taken) * performers.length) : numbers
+  if (total === 0 || total === reached.count) return slice(reached, 0, total)
+
+  const left = [...taken]
+  return filtered(reached, (number, position) => {
+    const seat = seatOf(deal, number, position)
+    left[seat] = (left[seat] ?? 0) - 1
+    return left[seat] >= 0
+  })
+}

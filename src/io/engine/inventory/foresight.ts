@@ -1,0 +1,158 @@
+/** Plays a plan with ideal outcomes, and finds the entries that can't work on healthy storage. Pure. */
+
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { collectionOf, setsIn } from '../../shared/objects/collections.ts'
+import { isOnRawDevice, pathsOf, patternsOf } from '../../shared/objects/glob.ts'
+import { matchesAny } from '../../shared/objects/matching.ts'
+import { transferOf } from '../../shared/operations.ts'
+import type { ExecuteWork, PrepareWork, WorkloadOp } from '../../shared/types.ts'
+import { type Choice, canUse, choicesOf } from './choices.ts'
+import type { Effects, Outcome, Receipt } from './effects.ts'
+import { type Crew, distinct, type Inventory, isGone } from './inventory.ts'
+import { needsNames, possibleSources } from './outlook.ts'
+import { areNear, foldersOfOp, foldersOfSet, performersAmong, sharedNames, sharersIn } from './places.ts'
+import { alsoIn } from './preparing.ts'
+import { isFed, makersFor, mayFind } from './puts.ts'
+
+/** No agent is lost, and no operation fails. How far a timed or mixed delete gets stays unsure. */
+export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
+  const receiptOf = (agent: string): Receipt => {
+    if (loads === undefined) return { isFinished: true }
+
+    const { ops, opsMax, durationMs, isEpoch } = loads
+    const own = ops.filter((op) => performersAmong([agent], op).length > 0)
+    return {
+      isFinished: true,
+      taken: ops.map(({ batch = 1 }) => batch * (opsMax ?? Number.POSITIVE_INFINITY)),
+      forInventory: { hasDeletedAllTaken: isEpoch === true || (durationMs === null && own.length === 1) },
+    }
+  }
+  return {
+    crew,
+    receipts: new Map(crew.agents.map((agent) => [agent, receiptOf(agent)])),
+    late: [],
+    variant: UNKNOWN_VARIANT,
+  }
+}
+
+/** Continues "this stage". Null if the prepare can work. */
+export function prepareFault({ lots }: Inventory, work: PrepareWork): string | null {
+  const sets = setsIn(work)
+  for (const [at, set] of sets.entries()) {
+    const [folder] = set.baseUris
+    const twins = sets.slice(0, at).filter((other) => sharedNames(set, other)?.count !== 0)
+    if (distinct([set, ...twins].map(({ size, data, isHollow }) => [size, data, isHollow])).length > 1) {
+      return `prepares two different sets in ${folder}, whose objects would have the same names. Give each its own base_uri`
+    }
+    if (lots.some((lot) => !isGone(lot) && sharedNames(set, lot.set) === null)) {
+      return `prepares a large set in ${folder} over one with other shards or folders. Add a cleanup before it, or use another base_uri`
+    }
+  }
+  return null
+}
+
+export interface EntryFault {
+  readonly position: number
+  /** Continues "its get of data/*". */
+  readonly text: string
+  /** False if it works with objects that were there before the run. */
+  readonly isCertain: boolean
+}
+
+/** What is known about a plan beside its inventory. */
+export interface Hindsight {
+  /** The entries of all its stages. */
+  readonly entries: readonly WorkloadOp[]
+  /** An earlier stage may have created any object. */
+  readonly mayHaveAnything: boolean
+}
+
+export function entryFaults(inventory: Inventory, work: ExecuteWork, crew: Crew, hindsight: Hindsight): EntryFault[] {
+  // Matching a large tree takes seconds, and most plans need none of it.
+  let choices: Choice[][] | undefined
+  const choicesAt = (position: number): Choice[] => {
+    choices ??= choicesOf(inventory, work, crew)
+    return choices[position] ?? []
+  }
+
+  return work.ops.flatMap((op, position): EntryFault[] => {
+    const performers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
+    if (performers.length === 0 || !needsNames(op, work) || isOnRawDevice(op)) return []
+    if (readsMix(op, inventory, work, () => choicesAt(position))) return [{ position, text: MIXED, isCertain: true }]
+    if (isFed(op, work) || (!inventory.lots.some(isGone) && possibleSources(op, work).sets.length > 0)) return []
+
+    const fault = lackOf(op, choicesAt(position), inventory, work, crew, hindsight)
+    return fault === null ? [] : [{ position, ...fault }]
+  })
+}
+
+const MIXED =
+  "can't be verified, because earlier puts or writes may leave a mix of sizes or contents in one file. " +
+  'Give them one size and the contents of the files, or remove verify'
+
+function readsMix(op: WorkloadOp, { written }: Inventory, { verify }: ExecuteWork, choices: () => Choice[]): boolean {
+  if (!verify || transferOf(op.op) !== 'get') return false
+  if (!written.some((one) => one.mayMix && areNear(foldersOfOp(op), foldersOfOp(one.op)))) return false
+
+  return (
+    choices().length === 0 ||
+    choices().some(({ lot, numbers }) => numbers.count > 0 && lot.forms.length + lot.otherSizes.length > 1)
+  )
+}
+
+function lackOf(
+  op: WorkloadOp,
+  choices: readonly Choice[],
+  inventory: Inventory,
+  work: ExecuteWork,
+  crew: Crew,
+  { entries, mayHaveAnything }: Hindsight,
+): Omit<EntryFault, 'position'> | null {
+  const certain = (why: string) => ({ text: `has nothing to work on: ${why}`, isCertain: true })
+  const deleted = certain(
+    'earlier stages or iterations remove all that the path matches. Remove fewer, or create more before it',
+  )
+  if (choices.some(({ lot }) => !isGone(lot) || lot.mayRemain)) return null
+
+  const mayUseFolders = op.op !== 'rmdir' && makersFor(op, inventory, crew).some((one) => one.op.op === 'mkdir')
+  if (!mayUseFolders && inventory.removals.some((one) => one.isEmptied && covers(one.op, op))) return deleted
+
+  const makers = makersFor(op, inventory, crew).flatMap(({ agents }) => agents)
+  if (work.sharing === 'isolated' ? makers.includes(crew.agent) : makers.length > 0) return null
+  if (choices.length > 0) return deleted
+  if (mayHaveAnything) return null
+
+  const paths = pathsOf(op)
+  const named = setsIn(work).filter((set) => canUse(op, set) && matchesAny(collectionOf(set), paths) === true)
+  // A path with `**` also lists the sets of steps.
+  const exists = inventory.lots.some(
+    (lot) => !isGone(lot) && lot.set.subfolder !== undefined && areNear(foldersOfOp(op), foldersOfSet(lot.set)),
+  )
+  if (named.length > 0 && !exists) {
+    const wasCleaned = named.some((set) => inventory.lots.some((lot) => alsoIn(set, lot).count > 0))
+    return certain(
+      wasCleaned
+        ? 'an earlier cleanup deletes those objects. Prepare them again before it'
+        : 'only a later stage prepares those objects. Move that stage before it',
+    )
+  }
+
+  const isMadeElsewhere = entries.some((one) => mayFind(op, one)) && !work.ops.some((one) => mayFind(op, one))
+  if (!isMadeElsewhere) return null
+
+  const why =
+    makers.length > 0
+      ? `${crew.agent} creates nothing there, and isolated agents use only their own`
+      : 'the plan has created nothing there at that time'
+  if (op.op === 'rmdir') return certain(`${why}. Add a mkdir before it`)
+  return { text: `needs objects from before the run: ${why}`, isCertain: false }
+}
+
+/** Whether a delete or rmdir surely matches all that another op does. */
+function covers(remover: WorkloadOp, op: WorkloadOp): boolean {
+  const isSameKind = (remover.op === 'rmdir') === (op.op === 'rmdir')
+  const tailOf = (one: WorkloadOp): string => one.uris[0]?.slice(patternsOf(one)[0]?.folder.length) || '*'
+  if (!isSameKind || !foldersOfOp(op).every((folder) => foldersOfOp(remover).includes(folder))) return false
+
+  return tailOf(remover) === tailOf(op) || (/^\*+$/.test(tailOf(remover)) && !/\/|\*\*/.test(tailOf(op)))
+}

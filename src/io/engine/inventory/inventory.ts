@@ -1,0 +1,119 @@
+/**
+ * The inventory says which objects exist, with which sizes and contents. It is plain data that never changes: `after` makes the next one
+ * from a stage's effects and its outcome, and `resolve` reads it. Agents fold the same reports, so they divide the objects alike. Pure.
+ */
+
+import type { PreparedSet } from '../../shared/objects/collections.ts'
+import { intersection, type Selection, union, without } from '../../shared/objects/selection.ts'
+import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/types.ts'
+
+/** Prepared objects of one set, about which the same is known. No object is in two lots. */
+export interface Lot {
+  /** Their places, names and sizes. */
+  readonly set: PreparedSet
+  readonly numbers: Selection
+  /** `deleted`: by a workload. After a cleanup, their paths are free for other objects. */
+  readonly state: 'there' | 'unsure' | 'deleted' | 'cleaned'
+  /** They should be gone, but a cleanup didn't finish, or a command may have brought them back. */
+  readonly mayRemain: boolean
+  /** Agents that didn't finish writing them, so a file may be too short. */
+  readonly unfinished: readonly string[]
+  readonly makers: Makers
+  /** The contents that they may have. Writes of blocks use the first. */
+  readonly forms: readonly DataSpec[]
+  /** Sizes that they may have instead of those of the set. */
+  readonly otherSizes: readonly SizeSpec[]
+  /** `hollow`: nothing was written to the files. `patchy`: some blocks may lack contents. */
+  readonly filling: 'whole' | 'patchy' | 'hollow'
+  /** See shared/contents/variants.ts. It is only known for data that was written once, completely. */
+  readonly variant: number
+  /** They were missing before their prepare, so they aren't those of another set, seen through another mount. */
+  readonly wereMissing: boolean
+}
+
+/** The agents that prepared a set. The first made the number `rotation`, and the others follow in turn. */
+export interface Makers {
+  /** None if they are unknown. */
+  readonly agents: readonly string[]
+  readonly rotation: number
+  /** An earlier run has prepared the set, presumably with the agents of this one. */
+  readonly arePresumed: boolean
+}
+
+/** An entry that has created objects or folders, or has written to them, since the last cleanup. Only a listing has the new names. */
+export interface Written {
+  readonly op: WorkloadOp
+  readonly agents: readonly string[]
+  /** Who has deleted there since: nobody, all of `agents` together, or others, who may have taken all that one agent had made. */
+  readonly thinnedBy: 'nobody' | 'makers' | 'others'
+  /** It may have left files with a mix of contents, which no read can verify. */
+  readonly mayMix: boolean
+}
+
+/** An epoch that has written each block of its region on a raw device. */
+export interface DeviceFill {
+  readonly op: WorkloadOp
+  /** After a restart, the same name may be another device. */
+  readonly incarnation: number
+}
+
+export interface Inventory {
+  readonly lots: readonly Lot[]
+  readonly written: readonly Written[]
+  /** Entries that have removed listed objects or folders. `isEmptied`: their path matches none any more. */
+  readonly removals: readonly { readonly op: WorkloadOp; readonly isEmptied: boolean }[]
+  /** The variant of the objects that puts have named. */
+  readonly putsVariant: number
+  /** `variant` null: the plan hasn't written to a device yet. */
+  readonly devices: { readonly fills: readonly DeviceFill[]; readonly variant: number | null }
+  /** Agents that have seen the run's lock files, which proves that they have one storage. */
+  readonly seeingLocks: readonly string[]
+  /** Members that were still working when the last barrier was released. */
+  readonly late: readonly string[]
+}
+
+export const EMPTY_INVENTORY: Inventory = {
+  lots: [],
+  written: [],
+  removals: [],
+  putsVariant: 0,
+  devices: { fills: [], variant: null },
+  seeingLocks: [],
+  late: [],
+}
+
+/** The agent whose inventory it is, and the agents that work in a stage. It needn't be one of them. */
+export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'>
+
+export function isGone({ state }: Lot): boolean {
+  return state === 'deleted' || state === 'cleaned'
+}
+
+/** Splits a lot, and changes the piece with these numbers. */
+export function changed(lot: Lot, numbers: Selection, change: (piece: Lot) => Partial<Lot>): Lot[] {
+  const piece = { ...lot, numbers: intersection(lot.numbers, numbers) }
+  if (piece.numbers.count === 0) return [lot]
+  if (piece.numbers.count === lot.numbers.count) return [{ ...lot, ...change(lot) }]
+
+  return [
+    { ...piece, ...change(piece) },
+    { ...lot, numbers: without(lot.numbers, numbers) },
+  ]
+}
+
+/** Joins lots that differ only in their numbers, so that their count doesn't grow with the stages. */
+export function joined(lots: readonly Lot[]): Lot[] {
+  const alike = Map.groupBy(
+    lots.filter(({ numbers }) => numbers.count > 0),
+    (lot) => JSON.stringify({ ...lot, numbers: null }),
+  )
+  return [...alike.values()].map((same) => ({
+    ...(same[0] as Lot),
+    numbers: same.map(({ numbers }) => numbers).reduce(union),
+  }))
+}
+
+/** Without repetitions, in the order of their first appearance. */
+export function distinct<Item>(items: readonly Item[]): Item[] {
+  return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()]
+}

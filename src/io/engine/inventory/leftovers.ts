@@ -1,0 +1,94 @@
+/** Says which prepared objects an agent of a cleanup deletes. Pure. With many objects it takes a while. */
+
+import type { Leftovers } from '../../lanes/jobs.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { atPositions, NO_NUMBERS, type Selection, union, without } from '../../shared/objects/selection.ts'
+import { shareOf } from '../../shared/objects/shares.ts'
+import { Subtrees } from '../../shared/objects/subtrees.ts'
+import type { CleanupWork, StageContext } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { setsInUse } from './choices.ts'
+import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
+import { sharersIn } from './places.ts'
+import { alsoIn, assuming, madeBy } from './preparing.ts'
+
+/** One for each of `collectionsIn`. An object that several sets have is in one of them. */
+export function leftoversOf(
+  inventory: Inventory,
+  work: CleanupWork,
+  crew: Crew & Pick<StageContext, 'heirOf'>,
+): Leftovers[] {
+  const sets = setsIn(work)
+  // An earlier run may have left the objects that a later stage will prepare.
+  const { lots } = assuming(assuming(inventory, setsInUse(work)), sets, 'unsure')
+  const bySet = lotsBySet(lots, sets)
+
+  const own = sets.map((set): Leftovers => {
+    const all = bySet.get(set) ?? []
+    const agents = sharersIn(crew, work.sharing, set.sharers)
+    const isShared = isOneStorage(set, all, agents, inventory, work)
+    const shares = isShared ? all : all.map((lot) => ({ ...lot, numbers: shareOfLot(lot, crew.agent, agents) }))
+
+    return {
+      isShared,
+      all: numbersOf(shares),
+      there: numbersOf(shares.filter(({ state }) => state === 'there')),
+      unsure: numbersOf(shares.filter((lot) => (isGone(lot) ? lot.mayRemain : lot.state === 'unsure'))),
+    }
+  })
+
+  // Only a lost agent knew what was left in its own folder.
+  const heirs = work.sharing === 'isolated' ? (crew.heirOf ?? []) : []
+  return [...own, ...heirs.flatMap(() => own.map((one) => ({ ...one, there: NO_NUMBERS, unsure: one.all })))]
+}
+
+const numbersOf = (lots: readonly Lot[]): Selection => lots.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
+
+/** A lot goes to a set with its own endpoints if there is one, because they may lead to different storage. */
+function lotsBySet(lots: readonly Lot[], sets: readonly PreparedSet[]): Map<PreparedSet, Lot[]> {
+  const bySet = new Map<PreparedSet, Lot[]>(sets.map((set) => [set, []]))
+  const byBases = Map.groupBy(sets, ({ baseUris }) => baseUris.join())
+
+  for (const lot of lots) {
+    let left = lot
+    for (const set of [...(byBases.get(lot.set.baseUris.join()) ?? []), ...sets]) {
+      const numbers = alsoIn(set, left)
+      if (numbers.count > 0) bySet.get(set)?.push({ ...lot, numbers })
+      left = { ...left, numbers: without(left.numbers, numbers) }
+      if (left.numbers.count === 0) break
+    }
+  }
+  return bySet
+}
+
+/** Whether any agent may delete any of these objects. Otherwise each host may have a storage of its own under the same URI. */
+function isOneStorage(
+  set: PreparedSet,
+  lots: readonly Lot[],
+  agents: readonly string[],
+  { seeingLocks, late }: Inventory,
+  work: CleanupWork,
+): boolean {
+  if (agents.length === 1 || lots.every(({ makers }) => makers.agents.length === 0)) return true
+  // A late agent may create objects after the others have deleted them.
+  if (late.length > 0 && lots.some(({ state }) => state === 'unsure')) return false
+
+  const seeing = new Set(seeingLocks)
+  if (work.isShared === true || work.sharing === 'coordinator' || agents.every((agent) => seeing.has(agent)))
+    return true
+
+  // Each agent would try all folders of a large tree. A guess at the makers isn't worth that.
+  const isLargeTree = !set.baseUris.some(isRemote) && Subtrees.of(collectionOf(set), agents.length) !== null
+  return isLargeTree && lots.every(({ makers }) => makers.arePresumed)
+}
+
+/** What the agent has made itself, and its part of what lost or unknown agents have made. */
+function shareOfLot(lot: Lot, agent: string, agents: readonly string[]): Selection {
+  const present = new Set(agents)
+  const lost = lot.makers.agents.filter((maker) => !present.has(maker))
+  const orphans =
+    lot.makers.agents.length === 0 ? lot.numbers : lost.map((maker) => madeBy(maker, lot)).reduce(union, NO_NUMBERS)
+
+  const seat = { agentIndex: agents.indexOf(agent), agents: agents.length }
+  return union(madeBy(agent, lot), atPositions(orphans, shareOf(seat, 0, 0, orphans.count)))
+}

@@ -1,0 +1,226 @@
+/** What a workload does to the inventory. Pure. */
+
+import { blockOf } from '../../lanes/load/workload-load.ts'
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { PAGE_BYTES } from '../../shared/limits.ts'
+import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
+import { isOnRawDevice } from '../../shared/objects/glob.ts'
+import type { Selection } from '../../shared/objects/selection.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
+import type { ExecuteWork, ReplaySpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
+import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
+import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choices.ts'
+import { countsOf, dealsOf, firstOf } from './deals.ts'
+import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
+import { changed, distinct, type Inventory, isGone, joined, type Lot } from './inventory.ts'
+import { areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
+import { assuming } from './preparing.ts'
+import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
+import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
+
+/** Something that has happened to some objects of a lot. */
+interface Change {
+  readonly lot: Lot
+  readonly numbers: Selection
+  to(piece: Lot): Partial<Lot>
+}
+
+/** One entry of a stage that has ended. */
+interface Ended {
+  readonly op: WorkloadOp
+  readonly position: number
+  readonly choices: readonly Choice[]
+  readonly work: ExecuteWork
+  readonly outcome: Outcome
+}
+
+const toUnsure = (lot: Lot): Partial<Lot> => (isGone(lot) ? {} : { state: 'unsure' })
+const toDeleted = (): Partial<Lot> => ({ state: 'deleted', mayRemain: false, unfinished: [], variant: UNKNOWN_VARIANT })
+
+export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
+  const inventory = assuming(before, setsInUse(work))
+  if (work.replay != null) return afterReplay(inventory, work.replay, outcome)
+  if (work.ops.every(({ op }) => OPERATIONS[op].does === 'read')) return inventory
+  if (work.ops.some(isOnRawDevice)) return afterDeviceWrites(inventory, work, outcome)
+
+  const choices = choicesOf(inventory, work, outcome.crew)
+  const entries = work.ops.map(
+    (op, position): Ended => ({ op, position, choices: choices[position] ?? [], work, outcome }),
+  )
+  const changes = Map.groupBy(
+    entries.flatMap((entry) => [...changesOf(entry, inventory)]),
+    ({ lot }) => lot,
+  )
+
+  const rewritten = rewrittenBy(work, choices)
+  const lots = inventory.lots.flatMap((lot) =>
+    (changes.get(lot) ?? []).reduce(
+      (pieces, { numbers, to }) => pieces.flatMap((piece) => changed(piece, numbers, to)),
+      [rewritten.has(lot) ? { ...lot, variant: UNKNOWN_VARIANT } : lot],
+    ),
+  )
+
+  const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
+  const next: Inventory = { ...inventory, lots: joined(lots), putsVariant }
+  return entries.reduce((known, entry) => withEntry(known, entry, entries), next)
+}
+
+function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
+  const { op, choices, outcome } = entry
+  if (choices.length === 0) return ofListed(entry, inventory)
+  if (op.op === 'delete') return ofDelete(entry)
+  if (op.op === 'put') return choices.map((choice) => ofPut(entry, choice))
+  if (op.op === 'write') return choices.map((choice) => ofWrite(entry, choice))
+
+  // A rename that ends well gives each file its name back.
+  const renamed = choices.filter(({ performers }) => takesAway(op) && troubledAmong(performers, outcome).length > 0)
+  return renamed.map(({ lot, numbers }) => ({ lot, numbers, to: toUnsure }))
+}
+
+/** Unsure objects stay unsure: only the agent that has listed them knows which ones it has taken. */
+function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Change> {
+  const { receipts } = outcome
+  const left = new Map([...receipts].map(([agent, { taken }]) => [agent, taken?.[position]]))
+  const isSure = (agent: string): boolean => receipts.get(agent)?.forInventory?.hasDeletedAllTaken === true
+
+  for (const deal of dealsOf(op, choices, work)) {
+    const { lot, performers } = deal
+    if (lot.state !== 'there') continue
+
+    const counts = countsOf(deal)
+    const taken = performers.map((agent, seat) => {
+      const untold = left.get(agent) ?? Number.POSITIVE_INFINITY
+      const count = Math.min(untold, counts[seat] ?? 0)
+      left.set(agent, untold - count)
+      return { count, isSure: isSure(agent) }
+    })
+
+    yield {
+      lot,
+      numbers: firstOf(
+        deal,
+        taken.map(({ count, isSure }) => (isSure ? count : 0)),
+      ),
+      to: toDeleted,
+    }
+    yield {
+      lot,
+      numbers: firstOf(
+        deal,
+        taken.map(({ count, isSure }) => (isSure ? 0 : count)),
+      ),
+      to: toUnsure,
+    }
+  }
+}
+
+/** Puts choose at random, so each object may be the old or the new one. */
+function ofPut({ op, outcome }: Ended, { lot, numbers, performers }: Choice): Change {
+  // A put that fails may remove the file that it has begun.
+  const troubled = troubledAmong(performers, outcome)
+  const to = (piece: Lot): Partial<Lot> => ({
+    forms: distinctForms([...piece.forms, op.data]),
+    otherSizes: distinct([...piece.otherSizes, op.size ?? piece.set.size]),
+    filling: piece.filling === 'whole' ? 'whole' : 'patchy',
+    ...(troubled.length > 0 && !op.uris.every(isRemote) && toUnsure(piece)),
+  })
+  return { lot, numbers, to }
+}
+
+function ofWrite({ op, work, outcome }: Ended, { lot, numbers, performers }: Choice): Change {
+  const block = blockOf(op)
+  const isInBlocks = (size: SizeSpec): boolean => size.kind === 'fixed' && size.bytes % block === 0
+  const isComplete = work.isEpoch === true && troubledAmong(performers, outcome).length === 0
+  if (!isComplete || ![lot.set.size, ...lot.otherSizes].every(isInBlocks)) {
+    return { lot, numbers, to: ({ filling }) => (filling === 'hollow' ? { filling: 'patchy' } : {}) }
+  }
+
+  // Agents may see a file under different paths, which give it different contents. A page must then have one writer.
+  const sharesPages = performers.length > 1 && block % PAGE_BYTES !== 0
+  const isExact = lot.filling === 'hollow' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
+  return { lot, numbers, to: () => ({ filling: 'whole', variant: isExact ? outcome.variant : UNKNOWN_VARIANT }) }
+}
+
+/** A listing may find prepared objects by another way, such as `data/size-4KiB/*`, or another endpoint. */
+function* ofListed({ op, work, outcome }: Ended, { lots }: Inventory): Iterable<Change> {
+  const { crew } = outcome
+  const performers = performersAmong(crew.agents, op)
+  const mayRemove = op.op === 'delete' ? performers : op.op === 'rename' ? troubledAmong(performers, outcome) : []
+  if (mayRemove.length === 0) return
+
+  for (const lot of lots.filter((one) => !isGone(one))) {
+    const { bases } = collectionOf(lot.set, agentFolder(work.sharing, crew.agent))
+    yield { lot, numbers: matchesOf(onAllWays(op, crew), { ...lot.set, baseUris: bases }), to: toUnsure }
+  }
+}
+
+/** Notes what an entry has done to objects that only a listing can name. */
+function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, all: readonly Ended[]): Inventory {
+  const { crew } = outcome
+  const performers = performersAmong(crew.agents, op)
+  if (performers.length === 0) return inventory
+
+  const neighbours = all.filter((other) => other.op.weight > 0 && areNear(foldersOfOp(op), foldersOfOp(other.op)))
+  if (op.op === 'write') {
+    const forms = choices.length > 0 ? choices.map(({ lot }) => lot.forms) : [putForms(op, inventory, crew)]
+    return withWritten(
+      inventory,
+      op,
+      [],
+      forms.some(({ length }) => length > 1),
+    )
+  }
+  if (op.op === 'put' && choices.length > 0) {
+    const replacing = neighbours.filter((other) => other.op.op === 'put' && other.choices.length > 0)
+    return withWritten(inventory, op, [], mayTear(replacing.map((other) => other.op)))
+  }
+  if (OPERATIONS[op.op].does === 'create') return withWritten(inventory, op, performers, false)
+  if (OPERATIONS[op.op].maker === undefined || choices.some(({ lot }) => lot.state === 'there')) return inventory
+
+  const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
+  const isComplete = work.isEpoch === true && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
+  return withRemoval(inventory, op, performers, isComplete && neighbours.every((other) => other.op.op === op.op))
+}
+
+const ANY_SIZE: SizeSpec = { kind: 'uniform', min: 0, max: Number.MAX_SAFE_INTEGER }
+const LOGGED_DATA = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
+
+/** A log may name any object below its target. Only the agents have read it, so their reports say whether it puts or deletes. */
+function afterReplay(inventory: Inventory, { target }: ReplaySpec, { receipts }: Outcome): Inventory {
+  const told = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.log ?? [])
+  const puts = told.length === 0 || told.some((log) => log.puts)
+  const deletes = told.length === 0 || told.some((log) => log.deletes)
+  const known = puts ? { ...withoutVariants(inventory), devices: inventory.devices } : inventory
+
+  const lots = known.lots.map((lot): Lot => {
+    if (target !== null && !areNear([placeOf(asFolder(target))], foldersOfSet(lot.set))) return lot
+
+    const replaced = {
+      forms: distinctForms([...lot.forms, LOGGED_DATA]),
+      otherSizes: [ANY_SIZE],
+      mayRemain: isGone(lot),
+    }
+    return { ...lot, ...(puts && replaced), ...(deletes && toUnsure(lot)) }
+  })
+  return { ...known, lots: joined(lots) }
+}
+
+function afterDeviceWrites(inventory: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
+  const { agent, agents, agentsOnHost = 1, incarnation = 0 } = outcome.crew
+  const fills = work.ops.filter((op) => {
+    const writers = performersAmong(sharersIn(outcome.crew, work.sharing, op.device?.sharers), op)
+    if (op.op !== 'write' || work.isEpoch !== true || !writers.includes(agent)) return false
+
+    // On another host, the same name may be another device.
+    const isOneDevice = writers.length === 1 || op.device?.isShared === true || agentsOnHost >= agents.length
+    return isOneDevice && troubledAmong(writers, outcome).length === 0
+  })
+
+  const isExact = inventory.devices.variant === null && writesOnce(work) && haveWrittenAll(agents, outcome)
+  const devices = {
+    fills: distinct([...inventory.devices.fills, ...fills.map((op) => ({ op, incarnation }))]),
+    variant: isExact ? outcome.variant : UNKNOWN_VARIANT,
+  }
+  const writes = work.ops.filter(({ op }) => op === 'write')
+  return writes.reduce<Inventory>((known, op) => withWritten(known, op, [], false), { ...inventory, devices })
+}

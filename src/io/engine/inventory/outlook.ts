@@ -1,0 +1,40 @@
+/** Says from the work alone what an entry will use, for questions about later stages. The plan has marked the sets that won't exist. Pure. */
+
+import { collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
+import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
+import { matchesAny } from '../../shared/objects/matching.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { canUse, matchesOf, setsInUse } from './choices.ts'
+
+/** Whether an op lists its objects if its path matches no prepared one. */
+export function needsNames({ op, uris }: WorkloadOp, { isEpoch }: ExecuteWork): boolean {
+  if (op === 'put' || op === 'mkdir' || op === 'list' || op === 'versions') return false
+  return isEpoch === true || uris.some((uri) => kindOf(uri) !== 'nothing')
+}
+
+/** It is quick for any number of objects, and names too much if it can't tell. */
+export function possibleSources(op: WorkloadOp, work: ExecuteWork): { sets: PreparedSet[]; mayList: boolean } {
+  const paths = pathsOf(op)
+  const usable = setsInUse(work).filter((set) => canUse(op, set))
+  const answers = usable.map((set) => matchesAny(collectionOf(set), paths))
+  return {
+    sets: usable.filter((_, at) => answers[at] !== false),
+    mayList: needsNames(op, work) && !answers.includes(true),
+  }
+}
+
+/** False if the op reads no folder for its objects, unless they become unsure. It is quick for any number of objects. */
+export function mayNeedListing(op: WorkloadOp, work: ExecuteWork): boolean {
+  if (op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
+  if (op.op !== 'rmdir' && patternsOf(op).every(({ single }) => single)) return false
+  return possibleSources(op, work).mayList
+}
+
+/** The ops whose paths match no prepared object, so that they use whatever is there. With many objects it may take a while. */
+export function listingOps(work: ExecuteWork): WorkloadOp[] {
+  return work.ops.filter((op) => {
+    const { sets, mayList } = possibleSources(op, work)
+    return mayList && sets.every((set) => matchesOf(op, set).count === 0)
+  })
+}

@@ -1,0 +1,195 @@
+/** What a prepare and a cleanup do to the inventory. Pure. */
+
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { allBelow, intersection, NO_NUMBERS, type Selection, without } from '../../shared/objects/selection.ts'
+import { shareOf } from '../../shared/objects/shares.ts'
+import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
+import type { CleanupWork, ObjectSet, PrepareWork } from '../../shared/types.ts'
+import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
+import { type Crew, changed, distinct, type Inventory, isGone, joined, type Lot, type Makers } from './inventory.ts'
+import { foldersOfSet, sharedNames, sharersIn } from './places.ts'
+
+type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
+
+const UNKNOWN_MAKERS: Makers = { agents: [], rotation: 0, arePresumed: true }
+
+function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Makers): Lot {
+  return {
+    set,
+    numbers: allBelow(collectionOf(set).count),
+    state: 'there',
+    mayRemain: false,
+    unfinished: [],
+    makers,
+    forms: [set.data],
+    otherSizes: [],
+    filling: set.isHollow === true ? 'hollow' : 'whole',
+    variant: UNKNOWN_VARIANT,
+    wereMissing: false,
+  }
+}
+
+/** The numbers of a lot whose objects this set has too. */
+export function alsoIn(set: PreparedSet, lot: Lot): Selection {
+  return intersection(lot.numbers, sharedNames(set, lot.set) ?? NO_NUMBERS)
+}
+
+/** Whether all names of a set were prepared, and some of them still have its size. */
+export function hasObjectsOf({ lots }: Inventory, set: PreparedSet): boolean {
+  if (unknownIn(set, lots).count > 0) return false
+  return lots.some(
+    (lot) => !isGone(lot) && alsoIn(set, lot).count > 0 && distinct([set.size, lot.set.size]).length === 1,
+  )
+}
+
+/** Of sets that differ only in their counts, a prepare creates the largest: two lanes must not write one object at once. */
+export function distinctSets(sets: readonly ObjectSet[]): ObjectSet[] {
+  const alike = Map.groupBy(sets, (set) =>
+    JSON.stringify({ ...set, count: 0, sharers: null, baseUris: foldersOfSet(set) }),
+  )
+  return [...alike.values()].map((same) => same.reduce((largest, set) => (set.count > largest.count ? set : largest)))
+}
+
+/** The objects of a set about which the inventory knows nothing. */
+function unknownIn(set: PreparedSet, lots: readonly Lot[]): Selection {
+  return lots.reduce((left, lot) => without(left, alsoIn(set, lot)), allBelow(collectionOf(set).count))
+}
+
+/** Adds the objects of these sets that no stage has touched yet, in this state. */
+export function assuming(inventory: Inventory, sets: readonly PreparedSet[], state: Lot['state'] = 'there'): Inventory {
+  const lots = [...inventory.lots]
+  for (const set of sets) {
+    const numbers = unknownIn(set, lots)
+    if (numbers.count > 0) lots.push({ ...newLot(set, UNKNOWN_MAKERS), numbers, state })
+  }
+  return { ...inventory, lots }
+}
+
+/** The numbers of a lot that one of its makers has created. */
+export function madeBy(agent: string, { set, numbers, makers }: Pick<Lot, 'set' | 'numbers' | 'makers'>): Selection {
+  const agentIndex = makers.agents.indexOf(agent)
+  if (agentIndex < 0) return NO_NUMBERS
+
+  const share = shareOf({ agentIndex, agents: makers.agents.length }, makers.rotation, 0, collectionOf(set).count)
+  return intersection(numbers, { ...share, table: null })
+}
+
+/** A hollow file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
+export function mustOverwrite({ lots }: Inventory, work: Preparation): boolean {
+  if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
+
+  const hollow = lots.filter((lot) => !isGone(lot) && lot.filling !== 'whole')
+  return setsIn(work).some((set) => set.isHollow !== true && hollow.some((lot) => alsoIn(set, lot).count > 0))
+}
+
+export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {
+  const overwrites = mustOverwrite(inventory, work)
+  if (work.skipVerification && !overwrites) return assuming(inventory, setsIn(work))
+
+  // Another set may be the same files, seen through another mount.
+  let lots = inventory.lots.map((lot) => (overwrites || lot.variant !== 0 ? { ...lot, variant: UNKNOWN_VARIANT } : lot))
+  let before = 0
+  for (const set of setsIn(work)) {
+    const made = newLot(set, makersOf(set, work, outcome.crew, before))
+    lots = withMade(lots, made, overwrites, outcome)
+    before += made.numbers.count
+  }
+  return { ...inventory, lots: joined(lots) }
+}
+
+/** As `creationShares` deals them. `before`: the objects of the stage's earlier sets. */
+function makersOf({ sharers }: PreparedSet, { sharing }: Preparation, crew: Crew, before: number): Makers {
+  const all = sharing === 'isolated' ? [crew.agent] : sharersIn(crew, sharing, sharers)
+  // If all agents of a place were away, the objects count as this one's unfinished work.
+  const agents = all.length === 0 ? [crew.agent] : all.slice(0, sharing === 'coordinator' ? 1 : undefined)
+  return { agents, rotation: (agents.length - (before % agents.length)) % agents.length, arePresumed: false }
+}
+
+function withMade(lots: readonly Lot[], made: Lot, overwrites: boolean, outcome: Outcome): Lot[] {
+  const { set, makers } = made
+  const isWritten = haveWrittenAll(makers.agents, outcome)
+  const variant = overwrites ? outcome.variant : 0
+  const troubled = troubledAmong(makers.agents, outcome)
+
+  const replace = (old: Lot | null, numbers: Selection): Lot[] => {
+    const former = old === null || (isGone(old) && !old.mayRemain) ? null : old
+    // After a rewrite, a cache or a write that timed out may still bring the earlier bytes.
+    const isExact = isWritten && !(overwrites && old !== null)
+    const fresh = {
+      ...made,
+      numbers,
+      variant: isExact ? variant : UNKNOWN_VARIANT,
+      wereMissing: isWritten && !overwrites,
+    }
+    const done = former === null || overwrites ? fresh : afterKeeping(former, fresh)
+    if (former !== null && !overwrites && isKeptForSure(former, set)) return [done]
+
+    return troubled.reduce<Lot[]>(
+      (pieces, agent) => pieces.flatMap((one) => changed(one, madeBy(agent, one), () => halfMade(done, former, agent))),
+      [done],
+    )
+  }
+
+  const known = lots.flatMap((lot) => {
+    const numbers = alsoIn(set, lot)
+    return numbers.count === 0 ? [lot] : [...replace(lot, numbers), { ...lot, numbers: without(lot.numbers, numbers) }]
+  })
+  return [...known, ...replace(null, unknownIn(set, lots))]
+}
+
+function isKeptForSure({ state, set, otherSizes }: Lot, { size }: PreparedSet): boolean {
+  return state === 'there' && distinct([size, set.size, ...otherSizes]).length === 1
+}
+
+/** A prepare keeps an object that has the right size, whatever its contents are. */
+function afterKeeping(former: Lot, fresh: Lot): Lot {
+  const { set, numbers, makers } = fresh
+  if (isKeptForSure(former, set)) return { ...former, set, numbers, makers }
+
+  const sizes = [former.set.size, ...former.otherSizes]
+  const mayKeep = sizes.some(
+    (size) => smallestOf(size) <= largestOf(set.size) && smallestOf(set.size) <= largestOf(size),
+  )
+  if (!mayKeep || fresh.wereMissing) return fresh
+  return { ...fresh, forms: distinct([...fresh.forms, ...former.forms]) }
+}
+
+function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
+  const unsure = { state: 'unsure', unfinished: [agent] } as const
+  if (former === null) return unsure
+
+  return {
+    ...unsure,
+    forms: distinct([...done.forms, ...former.forms]),
+    otherSizes: distinct([done.set.size, former.set.size, ...former.otherSizes]).slice(1),
+    filling: former.filling === 'whole' ? done.filling : 'patchy',
+  }
+}
+
+/** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
+export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
+  const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, { isFinished: true }]))
+  const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
+  return { ...inventory, lots: lots.map((lot) => ({ ...lot, makers: { ...lot.makers, arePresumed: true } })) }
+}
+
+export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: Outcome): Inventory {
+  const { agent, agents } = outcome.crew
+  const isDone = troubledAmong(work.sharing === 'isolated' ? [agent] : agents, outcome).length === 0
+  const cleaned = (lot: Lot): Partial<Lot> => {
+    if (!isDone && (lot.mayRemain || !isGone(lot))) return { state: 'cleaned', mayRemain: true }
+    return { ...newLot(lot.set, UNKNOWN_MAKERS), numbers: lot.numbers, state: 'cleaned' }
+  }
+
+  let { lots } = inventory
+  for (const set of setsIn(work)) lots = lots.flatMap((lot) => changed(lot, alsoIn(set, lot), cleaned))
+
+  // Writes of blocks may have changed files that the plan doesn't own.
+  const written = inventory.written.filter(({ op }) => !isDone || op.op === 'write')
+  return {
+    ...inventory,
+    lots: joined(lots),
+    written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone })),
+  }
+}

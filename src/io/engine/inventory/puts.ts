@@ -1,0 +1,124 @@
+/** What the inventory knows about objects that only a listing can name: who has put them where, with which contents. Pure. */
+
+import { formOf } from '../../shared/contents/content.ts'
+import { CHUNK_BYTES } from '../../shared/limits.ts'
+import { setsIn } from '../../shared/objects/collections.ts'
+import { pathsOf, patternsOf, stateIn } from '../../shared/objects/glob.ts'
+import { largestOf } from '../../shared/objects/sizes.ts'
+import { OPERATIONS, transferOf } from '../../shared/operations.ts'
+import { kindOf, supports } from '../../shared/schemes.ts'
+import type { DataSpec, ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { type Crew, distinct, type Inventory, type Written } from './inventory.ts'
+import { areNear, foldersOfOp, foldersOfSet, onAllWays } from './places.ts'
+
+/** Whether the path of `op` may match what `maker` creates. */
+export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
+  const { does, isOnFolders } = OPERATIONS[maker.op]
+  const isSameKind = isOnFolders ? op.op === 'rmdir' || OPERATIONS[op.op].acceptsFolders : op.op !== 'rmdir'
+  if (does !== 'create' || !isSameKind) return false
+
+  const paths = pathsOf(op)
+  return patternsOf(maker).some(({ folder, prefix }) => {
+    const inFolder = stateIn(paths, [folder])
+    const inSubfolders = (maker.prefixShards ?? 1) > 1 || maker.hasLaneFolders === true
+    return (inSubfolders ? inFolder : paths.after(inFolder, `${prefix}obj_`)).active.length > 0
+  })
+}
+
+/** The earlier entries whose new objects or folders an op may find. */
+export function makersFor(op: WorkloadOp, { written }: Inventory, crew: Crew): Written[] {
+  const anyWay = onAllWays(op, crew)
+  return written.filter((one) => mayFind(anyWay, one.op))
+}
+
+/** Whether lanes of the stage itself create objects for the op. */
+export function isFed(op: WorkloadOp, { ops, dynamicPutPool }: ExecuteWork): boolean {
+  const usesPool = dynamicPutPool === true && OPERATIONS[op.op].does === 'read'
+  const maker = usesPool ? 'put' : OPERATIONS[op.op].maker
+  return ops.some(
+    (other) => other.op === maker && other.weight > 0 && (other.uris[0] === op.uris[0] || mayFind(op, other)),
+  )
+}
+
+export function distinctForms(all: readonly DataSpec[]): DataSpec[] {
+  return [...new Map(all.map((data) => [JSON.stringify(formOf(data)), data])).values()]
+}
+
+/** The contents that a listed object may have: all that the plan writes near the path, and those that the entry names. */
+export function listedForms(op: WorkloadOp, inventory: Inventory, work: ExecuteWork, crew: Crew): DataSpec[] {
+  const folders = foldersOfOp(onAllWays(op, crew))
+  const writes = [...inventory.written.map((one) => one.op), ...work.ops].filter((one) => transferOf(one.op) === 'put')
+  const near = [
+    ...writes.filter((one) => areNear(folders, foldersOfOp(one))),
+    ...setsIn(work).filter((set) => areNear(folders, foldersOfSet(set))),
+  ]
+  return distinctForms([...near, op].map(({ data }) => data))
+}
+
+/** The contents of the files that earlier puts have made for this op. */
+export function putForms(op: WorkloadOp, inventory: Inventory, crew: Crew): DataSpec[] {
+  return distinctForms(makersFor(op, inventory, crew).map((one) => one.op.data))
+}
+
+/**
+ * Whether puts that replace one file at the same time may leave a mix. If one is at 3 MiB when another empties the file and writes
+ * 1 MiB, there is a hole between them. That needs different sizes, and files that take several system calls.
+ */
+export function mayTear(puts: readonly WorkloadOp[]): boolean {
+  const onFiles = puts.filter(({ uris }) => uris.some((uri) => kindOf(uri) === 'files'))
+  if (distinctForms(onFiles.map(({ data }) => data)).length > 1) return true
+
+  const sizes = distinct(onFiles.flatMap(({ size }) => size ?? []))
+  if (sizes.length < 2 && sizes.every(({ kind }) => kind === 'fixed')) return false
+
+  // A direct put cuts its last block to size, and the pages that are repeated depend on the size.
+  const dependsOnSize = ({ uris, data }: WorkloadOp): boolean =>
+    data.dedupFactor > 1 || uris.some((uri) => supports(uri, 'direct'))
+  return onFiles.some(dependsOnSize) || sizes.some((size) => largestOf(size) > CHUNK_BYTES)
+}
+
+/** Steps and rounds repeat an entry, so it is kept once. */
+export function withWritten(
+  inventory: Inventory,
+  op: WorkloadOp,
+  agents: readonly string[],
+  mayMix: boolean,
+): Inventory {
+  const keyOf = (one: WorkloadOp): string =>
+    JSON.stringify([one.op, one.uris, one.data, one.prefixShards, one.hasLaneFolders])
+  const known = inventory.written.find((one) => keyOf(one.op) === keyOf(op))
+  const entry: Written = {
+    op: known?.op ?? op,
+    agents: [...new Set([...(known?.agents ?? []), ...agents])],
+    thinnedBy: known?.thinnedBy ?? 'nobody',
+    mayMix: mayMix || known?.mayMix === true,
+  }
+  const written =
+    known === undefined ? [...inventory.written, entry] : inventory.written.map((one) => (one === known ? entry : one))
+  return { ...inventory, written }
+}
+
+export function withRemoval(
+  inventory: Inventory,
+  op: WorkloadOp,
+  agents: readonly string[],
+  isEmptied: boolean,
+): Inventory {
+  const deleters = new Set(agents)
+  const written = inventory.written.map((one): Written => {
+    if (one.thinnedBy === 'others' || !mayFind(op, one.op)) return one
+    return { ...one, thinnedBy: one.agents.every((agent) => deleters.has(agent)) ? 'makers' : 'others' }
+  })
+
+  const others = inventory.removals.filter((one) => one.op.op !== op.op || one.op.uris.join() !== op.uris.join())
+  return { ...inventory, written, removals: [...others, { op, isEmptied }] }
+}
+
+/** After a stage that may have created objects in these folders. Null: anywhere. */
+export function refilled(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
+  const removals = inventory.removals.map(({ op, isEmptied }) => ({
+    op,
+    isEmptied: isEmptied && folders !== null && !areNear(folders, foldersOfOp(onAllWays(op, crew))),
+  }))
+  return { ...inventory, removals }
+}

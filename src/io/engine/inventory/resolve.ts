@@ -1,0 +1,223 @@
+/** Gives each entry of a workload its objects on one agent, or says what must be listed first. Pure. With many objects it takes a while. */
+
+import type { Expected, ListedPart, PreparedPart, Source } from '../../lanes/jobs.ts'
+import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
+import { intersection, numberAt, type Selection } from '../../shared/objects/selection.ts'
+import { transferOf } from '../../shared/operations.ts'
+import { kindOf, schemeOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
+import { isRemote, waysTo } from '../../shared/uri.ts'
+import { type Choice, choicesOf, setsInUse } from './choices.ts'
+import { dealsOf, dealtTo } from './deals.ts'
+import { type Crew, distinct, type Inventory, type Lot } from './inventory.ts'
+import { needsNames } from './outlook.ts'
+import { areNear, foldersOfOp, onAllWays, performersAmong, sharersIn } from './places.ts'
+import { assuming } from './preparing.ts'
+import { distinctForms, listedForms, makersFor, putForms } from './puts.ts'
+import { type Rewritten, rewrittenBy } from './rewrites.ts'
+
+/** The listing of an entry's path. */
+export interface PathToList {
+  readonly op: WorkloadOp
+  /** The path is one of prepared objects, so it never means foreign ones. */
+  readonly onlyPuts: boolean
+  /** Each of the entry's agents should find objects there that it has made itself. */
+  readonly hasEachMade: boolean
+  /** Deletes have taken some of them. */
+  readonly isThinned: boolean
+}
+
+/** The listing of prepared objects that may be missing, or whose sizes are needed and unknown. */
+export interface LotToList {
+  readonly op: WorkloadOp
+  readonly set: PreparedSet
+  /** The whole lot, so that entries and stages share the listing, and what this entry may use of it. */
+  readonly all: Selection
+  readonly numbers: Selection
+  /** A file is incomplete unless it has the size of its set, or one of these. Null: sizes needn't be checked. */
+  readonly otherSizes: readonly SizeSpec[] | null
+}
+
+export type ToList = PathToList | LotToList
+
+type Supply = 'prepared' | 'used up' | 'none'
+
+export interface Resolved {
+  /** One for each entry. */
+  readonly sources: readonly Source[]
+  /** One for each `listing` of the sources. */
+  readonly toList: readonly ToList[]
+  /** The most shards in which the plan has put objects. */
+  readonly putShards: number
+  /**
+   * For each entry, if its listings find nothing. `prepared`: it has other objects. `used up`: the plan has removed those at its path,
+   * which may depend on the speed of the storage. `none`: its path or the plan is wrong.
+   */
+  readonly supplies: readonly Supply[]
+  /** Agents that haven't finished their share of the objects. */
+  readonly unfinished: readonly string[]
+  /** Wrong data in its files may be the plan's own doing. */
+  readonly readsMixedFiles: boolean
+}
+
+export function resolve(inventory: Inventory, work: ExecuteWork, crew: Crew): Resolved {
+  return new Resolver(assuming(inventory, setsInUse(work)), work, crew).resolve()
+}
+
+class Resolver {
+  readonly #inventory: Inventory
+  readonly #work: ExecuteWork
+  readonly #crew: Crew
+  readonly #choices: readonly (readonly Choice[])[]
+  readonly #rewritten: Rewritten
+  readonly #putsVariant: number
+  readonly #toList: ToList[] = []
+
+  constructor(inventory: Inventory, work: ExecuteWork, crew: Crew) {
+    this.#inventory = inventory
+    this.#work = work
+    this.#crew = crew
+    this.#choices = choicesOf(inventory, work, crew)
+    this.#rewritten = rewrittenBy(work, this.#choices)
+    this.#putsVariant = this.#rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
+  }
+
+  resolve(): Resolved {
+    const { written, late } = this.#inventory
+    const entries = this.#work.ops.map((op, at) => ({ op, choices: this.#choices[at] ?? [] }))
+    const unsure = this.#choices.flat().filter(({ lot }) => lot.state === 'unsure')
+
+    return {
+      sources: entries.map(({ op, choices }) => this.#sourceOf(op, choices)),
+      toList: this.#toList,
+      putShards: Math.max(1, ...written.map(({ op }) => op.prefixShards ?? 1)),
+      supplies: entries.map(({ op, choices }) => this.#supplyOf(op, choices)),
+      unfinished: [...new Set(unsure.flatMap(({ lot }) => [...lot.unfinished, ...late]))],
+      readsMixedFiles: entries.some(({ op, choices }) => this.#readsMixedFiles(op, choices)),
+    }
+  }
+
+  #sourceOf(op: WorkloadOp, choices: readonly Choice[]): Source {
+    if (op.op === 'list' || op.op === 'versions') return { kind: 'folders' }
+    if (choices.length === 0) {
+      if (!needsNames(op, this.#work)) return { kind: 'fresh', variant: this.#putsVariant }
+      return { kind: 'objects', prepared: [], listed: [this.#listedPath(op, false)], isHollow: false }
+    }
+
+    const own = this.#sharesOf(op, choices).filter(({ numbers }) => numbers.count > 0)
+    const prepared = own
+      .filter(({ lot }) => !this.#needsListing(op, lot))
+      .map((choice) => this.#preparedPart(op, choice))
+    const listed = own.filter(({ lot }) => this.#needsListing(op, lot)).map((choice) => this.#listedLot(op, choice))
+
+    // Once the prepared objects may all be gone, the path also means what the run has put there.
+    const mayBeEmpty = op.op !== 'put' && choices.every(({ lot }) => lot.state !== 'there')
+    const hasPuts = (): boolean => makersFor(op, this.#inventory, this.#crew).some(({ agents }) => agents.length > 0)
+    if (mayBeEmpty && hasPuts()) listed.push(this.#listedPath(op, true))
+
+    return { kind: 'objects', prepared, listed, isHollow: own.some(({ lot }) => lot.filling !== 'whole') }
+  }
+
+  /** Lanes divide the objects of other entries by their positions. */
+  #sharesOf(op: WorkloadOp, choices: readonly Choice[]): readonly Choice[] {
+    if (op.op !== 'delete') return choices
+    return dealsOf(op, choices, this.#work).map((deal) => ({ ...deal, numbers: dealtTo(this.#crew.agent, deal) }))
+  }
+
+  #needsListing(op: WorkloadOp, { state, set, otherSizes }: Lot): boolean {
+    if (op.op === 'put' || op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
+    return state !== 'there' || (hasBlocksAsTurns(op, this.#work) && distinct([set.size, ...otherSizes]).length > 1)
+  }
+
+  /** The puts of this stage that may replace some of these objects. */
+  #putsInto({ lot, numbers }: Choice): WorkloadOp[] {
+    const overlaps = (other: Choice): boolean => other.lot === lot && intersection(other.numbers, numbers).count > 0
+    return this.#work.ops.filter(({ op }, at) => op === 'put' && this.#choices[at]?.some(overlaps))
+  }
+
+  #isReplaced(choice: Choice): boolean {
+    return choice.lot.otherSizes.length > 0 || this.#putsInto(choice).length > 0
+  }
+
+  #expectedOf({ op, data }: WorkloadOp, choice: Choice): Expected {
+    const { lot } = choice
+    const variant = this.#rewritten.has(lot) ? UNKNOWN_VARIANT : lot.variant
+    if (op === 'put') return { forms: [data], variant }
+    // Blocks get the contents that their file was prepared with, so that any read can be verified.
+    if (op === 'write') return { forms: lot.forms.slice(0, 1), variant }
+    return { forms: distinctForms([...lot.forms, ...this.#putsInto(choice).map((put) => put.data)]), variant }
+  }
+
+  #preparedPart(op: WorkloadOp, choice: Choice): PreparedPart {
+    const { lot, numbers } = choice
+    const set = byWayOf(op, choice.set)
+    const first = numberAt(numbers, 0)
+    const hasWholeFolders =
+      first === 0 && numbers.step === 1 && numbers.table === null && choice.matches.count === collectionOf(set).count
+
+    return {
+      ...this.#expectedOf(op, choice),
+      set,
+      index: 2 * this.#inventory.lots.indexOf(lot) + Number(set !== choice.set),
+      numbers,
+      rotation: lot.makers.rotation - first,
+      run: hasWholeFolders ? collectionOf(set).run : 1,
+      isSized: hasBlocksAsTurns(op, this.#work) || !this.#isReplaced(choice),
+    }
+  }
+
+  #listedLot(op: WorkloadOp, choice: Choice): ListedPart {
+    const { lot, set, numbers } = choice
+    const mayBeShort = lot.state === 'unsure' && (lot.unfinished.length > 0 || lot.otherSizes.length > 0)
+    const otherSizes = mayBeShort && op.op !== 'delete' && !op.uris.every(isRemote) ? lot.otherSizes : null
+
+    const listing = this.#toList.push({ op, set: byWayOf(op, set), all: lot.numbers, numbers, otherSizes }) - 1
+    return { ...this.#expectedOf(op, choice), listing, sharers: set.sharers }
+  }
+
+  #listedPath(op: WorkloadOp, onlyPuts: boolean): ListedPart {
+    const inventory = this.#inventory
+    const work = this.#work
+    const crew = this.#crew
+
+    const earlier = makersFor(op, inventory, crew)
+    const isThinned = earlier.some(({ thinnedBy }) => thinnedBy !== 'nobody')
+    const makers = new Set(earlier.flatMap(({ agents, thinnedBy }) => (thinnedBy === 'others' ? [] : agents)))
+    const hasEachMade = performersAmong(sharersIn(crew, work.sharing, op.sharers), op).every((agent) =>
+      makers.has(agent),
+    )
+    const listing = this.#toList.push({ op, onlyPuts, hasEachMade, isThinned }) - 1
+
+    const [ofBlocks = op.data] = work.verify ? putForms(op, inventory, crew) : []
+    const forms = op.op === 'write' ? [ofBlocks] : listedForms(op, inventory, work, crew)
+    return { forms, variant: this.#putsVariant, listing, sharers: op.sharers }
+  }
+
+  #supplyOf(op: WorkloadOp, choices: readonly Choice[]): Supply {
+    if (
+      choices.some(({ lot, numbers }) => (numbers.count > 0 || lot.state === 'there') && !this.#needsListing(op, lot))
+    )
+      return 'prepared'
+    if (choices.length > 0)
+      return choices.some(({ lot }) => lot.state !== 'there' && lot.unfinished.length === 0) ? 'used up' : 'none'
+
+    const folders = foldersOfOp(onAllWays(op, this.#crew))
+    return this.#inventory.removals.some((one) => areNear(folders, foldersOfOp(one.op))) ? 'used up' : 'none'
+  }
+
+  /** Two puts that replace one file at once may leave holes in it, and block writes change only a part of a listed file. */
+  #readsMixedFiles({ op, uris }: WorkloadOp, choices: readonly Choice[]): boolean {
+    if (transferOf(op) !== 'get' || uris.every(isRemote)) return false
+    if (choices.length > 0) return choices.some((choice) => choice.numbers.count > 0 && this.#isReplaced(choice))
+    return [...this.#inventory.written.map((one) => one.op), ...this.#work.ops].some((one) => one.op === 'write')
+  }
+}
+
+/** An entry with `direct:` uses it also for files that were prepared with `file:`. */
+function byWayOf({ uris }: WorkloadOp, set: PreparedSet): PreparedSet {
+  const hasScheme = (base: string): boolean => uris.some((uri) => schemeOf(uri) === schemeOf(base))
+  if (set.baseUris.some(hasScheme)) return set
+  return { ...set, baseUris: set.baseUris.map((base) => waysTo(base).find(hasScheme) ?? base) }
+}

@@ -1,0 +1,59 @@
+/** Says whose variant of contents (shared/contents/variants.ts) a workload makes unknown, from the moment it starts. Pure. */
+
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { isOnRawDevice } from '../../shared/objects/glob.ts'
+import { transferOf } from '../../shared/operations.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import type { Choice } from './choices.ts'
+import type { Effects } from './effects.ts'
+import type { Inventory, Lot } from './inventory.ts'
+import { possibleSources } from './outlook.ts'
+
+export interface Rewritten {
+  has(lot: Lot): boolean
+  readonly hasPuts: boolean
+  readonly hasDevices: boolean
+}
+
+/** Two paths may lead to the same file. So a write to files that the plan hasn't created counts as a rewrite of all. */
+export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Choice[])[]): Rewritten {
+  const writes = ops.flatMap((op, at) => (transferOf(op.op) === 'put' ? { op, own: choices[at] ?? [] } : []))
+  const lots = writes.flatMap(({ own }) => own.map(({ lot }) => lot))
+  const writesListed = writes.some(({ op, own }) => op.op === 'write' && !own.some(({ lot }) => lot.state === 'there'))
+  const mayBeAny = writesListed || lots.some(({ wereMissing }) => !wereMissing)
+  const hasDevices = writes.some(({ op }) => isOnRawDevice(op))
+
+  return {
+    has: (lot) => !hasDevices && (mayBeAny || lots.includes(lot)),
+    hasPuts: !hasDevices && (writesListed || writes.some(({ op }) => op.versions !== undefined)),
+    hasDevices,
+  }
+}
+
+/** Whether a stage may rewrite any data. It needs no inventory, so it can be asked about later stages. */
+export function mayRewrite({ prepares, loads }: Effects): boolean {
+  if (loads === undefined) return prepares?.forceOverwrite === true
+  if (loads.replay != null) return true
+
+  return loads.ops.some((op) => {
+    if (op.op !== 'put') return op.op === 'write'
+    return op.versions !== undefined || possibleSources(op, loads).sets.length > 0
+  })
+}
+
+export function withoutVariants(inventory: Inventory): Inventory {
+  return {
+    ...inventory,
+    lots: inventory.lots.map((lot) => ({ ...lot, variant: UNKNOWN_VARIANT })),
+    putsVariant: UNKNOWN_VARIANT,
+    devices: { ...inventory.devices, variant: UNKNOWN_VARIANT },
+  }
+}
+
+/** Whether it is an epoch that writes no block twice, so that one variant gives each block new bytes. */
+export function writesOnce({ isEpoch, ops, verify }: ExecuteWork): boolean {
+  const writes = ops
+    .filter(({ op }) => op === 'write')
+    .map(({ uris, device, agents }) => JSON.stringify([uris, device, agents]))
+  return verify && isEpoch === true && writes.length > 0 && new Set(writes).size === writes.length
+}

@@ -1,0 +1,38 @@
+/** Object storage answers the delete of a missing object with a success. So a cleanup lists the prepared objects that may be missing. */
+
+import { isMissing, type LaneContext } from '../../lanes/lane.ts'
+import type { CollectionStores } from '../../lanes/load/parts.ts'
+import type { Section } from '../../shared/objects/sections.ts'
+import { has, type Selection } from '../../shared/objects/selection.ts'
+import type { Store } from '../../stores/types.ts'
+import { objectsOf } from './listing.ts'
+import { rangeOf } from './prepared-share.ts'
+
+const NUMBERS_AT_ONCE = 1000
+
+/** Those of a section in the base number `at`. If the credentials may not list, it gives all that may exist. */
+export async function* unsureObjects(
+  lane: LaneContext,
+  { collection, stores }: CollectionStores,
+  at: number,
+  section: Section,
+  unsure: Selection,
+): AsyncIterable<readonly string[]> {
+  try {
+    return yield* objectsOf(lane, stores[at] as Store, rangeOf(collection, at, section, unsure))
+  } catch (error) {
+    if (isMissing(error)) return
+  }
+
+  for (const { first, step, count } of section.shares) {
+    for (let from = 0; from < count; from += NUMBERS_AT_ONCE) {
+      const numbers = Array.from(
+        { length: Math.min(NUMBERS_AT_ONCE, count - from) },
+        (_, turn) => first + (from + turn) * step,
+      )
+      yield numbers
+        .filter((number) => has(unsure, number) && collection.baseOf(number) === at)
+        .map((number) => collection.pathOf(number))
+    }
+  }
+}

@@ -1,0 +1,38 @@
+/** What a workload does to objects. Pure. */
+
+import type { Effects } from '../../engine/inventory/effects.ts'
+import type { Changes } from '../../engine/objects/changes.ts'
+import { patternsOf, placesOf } from '../../shared/objects/glob.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import { TRACE_FORMATS } from '../traces.ts'
+
+/** It owns the prepared objects that it knows of, and what its operations or its trace create. Throws IoError BAD_WORK. */
+export function claimsOfWorkload(work: ExecuteWork): Pick<Effects, 'owns' | 'fills' | 'changes'> {
+  const { ops, prepared, trees, sharing } = work
+  const patterns = ops.flatMap((op) => patternsOf(op).filter(() => OPERATIONS[op.op].does === 'create'))
+  const traced = TRACE_FORMATS.flatMap((format) => format.putFolders(work))
+  const putUris = [...patterns.map(({ folder, prefix }) => folder + prefix), ...traced]
+
+  return {
+    owns: { objects: prepared, trees, sharing, putUris, putsAreLiteral: true },
+    fills: putUris.map((uri) => uri.slice(0, uri.lastIndexOf('/') + 1)),
+    changes: changesOfWorkload(work),
+  }
+}
+
+/** Also for the entries of other agents. */
+function changesOfWorkload({ ops, replay, sharing, prepared, trees }: ExecuteWork): Changes {
+  // A log may name any object.
+  if (replay != null) return null
+
+  const folders = ops
+    .filter(({ op }) => OPERATIONS[op].does !== 'read' && OPERATIONS[op].isInPlace !== true)
+    .flatMap(placesOf)
+
+  // The path `data/d1_3/` may mean `data/AGENT/d1_3/` or `data/size-4KiB/d1_3/`.
+  const bases = [...prepared, ...trees]
+    .filter(({ subfolder }) => sharing === 'isolated' || subfolder !== undefined)
+    .flatMap(({ baseUris }) => baseUris)
+  return [...folders, ...bases.filter((base) => folders.some((folder) => folder.startsWith(base)))]
+}

@@ -1,0 +1,76 @@
+/** Whether the entries of a workload have objects, and how many its deletes have taken. Pure. */
+
+import { isFed } from '../../engine/inventory/puts.ts'
+import type { Resolved } from '../../engine/inventory/resolve.ts'
+import type { Listed } from '../../engine/objects/op-listing.ts'
+import type { Job, Source } from '../../lanes/jobs.ts'
+import { isOwnOp } from '../../lanes/lane-plan.ts'
+import { IoError } from '../../shared/errors.ts'
+import { namesFolders } from '../../shared/objects/folder-paths.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
+import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
+import type { ExecuteWork, StageContext, StageResult, WorkloadOp } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
+
+/** Warns of entries whose objects the plan has used up. Throws IoError NO_OBJECTS for others without any: they could only measure errors. */
+export function checkSupply(
+  work: ExecuteWork,
+  context: StageContext,
+  resolved: Resolved,
+  listed: Listed | null,
+): AgentCause[] {
+  return work.ops.flatMap((op, at) => {
+    const source = resolved.sources[at]
+    if (source?.kind !== 'objects' || op.weight === 0 || !isOwnOp(op, context) || isFed(op, work)) return []
+    if (resolved.supplies[at] === 'prepared' || source.listed.some(({ listing }) => listed?.haveMatches[listing]))
+      return []
+    if (resolved.supplies[at] === 'used up') return causeOf('OBJECTS_RAN_OUT', { op: op.op })
+
+    const unfinished = resolved.unfinished.map((agent) => causeOf('SHARE_UNFINISHED', { agent }))
+    throw noObjects(op, [...unfinished, ...(listed?.warnings.filter(({ code }) => code === 'LINKS_SKIPPED') ?? [])])
+  })
+}
+
+function noObjects(op: WorkloadOp, causes: readonly AgentCause[]): IoError {
+  const where = op.uris.join(', ')
+  const maker = op.op === 'rmdir' || namesFolders(op) ? 'a mkdir' : 'a prepare stage'
+  const mayMeanFolders = OPERATIONS[op.op].acceptsFolders && !namesFolders(op) && !op.uris.some(isRemote)
+  const forFolders = mayMeanFolders ? '. For existing folders, end it with */' : ''
+  const hint =
+    causes.map(describeAgentCause).join('. ') || `Add ${maker} that creates them, or correct the path${forFolders}`
+  return new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
+}
+
+/** Adds what the other agents need to know which objects are gone. */
+export function withTaken(
+  result: StageResult,
+  work: ExecuteWork,
+  job: Pick<Job, 'cursors' | 'sources' | 'listings'>,
+): StageResult {
+  if (!work.ops.some(({ op }) => op === 'delete')) return result
+
+  const cursors = new Int32Array(job.cursors)
+  const entries = work.ops.map((op, at) => {
+    if (op.op !== 'delete') return { taken: 0, tookPuts: false }
+
+    const count = objectsIn(job.sources[at], job.listings)
+    const taken = Math.min(count, cursors[at] ?? 0)
+    // It went on with the puts of its lanes, which no cursor counts.
+    return { taken, tookPuts: taken === count && isFed(op, work) }
+  })
+
+  const taken = entries.map((entry) => entry.taken)
+  const hasDeletedAllTaken =
+    entries.every(({ tookPuts }) => !tookPuts) && result.objects.deleted === taken.reduce((sum, count) => sum + count)
+  return { ...result, taken, forInventory: { hasDeletedAllTaken } }
+}
+
+function objectsIn(source: Source | undefined, listings: Job['listings']): number {
+  if (source?.kind !== 'objects') return 0
+
+  const parts = [
+    ...source.prepared.map(({ numbers }) => numbers),
+    ...source.listed.map(({ listing }) => listings[listing]),
+  ]
+  return parts.reduce((sum, part) => sum + (part?.count ?? 0), 0)
+}
