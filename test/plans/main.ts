@@ -1,0 +1,88 @@
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N]: plays generated plans through real nodes. */
+
+import { parseArgs } from 'node:util'
+import type { Case } from './case.ts'
+import { describeCase, describeFinding, describeRun } from './describe.ts'
+import { generate } from './generator/generate.ts'
+import { play } from './nodes/play.ts'
+import { useProfiles } from './nodes/profiles.ts'
+import type { Finding } from './oracle/evidence.ts'
+import { judge } from './oracle/judge.ts'
+import { shrink } from './shrink.ts'
+
+const LINE_CHARS_MAX = 300
+
+const { values: flags } = parseArgs({
+  options: {
+    seed: { type: 'string' },
+    from: { type: 'string', default: '1' },
+    count: { type: 'string', default: '60' },
+    // A run mostly waits: for its election, and for each common start.
+    jobs: { type: 'string', default: '4' },
+    shrink: { type: 'boolean', default: false },
+  },
+})
+
+function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs'): number {
+  const number = Number(flags[flag])
+  if (!Number.isSafeInteger(number) || number < 1) throw new Error(`--${flag} must be a whole number above 0`)
+  return number
+}
+
+async function examine(given: Case): Promise<{ first: Finding | undefined; details: string }> {
+  try {
+    const evidence = await play(given)
+    const findings = judge(given, evidence)
+    const run = 'problems' in evidence ? 'validate has refused the plan' : describeRun(evidence)
+    return { first: findings[0], details: [describeCase(given), run, ...findings.map(describeFinding), ''].join('\n') }
+  } catch (error) {
+    const details = describeCase(given) + (error instanceof Error ? error.stack : error)
+    return { first: { kind: 'the run crashed or hung', detail: String(error) }, details }
+  }
+}
+
+/** Returns the kind of the first finding, if there is one. */
+async function playSeed(seed: number): Promise<string | undefined> {
+  const given = generate(seed)
+  const { first, details } = await examine(given)
+  if (flags.seed !== undefined) console.log(details)
+  if (first === undefined) return undefined
+
+  console.log(`seed ${seed} (${given.site}): ${describeFinding(first)}`.slice(0, LINE_CHARS_MAX))
+  if (flags.shrink) {
+    let smallest = details
+    await shrink(given, async (smaller) => {
+      const found = await examine(smaller)
+      const isSame = found.first?.kind === first.kind && found.first.stage === first.stage
+      if (isSame) smallest = found.details
+      return isSame
+    })
+    console.log(`\n# shrunk\n${smallest}`)
+  }
+  return first.kind
+}
+
+const seeds =
+  flags.seed === undefined
+    ? Array.from({ length: numberOf('count') }, (_, at) => numberOf('from') + at)
+    : [numberOf('seed')]
+const jobs = numberOf('jobs')
+const waiting = seeds.values()
+const wrong: { seed: number; kind: string }[] = []
+
+async function playWaiting(): Promise<void> {
+  for (const seed of waiting) {
+    const kind = await playSeed(seed)
+    if (kind !== undefined) wrong.push({ seed, kind })
+  }
+}
+
+const restore = useProfiles()
+await Promise.all(Array.from({ length: jobs }, playWaiting)).finally(restore)
+
+console.log(`\n${wrong.length} of ${seeds.length} seeds are wrong, in ${Math.round(process.uptime())} s`)
+wrong.sort((a, b) => a.seed - b.seed)
+for (const [kind, found] of Map.groupBy(wrong, (one) => one.kind)) {
+  console.log(`${String(found.length).padStart(4)}  ${kind}: ${found.map(({ seed }) => seed).join(' ')}`)
+}
+process.exitCode = wrong.length === 0 ? 0 : 1

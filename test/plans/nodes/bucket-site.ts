@@ -1,0 +1,72 @@
+/** S3 servers on loopback. Each agent has a port of its own, so the log knows who has asked, except through a gateway. */
+
+import { EventEmitter, once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { agentsOf, type Case, GATEWAYS, placesOf } from '../case.ts'
+import { keyOf, MemoryStorage, objectsBefore } from '../storage.ts'
+import { type Origin, S3 } from './s3.ts'
+import type { Site } from './site.ts'
+
+const REQUESTS_UNDER_WAY = 10
+
+export async function startBucketSite(given: Case): Promise<Site> {
+  const storage = new MemoryStorage(objectsBefore(given))
+  const s3 = new S3(storage)
+  const events = new EventEmitter()
+
+  const servers = new Map<string, Server>()
+  for (const [name, origin] of originsOf(given)) {
+    const server = await serve(s3, origin)
+    server.on('request', () => events.emit('request'))
+    servers.set(name, server)
+  }
+  const hosts = new Map(
+    [...servers].map(([name, server]) => [name, `127.0.0.1:${(server.address() as AddressInfo).port}`]),
+  )
+
+  return {
+    localize: (yaml) => GATEWAYS.reduce((text, gateway) => text.replaceAll(gateway, `${hosts.get(gateway)}`), yaml),
+    endpointOf: (agent) => `http://${hosts.get(agent)}`,
+    begin(sequence) {
+      storage.iteration = sequence
+    },
+    snapshot: () => storage.snapshot(),
+    async underWay() {
+      for (let seen = 0; seen < REQUESTS_UNDER_WAY; seen++) await once(events, 'request')
+    },
+    readLog: () => storage.log,
+    damage(object, fault) {
+      if (fault === 'lose') storage.objects.delete(keyOf(object))
+      else s3.setContents(object, Buffer.from(s3.contentsOf(object)).fill('wrong', 2000, 2100))
+    },
+    async close() {
+      for (const server of servers.values()) {
+        server.close().closeAllConnections()
+        await once(server, 'close')
+      }
+    },
+  }
+}
+
+function originsOf(given: Case): Map<string, Origin> {
+  const origins = new Map<string, Origin>()
+  for (const agent of agentsOf(given)) origins.set(agent, { agent, place: placesOf(given.site, agent)[0] ?? '' })
+
+  const places = placesOf(given.site, 'agent-1')
+  for (const [at, gateway] of GATEWAYS.entries()) origins.set(gateway, { place: places[at % places.length] ?? '' })
+  return origins
+}
+
+async function serve(s3: S3, origin: Origin): Promise<Server> {
+  const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
+    const chunks: Buffer[] = []
+    request.on('data', (chunk) => chunks.push(chunk))
+    request.on('end', () => {
+      const { status, body = '', headers } = s3.answer(request, Buffer.concat(chunks), origin)
+      response.writeHead(status, { etag: '"1"', 'content-length': body.length, ...headers }).end(body)
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return server
+}

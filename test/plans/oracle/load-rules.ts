@@ -1,0 +1,148 @@
+/** The rules for an iteration of a workload. */
+
+import { type Entry, isIsolated } from '../case.ts'
+import { needsObjects, performs, takesAway } from '../entries.ts'
+import { matcherOf, topFolderOf } from '../names.ts'
+import { keyOf, type LoggedRequest, loggedOpOf, type StoredObject } from '../storage.ts'
+import { type Finding, findingFor } from './evidence.ts'
+import { type Scene, sum } from './scene.ts'
+
+/** Of an agent in a generated plan. Each lane may hold objects of its own. */
+const LANES_MAX = 5
+
+const describe = (request: LoggedRequest): string =>
+  `${request.op} of ${keyOf(request)} by ${request.agent ?? 'an agent'}`
+
+/** Paceline also lists for itself, and doesn't count that. */
+const isListing = (op: string): boolean => op === 'list' || op === 'versions'
+
+export function judgeRequests(scene: Scene): Finding[] {
+  const absent = scene.log.filter((request) => needsObjects(request) && !request.existed)
+  const ofOthers = scene.log.filter((request) => {
+    const object = scene.before.get(keyOf(request))
+    return object !== undefined && request.agent !== undefined && !scene.mayUse(request.agent, object)
+  })
+  const allowed = scene.entries.map((entry) => allowedBy(scene, entry))
+  const unplanned = scene.log.filter((request) => !isListing(request.op) && !allowed.some((allows) => allows(request)))
+
+  return [
+    ...findingFor('a delete removed nothing', absent.filter(({ op }) => op === 'delete').map(describe)),
+    ...findingFor('request for an absent object', absent.filter(({ op }) => op !== 'delete').map(describe)),
+    ...findingFor("an isolated agent used another's object", ofOthers.map(describe)),
+    ...findingFor('request that no entry asks for', unplanned.map(describe)),
+  ]
+}
+
+function allowedBy(scene: Scene, entry: Entry): (request: LoggedRequest) => boolean {
+  const matches = matcherOf(needsObjects(entry) && entry.op !== 'rename' ? entry.path : `${topFolderOf(entry.path)}**`)
+  const performers = scene.performersOf(entry)
+  const { credentials = ['default'] } = entry
+
+  return ({ op, name, agent, tenant }) => {
+    if (agent !== undefined && !performers.includes(agent)) return false
+    if (tenant !== undefined && !credentials.includes(tenant)) return false
+    return op === loggedOpOf(entry.op) && matches(name)
+  }
+}
+
+export function judgeAmounts(scene: Scene): Finding[] {
+  return [...judgeCounts(scene), ...judgeEpoch(scene), ...judgeTasks(scene)]
+}
+
+function judgeCounts(scene: Scene): Finding[] {
+  const warmUpOps = sum(scene.iteration.reported.map((one) => one.warmUpOps ?? 0))
+  const ops = [...new Set(scene.entries.map(({ op }) => loggedOpOf(op)))]
+  const rows = ops.map((op) => ({ op, counted: scene.counted(op), logged: scene.logged(op).length }))
+
+  const uncounted = sum(rows.filter(({ op }) => !isListing(op)).map(({ logged, counted }) => logged - counted))
+  const fitsWarmUp = ops.some(isListing) ? uncounted <= warmUpOps : uncounted === warmUpOps
+  if (fitsWarmUp && rows.every(({ counted, logged }) => counted <= logged)) return []
+
+  const texts = rows.map(({ op, counted, logged }) => `${op}: ${counted} counted, ${logged} logged`)
+  return [{ kind: 'counts differ from the log', detail: `${texts.join('; ')}; ${warmUpOps} in the warm-up` }]
+}
+
+function judgeEpoch(scene: Scene): Finding[] {
+  if (scene.stage.epochs === undefined) return []
+
+  const requests = Map.groupBy(scene.log, keyOf)
+  const users = usersOfObjects(scene)
+  const missed: string[] = []
+  const repeated: string[] = []
+  for (const [key, object] of scene.before) {
+    const entries = users.get(object) ?? []
+    const seen = (requests.get(key) ?? []).map(({ op }) => op).sort()
+
+    // Either one delete or rename gets the object, or all other entries do.
+    const sides = [...entries.filter(takesAway).map((entry) => [entry]), entries.filter((entry) => !takesAway(entry))]
+    const choices = sides
+      .filter((side) => side.length > 0 || entries.length === 0)
+      .map((side) => side.flatMap((entry) => requestsFor(scene, entry, object)).sort())
+    if (choices.some((choice) => choice.join() === seen.join())) continue
+
+    const text = `${key} got [${seen}], not ${choices.map((choice) => `[${choice}]`).join(' or ')}`
+    if (choices.some((choice) => choice.length > seen.length)) missed.push(text)
+    else repeated.push(text)
+  }
+  return [
+    ...findingFor('an epoch missed an object', missed),
+    ...findingFor('an epoch used an object too often', repeated),
+  ]
+}
+
+/** Isolated agents don't divide objects, so an entry occurs once for each of them that finds the object. */
+function usersOfObjects(scene: Scene): Map<StoredObject, Entry[]> {
+  const users = new Map<StoredObject, Entry[]>()
+  for (const entry of scene.entries) {
+    const found = scene.performersOf(entry).flatMap((agent) => scene.objectsOf(entry, agent))
+    for (const object of isIsolated(scene.given.plan) ? found : new Set(found)) {
+      users.set(object, [...(users.get(object) ?? []), entry])
+    }
+  }
+  return users
+}
+
+function requestsFor(scene: Scene, { op, block_size: ownBlock = 4096 }: Entry, { size }: StoredObject): string[] {
+  const blocks = Math.max(1, Math.floor(size / (scene.iteration.step.block_size ?? ownBlock)))
+  return Array.from({ length: op === 'read' || op === 'write' ? blocks : 1 }, () => loggedOpOf(op))
+}
+
+function judgeTasks(scene: Scene): Finding[] {
+  const tasks = scene.stage.expected_tasks
+  if (tasks === undefined) return []
+
+  const wrong = scene.iteration.members.flatMap((agent) => {
+    const entries = scene.workers.includes(agent) ? scene.entries.filter((entry) => performs(agent, entry)) : []
+    const rows = scene.iteration.reported.find((one) => one.agent === agent)?.ops ?? []
+    const done = sum(rows.map(({ count }) => count))
+
+    const least = entries.some((entry) => hasEnough(scene, entry, agent, tasks)) ? tasks : 0
+    const most = tasks * Math.max(0, ...entries.map(({ batch_size: batch = 1 }) => batch))
+    return done >= least && done <= most ? [] : [`${agent} did ${done} of ${tasks}`]
+  })
+  return findingFor('expected_tasks were not kept', wrong)
+}
+
+/** Whether a delete or a rename may rightly have had too few objects. */
+export function mayRunOut(scene: Scene): boolean {
+  const { epochs, expected_tasks: tasks = Number.POSITIVE_INFINITY } = scene.stage
+  if (epochs !== undefined) return false
+
+  return scene.entries.filter(takesAway).some((entry) => {
+    const needed = tasks * (entry.batch_size ?? 1) + LANES_MAX
+    return scene.performersOf(entry).some((agent) => !hasEnough(scene, entry, agent, needed))
+  })
+}
+
+/** Whether any fair division leaves the agent enough objects to do all its tasks with this entry. */
+function hasEnough(scene: Scene, entry: Entry, agent: string, tasks: number): boolean {
+  if (!needsObjects(entry)) return true
+
+  const objects = scene.objectsOf(entry, agent)
+  if (!takesAway(entry)) return objects.length > 0
+
+  const sharers = scene.performersOf(entry).filter((one) => objects.some((object) => scene.mayUse(one, object)))
+  const rivals = scene.entries.filter((other) => other !== entry && topFolderOf(other.path) === topFolderOf(entry.path))
+  const share = objects.length / Math.max(1, sharers.length) / 2 ** rivals.length
+  return share >= tasks + rivals.length
+}
