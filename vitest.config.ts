@@ -47,7 +47,7 @@ const group = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequenc
 
 /** Suites that replace nothing global share their processes: loading the sources would take longer than most of them run. */
 const root = new URL('.', import.meta.url)
-const shared = globSync('test/{barrier,chaos,cli,docs,io,sim}/**/*.test.ts', { cwd: root }).filter(
+const shared = globSync('test/{barrier,chaos,cli,docs,io,plans,sim}/**/*.test.ts', { cwd: root }).filter(
   (file) => !/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/.test(readFileSync(new URL(file, root), 'utf8')),
 )
 

@@ -48,6 +48,7 @@ export const GATE_SUITES = {
     'e2e/common-start',
     'io/engine/kept-listings.long',
     'io/shared/matching.long',
+    'plans/nodes/planted-faults.long',
     // Other people's data stays.
     'io/shared/containment.long',
     'cli/kinds/losses.long',
@@ -149,6 +150,7 @@ export function partsWith(seed: number): Part[] {
         script('verdicts -- --runs 150'),
         script('verdicts:records -- --runs 500'),
         script("verdicts:mutations -- --only 'a failed request for a success'"),
+        script('plans -- --count 48'),
         compute.gate,
       ],
       rest: [
@@ -156,6 +158,7 @@ export function partsWith(seed: number): Part[] {
         script('verdicts -- --from 151 --runs 450'),
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
+        script('plans -- --from 49 --count 250'),
         script('sim:ci'),
         script('sim:scale'),
         script('model'),
@@ -165,6 +168,7 @@ export function partsWith(seed: number): Part[] {
         script(`sim -- --restarts --from ${seed} --runs 300`),
         script(`sim -- --editions --restarts --from ${seed} --runs 300`),
         script(`verdicts -- --from ${seed} --runs 150`),
+        script(`plans -- --from ${seed} --count 100`),
         script(`fuzz -- --seed ${seed} --minutes 0.25`),
       ],
     },

@@ -84,6 +84,7 @@ export interface Plan extends OtherKeys {
   target: string
   prepare?: Prepare
   skip?: 'prepare'[]
+  barrier?: OtherKeys
   warmup_period?: number
   distributed: OtherKeys & { agents?: OtherKeys[] }
   stages: Stage[]
@@ -105,6 +106,8 @@ export interface Loss {
   agent: string
   stage: string
   moment: 'before its work' | 'during its work' | 'after its work'
+  /** A new process takes its place in the same iteration. The plan then has `rejoin`. */
+  comesBack?: boolean
 }
 
 /** These objects are in each place before the run, and contain zeros. Their names are below the target. */

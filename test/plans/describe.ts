@@ -14,6 +14,7 @@ export function describeCase({ seed, site, existing, loss, plan }: Case): string
     lines.push(`${kind} objects are there before, such as ${groups.map(({ names }) => names[0]).join(', ')}`)
   }
   if (loss !== undefined) lines.push(`${loss.agent} is lost in ${loss.stage}, ${loss.moment}`)
+  if (loss?.comesBack) lines.push('a new process takes its place')
   return lines.map((line) => `# ${line}\n`).join('') + yamlOf(plan)
 }
 

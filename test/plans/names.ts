@@ -35,6 +35,8 @@ export function matcherOf(path: string): (name: string) => boolean {
   const pattern = new RegExp(`^${glob.replace(/\*\*\/?|[*?.]/g, (found) => wildcards[found] ?? found)}$`)
 
   return (name) => {
+    if (pattern.test(name)) return true
+
     const plain = name
       .replace(AGENT_FOLDER, '')
       .replace(SIZE_FOLDER, '')

@@ -46,15 +46,13 @@ export function isSound(given: Case): boolean {
 class Forecast {
   readonly #case: Case
   readonly #stocks: readonly Stock[]
-  /** The names of all prepares, also of later ones. */
-  readonly #planned: readonly string[]
+
   #members: readonly string[]
 
   constructor(given: Case) {
     const { plan, site, existing } = given
     this.#case = given
     this.#members = agentsOf(given)
-    this.#planned = plan.stages.flatMap((stage) => this.#setsOf(stage).flat())
 
     const areApart = isIsolated(plan) || hasStorageOnEachHost(site)
     this.#stocks = areApart ? this.#members.map((agent) => new Stock([agent])) : [new Stock(this.#members)]
@@ -66,19 +64,29 @@ class Forecast {
   play(stage: Stage): Outlook {
     if (stage.workload !== undefined) return this.#load(stage, stage.workload)
 
+    if (stage.type === 'cleanup' && this.#mayFailStrictly(stage)) return 'unclear'
+
     const hasLoss = this.#noteLoss(stage)
+    const sets = this.#setsOf(stage)
     for (const stock of this.#stocks) {
-      for (const names of this.#setsOf(stage)) {
+      for (const names of sets) {
         stock.add(names, 'prepared')
         if (hasLoss && stock.agents.length > 1) stock.mayLack(names, Math.ceil(names.length / 2))
       }
       if (stage.type !== 'cleanup') continue
 
-      const own = stock.find('**', 'prepared', 'put', 'possible')
+      const own = stock.ownNames()
       if (hasLoss) stock.mayLack(own, own.length)
       else stock.remove(own)
     }
     return 'works'
+  }
+
+  /** A strict cleanup fails if an object is missing, unless the plan has surely deleted it. */
+  #mayFailStrictly(cleanup: Stage): boolean {
+    const { plan, loss } = this.#case
+    if (![plan.prepare, ...plan.stages].some((prepare) => prepare?.cleanup_mode === 'strict')) return false
+    return cleanup !== plan.stages.at(-1) || loss !== undefined || this.#isUndeclared()
   }
 
   #setsOf(stage: Stage): string[][] {
@@ -90,7 +98,7 @@ class Forecast {
     const { loss } = this.#case
     if (loss?.stage !== name) return false
 
-    this.#members = this.#members.filter((agent) => agent !== loss.agent)
+    if (!loss.comesBack) this.#members = this.#members.filter((agent) => agent !== loss.agent)
     return true
   }
 
@@ -109,7 +117,9 @@ class Forecast {
         const trouble = entries.map((entry) => this.#outlookOf(entry, stage, stock)).find((one) => one !== 'works')
         if (trouble !== undefined) return at === 0 ? trouble : 'unclear'
 
-        for (const entry of entries.filter(creates)) stock.addNew(entry, this.#leastCreated(entry, stage, agents))
+        const mayBeLeftOut = at > 0 && stage.stop_when !== undefined
+        const finishers = mayBeLeftOut ? [] : agents.filter((agent) => !hasLoss || agent !== this.#case.loss?.agent)
+        for (const entry of entries.filter(creates)) stock.addNew(entry, this.#leastCreated(entry, stage, finishers))
         for (const entry of entries.filter(removes)) {
           const names = stock.meantBy(entry.path)
           if (stage.epochs !== undefined && workload.length === 1 && !hasLoss) stock.remove(names)
@@ -135,7 +145,8 @@ class Forecast {
     const isPrepared = stock.find(path, 'prepared').length > 0
     if (stock.meantBy(path).length === 0) {
       const hasPuts = entriesIn(plan, folder).some(creates)
-      return !hasPuts && this.#planned.some(matcherOf(path)) ? 'impossible' : 'unclear'
+      const isPlanned = plan.stages.some((one) => this.#setsOf(one).some((names) => names.some(matcherOf(path))))
+      return isPlanned && !hasPuts ? 'impossible' : 'unclear'
     }
     if (!isPrepared && stock.find(`${folder}**`, 'foreign').length > 0) return 'unclear'
     if (entriesWithSizeSteps(stage).length > 0 && (!isPrepared || removes(entry) || plan.skip)) return 'unclear'
@@ -162,7 +173,7 @@ class Forecast {
     if (topFolderOf(entry.path) === 'tree/') return 0
 
     let least = 0
-    for (const agent of agents.filter((one) => this.#members.includes(one) && performs(one, entry))) {
+    for (const agent of agents.filter((one) => performs(one, entry))) {
       const mix = workload.filter((other) => performs(agent, other))
       const share = weightOf(entry) / mix.reduce((sum, other) => sum + weightOf(other), 0)
       const followsWeights = mix.every(

@@ -5,14 +5,15 @@ import {
   agentsOf,
   type Case,
   type Existing,
+  isBucket,
   isIsolated,
   LISTED_FOLDER,
   type Loss,
   prepareOf,
   type Stage,
 } from '../case.ts'
-import { entriesWithSizeSteps } from '../entries.ts'
-import { namesOf } from '../names.ts'
+import { entriesWithSizeSteps, needsObjects } from '../entries.ts'
+import { namesOf, topFolderOf } from '../names.ts'
 import { isSound } from './forecast.ts'
 import { drawLoad } from './loads.ts'
 import { drawPrepare } from './prepares.ts'
@@ -33,9 +34,9 @@ export function generate(seed: number): Case {
   given = withStages(random, given)
   if (random.chance(0.07)) return firstSound(given, () => withImpossibleStage(random, given))
 
-  if (random.chance(0.15)) given = withEarlierRun(random, given)
+  if (random.chance(0.15)) given = firstSound(given, () => withEarlierRun(random, given))
   if (given.agents === 3 && given.plan.barrier !== undefined && random.chance(0.8)) {
-    given = firstSound(given, () => ({ ...given, loss: drawLoss(random, given) }))
+    given = firstSound(given, () => withLoss(random, given))
   }
   return random.chance(0.6) ? withForeignObjects(given) : given
 }
@@ -86,6 +87,7 @@ function drawStage(random: Prng, given: Case, kind: StageKind): Stage {
   if (kind === 'custom') return { name, type: kind, command: 'true' }
 
   const stage: Stage = { name, type: kind, ...(random.chance(0.15) && { concurrency: random.int(1, 5) }) }
+  if (isBucket(given.site) && random.chance(0.03)) stage.threads = 2
   if (kind === 'cleanup') return { ...stage, ...(random.chance(0.2) && { remove_folders: true }) }
 
   const isFirst = !stages.some(({ type }) => type === 'prepare')
@@ -97,13 +99,17 @@ function drawListed(random: Prng): Existing {
   return { kind: 'listed', names: Array.from({ length: random.int(15, 80) }, (_, at) => nameOf(at)), size: 8192 }
 }
 
-function drawLoss(random: Prng, given: Case): Loss {
+function withLoss(random: Prng, given: Case): Case {
   const running = given.plan.stages.filter(({ type }) => type !== 'prepare' || given.plan.skip === undefined)
-  return {
+  const loss: Loss = {
     agent: random.pick(agentsOf(given)),
     stage: random.pick(running.filter(({ type }) => type !== 'validation')).name,
     moment: random.pick(['before its work', 'during its work', 'after its work'] as const),
   }
+  if (random.chance(0.7)) return { ...given, loss }
+
+  const barrier = { ...given.plan.barrier, rejoin: '1m' }
+  return { ...given, plan: { ...given.plan, barrier }, loss: { ...loss, comesBack: true } }
 }
 
 /** Tries a stage that reads prepared objects before their prepare, after a cleanup, or after an epoch has deleted them. */
@@ -147,11 +153,14 @@ function withEarlierRun(random: Prng, original: Case): Case {
 
 /** Only in folders in which no path of the plan means them. */
 function withForeignObjects(original: Case): Case {
+  const entries = original.plan.stages.flatMap(({ workload = [] }) => workload.filter(needsObjects))
+  const used = entries.map(({ path }) => topFolderOf(path))
+
   let given = original
   for (const folder of ['', 'data/', 'data-2/', 'more/', 'tree/', 'new/']) {
     const foreign: Existing = { kind: 'foreign', names: FOREIGN_NAMES.map((name) => folder + name), size: 100 }
     const changed = { ...given, existing: [...given.existing, foreign] }
-    if (isSound(changed)) given = changed
+    if (!used.includes(folder) || isSound(changed)) given = changed
   }
   return given
 }

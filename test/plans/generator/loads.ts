@@ -51,6 +51,8 @@ export function drawLoad(random: Prng, given: Case, name: string): Stage {
   const stage = drawLength(random, name, workload)
   if (random.chance(0.28)) stage.steps = drawSteps(random, given, workload)
   else if (random.chance(0.2)) stage.concurrency = random.int(1, 5)
+  if (stage.steps?.concurrency?.length === 3) stage.stop_when = { gain_below: '90%' }
+  if (stage.duration === undefined && random.chance(0.05)) stage.io_rate = 400
   if (stage.epochs === undefined && random.chance(0.1)) stage.repeat = 2
   if (stage.epochs === undefined && random.chance(0.12)) stage.warmup_period = 0.05
   if (given.agents > 1 && random.chance(0.12)) stage.shift = random.int(0, 2)
@@ -96,6 +98,7 @@ function drawEntry(random: Prng, given: Case, folder: string): Entry {
   if (op === 'list' || op === 'versions') return { op, path: folder }
 
   const entry = op === 'put' ? drawPut(random, given, folder) : drawUse(random, op, folder)
+  if ((op === 'put' || op === 'write') && !isBucket(given.site) && random.chance(0.05)) entry.sync = true
   entry.path = drawWayTo(random, given, entry.path)
   if (given.site.includes('with two') && random.chance(0.08)) entry.use_multi_endpoint = false
   return entry
@@ -133,7 +136,14 @@ function drawUse(random: Prng, op: Op, folder: string): Entry {
 
 function drawSteps(random: Prng, { agents, site, plan }: Case, workload: readonly Entry[]): Steps {
   const has = (...ops: readonly Op[]): boolean => workload.some(({ op }) => ops.includes(op))
-  const choices: Steps[] = [{ concurrency: [1, 3] }]
+  const choices: Steps[] = [
+    {
+      concurrency: random.pick([
+        [1, 3],
+        [1, 2, 4],
+      ]),
+    },
+  ]
 
   if (agents > 1) choices.push({ agents: [1, agents] }, { agents: [agents - 1, agents] }, { agent: 'each' })
   // No set has these sizes, so each step gets a set of its own.

@@ -17,7 +17,7 @@ export function drawPrepare(random: Prng, given: Case): Prepare {
 
   if (random.chance(0.2)) prepare.force_overwrite = true
   if (random.chance(0.15)) prepare.prepare_strategy = 'parallel'
-  if (random.chance(0.1)) prepare.cleanup_mode = 'best_effort'
+  if (random.chance(0.1)) prepare.cleanup_mode = random.pick(['best_effort', 'strict'])
   return prepare
 }
 

@@ -44,10 +44,18 @@ export class Stock {
 
   /** The names that match the path, and have one of these origins. */
   find(path: string, ...origins: readonly Origin[]): string[] {
+    const folder = topFolderOf(path)
     const matches = matcherOf(path)
-    return [...this.#origins]
-      .filter(([name, origin]) => origins.includes(origin) && matches(name))
-      .map(([name]) => name)
+    const found: string[] = []
+    for (const [name, origin] of this.#origins) {
+      if (origins.includes(origin) && name.startsWith(folder) && matches(name)) found.push(name)
+    }
+    return found
+  }
+
+  /** What a cleanup deletes. */
+  ownNames(): string[] {
+    return [...this.#origins].filter(([, origin]) => origin !== 'listed' && origin !== 'foreign').map(([name]) => name)
   }
 
   /** A path that matches prepared objects means only those. */

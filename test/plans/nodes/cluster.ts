@@ -13,7 +13,7 @@ import { led, met, type World } from '../../mesh/helpers.ts'
 import { agentsOf, type Case, LISTED_FOLDER, type Loss } from '../case.ts'
 import { changesObjects } from '../entries.ts'
 import { iterationsOf } from '../validate.ts'
-import type { Site } from './site.ts'
+import type { ResultFolder, Site } from './site.ts'
 
 /** Only ends a run that hangs. */
 const RUN_MS_MAX = 90_000
@@ -31,7 +31,8 @@ export interface ClusterOptions {
 export class Cluster {
   readonly #options: ClusterOptions
   readonly #nodes = new Map<string, { readonly mesh: Mesh; readonly agent: Agent }>()
-  readonly #results = new Map<string, string>()
+  readonly #results: ResultFolder[] = []
+  #processes = 0
   readonly #ended = Promise.withResolvers<void>()
   readonly #lossSequence: number | undefined
   /** Resolves when the engine of the lost agent has stopped. */
@@ -44,14 +45,10 @@ export class Cluster {
     this.#lossSequence = iterationsOf(options.plan).find(({ stage }) => stage === options.given.loss?.stage)?.sequence
   }
 
-  /** Resolves to the result folder of each agent, in the order in which they have ended. */
-  async run(): Promise<Map<string, string>> {
+  /** Resolves to the result folder of each process, in the order in which they have ended. */
+  async run(): Promise<ResultFolder[]> {
     const { given, plan, world, runId } = this.#options
-    for (const name of agentsOf(given)) {
-      const join = world.peers.map(({ address }) => address)
-      const { mesh } = await world.peer(name, { runId, join, rendezvousDir: null, version: ownVersion() })
-      this.#startAgent(mesh)
-    }
+    for (const name of agentsOf(given)) await this.#startNode(name)
     await met(world.peers)
     await led(world.peers)
 
@@ -67,9 +64,12 @@ export class Cluster {
     }
   }
 
-  #startAgent(mesh: Mesh): void {
+  async #startNode(name: string): Promise<void> {
     const { given, plan, site, world, runId } = this.#options
-    const { name } = mesh
+    const join = [...this.#nodes].flatMap(([other, node]) => (other === name ? [] : node.mesh.addrs()))
+    const { mesh } = await world.peer(name, { runId, join, rendezvousDir: null, version: ownVersion() })
+    this.#processes++
+
     const observers = new Observers()
     observers.add({ log: (event) => this.#onLog(name, event) })
     mesh.onEvent((event) => this.#onMeshEvent(name, event))
@@ -83,7 +83,7 @@ export class Cluster {
       containment: resolveContainment(allowed, true),
       ownPlan: plan.hash,
       endpoint: site.endpointOf(name),
-      out: path.join(world.folder, 'results', name),
+      out: path.join(world.folder, `results-${this.#processes}`),
       atEnd: 'nothing',
       beforeReady: (_, { sequence }) => this.#beforeReady(name, sequence),
       handIn: new HandIn(),
@@ -109,15 +109,14 @@ export class Cluster {
     }
     if (event.event !== 'run.finished') return
 
-    this.#results.set(name, event.results)
-    if (this.#results.size === this.#nodes.size) this.#ended.resolve()
+    this.#results.push({ agent: name, folder: event.results })
+    if (this.#results.length === this.#processes) this.#ended.resolve()
   }
 
   /** A killed process stops at once, but an engine takes a moment. The others wait for that, so none of its work is in a later iteration. */
   async #beforeReady(name: string, sequence: number): Promise<void> {
     if (this.#momentOfLoss(name, sequence) !== undefined) this.#lose(name)
-    else if (sequence === this.#lossSequence && !this.#results.has(this.#options.given.loss?.agent ?? ''))
-      await this.#lost.promise
+    else if (sequence === this.#lossSequence && (this.#isLost || this.#results.length === 0)) await this.#lost.promise
   }
 
   #momentOfLoss(name: string, sequence: number): Loss['moment'] | undefined {
@@ -132,5 +131,7 @@ export class Cluster {
 
     this.#isLost = true
     this.#lost.resolve(Promise.all([node.mesh.close(), node.agent.leave(0)]))
+    if (this.#options.given.loss?.comesBack)
+      this.#lost.promise.then(() => this.#startNode(name)).catch(this.#ended.reject)
   }
 }

@@ -45,7 +45,7 @@ export function createFolderSite(given: Case, root: string): Site {
     // No event tells of a lane's progress, and any moment is a valid one for a loss.
     underWay: () => sleep(1),
     readLog(results, iterations) {
-      const rows = [...results].flatMap(([agent, folder]) =>
+      const rows = results.flatMap(({ agent, folder }) =>
         readTable(path.join(folder, 'agents', agent, 'op_log.tsv.zst')),
       )
       rows.sort(({ end: a = '' }, { end: b = '' }) => (a < b ? -1 : 1))

@@ -45,8 +45,8 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
   }
 
   const results = await new Cluster({ given, plan, site, world, runId, onIteration }).run()
-  const [, folder = ''] = [...results].findLast(([agent]) => agent !== given.loss?.agent) ?? []
-  const summary = await readSummary(folder)
+  const survivor = results.findLast(({ agent }) => agent !== given.loss?.agent)
+  const summary = await readSummary(survivor?.folder ?? '')
 
   const iterations = iterationsOf(plan).flatMap((iteration) => {
     const before = states.get(iteration.sequence)

@@ -2,6 +2,11 @@
 
 import type { LoggedRequest, StoredObject } from '../storage.ts'
 
+export interface ResultFolder {
+  readonly agent: string
+  readonly folder: string
+}
+
 export interface Site {
   /** Replaces the made-up folder and gateways in a plan's text, and keeps its lines. */
   localize(yaml: string): string
@@ -11,8 +16,8 @@ export interface Site {
   snapshot(): StoredObject[]
   /** Resolves when a part of the running iteration's work is probably done. */
   underWay(): Promise<void>
-  /** `results`: the result folder of each agent. `iterations`: their names, in order. */
-  readLog(results: ReadonlyMap<string, string>, iterations: readonly string[]): LoggedRequest[]
+  /** `iterations`: their names, in order. */
+  readLog(results: readonly ResultFolder[], iterations: readonly string[]): LoggedRequest[]
   /** Plants a fault, which no log shows. */
   damage(object: StoredObject, fault: 'lose' | 'corrupt'): void
   close(): Promise<void>

@@ -6,7 +6,7 @@ import { keyOf } from '../storage.ts'
 import { type Evidence, type Finding, findingFor, type Refusal, type Run } from './evidence.ts'
 import { judgeAmounts, judgeRequests } from './load-rules.ts'
 import { Scene } from './scene.ts'
-import { judgeChanges, judgeCleanup, judgeForeignObjects, judgePrepare } from './state-rules.ts'
+import { judgeChanges, judgeCleanup, judgeCleanupWithLoss, judgeForeignObjects, judgePrepare } from './state-rules.ts'
 import { judgeVerdict } from './verdict-rules.ts'
 
 /** In the order of the run, so later findings may follow from the first. */
@@ -44,6 +44,7 @@ function judgeIteration(scene: Scene, isAborted: boolean): Finding[] {
   const findings = judgeForeignObjects(scene)
   if (stage.workload !== undefined) findings.push(...judgeRequests(scene))
   findings.push(...findingFor('errors on healthy storage', errors))
+  if (hasLoss && !isAborted && stage.type === 'cleanup') findings.push(...judgeCleanupWithLoss(scene))
   // The other rules are about finished work.
   if (isAborted || hasLoss || errors.length > 0) return findings
 

@@ -22,6 +22,7 @@ export class Scene {
   readonly after: ReadonlyMap<string, StoredObject>
   /** An agent is lost in this iteration. */
   readonly hasLoss: boolean
+  readonly isAfterLoss: boolean
 
   constructor(given: Case, run: Run, iteration: Iteration) {
     const stage = given.plan.stages.find(({ name }) => name === iteration.stage)
@@ -35,7 +36,10 @@ export class Scene {
     this.earlierLog = log.filter((request) => request.iteration < iteration.sequence)
     this.before = byKey(iteration.before)
     this.after = byKey(run.iterations[run.iterations.indexOf(iteration) + 1]?.before ?? run.final)
-    this.hasLoss = run.iterations.find((one) => one.stage === given.loss?.stage) === iteration
+
+    const withLoss = run.iterations.find((one) => one.stage === given.loss?.stage)
+    this.hasLoss = withLoss === iteration
+    this.isAfterLoss = withLoss !== undefined && withLoss.sequence < iteration.sequence
   }
 
   get entries(): readonly Entry[] {

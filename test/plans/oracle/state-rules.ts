@@ -2,8 +2,8 @@
 
 import { isIsolated, type ObjectSet, placesOf, prepareOf } from '../case.ts'
 import { entriesWithSizeSteps, removes } from '../entries.ts'
-import { namesOf, topFolderOf } from '../names.ts'
-import { keyOf } from '../storage.ts'
+import { agentIn, isPrepared, namesOf, topFolderOf } from '../names.ts'
+import { keyOf, type StoredObject } from '../storage.ts'
 import { type Finding, findingFor } from './evidence.ts'
 import type { Scene } from './scene.ts'
 
@@ -78,19 +78,32 @@ function missingOf(scene: Scene, set: ObjectSet, agent: string): string[] {
   return names.filter((name) => !places.some((place) => exists(place, name)))
 }
 
-export function judgeCleanup(scene: Scene): Finding[] {
+function leftovers(scene: Scene): StoredObject[] {
   // Nobody reaches the storage on the host of a lost agent.
   const reached = scene.workers.flatMap((agent) => placesOf(scene.given.site, agent))
-  const left = [...scene.after.values()]
+  return [...scene.after.values()]
     .filter(({ place }) => reached.includes(place))
     .filter((object) => !scene.isExisting('foreign', object) && !scene.isExisting('listed', object))
-  return [...findingFor('the cleanup left an object', left.map(keyOf)), ...judgeCleanupCount(scene)]
+}
+
+export function judgeCleanup(scene: Scene): Finding[] {
+  return [...findingFor('the cleanup left an object', leftovers(scene).map(keyOf)), ...judgeCleanupCount(scene)]
+}
+
+/** The share of the lost agent may stay, unless it comes back. Any prepared object that the agents share may be in that share. */
+export function judgeCleanupWithLoss(scene: Scene): Finding[] {
+  const { loss } = scene.given
+  const left = leftovers(scene).filter(({ name, maker }) => {
+    const owner = isPrepared(name) ? agentIn(name) : maker
+    return loss?.comesBack || (owner !== undefined && owner !== loss?.agent)
+  })
+  return findingFor('the cleanup left an object', left.map(keyOf))
 }
 
 /** S3 doesn't say whether a delete has removed anything. So a cleanup may count an absent object, unless the plan has deleted it. */
 function judgeCleanupCount(scene: Scene): Finding[] {
   const { given, earlierLog } = scene
-  const lost = scene.workers.length < given.agents ? given.loss?.agent : undefined
+  const lost = scene.isAfterLoss ? given.loss?.agent : undefined
   const reported = earlierLog.filter(({ agent }) => lost === undefined || (agent ?? lost) !== lost)
   const gone = new Set([...reported.filter(removes).map(keyOf), ...scene.before.keys()])
   const unknown = new Set(
