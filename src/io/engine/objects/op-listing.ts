@@ -167,19 +167,23 @@ export function pathsIn({ toList }: Pick<ListJob, 'toList'>): PathToList[] {
 export async function listAll(task: ListTask): Promise<Listed> {
   const reader = await openReader(task.access)
   try {
-    const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
-    const listed: Listed = { listings: [], haveMatches: [], warnings: [], objects }
-    const lister = { ...task.job, reader, objects, warnings: listed.warnings }
-
-    for (const wanted of task.job.toList) {
-      const all = matchesFor(wanted, lister)
-      listed.haveMatches.push(all.listing.count > 0)
-      listed.listings.push(all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister))
-    }
-    return listed
+    return await listWith(reader, task)
   } finally {
     reader.close()
   }
+}
+
+export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): Promise<Listed> {
+  const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
+  const listed: Listed = { listings: [], haveMatches: [], warnings: [], objects }
+  const lister = { ...task.job, reader, objects, warnings: listed.warnings }
+
+  for (const wanted of task.job.toList) {
+    const all = matchesFor(wanted, lister)
+    listed.haveMatches.push(all.listing.count > 0)
+    listed.listings.push(all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister))
+  }
+  return listed
 }
 
 function matchesFor(wanted: ToList, lister: Lister): Matches {

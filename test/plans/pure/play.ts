@@ -1,0 +1,97 @@
+/** Plays a case against the pure parts: the planner, each agent's inventory, the shares of listings, and the choices of a lane. */
+
+import type { Plan, PlanStage } from '../../../src/cli/plan/mod.ts'
+import { after, crewOf, EMPTY_INVENTORY, effectsOf, IoError, type Receipt, receiptOf } from '../../../src/io/mod.ts'
+import { agentsOf, type Case, hasStorageOnEachHost } from '../case.ts'
+import type { Evidence, Iteration } from '../oracle/evidence.ts'
+import { MemoryStorage, objectsBefore } from '../storage.ts'
+import { iterationsOf, validate } from '../validate.ts'
+import { Client } from './client.ts'
+import { type Armed, armCleanup, armLoad, armPrepare, NOTHING_DONE, type Seat } from './stages.ts'
+
+const REQUESTS_BEFORE_LOSS = { 'before its work': 0, 'during its work': 3, 'after its work': Number.POSITIVE_INFINITY }
+
+/** `fold` takes the place of `after`, to plant faults. */
+export async function playPure(given: Case, fold = after): Promise<Evidence> {
+  const plan = validate(given)
+  if ('problems' in plan) return plan
+  if (given.impossibleStage !== undefined) return { iterations: [], log: [], final: [] }
+
+  const storage = new MemoryStorage(objectsBefore(given))
+  const iterations: Iteration[] = []
+  try {
+    for await (const iteration of run(given, plan, storage, fold)) iterations.push(iteration)
+    return { iterations, log: storage.log, final: storage.snapshot() }
+  } catch (error) {
+    if (!(error instanceof IoError)) throw error
+    return { iterations, log: storage.log, final: storage.snapshot(), abort: error.message }
+  }
+}
+
+async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeof after): AsyncIterable<Iteration> {
+  let members = agentsOf(given)
+  const inventories = new Map(members.map((agent) => [agent, plan.objects?.beforeRun(agent, members)]))
+  const all = iterationsOf(plan)
+
+  for (const iteration of all.values().filter(({ step }) => (step.agents ?? 0) <= members.length)) {
+    const planned = plan.stages[iteration.sequence - 1] as PlanStage
+    const loss = iteration === all.find(({ stage }) => stage === given.loss?.stage) ? given.loss : undefined
+    // The process that comes back does a prepare or a cleanup again.
+    const isMadeUp = loss?.comesBack === true && ['prepare', 'cleanup'].includes(planned.type)
+    const lost = isMadeUp ? undefined : loss
+    const before = storage.snapshot()
+    storage.iteration = iteration.sequence
+
+    const seats = members.map((agent) => {
+      const requests = agent === lost?.agent ? REQUESTS_BEFORE_LOSS[lost.moment] : Number.POSITIVE_INFINITY
+      return {
+        client: new Client(agent, given, storage, requests),
+        context: contextOf(agent, members, given, plan, planned),
+        effects: effectsOf(planned.workFor(agent, members)),
+        inventory: inventories.get(agent) ?? EMPTY_INVENTORY,
+      }
+    })
+    const armed = await Promise.all(seats.map((seat) => arm(seat.effects, seat)))
+
+    const seesLocks = planned.validates === true && !hasStorageOnEachHost(given.site)
+    const receipts = new Map<string, Receipt>(
+      armed.map((work, at) => [
+        members[at] ?? '',
+        { ...receiptOf(work()), ...(seesLocks && { forInventory: { seesLocks } }) },
+      ]),
+    )
+    receipts.delete(lost?.agent ?? '')
+    for (const { context, effects, inventory } of seats) {
+      inventories.set(context.agent, fold(inventory, effects, { crew: context, receipts, late: [], variant: 1 }))
+    }
+
+    yield { ...iteration, members, before, reported: seats.map(({ client }) => client.report) }
+    if (loss !== undefined && !loss.comesBack) members = members.filter((agent) => agent !== loss.agent)
+  }
+}
+
+function contextOf(agent: string, agents: readonly string[], given: Case, plan: Plan, planned: PlanStage) {
+  const agentIndex = agents.indexOf(agent)
+  return crewOf({
+    run: 'generated',
+    plan: 1,
+    stage: planned.name,
+    sequence: planned.position,
+    seed: given.seed,
+    isNewRun: given.seed % 4 !== 3,
+    agent,
+    agentIndex,
+    agents,
+    heirOf: planned.cleans && agentIndex === 0 ? agentsOf(given).filter((one) => !agents.includes(one)) : [],
+    working: planned.agents ?? agents.length,
+    ...(planned.turn && { turnOf: planned.turn }),
+    targets: plan.targetsFor(agent),
+  })
+}
+
+function arm({ prepares, loads, cleans }: ReturnType<typeof effectsOf>, seat: Seat): Armed | Promise<Armed> {
+  if (!seat.context.agents.includes(seat.context.agent)) return () => NOTHING_DONE
+  if (prepares !== undefined) return armPrepare(prepares, seat)
+  if (loads !== undefined) return armLoad(loads, seat)
+  return cleans === undefined ? () => NOTHING_DONE : armCleanup(cleans, seat)
+}

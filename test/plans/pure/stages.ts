@@ -1,0 +1,152 @@
+/** Does the work of one agent with the engine's own choices, on one lane, and without threads, clocks or sockets. */
+
+import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
+import { mustOverwrite } from '../../../src/io/engine/inventory/preparing.ts'
+import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
+import { listWith, queryOf } from '../../../src/io/engine/objects/op-listing.ts'
+import { preparedShareOf } from '../../../src/io/kinds/cleanup/prepared-share.ts'
+import { PutShare } from '../../../src/io/kinds/cleanup/put-share.ts'
+import { buildActions } from '../../../src/io/kinds/execute/op-actions.ts'
+import { checkSupply, withTaken } from '../../../src/io/kinds/execute/supply.ts'
+import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
+import type { LaneContext } from '../../../src/io/lanes/lane.ts'
+import { Picker } from '../../../src/io/lanes/load/picker.ts'
+import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
+import {
+  type CleanupWork,
+  type ExecuteWork,
+  type Inventory,
+  laneGroups,
+  type PrepareWork,
+  plainResult,
+  type StageContext,
+  type StageResult,
+} from '../../../src/io/mod.ts'
+import { collectionsIn } from '../../../src/io/shared/objects/collections.ts'
+import { has, numberAt } from '../../../src/io/shared/objects/selection.ts'
+import { creationShares, type Share } from '../../../src/io/shared/objects/shares.ts'
+import { Random } from '../../../src/io/shared/random.ts'
+import { Operation } from '../../../src/io/stores/operation.ts'
+import { belowTarget } from '../names.ts'
+import type { Client } from './client.ts'
+
+export interface Seat {
+  readonly client: Client
+  readonly context: StageContext
+  readonly inventory: Inventory
+}
+
+/** All agents are armed before the first one runs. */
+export type Armed = () => StageResult
+
+export const NOTHING_DONE = plainResult({ startedAt: 0, endedAt: 0 })
+/** A timed load does up to this many operations. */
+const TIMED_OPS_MAX = 18
+const ANYWHERE = { allow: [], allowExec: false }
+
+const numbersIn = (share: Share): number[] =>
+  Array.from({ length: share.count }, (_, at) => numberAt({ ...share, table: null }, at))
+
+export function armPrepare(work: PrepareWork, { client, context, inventory }: Seat): Armed {
+  const collections = collectionsIn(work, context)
+  const shares = creationShares(work.sharing, collections, context)
+  const overwrites = mustOverwrite(inventory, work)
+
+  return () => {
+    let existed = 0
+    for (const [at, collection] of collections.entries()) {
+      for (const number of numbersIn(shares[at] as Share)) {
+        const uri = collection.bases[collection.baseOf(number)] + collection.pathOf(number)
+        const size = collection.sizeOf(number)
+        if (!overwrites && (work.skipVerification || client.find(uri)?.size === size)) existed++
+        else client.perform('put', uri, { size })
+      }
+    }
+    return { ...NOTHING_DONE, objects: { ...NOTHING_DONE.objects, existed } }
+  }
+}
+
+export function armCleanup(work: CleanupWork, { client, context, inventory }: Seat): Armed {
+  const leftovers = leftoversOf(inventory, work, context)
+  const { sections } = preparedShareOf(work, { context, leftovers })
+
+  const prepared = collectionsIn(work, context).flatMap((collection, at) => {
+    const { there, unsure } = leftovers[at] as Leftovers
+    return (sections[at] ?? [])
+      .flatMap(({ shares }) => shares.flatMap(numbersIn))
+      .flatMap((number) => {
+        const uri = collection.bases[collection.baseOf(number)] + collection.pathOf(number)
+        return has(there, number) || (has(unsure, number) && client.find(uri) !== undefined) ? uri : []
+      })
+  })
+
+  return () => {
+    for (const uri of prepared) client.perform('delete', uri)
+    for (const { puts, ranges } of new PutShare(work, context).places) {
+      for (const { name } of client.list(puts.folder)) {
+        for (const _ of ranges.filter(({ hasObject }) => hasObject(name))) client.perform('delete', puts.folder + name)
+      }
+    }
+    return NOTHING_DONE
+  }
+}
+
+export async function armLoad(work: ExecuteWork, { client, context, inventory }: Seat): Promise<Armed> {
+  const ops = laneGroups(work, context).flatMap((group) => group.ops)
+  if (ops.length === 0) return () => NOTHING_DONE
+
+  const resolved = resolve(inventory, work, context)
+  const listJob = { ...resolved, startsTogether: true, work, context, containment: ANYWHERE, remote: null }
+  const queries = resolved.toList.map((wanted) => queryOf(wanted, work, listJob, ANYWHERE, ANYWHERE))
+  const survey = { queries, later: [], spareBytes: 0, seed: context.seed }
+  const listed = await listWith(client.reader, { job: listJob, survey, known: new Map() })
+  checkSupply(work, context, resolved, listed)
+
+  const cursors = new SharedArrayBuffer(8 * work.ops.length)
+  const job = { work, context, sources: resolved.sources, listings: listed.listings, lanes: 1, cursors }
+  const random = new Random(context.seed + 100 * context.sequence + context.agentIndex)
+  const stores = new Map<string, object>()
+  const lane = {
+    job,
+    random,
+    seat: { index: 0, ops, peers: { index: 0, count: 1 } },
+    entries: describeWorkload(job, work),
+    cursors: new Int32Array(cursors),
+    openStore: (base: string) => stores.get(base) ?? stores.set(base, { base }).get(base),
+  } as unknown as LaneContext
+
+  return () => {
+    const actions = buildActions(lane, { ...work, endpointStrategy: 'round_robin' }, new Picker(lane))
+    const isTimed = work.opsMax === null && work.isEpoch !== true
+    let left = isTimed ? 1 + random.below(TIMED_OPS_MAX) : (work.opsMax ?? Number.POSITIVE_INFINITY)
+
+    while (left > 0 && actions.length > 0) {
+      const lots = actions.flatMap((action) => Array.from({ length: action.weight }, () => action))
+      const action = lots[random.below(lots.length)] as (typeof lots)[number]
+      const op = new Operation()
+      if (action.next(op)) {
+        perform(op, action.name, client)
+        left--
+      } else if (!action.refills) actions.splice(actions.indexOf(action), 1)
+    }
+    // The time may be up just after a lane has taken an object.
+    if (isTimed && random.below(3) === 0) actions[0]?.next(new Operation())
+
+    return withTaken(
+      { ...NOTHING_DONE, objects: { ...NOTHING_DONE.objects, deleted: client.countOf('delete') } },
+      work,
+      job,
+    )
+  }
+}
+
+function perform({ at: { base }, ref, step, paths, size, copy }: Operation, name: string, client: Client): void {
+  const uri = base + ref.dir + ref.file
+  const found = client.find(uri)
+  if ((step === 'get' || step === 'write') && found !== undefined && ref.size >= 0 && ref.size !== found.size) {
+    client.errors.push(`${uri} has ${found.size} bytes, and not ${ref.size}`)
+  }
+
+  const more = { size, ...(copy && { copyName: belowTarget(copy.store.base) + copy.name }) }
+  for (const one of step === 'bulk' ? paths.map((path) => base + path) : [uri]) client.perform(name, one, more)
+}
