@@ -29,7 +29,9 @@ export function drawSettings(random: Prng, seed: number): Case {
     stages: [],
   }
   if (endpoints.length > 0) {
-    const strategy = isBucket(site) && random.chance(0.3) ? 'least_connections' : 'round_robin'
+    const wantsLeastBusy = isBucket(site) && random.chance(0.3)
+    // That strategy sends a request to any endpoint, so each must have all objects.
+    const strategy = wantsLeastBusy && site !== 'bucket behind each endpoint' ? 'least_connections' : 'round_robin'
     plan.multi_endpoint = { endpoints, strategy }
   }
   plan.distributed.agents = agentsOf({ agents }).map((id) => ({

@@ -2,7 +2,7 @@
 
 import { type Entry, isIsolated } from '../case.ts'
 import { needsObjects, performs, takesAway } from '../entries.ts'
-import { matcherOf, topFolderOf } from '../names.ts'
+import { isPrepared, matcherOf, topFolderOf } from '../names.ts'
 import { keyOf, type LoggedRequest, loggedOpOf, type StoredObject } from '../storage.ts'
 import { type Finding, findingFor } from './evidence.ts'
 import { type Scene, sum } from './scene.ts'
@@ -123,12 +123,12 @@ function judgeTasks(scene: Scene): Finding[] {
   return findingFor('expected_tasks were not kept', wrong)
 }
 
-/** Whether a delete or a rename may rightly have had too few objects. */
+/** Whether an entry may rightly have had too few objects. */
 export function mayRunOut(scene: Scene): boolean {
   const { epochs, expected_tasks: tasks = Number.POSITIVE_INFINITY } = scene.stage
   if (epochs !== undefined) return false
 
-  return scene.entries.filter(takesAway).some((entry) => {
+  return scene.entries.some((entry) => {
     const needed = tasks * (entry.batch_size ?? 1) + LANES_MAX
     return scene.performersOf(entry).some((agent) => !hasEnough(scene, entry, agent, needed))
   })
@@ -139,6 +139,15 @@ function hasEnough(scene: Scene, entry: Entry, agent: string, tasks: number): bo
   if (!needsObjects(entry)) return true
 
   const objects = scene.objectsOf(entry, agent)
+  // With a shift, the agent gets the puts of one other agent, which may have few or none.
+  const areShiftedPuts =
+    scene.stage.shift !== undefined && objects.some(({ name, maker }) => maker && !isPrepared(name))
+  if (areShiftedPuts) {
+    const fewest = Math.min(
+      ...scene.iteration.members.map((one) => objects.filter(({ maker }) => maker === one).length),
+    )
+    if (fewest < tasks * 2 ** (scene.entries.length - 1)) return false
+  }
   if (!takesAway(entry)) return objects.length > 0
 
   const sharers = scene.performersOf(entry).filter((one) => objects.some((object) => scene.mayUse(one, object)))

@@ -1,11 +1,14 @@
 /** The rules about what an iteration leaves on the storage. */
 
-import { isIsolated, type ObjectSet, placesOf, prepareOf } from '../case.ts'
+import { isIsolated, MKDIR_FOLDER, type ObjectSet, placesOf, prepareOf } from '../case.ts'
 import { entriesWithSizeSteps, removes } from '../entries.ts'
 import { agentIn, isPrepared, namesOf, topFolderOf } from '../names.ts'
 import { keyOf, type StoredObject } from '../storage.ts'
 import { type Finding, findingFor } from './evidence.ts'
 import type { Scene } from './scene.ts'
+
+/** A cleanup removes the folders of a `mkdir` without logging or counting them. */
+const isSwept = ({ stage }: Scene, key: string): boolean => stage.type === 'cleanup' && key.includes(`:${MKDIR_FOLDER}`)
 
 /** A workload may change listed objects, but nothing may touch foreign ones. */
 export function judgeForeignObjects(scene: Scene): Finding[] {
@@ -32,7 +35,7 @@ export function judgeChanges(scene: Scene): Finding[] {
   return [
     ...findingFor(
       'an object vanished',
-      [...expected].filter((key) => !scene.after.has(key)),
+      [...expected].filter((key) => !scene.after.has(key) && !isSwept(scene, key)),
     ),
     ...findingFor(
       'an object exists against the log',
@@ -113,8 +116,8 @@ function judgeCleanupCount(scene: Scene): Finding[] {
       .filter((key) => !gone.has(key)),
   )
 
-  const removed = [...scene.before.keys()].filter((key) => !scene.after.has(key)).length
-  const counted = scene.counted('delete') + scene.counted('rmdir')
+  const removed = [...scene.before.keys()].filter((key) => !scene.after.has(key) && !isSwept(scene, key)).length
+  const counted = scene.counted('delete')
   if (counted >= removed && counted <= removed + unknown.size) return []
   return [
     {
