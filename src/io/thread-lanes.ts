@@ -125,7 +125,8 @@ async function runJob(job: Job): Promise<void> {
   const receivedAt = now()
   const addresses = new AddressCounts()
   const remote = await remoteFor(job, addresses)
-  const state = openJob(job, new Stores(job.containment, remote, job.kept.folders))
+  const onListing = (): void => void Atomics.add(control, CONTROL.FOLDER_READS, 1)
+  const state = openJob(job, new Stores(job.containment, remote, job.kept.folders, onListing))
   const { outcome, control } = state
   let threads: LaneThreads | null = null
   // Lanes on files block the thread, and beat by themselves.

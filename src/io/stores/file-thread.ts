@@ -7,6 +7,7 @@ import { closeSync, constants, openSync } from 'node:fs'
 import { parentPort, Worker } from 'node:worker_threads'
 import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../shared/errors.ts'
 import { whileMoving } from '../system/answering.ts'
+import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'
 
 type Calls = Record<string, (...args: never[]) => unknown>
@@ -145,4 +146,12 @@ export function withFile<T>(file: string, flags: number, action: (fd: number) =>
   } finally {
     closeSync(fd)
   }
+}
+
+/** Lists a folder. Each name counts as progress. */
+export function namesIn(folder: { readonly prefix: string }): string[] {
+  return Array.from(entriesOf(folder), ({ name }) => {
+    tellProgress()
+    return name
+  })
 }

@@ -45,12 +45,15 @@ export class FileStore implements RowStore {
   /** By collection, for reading and for writing. */
   readonly #owners = new Map<number, number>()
   readonly #flags: number
+  readonly #onListing: (() => void) | undefined
 
-  constructor(base: string, folders: Folders) {
+  /** `onListing`: called for each folder that any listing opens, and for each of its entries. */
+  constructor(base: string, folders: Folders, onListing?: () => void) {
     const { path } = parseUri(base)
     this.base = asFolder(base)
     this.#root = asFolder(path)
     this.#folders = folders
+    this.#onListing = onListing
     this.#flags = supports(base, 'direct') ? FLAG.DIRECT : 0
     if (this.#flags !== 0 && constants.O_DIRECT === undefined)
       throw new IoError('BAD_URI', `Cannot use ${base}: this system has no O_DIRECT`)
@@ -206,7 +209,11 @@ export class FileStore implements RowStore {
   /** Another agent may remove a subfolder after the walk has seen its name. That must not end the walk. */
   *#entriesOf(folder: string, mayBeGone: boolean): ReturnType<typeof entriesOf> {
     try {
-      yield* entriesOf(this.#folders.hold(this.#root + folder, false))
+      this.#onListing?.()
+      for (const entry of entriesOf(this.#folders.hold(this.#root + folder, false))) {
+        this.#onListing?.()
+        yield entry
+      }
     } catch (error) {
       if (!mayBeGone || !isFolderGone(error)) throw error
       // A new folder may get its name.

@@ -17,11 +17,16 @@ export class Stores {
   readonly #stores = new Map<string, Store>()
   readonly #folders: Folders
   readonly #remote: Remote | null
+  readonly #onListing: (() => void) | undefined
 
-  /** `remote`: closed with the stores; null if nothing is on object storage. `foldersMax`: how many folders stay open. */
-  constructor(containment: Containment, remote: Remote | null, foldersMax = HELD_FOLDERS_MAX) {
+  /**
+   * `remote`: closed with the stores; null if nothing is on object storage. `foldersMax`: how many folders stay open.
+   * `onListing`: see `FileStore`.
+   */
+  constructor(containment: Containment, remote: Remote | null, foldersMax = HELD_FOLDERS_MAX, onListing?: () => void) {
     this.#folders = new Folders(containment, foldersMax)
     this.#remote = remote
+    this.#onListing = onListing
   }
 
   /** `profile`: see `Remote.open`. */
@@ -45,7 +50,7 @@ export class Stores {
   #create(base: string, profile?: string | null): Store {
     const { scheme } = parseUri(base)
     if (scheme === 'null') return new NullStore(base)
-    if (!isRemote(base)) return new FileStore(base, this.#folders)
+    if (!isRemote(base)) return new FileStore(base, this.#folders, this.#onListing)
     if (this.#remote === null) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
     return this.#remote.open(base, profile)
   }

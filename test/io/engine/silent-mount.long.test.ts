@@ -4,7 +4,19 @@ import { existsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import type { StageProgress, WorkloadOp } from '../../../src/io/mod.ts'
 import { onlySilence } from '../../../src/io/shared/progress.ts'
-import { context, countOf, execute, isRoot, objectSet, onFiles, op, operations, prepare, runStage } from '../helpers.ts'
+import {
+  cleanup,
+  context,
+  countOf,
+  execute,
+  isRoot,
+  objectSet,
+  onFiles,
+  op,
+  operations,
+  prepare,
+  runStage,
+} from '../helpers.ts'
 import { hangingMount } from './hanging-mount.ts'
 
 const MIB = 2 ** 20
@@ -72,6 +84,23 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('on a mount (needs root)', 
     const signal = AbortSignal.timeout(30_000)
 
     expect(await runStage(onFiles('direct', mount.folder).engine, work, context(), { signal })).toMatchObject(HANGS)
+  })
+
+  it('a cleanup goes on while its listings of a large folder make progress', async () => {
+    // Each listing takes 3 s.
+    await using mount = await hangingMount('--names=7500')
+    const work = cleanup([], { ...LIMITS, putUris: [`file://${mount.folder}/`] })
+    const result = await runStage(onFiles('file', mount.folder).engine, work)
+
+    expect(result.status).toBe('ok')
+    expect(result.diagnostics?.find(({ code }) => code === 'OBJECTS_STAY')?.values).toMatchObject({ count: 7500 })
+  })
+
+  it('a cleanup fails if its listing hangs, although the mount answers probes', async () => {
+    await using mount = await hangingMount('--hangs-in=READDIR')
+    const work = cleanup([], { ...LIMITS, putUris: [`file://${mount.folder}/`] })
+
+    expect(await runStage(onFiles('file', mount.folder).engine, work)).toMatchObject(HANGS)
   })
 
   it('a prepare fails if its writes hang, although the mount answers probes', async () => {

@@ -6,6 +6,7 @@
  * --together N: it holds the first reads and writes until N have arrived, however late the last one comes.
  * --hangs-at CALL: it suspends itself at the first such call.
  * --sync-ms N: each sync takes this long.
+ * --names N: listings show this many names, and take TRANSFER_MS for each 100.
  * --hangs-in CALL: it answers no such call, prints a line for each, and serves all others.
  */
 
@@ -18,6 +19,8 @@ const FILES = 16
 /** So large that lanes choose different pages: the kernel asks only once for each. */
 const FILE_BYTES = 2 ** 30
 const TRANSFER_MS = 40
+/** They fit into one page. */
+const NAMES_AT_ONCE = 100
 /** When it stops waiting for transfers that come one after another, ms. */
 const TOGETHER_MS_MAX = 20_000
 
@@ -53,6 +56,7 @@ const { positionals, values } = parseArgs({
   allowPositionals: true,
   options: {
     together: { type: 'string', default: '1' },
+    names: { type: 'string' },
     'sync-ms': { type: 'string', default: '0' },
     'hangs-at': { type: 'string' },
     'hangs-in': { type: 'string' },
@@ -109,7 +113,9 @@ function entryOf(node: number): Buffer {
 }
 
 function list(unique: bigint, from: number): void {
-  const entries = Array.from({ length: FILES }, (_, at) => {
+  const length = Math.min(NAMES_AT_ONCE, Number(values.names ?? FILES) - from)
+  const entries = Array.from({ length }, (_, index) => {
+    const at = from + index
     const name = `file-${at}`
     const entry = Buffer.alloc(24 + Math.ceil(name.length / 8) * 8)
     entry.writeBigUInt64LE(BigInt(at + ROOT + 1), 0)
@@ -119,7 +125,8 @@ function list(unique: bigint, from: number): void {
     entry.write(name, 24)
     return entry
   })
-  answer(unique, Buffer.concat(entries.slice(from)))
+  if (values.names === undefined) answer(unique, Buffer.concat(entries))
+  else answerLater(unique, Buffer.concat(entries))
 }
 
 function answerLater(unique: bigint, body: Buffer): void {

@@ -30,10 +30,13 @@ export async function untilCallHangs({ boards, control, job }: Launched, signal:
   for (;;) {
     await sleep(LOOK_MS, signal)
 
+    // While the thread lists a folder, it neither beats nor brings the boards of its lanes up to date.
+    const folderReads = Atomics.load(control, CONTROL.FOLDER_READS)
+
     let waitsForLongCall = false
     for (const { head, stillness } of lanes) {
       const call = head[HEAD.FILE_CALL]
-      const stillMs = stillness.look(head[HEAD.MOVED_AT] ?? 0, LOOK_MS)
+      const stillMs = stillness.look((head[HEAD.MOVED_AT] ?? 0) + folderReads, LOOK_MS)
       if (call === FILE_CALL.NONE) continue
 
       const isLong = call === FILE_CALL.LONG && hasLongCalls
@@ -41,7 +44,7 @@ export async function untilCallHangs({ boards, control, job }: Launched, signal:
       waitsForLongCall ||= isLong && stillMs >= PROBE_SHARE * silenceMs
     }
 
-    if (thread.look(Atomics.load(control, CONTROL.BEAT), LOOK_MS) >= silenceMs + GRACE_MS) return
+    if (thread.look(Atomics.load(control, CONTROL.BEAT) + folderReads, LOOK_MS) >= silenceMs + GRACE_MS) return
     if (waitsForLongCall) void probe.ask()
   }
 }

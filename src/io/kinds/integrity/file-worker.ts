@@ -6,8 +6,7 @@ import { workerData } from 'node:worker_threads'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
 import type { Containment } from '../../shared/types.ts'
-import { entriesOf } from '../../stores/entries.ts'
-import { inFolder, serve, tellProgress, withFile } from '../../stores/file-thread.ts'
+import { inFolder, namesIn, serve, tellProgress, withFile } from '../../stores/file-thread.ts'
 import { Folders, type HeldFolder } from '../../stores/folders.ts'
 import { pageAligned } from '../../system/direct-io.ts'
 import type { Disk, Home, Witness } from './data.ts'
@@ -146,13 +145,6 @@ function remove(folder: string, names: readonly string[]): void {
   } catch {
     // It holds evidence, or objects of other agents. The last agent removes it.
   }
-}
-
-function namesIn(folder: { readonly prefix: string }): string[] {
-  return Array.from(entriesOf(folder), ({ name }) => {
-    tellProgress()
-    return name
-  })
 }
 
 const calls = {

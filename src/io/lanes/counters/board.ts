@@ -49,6 +49,8 @@ export const CONTROL = {
   UNDER_WAY: 9,
   /** Names that a prepare or a cleanup has listed, without a sign. */
   LISTED: 10,
+  /** Changes with each folder and name that a thread reads on files. */
+  FOLDER_READS: 11,
   /** They count each `Sign` of the requests: see stores/http/silence. */
   ANSWERED: 12,
   WAITED: 13,

@@ -7,7 +7,7 @@ import { checkAllowed, resolvePath } from '../../../shared/containment.ts'
 import { codeOf, describeReason, IoError, orElse } from '../../../shared/errors.ts'
 import type { Containment } from '../../../shared/types.ts'
 import { asFolder } from '../../../shared/uri.ts'
-import { inFolder, openFile, serve, tellProgress, withFile } from '../../../stores/file-thread.ts'
+import { inFolder, namesIn, openFile, serve, tellProgress, withFile } from '../../../stores/file-thread.ts'
 import { Folders } from '../../../stores/folders.ts'
 import { now } from '../../../system/clock.ts'
 import { moduleAdvice, native } from '../../../system/native.ts'
@@ -210,7 +210,7 @@ function removeTree(root: string, except: ReadonlySet<string>): number {
   }
   const removeFolder = (folder: string): void => {
     inFolder(folders, root + folder, ({ prefix }) => {
-      const entries = fs.readdirSync(prefix).filter((entry) => !isKept(folder + entry, except))
+      const entries = namesIn({ prefix }).filter((entry) => !isKept(folder + entry, except))
       for (const entry of entries) attempt(() => removeEntry(prefix + entry, folder + entry))
     })
     try {
