@@ -23,7 +23,7 @@ const timed = [
   'test/e2e/{arming,editions,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,steady}.test.ts',
   'test/hosts/{last-barrier,load-curve,netns}.test.ts',
   'test/io/**/{editions,error-limits,gaps,last-look,measuring,outages,partial-outages,s3-faults,slow-files,slow-mount,true-figures}.long.test.ts',
-  'test/io/**/{byte-rates,silence,silent-mount}.long.test.ts',
+  'test/io/**/{byte-rates,counted-warmup,silence,silent-mount}.long.test.ts',
 ]
 
 /** These start first, so that no worker idles at the end. Vitest only knows the sizes of the files in a fresh clone. */
@@ -91,7 +91,7 @@ export default defineConfig({
         // Without the C module, files are reached by Node's own functions.
         test: {
           name: 'without addons',
-          include: ['test/io/**/{containment,engine,file-faults,last-look,silent-mount}.long.test.ts'],
+          include: ['test/io/**/{containment,counted-warmup,engine,file-faults,last-look,silent-mount}.long.test.ts'],
           execArgv: ['--no-addons'],
           ...group(1, 3),
         },

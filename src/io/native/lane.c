@@ -211,6 +211,46 @@ __attribute__((noinline)) static double take_time(Lane *l, const Entry *e, const
   return l->marks->start + take_due(l->schedule, l->taken_bytes);
 }
 
+/** For a row that is due at `due`, or 0 without a fixed rate. As `#isInWarmup` in kinds/execute/lane.ts. */
+static bool is_in_warmup(const Marks *m, double due, double begun) {
+  if (due > 0) return due < m->measured_from && begun < m->warm_until;
+  return begun < m->measured_from;
+}
+
+/** Chooses a row and its time. False if the lane has no file left. */
+static bool choose_row(Lane *l, Row *r) {
+  if (RARELY(!choose(&l->chooser, r))) return false;
+  // The time comes after the file: a lane that has no file left would take a time with it.
+  r->start = RARELY(l->schedule) ? take_time(l, AT(Entry, l->load, l->load->entries) + r->entry, r) : 0;
+  return true;
+}
+
+/** Counts the lane's next row against `ops_max`, unless it belongs to the warm-up. False if no more rows are allowed. */
+static bool admit(Lane *l, double due, double t) {
+  l->is_warm = is_in_warmup(l->marks, due, t);
+  if (l->is_warm) return true;
+  if (atomic_fetch_add(&l->load->taken, 1) < l->load->ops_max) return true;
+  atomic_fetch_sub(&l->load->taken, 1);
+  return false;
+}
+
+/** Undoes `admit` for a row that isn't performed. */
+static void give_back(Lane *l) {
+  if (!l->is_warm) atomic_fetch_sub(&l->load->taken, 1);
+}
+
+/** As `choose_row`, for a load with `ops_max`. */
+__attribute__((noinline)) static bool choose_counted(Lane *l, Row *r, double t) {
+  double due = l->schedule ? l->marks->start + next_due(l->schedule) : 0;
+  if (!admit(l, due, t)) return false;
+  if (!choose_row(l, r)) {
+    give_back(l);
+    return false;
+  }
+  // Another lane may have taken the last time of the warm-up meanwhile.
+  return !l->is_warm || admit(l, r->start, t);
+}
+
 /** Chooses nothing that would start too late: another lane or stage may need the file. */
 static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   Marks *m = l->marks;
@@ -221,14 +261,9 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   if (RARELY(m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
   else if (RARELY(l->schedule)) *t = await_turn(l, *t);
   if (is_over(l, *t)) return end_load(l, *t);
-  bool is_allowed = MOSTLY(load->ops_max < 0) || atomic_fetch_add(&load->taken, 1) < load->ops_max;
-  if (RARELY(!is_allowed || !choose(&l->chooser, r))) {
-    if (load->ops_max >= 0) atomic_fetch_sub(&load->taken, 1);
-    return end_load(l, *t);
-  }
+  bool is_chosen = MOSTLY(load->ops_max < 0) ? choose_row(l, r) : choose_counted(l, r, *t);
+  if (RARELY(!is_chosen)) return end_load(l, *t);
   Entry *e = AT(Entry, load, load->entries) + r->entry;
-  // The time comes after the file: a lane that has no file left would take a time with it.
-  r->start = RARELY(l->schedule) ? take_time(l, e, r) : 0;
   if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start < m->deadline ? r->start : m->deadline));
   // Opening a folder may hang too.
   SET(m->busy_op, e->op), SET(m->busy, *t);
@@ -291,7 +326,7 @@ static bool count_plain(Lane *l, const Row *r) {
   bool is_paced = r->start > 0;
   if (RARELY(r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline)) return false;
   if (RARELY(GET_NOW(l->load->watching) != 0) && is_watched(l->load, r)) return false;
-  bool is_warm = r->begun < m->measured_from || (is_paced && r->start < m->measured_from && r->begun < m->warm_until);
+  bool is_warm = MOSTLY(l->load->ops_max < 0) ? is_in_warmup(m, r->start, r->begun) : l->is_warm;
   // This one decides when the lane's measured time begins.
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
@@ -306,6 +341,7 @@ __attribute__((noinline, cold)) static void tell(Lane *l, const Row *r) {
   uint32_t told = GET_NOW(m->told);
   bool failed = has_failed(r->result);
   l->rows[told & l->mask] = *r;
+  if (l->is_warm) l->rows[told & l->mask].flags |= WARM;
   if (failed) atomic_store(&m->halt, HALTED);
   atomic_store(&m->told, ++told);
   if (failed || told - atomic_load(&m->heard) == (l->mask + 1) / 2) ring_bell();
@@ -340,7 +376,7 @@ __attribute__((noinline)) static void settle_row(Lane *l, const Row *r) {
 
 /** The time was up before a row of the load could begin. If it was due, JavaScript counts its wait. */
 __attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
-  if (l->load->ops_max >= 0) atomic_fetch_sub(&l->load->taken, 1);
+  if (l->load->ops_max >= 0) give_back(l);
   if (l->schedule) tell(l, r);
 }
 

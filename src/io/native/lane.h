@@ -38,6 +38,7 @@ typedef struct {
   Int taken_bytes;    // what the current row has taken of it
   double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
+  bool is_warm;       // with `ops_max`: the current row belongs to the warm-up, so it doesn't count
   Filler filler;
 } Lane;
 

@@ -45,6 +45,7 @@ enum Flag {
   SYNC_END = 64, // WRITE: fdatasync before the file is closed
   DEVICE = 128,  // RANGE, WRITE: the file is a block device, `offset` counts from its start, and `size` is that of the region
   EXACT = 256,   // VERIFY: only `variant` is right
+  WARM = 512,    // for JavaScript: `is_warm` of the lane that reports this row
 };
 
 /** Results below 0 are -errno, or one of these. */

@@ -76,6 +76,8 @@ export class Operation {
   turn = 0
   /** Of an operation that the C module chose: the key by which it knows the object, see `WatchList`. Otherwise 0. */
   key = 0
+  /** In a stage with `opsMax`: it was chosen for the warm-up, so it doesn't count, however late it begins. */
+  isWarm = false
 
   // By the thread's clock, ms.
   /** Not before this time. 0: at once. */
@@ -109,6 +111,7 @@ export class Operation {
     this.retries = 0
     this.movingMs = 0
     this.key = 0
+    this.isWarm = false
     this.variant = 0
     this.isCalledOff = false
     this.startAt = 0

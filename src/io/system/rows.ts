@@ -28,6 +28,7 @@ export const FLAG = {
   SYNC_END: 64,
   DEVICE: 128,
   EXACT: 256,
+  WARM: 512,
 } as const
 
 /** Results below 0 are -errno, or one of these. */

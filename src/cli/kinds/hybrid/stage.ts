@@ -1,8 +1,9 @@
 /** Hybrid stages run a workload until a time is over or a number of operations is done. */
 
-import type { ExecuteWork } from '../../../io/mod.ts'
+import { type ExecuteWork, OPERATIONS } from '../../../io/mod.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
+import type { OpTemplate } from '../../language/storage.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
   describeLoad,
@@ -15,7 +16,7 @@ import {
   workloadSettings,
 } from '../execute/workload.ts'
 import { length } from '../keys.ts'
-import { type Part, stageKind } from '../kind.ts'
+import { type Part, type Reading, stageKind } from '../kind.ts'
 import { secondsOfLoad } from '../slow-storage.ts'
 
 export const hybrid = stageKind({
@@ -23,7 +24,9 @@ export const hybrid = stageKind({
   keys: {
     max_duration: length.optional().describe('Longest time. With only expected_tasks, there is no limit.'),
     duration: length.optional().describe('The same as max_duration.'),
-    expected_tasks: count(1, objectsMax).optional().describe('Most operations per agent.'),
+    expected_tasks: count(1, objectsMax)
+      .optional()
+      .describe('Most operations per agent, after the warm-up. If they create or remove objects, there is no warm-up.'),
     ...workloadKeys,
   },
   completion: 'duration_or_tasks',
@@ -36,11 +39,12 @@ export const hybrid = stageKind({
     }
     const ops = readOps(written, at)
     const durationMs = longest ?? duration ?? (opsMax === null ? at.plan.durationMs : null)
+    const warmupMs = warmupOf(written.warmup_period, opsMax !== null && ops.some(createsOrRemoves), at)
     const lastLook = lastLookOf(at, 'hybrid')
     const part: Part<ExecuteWork> = {
-      ...(durationMs === null ? {} : { time: { durationMs, warmupMs: written.warmup_period ?? at.plan.warmupMs } }),
+      ...(durationMs === null ? {} : { time: { durationMs, warmupMs } }),
       dropsCache: dropsCache(written, at.plan),
-      work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, type: 'hybrid', opsMax }),
+      work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, type: 'hybrid', opsMax, warmupMs }),
     }
     return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ...opsOfAllSteps(written, ops) }
   },
@@ -48,3 +52,20 @@ export const hybrid = stageKind({
   estimate: secondsOfLoad,
   effects: loadEffects,
 })
+
+function createsOrRemoves({ op: { op, weight } }: OpTemplate): boolean {
+  const { does, maker } = OPERATIONS[op]
+  return weight > 0 && (does === 'create' || maker !== undefined)
+}
+
+/** `countsObjects`: the plan says how many objects the stage creates or removes, and a warm-up would change that number. */
+function warmupOf(ownMs: number | undefined, countsObjects: boolean, { source, plan, keys, name }: Reading): number {
+  const warmupMs = ownMs ?? plan.warmupMs
+  if (warmupMs === 0 || !countsObjects) return warmupMs
+
+  source.notice(
+    [...keys, 'expected_tasks'],
+    `: stage "${name}" has no warm-up, because that would create or remove more objects than this number allows`,
+  )
+  return 0
+}

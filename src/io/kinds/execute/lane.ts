@@ -104,10 +104,14 @@ export class ExecuteLane implements Script {
     return this.#accelerators !== null || this.#replay?.isScripted === true
   }
 
-  #isWarm({ begunAt, startAt }: Operation): boolean {
-    return (
-      begunAt < this.measuredFrom || (this.#pace !== null && startAt < this.measuredFrom && begunAt < this.warmUntil)
-    )
+  #isWarm({ begunAt, startAt, isWarm }: Operation): boolean {
+    return this.#work.opsMax === null ? this.#isInWarmup(startAt, begunAt) : isWarm
+  }
+
+  #isInWarmup(dueAt: number, begunAt: number): boolean {
+    if (this.#work.warmupMs === 0) return false
+    if (this.#pace === null) return begunAt < this.measuredFrom
+    return dueAt < this.measuredFrom && begunAt < this.warmUntil
   }
 
   #weigh(): void {
@@ -174,29 +178,44 @@ export class ExecuteLane implements Script {
   }
 
   #choose(op: Operation): LaneAction | null {
-    const { opsMax } = this.#work
-    const { control } = this.#lane
-    for (;;) {
-      if (this.#actions.length === 0 || (opsMax !== null && Atomics.add(control, CONTROL.TAKEN, 1) >= opsMax)) break
+    while (this.#actions.length > 0) {
+      op.renew()
+      if (!this.#admit(op)) break
       const action = this.#chooseAction(op)
       if (action === undefined) break
-      op.renew()
       if (action.next(op)) {
+        if (this.#pace === null) return action
+
         // The time comes after the object: a lane that has no object left would take a time with it.
-        if (this.#pace !== null) op.startAt = this.#pace.take(op)
-        return action
+        op.startAt = this.#pace.take(op)
+        // A lane of another thread may have taken the last time of the warm-up meanwhile.
+        return !op.isWarm || this.#admit(op, op.startAt) ? action : null
       }
-      if (opsMax !== null) Atomics.sub(control, CONTROL.TAKEN, 1)
+      this.#giveBack(op)
       if (!action.refills) this.#exhaust(action)
       else if (isStopped(this.#lane)) break
     }
     return null
   }
 
+  /** Counts an operation against `opsMax`, unless it belongs to the warm-up. False if no more are allowed. */
+  #admit(op: Operation, dueAt?: number): boolean {
+    const { opsMax } = this.#work
+    if (opsMax === null) return true
+
+    op.isWarm = this.#isInWarmup(dueAt ?? this.#pace?.nextDue ?? 0, performance.now())
+    return op.isWarm || Atomics.add(this.#lane.control, CONTROL.TAKEN, 1) < opsMax
+  }
+
+  /** Undoes `#admit` for an operation that isn't performed. */
+  #giveBack({ isWarm }: Operation): void {
+    if (this.#work.opsMax !== null && !isWarm) Atomics.sub(this.#lane.control, CONTROL.TAKEN, 1)
+  }
+
   drop(op: Operation): void {
     op.action?.gate?.leave(op)
     this.#pace?.noteUnsent(op)
-    if (this.#work.opsMax !== null) Atomics.sub(this.#lane.control, CONTROL.TAKEN, 1)
+    this.#giveBack(op)
   }
 
   endLoad({ made, ranOut }: LoadEnd): void {
@@ -263,7 +282,7 @@ export class ExecuteLane implements Script {
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
     this.#pace?.noteEnded(op)
-    if (endedAt > this.deadline && begunAt >= this.measuredFrom && !isStopped(this.#lane)) this.#noteLate(op, action)
+    if (endedAt > this.deadline && !this.#isWarm(op) && !isStopped(this.#lane)) this.#noteLate(op, action)
     if (op.step === 'bulk') this.#recordEach(op, action, from)
     else this.#record(op, action, from)
     this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)

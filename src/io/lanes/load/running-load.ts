@@ -6,7 +6,7 @@ import { keyOf } from '../../shared/results/outages.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Native } from '../../system/native.ts'
 import type { RowQueue } from '../../system/queue.ts'
-import { MARK_TIME, ROW, ROW_WORD } from '../../system/rows.ts'
+import { FLAG, MARK_TIME, ROW, ROW_WORD, UPPER_HALF } from '../../system/rows.ts'
 import { HEAD } from '../counters/board.ts'
 import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
@@ -134,6 +134,8 @@ export class LoadReader {
     op.key = keyOf(position, read(ROW.NUMBER))
     op.startAt = read(ROW.START)
     op.begunAt = read(ROW.BEGUN)
+    const flags = (words[2 * at + ROW_WORD.KIND] as number) >>> UPPER_HALF
+    op.isWarm = (flags & FLAG.WARM) !== 0
   }
 
   /** Call it once the load has ended. */
