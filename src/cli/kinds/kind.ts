@@ -216,8 +216,18 @@ export interface Needs {
   readonly logs?: readonly string[]
 }
 
-/** The work of all agents in one iteration. Agents with equal work share an entry. */
-export type Shares<Work extends StageWork = StageWork> = readonly { readonly work: Work; readonly agents: number }[]
+/** Agents with equal settings. They get the same work, in which some entries may be for some of them only. */
+export interface WorkShare<Work extends StageWork = StageWork> {
+  readonly work: Work
+  readonly agents: number
+  /** The names by which entries know them. While the number of agents is open, entries may name more than `agents`. */
+  readonly names: readonly string[]
+  /** It isn't known yet which agent this is, so it may get any entry. */
+  readonly hasAnyRole?: boolean
+}
+
+/** The work of all agents in one iteration. */
+export type Shares<Work extends StageWork = StageWork> = readonly WorkShare<Work>[]
 
 export interface StageWorks<Work extends StageWork = StageWork> {
   readonly iterations: readonly Shares<Work>[]

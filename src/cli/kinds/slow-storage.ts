@@ -1,19 +1,23 @@
 /** How long a fixed amount of work takes on a slow storage. Launchers ask for this time, so too much is better than too little. Pure. */
 
 import {
+  blockOf,
+  bytesOfOp,
   type ExecuteWork,
   meanBytes,
   type ObjectSet,
   opsPerSecondAt,
   type PrepareWork,
+  setsOfOp,
+  type TreeSpec,
   treeFiles,
   type WorkloadOp,
 } from '../../io/mod.ts'
+import { sum } from '../shared/numbers.ts'
+import { mixesOf, namedAgents } from './execute/roles.ts'
 
 /** Per second. */
 const SLOW = { opsOfLane: 50, bytesOfAgent: 50 * 2 ** 20, opsOfAll: 5000, bytesOfAll: 2 ** 30 } as const
-
-const USUAL_BLOCK_BYTES = 4096
 
 /** Of one agent. */
 export interface Effort {
@@ -22,7 +26,7 @@ export interface Effort {
 }
 
 type Sets = Pick<PrepareWork, 'objects' | 'trees' | 'sharing'>
-type CountedSet = Pick<ObjectSet, 'baseUris' | 'count' | 'size' | 'sharers' | 'isRepeat'>
+type CountedSet = Pick<ObjectSet, 'count' | 'size' | 'sharers'>
 
 /** `agents` do the same at the same time. */
 export function slowSeconds({ ops, bytes }: Effort, lanes: number, agents: number): number {
@@ -31,8 +35,8 @@ export function slowSeconds({ ops, bytes }: Effort, lanes: number, agents: numbe
   return ops / opsPerSecond + bytes / bytesPerSecond
 }
 
-function countedSets({ objects, trees }: Omit<Sets, 'sharing'>): CountedSet[] {
-  return [...objects, ...trees.map((tree) => ({ ...tree, count: treeFiles(tree) }))]
+function counted(set: ObjectSet | TreeSpec): CountedSet {
+  return 'count' in set ? set : { ...set, count: treeFiles(set) }
 }
 
 /** The most objects of a set that one agent works on. */
@@ -48,7 +52,7 @@ export function secondsOfSets(
 ): number {
   const working = work.sharing === 'coordinator' ? 1 : agents
   let seconds = 0
-  for (const set of countedSets(work)) {
+  for (const set of [...work.objects, ...work.trees].map(counted)) {
     const ops = shareOf(set, work.sharing, agents)
     seconds += slowSeconds({ ops, bytes: movesData ? ops * meanBytes(set) : 0 }, work.concurrency, working)
   }
@@ -57,12 +61,22 @@ export function secondsOfSets(
 
 /** For a number of operations, or for an epoch. Null if the plan doesn't say how many objects an epoch has. */
 export function secondsOfLoad(work: ExecuteWork, agents: number): number | null {
-  const weights = work.ops.reduce((sum, { weight }) => sum + weight, 0)
+  // The empty name stands for the agents that no entry names.
+  const all = ['', ...namedAgents(work)].map((agent) => {
+    const own = mixesOf(work, { agent }).flatMap(({ ops }) => ops)
+    return secondsOfOps(own, work, agents)
+  })
+  return all.every((seconds) => seconds !== null) ? work.warmupMs / 1000 + Math.max(...all) : null
+}
+
+/** `own`: the entries of one agent. */
+function secondsOfOps(own: readonly WorkloadOp[], work: ExecuteWork, agents: number): number | null {
+  const weights = sum(own, ({ weight }) => weight)
   let seconds = 0
-  for (const op of work.ops) {
+  for (const op of own) {
     const effort =
       work.opsMax === null
-        ? effortOfEpoch(op, work, agents)
+        ? effortOfEpoch(op, work, Math.min(agents, op.agents?.length ?? agents))
         : effortOfOps(op, work, (work.opsMax * op.weight) / weights)
     if (effort === null) return null
 
@@ -78,35 +92,13 @@ function highestRate(op: WorkloadOp, { rate, pace }: ExecuteWork, { ops, bytes }
   return opsPerSecondAt(op.rate ?? rate, bytes / Math.max(1, ops))
 }
 
-/** The prepared sets that the path of an operation may match. */
-function setsUnder({ uris }: WorkloadOp, { prepared, trees }: ExecuteWork): CountedSet[] {
-  const starts = uris.map((uri) => uri.replace(/[*?[{].*/s, ''))
-  const overlaps = (base: string): boolean => starts.some((start) => start.startsWith(base) || base.startsWith(start))
-  return countedSets({ objects: prepared, trees }).filter(
-    ({ baseUris, isRepeat }) => !isRepeat && baseUris.some(overlaps),
-  )
-}
-
-/** Null for an operation on whole objects. */
-function blockBytesOf({ op, blockBytes = USUAL_BLOCK_BYTES, rangeBytes }: WorkloadOp): number | null {
-  return op === 'read' || op === 'write' ? blockBytes : rangeBytes
-}
-
-function readsWhole({ op }: WorkloadOp): boolean {
-  return op === 'get' || op === 'copy'
-}
-
 function effortOfOps(op: WorkloadOp, work: ExecuteWork, ops: number): Effort {
-  const ownBytes = op.size === null ? blockBytesOf(op) : meanBytes({ size: op.size })
-  if (ownBytes !== null) return { ops, bytes: ops * ownBytes }
-
-  const sizes = readsWhole(op) ? setsUnder(op, work).map(meanBytes) : []
   // Existing objects have unknown sizes, but their number alone may take days.
-  return { ops, bytes: ops * Math.max(0, ...sizes) }
+  return { ops, bytes: ops * (bytesOfOp(op, work)?.most ?? 0) }
 }
 
 function effortOfEpoch(op: WorkloadOp, work: ExecuteWork, agents: number): Effort | null {
-  const sets = setsUnder(op, work)
+  const sets = setsOfOp(op, work).map(counted)
   let objects = 0
   let bytes = op.device?.bytes ?? 0
   if (sets.length === 0 && bytes === 0) return null
@@ -118,7 +110,7 @@ function effortOfEpoch(op: WorkloadOp, work: ExecuteWork, agents: number): Effor
     bytes += count * meanBytes(set)
   }
 
-  const blockBytes = blockBytesOf(op)
-  if (blockBytes !== null) return { ops: bytes / blockBytes, bytes }
-  return { ops: objects, bytes: readsWhole(op) ? bytes : 0 }
+  const blockBytes = blockOf(op)
+  if (blockBytes > 0) return { ops: bytes / blockBytes, bytes }
+  return { ops: objects, bytes: bytesOfOp(op, work)?.most === 0 ? 0 : bytes }
 }

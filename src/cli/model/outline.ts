@@ -60,8 +60,12 @@ const iterationSchema = z.object({
   isUneven: z.boolean().default(false),
   /** What the agents do, as `paceline validate` says it. */
   description: text.default(''),
+  /** For a turn: the description if all agents worked, by which turns are matched with other stages. Missing if it is the same. */
+  descriptionOfAll: text.optional(),
   /** Groups of agents with other entries, lanes or settings than the rest. Missing if all have the same work. */
   otherWork: z.array(z.array(text)).optional(),
+  /** For limits on each agent: which operations the plan gives to which agents. Missing if no entry names its agents. */
+  onlyOps: z.array(z.object({ agents: z.array(text), ops: z.array(text) })).optional(),
 })
 
 const stageOutlineSchema = z.object({

@@ -4,7 +4,7 @@ import { type BarrierSpec, limitRules, type Wanted } from '../../barrier/mod.ts'
 import { byTenant, cacheNote, type StoreOptions, signedBy, storeNeeds, THREAD_BYTES } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
-import type { IterationOutline, Outline } from '../model/mod.ts'
+import type { IterationOutline, Outline, StageOutline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { memoriesOf } from './memory.ts'
@@ -12,7 +12,8 @@ import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, rejoinNotice, wantedAgents } from './wanted.ts'
-import { otherWorkIn } from './work-groups.ts'
+import { onlyOpsIn, otherWorkIn } from './work-groups.ts'
+import { namesOf, sharesIn, sharesOf } from './work-shares.ts'
 
 export interface StageDescription {
   readonly position: number
@@ -63,7 +64,7 @@ export function describePlan(
   const wanted = wantedAgents(plan, agents)
   const ofAgents = [agentsNotice(plan, agents), rejoinNotice(plan, agents)].filter((text) => text !== null)
   const names = namesOf(wanted)
-  const shares = sharesOf(plan, names)
+  const shares = sharesOf(plan, wanted)
   const runs = plan.outline.stages.flatMap(({ iterations, limit }) =>
     iterations.map((one, at) =>
       limit?.isSearch ? { kind: 'step', number: at + 1, most: iterations.length } : runOf(one, iterations),
@@ -82,7 +83,8 @@ export function describePlan(
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
   const paths = [...new Set(names.flatMap((name) => plan.pathsFor?.(name) ?? []))]
   const effects = effectsOf(plan, shares)
-  const grows = wanted.kind === 'all' && effectsOf(plan, sharesOf(plan, ['#1', '#2'])).join() !== effects.join()
+  const grows =
+    wanted.kind === 'all' && effectsOf(plan, sharesOf(plan, { kind: 'count', count: 2 })).join() !== effects.join()
   if (grows) effects.push('These numbers are for one agent, and grow with more. --agents N shows those of N agents.')
   if (plan.store?.createBucket !== undefined) effects.push('This plan creates missing buckets. They stay.')
   return {
@@ -115,33 +117,17 @@ function memoryNotes(entriesBytes: number, threads: number): string[] {
   ]
 }
 
-/** For each iteration. */
-function sharesOf(plan: Plan, names: readonly string[]): Shares[] {
-  const all = plan.alike(names)
-  return plan.stages.map(({ agents = 0, turn, workFor }) => {
-    if (turn !== undefined) return [{ work: workFor(names.includes(turn) ? turn : (names[0] ?? ''), names), agents: 1 }]
-    const groups = agents === 0 ? all : agents > names.length ? [] : plan.alike(names.slice(0, agents))
-    return groups.map(([name = '', ...others]) => ({ work: workFor(name, names), agents: 1 + others.length }))
-  })
-}
-
 /** The outline, with the targets of these members and what they do in each iteration. */
 export function describedOutline(plan: Plan, agents: readonly { readonly name: string }[]): Outline {
   const members = agents.map(({ name }) => name)
   const groups = plan.alike(members)
-  const describe = (stage: PlanStage | undefined): string => {
-    if (stage === undefined) return ''
-    const shares = groups.map((names) => ({ work: stage.workFor(names[0] ?? '', members), agents: names.length }))
-    return shares[0] === undefined ? '' : kinds[stage.type].describe(shares[0].work, shares)
-  }
   const stages = plan.outline.stages.map((stage) => {
     // Runs and rounds repeat the same work.
     const alike = Map.groupBy(stage.iterations, ({ part, steps, role }) => JSON.stringify([part, steps, role]))
     const iterations = [...alike.values()].flatMap((own) => {
       const first = plan.stages[(own[0]?.sequence ?? 0) - 1]
-      const description = describe(first)
-      const otherWork = first === undefined || stage.metrics.length === 0 ? [] : otherWorkIn(first, members, groups)
-      return own.map((one) => ({ ...one, description, ...(otherWork.length > 0 && { otherWork }) }))
+      const work = first === undefined ? {} : outlineOfWork(plan, stage, first, members)
+      return own.map((one) => ({ ...one, ...work }))
     })
     return { ...stage, iterations: iterations.sort((a, b) => a.sequence - b.sequence) }
   })
@@ -157,6 +143,29 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
     targets: [...new Set(targets)],
     stages,
     ...(mustVerify && { mustVerify }),
+  }
+}
+
+function outlineOfWork(
+  plan: Plan,
+  { metrics, limits = [] }: StageOutline,
+  iteration: PlanStage,
+  members: readonly string[],
+): Pick<IterationOutline, 'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps'> {
+  const { type, turn, workFor } = iteration
+  const describe = (shares: Shares): string =>
+    shares[0] === undefined ? '' : kinds[type].describe(shares[0].work, shares)
+  const ofAll = sharesIn(plan, { workFor }, members)
+  const descriptionOfAll = describe(ofAll)
+  const description = describe(sharesIn(plan, iteration, members)) || descriptionOfAll
+
+  const otherWork = metrics.length === 0 ? [] : otherWorkIn(iteration, members, plan.alike(members))
+  const onlyOps = limits.some(({ isOfEachAgent }) => isOfEachAgent) ? onlyOpsIn(ofAll) : []
+  return {
+    description,
+    ...(turn !== undefined && description !== descriptionOfAll && { descriptionOfAll }),
+    ...(otherWork.length > 0 && { otherWork }),
+    ...(onlyOps.length > 0 && { onlyOps }),
   }
 }
 
@@ -268,12 +277,6 @@ function curvesOf({ stages, outline }: Plan): string[] {
     }
     return `${name}: ${setting} ${values.join(', ')}${ends.length === 0 ? '' : `, until ${ends.join(' or ')}`}`
   })
-}
-
-/** The agents that the plan names, or placeholders for their number; one if it says nothing. */
-function namesOf(wanted: Wanted): readonly string[] {
-  if (wanted.kind === 'names') return wanted.names
-  return Array.from({ length: wanted.kind === 'count' ? wanted.count : 1 }, (_, at) => `#${at + 1}`)
 }
 
 function describeLimits(barrier: BarrierSpec): string {

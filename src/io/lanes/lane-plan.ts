@@ -2,7 +2,7 @@
 
 import os from 'node:os'
 import { CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
-import { leastMeanBytes } from '../shared/objects/amounts.ts'
+import { bytesOfMix } from '../shared/objects/amounts.ts'
 import { isOnRawDevice, placesOf } from '../shared/objects/glob.ts'
 import { putPatternsOf } from '../shared/objects/ownership.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../shared/objects/sizes.ts'
@@ -113,7 +113,12 @@ export function laneGroups(work: LaneWork, context: { readonly agent: string } |
       credentials,
     }
   })
-  return [...tenants, ...apart]
+  return [...tenants, ...apart].map((group) => (canKeepRate(group, work) ? group : { ...group, rate: NO_RATE }))
+}
+
+/** A rate in bytes needs an entry that moves some. Those may all be for other agents. */
+function canKeepRate({ ops, rate }: LaneGroup, work: ExecuteWork): boolean {
+  return rate.throughput === undefined || work.ops.some(({ op }, position) => ops.includes(position) && movesData(op))
 }
 
 const weightOf = (ops: readonly WorkloadOp[]): number => ops.reduce((sum, { weight }) => sum + weight, 0)
@@ -158,10 +163,9 @@ function scheduleOf(
   const common = { arrivals, seed, phase: (agentIndex % working) / working, durationMs: work.durationMs }
   if (opsPerSecond !== null) return newSchedule({ ...common, perSecond: opsPerSecond })
 
-  // The entries that move bytes may all be for other agents.
+  if (throughput === undefined) return undefined
   const mix = ops.flatMap((position) => work.ops[position] ?? [])
-  if (throughput === undefined || !mix.some(({ op }) => movesData(op))) return undefined
-  return newSchedule({ ...common, perSecond: bytesPerSecondOf(throughput), meanBytes: leastMeanBytes(mix, work) })
+  return newSchedule({ ...common, perSecond: bytesPerSecondOf(throughput), meanBytes: bytesOfMix(mix, work, 'least') })
 }
 
 /** Whether any lane of the stage has a fixed rate. */

@@ -1,10 +1,9 @@
 /** Chooses how many JavaScript threads send the requests of a stage. A thread costs memory and time to start, so a load gets only those it can use. Pure. */
 
 import { THREAD_BYTES, THREADS_MAX } from '../shared/limits.ts'
-import { leastMeanBytes, meanBytes, treeFiles } from '../shared/objects/amounts.ts'
-import { movesData } from '../shared/operations.ts'
+import { bytesOfMix, meanBytes, treeFiles } from '../shared/objects/amounts.ts'
 import { opsPerSecondAt } from '../shared/rates.ts'
-import type { ExecuteWork, StageContext, WorkloadOp } from '../shared/types.ts'
+import type { ExecuteWork, StageContext } from '../shared/types.ts'
 import type { LaneWork } from './jobs.ts'
 import { isWorkload, type LaneGroup, laneGroups, mostLanes, needsRequests } from './lane-plan.ts'
 
@@ -21,8 +20,6 @@ const CPU_SECONDS = { request: 100e-6, byte: 1e-9, deleted: 20e-6 }
 const LARGE_BYTES = 256 * 1024
 /** Lanes with smaller ones mostly wait for the server, and cost less if a thread wakes up for several answers at once. */
 const SMALL_LANES_PER_THREAD = 4
-/** Assumed for objects that the plan hasn't prepared. */
-const UNKNOWN_BYTES = 1024 * 1024
 /** At a fixed rate, threads should be busy for at most this share of their time, or latencies would include waiting for them. */
 const PACED_SHARE_MAX = 0.5
 /** A thread is only worth its start for this much CPU time of work. */
@@ -65,10 +62,9 @@ function neededBy(work: LaneWork, context: Agents | null): number {
 
 function neededByGroup(work: ExecuteWork, { ops, lanes, rate }: LaneGroup): number {
   const own = ops.flatMap((position) => work.ops[position] ?? [])
-  const weights = own.reduce((sum, { weight }) => sum + weight, 0)
-  const bytes = own.reduce((sum, op) => sum + (op.weight / weights) * bytesOf(op, work), 0)
+  const bytes = bytesOfMix(own, work, 'most')
   // At a rate in bytes, small objects need most threads.
-  const pacedBytes = rate.throughput === undefined ? bytes : leastMeanBytes(own, work)
+  const pacedBytes = rate.throughput === undefined ? bytes : bytesOfMix(own, work, 'least')
   // The warm-up has no limit of operations.
   const count = work.warmupMs > 0 ? null : work.opsMax
   return Math.min(
@@ -83,11 +79,3 @@ const costOf = (bytes: number): number => CPU_SECONDS.request + bytes * CPU_SECO
 /** The threads that lanes can keep busy if the storage is fast. */
 const filledBy = (lanes: number, bytes: number): number =>
   bytes >= LARGE_BYTES ? lanes : lanes / SMALL_LANES_PER_THREAD
-
-/** What one operation transfers. Gets are assumed to read the largest kind of prepared objects. */
-function bytesOf({ op, size, blockBytes, rangeBytes }: WorkloadOp, { prepared, trees }: ExecuteWork): number {
-  if (!movesData(op)) return 0
-  if (size !== null) return meanBytes({ size })
-  const sizes = [...prepared, ...trees].filter(({ isRepeat }) => !isRepeat).map(meanBytes)
-  return blockBytes ?? rangeBytes ?? (sizes.length === 0 ? UNKNOWN_BYTES : Math.max(...sizes))
-}

@@ -1,7 +1,7 @@
 /** Before it starts, a run says all that it writes and deletes, with the numbers of all agents. */
 
 import { expect, it } from 'vitest'
-import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
+import { describedOutline, describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
 import { planOf } from '../agents.ts'
 
 const PREPARE = 'prepare: { ensure_objects: [{ base_uri: d/, count: 10, size: 1KiB }] }'
@@ -77,4 +77,60 @@ it('says that a replay without a target needs --allow for all writes', () => {
 it('announces no writes for a plan that only reads, or that stores nothing', () => {
   expect(effectsOf(['type: execute, workload: [{ op: get, path: "d/*" }]'])).toBe('')
   expect(effectsOf(['type: prepare', `type: execute, ${MIX}`, 'type: cleanup'], '', 3, 'null://x/')).toBe('')
+})
+
+const PUT = 'op: put, path: new/, size: 1KiB'
+const GET = 'op: get, path: "d/*"'
+
+it.each([
+  [`{ ${GET}, agents: [1] }`, 'The workload runs at 40 ops/s.'],
+  [`{ ${GET}, agents: [db, web] }`, 'The workload runs at 2 agents × 40 = 80 ops/s.'],
+  [`{ ${GET}, agents: [1, 7] }, { ${GET}, weight: 0 }`, 'The workload runs at 40 ops/s.'],
+  [`{ ${GET}, agents: [1] }, { ${GET}, agents: [1, 3] }`, 'The workload runs at 2 agents × 40 = 80 ops/s.'],
+  [`{ ${GET}, io_rate: 5 }, { ${GET}, weight: 0 }`, 'The entry "get" runs at 3 agents × 5 = 15 ops/s.'],
+  [
+    `{ ${GET}, io_rate: 5, agents: [1] }, { ${GET}, io_rate: 7, agents: [2] }`,
+    'The entry "get" (1 of 2) runs at 5 ops/s. The entry "get" (2 of 2) runs at 7 ops/s.',
+  ],
+])('announces the rates of the agents that perform %s', (entries, text) => {
+  expect(effectsOf([`type: execute, io_rate: 40, workload: [${entries}]`])).toBe(text)
+})
+
+const TIMED = 'type: execute, duration: 10s, io_rate: 10'
+const COUNTED = 'type: hybrid, expected_tasks: 100'
+
+it.each([
+  [TIMED, `{ ${PUT} }, { ${GET}, agents: [1] }`, 'about 250 objects (250 KiB) in 10 s'],
+  [`${TIMED}, steps: { agents: [1, 3] }`, `{ ${PUT}, agents: [3] }`, 'about 100 objects (100 KiB) in 20 s'],
+  [TIMED, `{ ${PUT}, versions: 3 }`, 'about 100 objects (300 KiB) in 10 s'],
+  [
+    TIMED,
+    `{ ${PUT}, credentials: [a] }, { ${GET}, credentials: [b], weight: 2 }`,
+    'about 100 objects (100 KiB) in 10 s',
+  ],
+  [COUNTED, `{ ${PUT}, io_rate: 10 }, { ${GET}, io_rate: 90 }`, 'about 30 objects (30.0 KiB) in 100 operations'],
+  [COUNTED, `{ ${PUT}, credentials: [a] }, { ${GET}, credentials: [b] }`, 'up to about 300 objects (300 KiB)'],
+  [`${COUNTED}, warmup_period: 5s`, `{ ${PUT} }`, 'about 300 objects (300 KiB) in 100 operations'],
+  [
+    `${COUNTED}, steps: { agent: [a, b, c] }`,
+    `{ ${PUT}, agents: [1, 2] }`,
+    'about 200 objects (200 KiB) in 100 operations',
+  ],
+])('counts the puts of %s with %s', (stage, entries, amount) => {
+  expect(effectsOf([`${stage}, workload: [${entries}]`], '', 3, 's3://b/')).toContain(`writes ${amount}`)
+})
+
+it('counts the puts of an agent that an entry names, while the number of agents is open', () => {
+  const stage = `${TIMED}, workload: [{ ${GET}, agents: [1] }, { ${PUT}, agents: [2] }]`
+  expect(effectsOf([stage], '', null)).toContain('writes about 100 objects')
+})
+
+it('describes a turn with the rate of one agent, and shares that depend on the agent', () => {
+  const stage = `${TIMED}, steps: { agent: [a] }, workload: [{ ${GET} }, { op: stat, path: "d/*", agents: [1] }]`
+  const { stages } = describedOutline(parsePlan(planOf(X, [stage])), [{ name: 'a' }, { name: 'b' }])
+
+  expect(stages.at(-1)?.iterations[0]).toMatchObject({
+    description: expect.stringMatching(/^get 50%, .* agent, 10 ops.s$/),
+    descriptionOfAll: expect.stringMatching(/^get 50 to 100%, .* 2 agents × 10 = 20 ops.s$/),
+  })
 })

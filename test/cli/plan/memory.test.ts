@@ -47,7 +47,7 @@ it('threads for object storage still count in a later stage on files', () => {
 
 it('the bound on Deno is above the 587 MiB that 16 lanes have needed for large objects over TLS', () => {
   const plan = parsePlan([S3, GETS, 'threads: 1'].join('\n'))
-  const shares = plan.stages.map(({ workFor }) => [{ work: workFor('a'), agents: 1 }])
+  const shares = plan.stages.map(({ workFor }) => [{ work: workFor('a'), agents: 1, names: ['a'] }])
   expect(memoriesOf(plan, shares, true, true).at(-1)?.bytes).toBeGreaterThan(587 * 2 ** 20)
 })
 

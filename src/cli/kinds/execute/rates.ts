@@ -8,14 +8,16 @@ import {
   meanBytes,
   type RateSpec,
   transferOf,
+  type WorkloadOp,
 } from '../../../io/mod.ts'
 import { parseByteRate, parseSize } from '../../language/quantities.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { formatCount } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
 import type { WrittenRepeats } from '../keys.ts'
 import type { Reading, Scene, StageWorks } from '../kind.ts'
-import { agentsIn } from '../work.ts'
+import { type Role, rolesIn } from './roles.ts'
 
 /** `own`: the stage's `io_rate`. */
 export function rateIn({ plan, steps, searched }: Scene, own: RateSpec | undefined): RateSpec {
@@ -74,6 +76,26 @@ export function rateText({ opsPerSecond, throughput }: RateSpec, agents = 1): st
   return agents === 1 ? total : `${agents} agents × ${show(each)} = ${total}`
 }
 
+/** The number of agents that perform one of these entries at a fixed rate. */
+function pacedAgents(roles: readonly Role[], isMeant: (op: WorkloadOp, work: ExecuteWork) => boolean): number {
+  const paced = roles.filter(({ work, mixes }) =>
+    mixes.some(({ ops, rate }) => isFixedRate(rate) && ops.some((op) => isMeant(op, work))),
+  )
+  return sum(paced, ({ names }) => names.length)
+}
+
+export function agentsAtStageRate(roles: readonly Role[]): number {
+  return pacedAgents(roles, ({ rate }) => rate === undefined)
+}
+
+/** `The entry "log"`, or `The entry "get" (2 of 3)` if several have this name and a rate of their own. */
+function entryText(entry: WorkloadOp, { ops }: ExecuteWork): string {
+  const nameOf = ({ op, name = op }: WorkloadOp): string => name
+  const alike = ops.filter((op) => op.rate !== undefined && nameOf(op) === nameOf(entry))
+  const which = alike.length > 1 ? ` (${alike.indexOf(entry) + 1} of ${alike.length})` : ''
+  return `The entry "${nameOf(entry)}"${which}`
+}
+
 interface Announced {
   readonly who: string
   readonly rate: RateSpec
@@ -86,16 +108,18 @@ export function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
     const work = shares[0]?.work
     if (work === undefined) return []
 
-    const agents = agentsIn(shares)
-    return work.ops.map(({ op, name = op, rate, agents: only }) =>
-      rate === undefined
-        ? { who: 'The workload', rate: work.rate, agents }
-        : { who: `The entry "${name}"`, rate, agents: Math.min(agents, only?.length ?? agents) },
-    )
+    const roles = rolesIn(shares)
+    const ofStage = { who: 'The workload', rate: work.rate, agents: agentsAtStageRate(roles) }
+    return work.ops.map((entry, position) => {
+      if (entry.rate === undefined) return ofStage
+
+      const agents = pacedAgents(roles, (op, { ops }) => op === ops[position])
+      return { who: entryText(entry, work), rate: entry.rate, agents }
+    })
   })
 
   const highestFirst = (own: Announced[]): Announced[] => own.sort((a, b) => totalOf(b) - totalOf(a))
-  const fixed = all.filter(({ rate }) => isFixedRate(rate))
+  const fixed = all.filter(({ agents }) => agents > 0)
   return [...Map.groupBy(fixed, ({ who }) => who)].map(([who, own]) => {
     const texts = highestFirst(own).map(({ rate, agents }) => rateText(rate, agents))
     return `${who} runs at ${new Set(texts).size > 1 ? 'up to ' : ''}${texts[0]}.`

@@ -1,19 +1,15 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
 import {
-  byTenant,
   type ExecuteWork,
   isFixedRate,
   isOnRawDevice,
   isPathOfFolders,
   isRemote,
-  leastMeanBytes,
   listSchemes,
   localPath,
-  meanBytes,
   namesFolders,
   OPERATIONS,
-  opsPerSecondAt,
   patternsOf,
   type SkewSpec,
   type WorkloadOp,
@@ -22,12 +18,10 @@ import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
-import { formatBytes, formatCount, formatSeconds, plural } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
+import { formatBytes, formatCount } from '../../shared/format.ts'
 import { cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
 import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import {
-  agentsIn,
   isStored,
   lanesOf,
   lanesText,
@@ -37,7 +31,9 @@ import {
   sizesText,
   workloadOf,
 } from '../work.ts'
-import { checkByteRates, rateIn, ratesText, rateText } from './rates.ts'
+import { createdText, creates } from './created.ts'
+import { agentsAtStageRate, checkByteRates, rateIn, ratesText, rateText } from './rates.ts'
+import { type Role, rolesIn, shareAmong } from './roles.ts'
 import { checkSizes, withSizes } from './sizes.ts'
 
 export const workloadKeys = {
@@ -170,16 +166,17 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
 }
 
 export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): string {
-  const ops = work.ops.map((op) => opText(op, work))
-  const rate = isFixedRate(work.rate) ? `, ${rateText(work.rate, agentsIn(shares))}` : ''
+  const roles = rolesIn(shares)
+  const ops = work.ops.map((op, position) => opText(op, shareText(position, roles)))
+  const paced = agentsAtStageRate(roles)
+  const rate = paced > 0 ? `, ${rateText(work.rate, paced)}` : ''
   return `${ops.join(', ')}, ${lanesText(work)}${rate}`
 }
 
 /** "logs: write 30% of 4 KiB (sequential, on agent-1)". */
-function opText(op: WorkloadOp, work: ExecuteWork): string {
+function opText(op: WorkloadOp, share: string): string {
   const { name, blockBytes, order, agents, rate } = op
   const size = blockBytes === undefined ? op.size : ({ kind: 'fixed', bytes: blockBytes } as const)
-  const share = shareOf(op, work) === 1 ? '' : ` ${Math.round(100 * shareOf(op, work))}%`
   const more = [
     ...(order === undefined ? [] : [order]),
     ...(op.skew === undefined ? [] : [skewText(op.skew)]),
@@ -199,19 +196,26 @@ function skewText(skew: SkewSpec): string {
   return `${percent(skew.share)} on the hot ${percent(skew.hot)}`
 }
 
-/** The ops that share its lanes or its rate on some agent, including itself. */
-function mixOf(op: WorkloadOp, work: ExecuteWork): WorkloadOp[] {
-  // Tenants have their own lanes, but they divide a fixed rate of the stage.
-  const tenant = byTenant(work.ops).find((own) => own.includes(op)) ?? []
-  const ops = isFixedRate(work.rate) ? work.ops : tenant
-  const meets = ({ agents }: WorkloadOp): boolean =>
-    agents === undefined || (op.agents?.some((agent) => agents.includes(agent)) ?? false)
-  return op.rate === undefined ? ops.filter((other) => other.rate === undefined && meets(other)) : [op]
+/** " 30%", or " 30 to 100%" if it depends on the agent. Empty for an entry that always has its lanes and its rate to itself. */
+function shareText(position: number, roles: readonly Role[]): string {
+  const shares = roles.flatMap((role) => shareIn(role, position) ?? [])
+  if (shares.length === 0) return ' 0%'
+  if (shares.every((share) => share === 1)) return ''
+
+  const percents = [Math.min(...shares), Math.max(...shares)].map((share) => Math.round(100 * share))
+  return ` ${[...new Set(percents)].join(' to ')}%`
 }
 
-function shareOf(op: WorkloadOp, work: ExecuteWork): number {
-  const weights = sum(mixOf(op, work), ({ weight }) => weight)
-  return op.weight / Math.max(1, weights)
+/** Null if these agents don't perform the entry. */
+function shareIn({ work, mixes }: Role, position: number): number | null {
+  const op = work.ops[position]
+  const mix = op && mixes.find(({ ops }) => ops.includes(op))
+  if (op === undefined || mix === undefined) return null
+  if (op.rate !== undefined || !isFixedRate(work.rate)) return shareAmong(mix.ops, op)
+
+  // Tenants have their own lanes, but they divide a fixed rate of the stage.
+  const weighted = mixes.flatMap(({ ops }) => ops).filter(({ rate }) => rate === undefined)
+  return shareAmong(weighted, op)
 }
 
 export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
@@ -241,52 +245,4 @@ function overwriteText({ uris: [uri = ''], device }: WorkloadOp): string[] {
   const amount = bytes !== null ? formatBytes(bytes) : 'all'
   const from = offset === 0 && bytes === null ? '' : `, from byte ${formatCount(offset)} on`
   return [`The workload overwrites ${amount} of the raw device ${localPath(uri)}${from}. The data there is lost.`]
-}
-
-function creates({ op, weight }: WorkloadOp): boolean {
-  return weight > 0 && OPERATIONS[op].does === 'create'
-}
-
-/** How much a workload creates, as far as its rate, its time or its number of operations say. */
-function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): string {
-  let [seconds, objects, bytes] = [0, 0, 0]
-  for (const shares of iterations) {
-    for (const [at, { work, agents }] of shares.entries()) {
-      const own = work.durationMs === null ? Number.POSITIVE_INFINITY : (work.durationMs + work.warmupMs) / 1000
-      // `opsMax` doesn't limit the warm-up.
-      const opsMax = work.warmupMs > 0 ? null : work.opsMax
-      // Entries with their own lanes take from the same count: two tenants that only put don't put 20 objects each, but 20 in all.
-      const everywhere = work.ops.filter((op) => creates(op) && op.agents === undefined)
-      const counted =
-        opsMax === null
-          ? null
-          : opsMax /
-            Math.max(
-              1,
-              sum(everywhere, (op) => shareOf(op, work)),
-            )
-      if (at === 0) seconds += own
-      for (const op of work.ops.filter(creates)) {
-        const rate = op.rate ?? work.rate
-        const tenant = byTenant(mixOf(op, work)).find((mix) => mix.includes(op)) ?? []
-        const opsPerSecond = opsPerSecondAt(rate, rate.throughput ? leastMeanBytes(tenant, work) : 0)
-        const most = Math.min(counted ?? Number.POSITIVE_INFINITY, own * opsPerSecond)
-        const performers = Math.min(agentsIn(shares), op.agents?.length ?? Number.POSITIVE_INFINITY)
-        const count = ((agents * performers) / agentsIn(shares)) * most * shareOf(op, work)
-        objects += count
-        bytes += op.size === null ? 0 : count * meanBytes({ size: op.size })
-      }
-    }
-  }
-  const limit = iterations.flat()[0]?.work.opsMax ?? null
-  const ends = [
-    ...(Number.isFinite(seconds)
-      ? [`${mayEndEarly ? 'at most ' : ''}${formatSeconds(seconds).replace(/\.0+ /, ' ')}`]
-      : []),
-    ...(limit === null ? [] : [`${plural(limit * iterations.length, 'operation')} per agent`]),
-  ].join(' or ')
-  if (!Number.isFinite(objects)) return `as much as it can in ${ends}`
-  const areFolders = iterations.flat().every(({ work }) => work.ops.filter(creates).every(({ op }) => op === 'mkdir'))
-  const amount = `${plural(Math.round(objects), areFolders ? 'folder' : 'object')}${bytes === 0 ? '' : ` (${formatBytes(Math.round(bytes))})`}`
-  return `${mayEndEarly || (limit !== null && Number.isFinite(seconds)) ? 'up to ' : ''}about ${amount} in ${ends}`
 }

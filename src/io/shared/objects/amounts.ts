@@ -1,6 +1,6 @@
 /** How much data a plan creates and reads. Pure. */
 
-import { transferOf } from '../operations.ts'
+import { movesData, OPERATIONS, transferOf } from '../operations.ts'
 import { type AgentCause, causeOf, describeAgentCause } from '../results/causes.ts'
 import { supports } from '../schemes.ts'
 import type { ExecuteWork, ObjectSet, StageWork, TreeSpec, WorkloadOp } from '../types.ts'
@@ -31,23 +31,43 @@ export function mayMatch(op: WorkloadOp, set: ObjectSet | TreeSpec): boolean {
   return collection !== undefined && matchesAny(collection, pathsOf(op)) !== false
 }
 
+/** The prepared sets from which an op may choose its objects. */
+export function setsOfOp(op: WorkloadOp, { prepared, trees }: ExecuteWork): (ObjectSet | TreeSpec)[] {
+  return [...prepared, ...trees].filter((set) => set.isRepeat !== true && mayMatch(op, set))
+}
+
+const DEFAULT_BLOCK_BYTES = 4096
+
+/** The bytes of an op's block or range; 0 if it works on whole objects. */
+export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: WorkloadOp): number {
+  return OPERATIONS[op].isOnBlocks ? blockBytes : op === 'get' ? (rangeBytes ?? 0) : 0
+}
+
+/**
+ * The bytes that one operation reads, writes or copies on average, in the sets with its smallest and its largest objects. Null for whole
+ * objects that the plan hasn't prepared.
+ */
+export function bytesOfOp(op: WorkloadOp, work: ExecuteWork): { least: number; most: number } | null {
+  const exactly = (bytes: number) => ({ least: bytes, most: bytes })
+  if (!movesData(op.op) && op.op !== 'copy') return exactly(0)
+  if (op.size !== null) return exactly(meanBytes({ size: op.size }))
+
+  const block = blockOf(op)
+  const sizes = setsOfOp(op, work).map(meanBytes)
+  if (sizes.length === 0) return block > 0 ? exactly(block) : null
+
+  const moved = block > 0 ? sizes.map((size) => Math.min(size, block)) : sizes
+  return { least: Math.min(...moved), most: Math.max(...moved) }
+}
+
 /** Assumed for objects that the plan hasn't prepared. */
-const SMALL_BYTES = 4096
+const UNKNOWN_BYTES = { least: 4096, most: 1024 * 1024 }
 
-/** A low estimate of what one operation of a mix moves. With 3 stats for each put of 1 MiB, that is 256 KiB. */
-export function leastMeanBytes(mix: readonly WorkloadOp[], { prepared, trees }: ExecuteWork): number {
-  const bytesOf = (op: WorkloadOp): number => {
-    if (transferOf(op.op) === undefined) return 0
-    if (op.size !== null) return meanBytes({ size: op.size })
-
-    const sizes = [...prepared, ...trees].filter((set) => set.isRepeat !== true && mayMatch(op, set)).map(meanBytes)
-    const block = op.blockBytes ?? op.rangeBytes
-    if (block !== null) sizes.push(block)
-    return sizes.length === 0 ? SMALL_BYTES : Math.min(...sizes)
-  }
-
+/** A low or high estimate of what one operation of a mix transfers. With 3 stats for each put of 1 MiB, that is 256 KiB. */
+export function bytesOfMix(mix: readonly WorkloadOp[], work: ExecuteWork, bound: 'least' | 'most'): number {
   const weights = mix.reduce((sum, { weight }) => sum + weight, 0)
-  return mix.reduce((sum, op) => sum + (op.weight / weights) * bytesOf(op), 0)
+  const moving = mix.filter(({ op }) => movesData(op))
+  return moving.reduce((sum, op) => sum + (op.weight / weights) * (bytesOfOp(op, work) ?? UNKNOWN_BYTES)[bound], 0)
 }
 
 /** Null unless a workload reads so little data that it may come from the memory of the host. */

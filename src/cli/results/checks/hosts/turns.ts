@@ -89,7 +89,7 @@ export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stage
 
 /** Runs and turns repeat a load, and each step of a curve is another one. `ran`: the iterations of its stage. */
 function loadOf(iteration: IterationOutline, planned: StageOutline, ran: readonly IterationOutline[]): string {
-  const { part, steps, repeat, sequence, description } = iteration
+  const { part, steps, repeat, sequence, description, descriptionOfAll = description } = iteration
   const settings = steps.filter(({ isTurn }) => !isTurn)
 
   if (planned.steady !== null && repeat?.word === 'round') {
@@ -99,7 +99,7 @@ function loadOf(iteration: IterationOutline, planned: StageOutline, ran: readonl
     return JSON.stringify([part, settings, isEarly])
   }
 
-  return JSON.stringify([planned.sameWorkloadAs ?? part, settings, description])
+  return JSON.stringify([planned.sameWorkloadAs ?? part, settings, descriptionOfAll])
 }
 
 export function turnOf(stage: StageSummary, planned?: IterationOutline, stageName = ''): Turn {
