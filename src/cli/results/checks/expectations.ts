@@ -13,6 +13,7 @@ import {
   causeOf,
   describeLimit,
   describeReached,
+  type IterationOutline,
   type LimitCause,
   type LimitValues,
   type MetricExpectation,
@@ -23,16 +24,21 @@ import {
   stepValues,
   valuesOfLimit,
 } from '../../model/mod.ts'
+import type { Iteration } from '../figures/points.ts'
 import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
 import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './unseen-limits.ts'
+import { missedTurn } from './workers.ts'
 
 /** A point that the answer is made from. */
 export interface Chosen extends Measurements, Pick<AnswerPoint, 'part' | 'isWhole'> {}
 
 /** What the chosen points don't say about their stage. */
 export interface Gaps extends MissingWork {
+  readonly planned: readonly IterationOutline[]
+  /** The iterations that have results, also those that were left out. */
+  readonly iterations: readonly Iteration[]
   /** No step of the curve was within its limit. */
   readonly isUnanswered?: boolean
   /** All steps with `agents` that the plan has. */
@@ -67,8 +73,12 @@ export function appliesToEachStep({ metric, side }: MetricExpectation): boolean 
 }
 
 /** For a step of a curve by itself. Iterations that never ran and agents that failed are causes of its whole stage already. */
-export function judgeLimitAtStep(expectation: MetricExpectation, step: Chosen): Cause[] {
-  const gaps: Gaps = { lacking: [], excusedIn: ({ members }) => members }
+export function judgeLimitAtStep(
+  expectation: MetricExpectation,
+  step: Chosen,
+  planned: readonly IterationOutline[],
+): Cause[] {
+  const gaps: Gaps = { planned, iterations: [], lacking: [], excusedIn: ({ members }) => members }
   return judgeLimit(expectation, [step], gaps).map(({ cause }) => cause)
 }
 
@@ -81,10 +91,11 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
   // An audit that loses an agent says nothing about the pauses of its load. But a part that no agent finished may have had the metric.
   const parts = new Set(concerned.map(({ part }) => part))
   const needed = chosen.filter((point) => parts.has(point.part) || !wasFinishedByAny(point))
-  const unfinished = unfinishedCause(iterationsOf(needed), gaps)
+  const missed = expectation.isOfEachAgent ? missedTurn(expectation.op, gaps.iterations, concerned) : undefined
+  const unfinished = unfinishedCause(iterationsOf(needed), gaps) ?? missed
 
   return concerned.map((point) => {
-    const evidence = evidenceWithGaps(expectation, point, unfinished)
+    const evidence = evidenceWithGaps(expectation, point, gaps, unfinished)
     // Several parts may have the same metrics, so each result names its part.
     const part = evidence.worstIn ?? (parts.size > 1 ? point.part : undefined)
 
@@ -114,8 +125,13 @@ function iterationsOf(points: readonly Chosen[]): StageSummary[] {
 }
 
 /** The value of a point, with the most specific cause that leaves its limit unchecked. */
-function evidenceWithGaps(expectation: MetricExpectation, point: Chosen, unfinished: LimitCause | undefined): Evidence {
-  const evidence = evidenceFor(expectation, point)
+function evidenceWithGaps(
+  expectation: MetricExpectation,
+  point: Chosen,
+  { planned }: Gaps,
+  unfinished: LimitCause | undefined,
+): Evidence {
+  const evidence = evidenceFor(expectation, point, planned)
 
   const gain = unseenGain(expectation, evidence.value, point.results)
   if (gain !== undefined) return { ...evidence, isLowerBound: true, uncheckedBy: gain }

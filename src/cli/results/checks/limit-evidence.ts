@@ -4,6 +4,7 @@ import { countsInTotals, timedIn } from '../../../io/mod.ts'
 import {
   type AnswerPoint,
   type Figures,
+  type IterationOutline,
   type LimitCause,
   type MetricExpectation,
   metricOf,
@@ -15,6 +16,7 @@ import { medianOf, sum } from '../../shared/numbers.ts'
 import { agentsOfStep } from '../figures/curves.ts'
 import { withReplaced } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
+import { agentsAt, isIdleByPlan } from './workers.ts'
 
 /** What a stage has measured with one set of settings. */
 export interface Measurements extends Pick<AnswerPoint, 'metrics' | 'steps'> {
@@ -24,13 +26,22 @@ export interface Measurements extends Pick<AnswerPoint, 'metrics' | 'steps'> {
   readonly all: readonly StageSummary[]
 }
 
-export function evidenceFor(expectation: MetricExpectation, point: Measurements): Evidence {
-  return unlessRounded(measuredFor(expectation, point), expectation, point.results)
+/** `planned`: the iterations of the point's stage. */
+export function evidenceFor(
+  expectation: MetricExpectation,
+  point: Measurements,
+  planned: readonly IterationOutline[],
+): Evidence {
+  return unlessRounded(measuredFor(expectation, point, planned), expectation, point.results)
 }
 
-function measuredFor(expectation: MetricExpectation, point: Measurements): Evidence {
+function measuredFor(
+  expectation: MetricExpectation,
+  point: Measurements,
+  planned: readonly IterationOutline[],
+): Evidence {
   if (expectation.entry !== undefined) return ofEntry(expectation, expectation.entry, point)
-  if (expectation.isOfEachAgent) return ofWorstAgent(expectation, point)
+  if (expectation.isOfEachAgent) return ofWorstAgent(expectation, point, planned)
 
   const countsFaults = metricOf(expectation.metric)?.atLeast !== undefined
   if (countsFaults) return ofFaults(expectation, point.all)
@@ -118,13 +129,17 @@ function ofEntry(expectation: MetricExpectation, entry: string, { results, steps
 }
 
 /** An agent without figures may have been the worst, even if its loss was planned. */
-function ofWorstAgent(expectation: MetricExpectation, { results, steps }: Measurements): Evidence {
-  const planned = results.flatMap(({ members, absent }) => [...members, ...absent].slice(0, agentsOfStep(steps)))
-  const agents = [...new Set(planned)]
+function ofWorstAgent(
+  expectation: MetricExpectation,
+  { results, steps }: Measurements,
+  planned: readonly IterationOutline[],
+): Evidence {
+  const agents = [...new Set(results.flatMap((run) => agentsAt(steps, run)))]
   const lost = agents.filter((name) => results.some((run) => !hasFigures(run, name)))
 
   const ofAgents = agents
     .filter((name) => !lost.includes(name))
+    .filter((name) => !results.every((run) => isIdleByPlan(name, expectation.op, run, planned)))
     .map((name) => ({
       ...ofRuns(expectation, name, results, 'agents'),
       worstAgent: agents.length > 1 ? name : undefined,

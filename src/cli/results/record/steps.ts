@@ -48,5 +48,5 @@ export function mustMeet(step: MeasuredPoint, limit: MetricExpectation): boolean
 }
 
 export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {
-  return checksFrom(stage.name, judgeLimitAtStep(limit, step))[0]
+  return checksFrom(stage.name, judgeLimitAtStep(limit, step, stage.iterations))[0]
 }

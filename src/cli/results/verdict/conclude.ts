@@ -112,7 +112,14 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   // 2. Compare the answer with the limits of the plan.
   const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0)
   const isUnanswered = limited.some((cause) => resultOf(cause) === 'broken')
-  const gaps = { lacking, excusedIn, isUnanswered, scaled: scaledIn(stage, points) }
+  const gaps = {
+    planned: stage.iterations,
+    iterations,
+    lacking,
+    excusedIn,
+    isUnanswered,
+    scaled: scaledIn(stage, points),
+  }
   const expected = run.isRecorded ? recordedCauses(stage.expect, results) : judgeInto(results, stage, points, gaps)
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.

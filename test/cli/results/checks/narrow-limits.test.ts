@@ -34,6 +34,46 @@ it('a lost agent leaves a limit on each agent unchecked', () => {
   expect(check).toMatchObject({ result: 'unchecked', causes: [{ code: 'LIMIT_LACKS_AGENTS' }] })
 })
 
+const EACH = 'expect: { each_agent: { p99_below: 5ms } }'
+const ONLY_A = 'workload: [{ op: get, path: x, agents: [1] }]'
+const skipped: Work = { seconds: 0, skipped: "b isn't in the run" }
+
+it.each([
+  ['is quick', '', [idle, gets(10)], 'held'],
+  ['is slow', '', [idle, gets(10, 20)], 'broken'],
+  ['does nothing', '', idle, 'unchecked'],
+  ['does nothing, while the other one works', '', [gets(10), idle], 'unchecked'],
+  ['is left out', '', skipped, 'unchecked'],
+  ['has no entry', ONLY_A, idle, 'held'],
+])('in turns, the second agent %s', (_, keys, second, result) => {
+  const check = checkOf(`steps: { agent: [a, b] }, ${EACH}, ${keys}`, [[gets(10), idle], second], { agents })
+  expect(check?.result).toBe(result)
+})
+
+it.each([
+  [[idle, gets(10)], 'held'],
+  [[idle, gets(10, 20)], 'broken'],
+  [skipped, 'held'],
+  [idle, 'unchecked'],
+])('turns whose agents are chosen during the run judge the one that worked (%#)', (second, result) => {
+  expect(checkOf(`steps: { agent: suspects }, ${EACH}`, [[gets(10), idle], second], { agents })?.result).toBe(result)
+})
+
+const ROLES = 'workload: [{ op: get, path: x, agents: [a] }, { op: stat, path: x, agents: [b] }]'
+const stats: Work = { seconds: 1, result: { stats: [statsOf('stat', [MS])] } }
+
+it.each([
+  [`${ONLY_A}, ${EACH}`, [gets(10), idle], 'held'],
+  [`${ONLY_A}, ${EACH}`, [idle, gets(10)], 'unchecked'],
+  [`${ONLY_A}, ${EACH}`, [gets(10), gets(10, 20)], 'broken'],
+  [`${ROLES}, ${EACH}`, [gets(10), idle], 'unchecked'],
+  [`${ROLES}, expect: { each_agent: { get: { p99_below: 5ms } } }`, [gets(10), stats], 'held'],
+  [`steps: { agents: [1] }, ${EACH}`, [gets(10), idle], 'held'],
+  [`steps: { agents: [2] }, ${EACH}`, [gets(10), idle], 'unchecked'],
+])('only the plan excuses an idle agent: %s (%#)', (keys, works, result) => {
+  expect(checkOf(keys, [works], { agents })?.result).toBe(result)
+})
+
 const workload = `workload: [${['log', 'data', 'rare'].map((name) => `{ name: ${name}, op: get, path: x }`)}]`
 
 it.each([

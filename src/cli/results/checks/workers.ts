@@ -1,0 +1,64 @@
+/** Says which agents a limit on each agent is about. Only the plan excuses an agent that did nothing. Pure. */
+
+import { type IterationOutline, type LimitCause, type StageSummary, turnsIn } from '../../model/mod.ts'
+import { agentsOfStep } from '../figures/curves.ts'
+import type { Iteration } from '../figures/points.ts'
+
+type Steps = IterationOutline['steps']
+
+/** The turns of `agent: sample` and `agent: suspects`, whose agents are chosen during the run. */
+const CHOSEN_TURN = /^(typical|suspect)\d+$/
+
+function turnIn(steps: Steps): string | undefined {
+  return steps.find(({ setting }) => setting === 'agent')?.value
+}
+
+/** The agents that a step is for, also those that the run has lost. */
+export function agentsAt(steps: Steps, { members, absent, agents }: StageSummary): string[] {
+  const turn = turnIn(steps)
+  if (turn === undefined) return [...members, ...absent].slice(0, agentsOfStep(steps))
+  if (!CHOSEN_TURN.test(turn)) return [turn]
+
+  return agents.filter(({ ops }) => ops.length > 0).map(({ name }) => name)
+}
+
+/** Whether no entry gives an agent this operation. `op` null: any operation. */
+export function isIdleByPlan(
+  name: string,
+  op: string | null,
+  run: StageSummary,
+  planned: readonly IterationOutline[],
+): boolean {
+  const { onlyOps = [] } = planned.find(({ sequence }) => sequence === run.sequence) ?? {}
+  const role = onlyOps.find(({ agents }) => agents.includes(name))
+  // After a loss, the numbers in `agents: [1]` may mean other agents than at the start.
+  if (role === undefined || run.absent.length > 0) return false
+
+  const performed = run.agents.find((row) => row.name === name)?.ops.map((figures) => figures.op) ?? []
+  return ![...role.ops, ...performed].some((one) => op === null || one === op)
+}
+
+/** For the first turn that was left out, or has no value although its agent had work. `judged`: the points that have values. */
+export function missedTurn(
+  op: string | null,
+  iterations: readonly Iteration[],
+  judged: readonly { readonly steps: Steps }[],
+): LimitCause | undefined {
+  const keyOf = (steps: Steps): string => JSON.stringify(turnsIn(steps))
+  const withValues = new Set(judged.map(({ steps }) => keyOf(steps)))
+
+  for (const { steps, result } of iterations) {
+    const turn = turnIn(steps)
+    if (turn === undefined) continue
+
+    const hasValue = withValues.has(keyOf(steps))
+    let isMissed = !hasValue && !isIdleByPlan(turn, op, result, iterations)
+    if (result.skipped !== '') {
+      // There may be fewer suspects than turns. After a loss, the turn may have been that of the lost agent.
+      if (CHOSEN_TURN.test(turn)) isMissed = result.absent.length > 0
+      else isMissed ||= result.absent.includes(turn)
+    }
+    if (isMissed) return { code: 'LIMIT_IDLE', values: { idle: turn, iteration: result.name } }
+  }
+  return undefined
+}
