@@ -1,4 +1,4 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N]: plays generated plans through real nodes. */
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'
@@ -8,6 +8,7 @@ import { play } from './nodes/play.ts'
 import { useProfiles } from './nodes/profiles.ts'
 import type { Finding } from './oracle/evidence.ts'
 import { judge } from './oracle/judge.ts'
+import { playPure } from './pure/play.ts'
 import { shrink } from './shrink.ts'
 
 const LINE_CHARS_MAX = 300
@@ -19,6 +20,7 @@ const { values: flags } = parseArgs({
     count: { type: 'string', default: '60' },
     // A run mostly waits: for its election, and for each common start.
     jobs: { type: 'string', default: '4' },
+    pure: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
   },
 })
@@ -31,7 +33,7 @@ function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs'): number {
 
 async function examine(given: Case): Promise<{ first: Finding | undefined; details: string }> {
   try {
-    const evidence = await play(given)
+    const evidence = await (flags.pure ? playPure(given) : play(given))
     const findings = judge(given, evidence)
     const run = 'problems' in evidence ? 'validate has refused the plan' : describeRun(evidence)
     return { first: findings[0], details: [describeCase(given), run, ...findings.map(describeFinding), ''].join('\n') }
