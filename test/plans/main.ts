@@ -23,6 +23,10 @@ const { values: flags } = parseArgs({
   },
 })
 
+function print(text: string): void {
+  process.stdout.write(`${text}\n`)
+}
+
 function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs'): number {
   const number = Number(flags[flag])
   if (!Number.isSafeInteger(number) || number < 1) throw new Error(`--${flag} must be a whole number above 0`)
@@ -45,10 +49,10 @@ async function examine(given: Case): Promise<{ first: Finding | undefined; detai
 async function playSeed(seed: number): Promise<string | undefined> {
   const given = generate(seed)
   const { first, details } = await examine(given)
-  if (flags.seed !== undefined) console.log(details)
+  if (flags.seed !== undefined) print(details)
   if (first === undefined) return undefined
 
-  console.log(`seed ${seed} (${given.site}): ${describeFinding(first)}`.slice(0, LINE_CHARS_MAX))
+  print(`seed ${seed} (${given.site}): ${describeFinding(first)}`.slice(0, LINE_CHARS_MAX))
   if (flags.shrink) {
     let smallest = details
     await shrink(given, async (smaller) => {
@@ -57,7 +61,7 @@ async function playSeed(seed: number): Promise<string | undefined> {
       if (isSame) smallest = found.details
       return isSame
     })
-    console.log(`\n# shrunk\n${smallest}`)
+    print(`\n# shrunk\n${smallest}`)
   }
   return first.kind
 }
@@ -80,9 +84,9 @@ async function playWaiting(): Promise<void> {
 const restore = useProfiles()
 await Promise.all(Array.from({ length: jobs }, playWaiting)).finally(restore)
 
-console.log(`\n${wrong.length} of ${seeds.length} seeds are wrong, in ${Math.round(process.uptime())} s`)
+print(`\n${wrong.length} of ${seeds.length} seeds are wrong, in ${Math.round(process.uptime())} s`)
 wrong.sort((a, b) => a.seed - b.seed)
 for (const [kind, found] of Map.groupBy(wrong, (one) => one.kind)) {
-  console.log(`${String(found.length).padStart(4)}  ${kind}: ${found.map(({ seed }) => seed).join(' ')}`)
+  print(`${String(found.length).padStart(4)}  ${kind}: ${found.map(({ seed }) => seed).join(' ')}`)
 }
 process.exitCode = wrong.length === 0 ? 0 : 1
