@@ -81,9 +81,8 @@ function* faultsOf(
     }
 
     // Whether a rule ends the steps in time depends on the storage.
-    for (const fault of loads === undefined || mayBeLeftOut
-      ? []
-      : entryFaults(inventory, loads, crew, { entries, mayHaveAnything })) {
+    const isChecked = loads !== undefined && !mayBeLeftOut
+    for (const fault of isChecked ? entryFaults(inventory, loads, crew, { entries, mayHaveAnything }) : []) {
       const { op, pattern } = loads?.ops[fault.position] ?? {}
       const list = placeOfKey('workload', stage, source)
       // Entries that the storage lacks are left out, so positions may differ.
@@ -95,6 +94,7 @@ function* faultsOf(
     const all = during.length === 0 ? effects : ({ ...effects, isUnknown: true } as const)
     const outcome = idealOutcome(all, crew)
     inventory = after(inventory, all, mayBeLeftOut ? { ...outcome, receipts: new Map() } : outcome)
+    if (all.cleans !== undefined) mayHaveAnything = false
     mayHaveAnything ||= all.isUnknown === true || loads?.replay != null
   }
 }

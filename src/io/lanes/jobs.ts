@@ -61,6 +61,8 @@ export interface Leftovers {
   readonly all: Selection
   readonly there: Selection
   readonly unsure: Selection
+  /** What it has made before a later prepare gave those objects to other agents. Null if no agent has any. */
+  readonly copies: Selection | null
 }
 
 /** Where an op takes its objects from. The inventory decides this for all lanes. */

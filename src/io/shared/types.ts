@@ -231,7 +231,7 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly concurrency: number
   /** Null for a hybrid stage that ends after `opsMax`. */
   readonly durationMs: number | null
-  /** A hybrid stage ends after this many operations of this agent. Null: no limit. */
+  /** A hybrid stage ends after this many operations of this agent, without those of the warm-up. Null: no limit. */
   readonly opsMax: number | null
   readonly warmupMs: number
   readonly rate: RateSpec

@@ -266,7 +266,7 @@ describe('several agents', () => {
     const ran = await runStage(engine, work, after)
     expect(countOf(ran, 'get').count + countOf(ran, 'delete').count).toBe(20)
     expect(ran).toMatchObject({ status: 'ok', errorSamples: [] })
-    expect(ran.warnings).toContain("c did not finish its share of the prepared objects, so they aren't used")
+    expect(ran.warnings).toContain('c did not finish its share of the prepared objects, so some may be missing')
   })
 
   it('do not fail a strict cleanup because of objects that lost or failed agents had not created', async () => {

@@ -27,6 +27,7 @@ import { has, numberAt } from '../../../src/io/shared/objects/selection.ts'
 import { creationShares, type Share } from '../../../src/io/shared/objects/shares.ts'
 import { Random } from '../../../src/io/shared/random.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
+import { MKDIR_FOLDER } from '../case.ts'
 import { belowTarget } from '../names.ts'
 import type { Client } from './client.ts'
 
@@ -71,20 +72,23 @@ export function armCleanup(work: CleanupWork, { client, context, inventory }: Se
   const { sections } = preparedShareOf(work, { context, leftovers })
 
   const prepared = collectionsIn(work, context).flatMap((collection, at) => {
-    const { there, unsure } = leftovers[at] as Leftovers
+    const { there, unsure, copies } = leftovers[at] as Leftovers
     return (sections[at] ?? [])
       .flatMap(({ shares }) => shares.flatMap(numbersIn))
       .flatMap((number) => {
         const uri = collection.bases[collection.baseOf(number)] + collection.pathOf(number)
-        return has(there, number) || (has(unsure, number) && client.find(uri) !== undefined) ? uri : []
+        const isCopy = copies !== null && has(copies, number)
+        const isListed = (isCopy || has(unsure, number)) && client.find(uri) !== undefined
+        return has(there, number) || isListed ? { uri, isCounted: !(isCopy && uri.startsWith('s3')) } : []
       })
   })
 
   return () => {
-    for (const uri of prepared) client.perform('delete', uri)
+    for (const { uri, isCounted } of prepared) client.perform('delete', uri, {}, isCounted)
     for (const { puts, ranges } of new PutShare(work, context).places) {
+      const op = belowTarget(puts.folder) === MKDIR_FOLDER ? 'rmdir' : 'delete'
       for (const { name } of client.list(puts.folder)) {
-        for (const _ of ranges.filter(({ hasObject }) => hasObject(name))) client.perform('delete', puts.folder + name)
+        for (const _ of ranges.filter(({ hasObject }) => hasObject(name))) client.perform(op, puts.folder + name)
       }
     }
     return NOTHING_DONE

@@ -30,6 +30,8 @@ export class StepSets {
   readonly #written: ReadonlyMap<PrepareTemplate, readonly OneSet[]>
   /** For each stage with steps over the size: the sets that it reads, and in which of its steps. */
   readonly #read = new Map<Stage, ReadonlyMap<OneSet, readonly string[]>>()
+  /** For the same stages: the prepares that come after them. */
+  readonly #later = new Map<Stage, readonly PrepareTemplate[]>()
   /** Only for the prepares that such a stage reads. */
   readonly #created = new Map<PrepareTemplate, readonly Created[]>()
 
@@ -44,6 +46,7 @@ export class StepSets {
       if (sizesOf(stage).length === 0) continue
       const earlier = prepares.filter((prepare) => stages.findIndex((one) => one.prepares === prepare) < at)
       this.#read.set(stage, this.#setsReadBy(stage, earlier, source))
+      this.#later.set(stage, prepares.slice(earlier.length))
     }
 
     for (const [prepare, sets] of this.#written) {
@@ -62,6 +65,10 @@ export class StepSets {
 
   /** The same list for one step of a stage. Sets that its operations must not choose from are marked as repeats. */
   seenIn(prepare: PrepareTemplate, stage: Stage, step: string | undefined): PrepareTemplate[] {
+    // Its sets may equal earlier ones, which the steps replace.
+    if (this.#later.get(stage)?.includes(prepare))
+      return this.createdBy(prepare).map((set) => changed(set, { isRepeat: true }))
+
     const seen = this.#created.get(prepare)?.map(({ written, size, set }) => {
       const sizes = this.#read.get(stage)?.get(written)
       const isUsed = sizes === undefined ? size === null : size === step && sizes.includes(size)

@@ -1,6 +1,6 @@
 /** Decides which prepared objects each entry of a workload may use, on all agents together. Pure. With many objects it takes a while. */
 
-import { blockOf } from '../../lanes/load/workload-load.ts'
+import { blockOf } from '../../shared/objects/amounts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { pathsOf } from '../../shared/objects/glob.ts'
 import { matchCollection } from '../../shared/objects/matching.ts'
@@ -17,7 +17,15 @@ import { OPERATIONS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
-import { areNear, foldersOfOp, foldersOfSet, haveOnePlace, performersAmong, sharersIn } from './places.ts'
+import {
+  areNear,
+  foldersOfOp,
+  foldersOfSet,
+  haveOnePlace,
+  performersAmong,
+  sharersIn,
+  throughEndpointOf,
+} from './places.ts'
 
 /** How one entry uses one lot. */
 export interface Choice {
@@ -57,7 +65,8 @@ export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): 
 
   const wishes = work.ops.map((op) => {
     const folders = foldersOfOp(op)
-    const matching = visible.flatMap(({ lot, set }): Wish[] => {
+    const matching = visible.flatMap(({ lot, set: prepared }): Wish[] => {
+      const set = throughEndpointOf(op, prepared, work)
       if (!canUse(op, set) || !areNear(folders, foldersOfSet({ ...set, subfolder: '' }))) return []
 
       const matches = matchesOf(op, set)

@@ -63,7 +63,7 @@ export interface EntryFault {
 export interface Hindsight {
   /** The entries of all its stages. */
   readonly entries: readonly WorkloadOp[]
-  /** An earlier stage may have created any object. */
+  /** A stage since the last cleanup may have created any object. */
   readonly mayHaveAnything: boolean
 }
 

@@ -19,6 +19,8 @@ export interface Lot {
   /** Agents that didn't finish writing them, so a file may be too short. */
   readonly unfinished: readonly string[]
   readonly makers: Makers
+  /** Those of earlier prepares that dealt them otherwise. If each host has its own storage, they still have their copies. */
+  readonly formerMakers: readonly Makers[]
   /** The contents that they may have. Writes of blocks use the first. */
   readonly forms: readonly DataSpec[]
   /** Sizes that they may have instead of those of the set. */

@@ -29,9 +29,12 @@ export function leftoversOf(
     const isShared = isOneStorage(set, all, agents, inventory, work)
     const shares = isShared ? all : all.map((lot) => ({ ...lot, numbers: shareOfLot(lot, crew.agent, agents) }))
 
+    const copies = isShared ? null : copiesOf(all, crew.agent)
+
     return {
       isShared,
-      all: numbersOf(shares),
+      all: union(numbersOf(shares), copies ?? NO_NUMBERS),
+      copies: copies && without(copies, numbersOf(shares.filter((lot) => !isGone(lot) || lot.mayRemain))),
       there: numbersOf(shares.filter(({ state }) => state === 'there')),
       unsure: numbersOf(shares.filter((lot) => (isGone(lot) ? lot.mayRemain : lot.state === 'unsure'))),
     }
@@ -43,6 +46,11 @@ export function leftoversOf(
 }
 
 const numbersOf = (lots: readonly Lot[]): Selection => lots.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
+
+function copiesOf(lots: readonly Lot[], agent: string): Selection | null {
+  const made = lots.flatMap((lot) => lot.formerMakers.map((makers) => madeBy(agent, { ...lot, makers })))
+  return made.length === 0 ? null : made.reduce(union)
+}
 
 /** A lot goes to a set with its own endpoints if there is one, because they may lead to different storage. */
 function lotsBySet(lots: readonly Lot[], sets: readonly PreparedSet[]): Map<PreparedSet, Lot[]> {

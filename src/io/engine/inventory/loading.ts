@@ -1,8 +1,8 @@
 /** What a workload does to the inventory. Pure. */
 
-import { blockOf } from '../../lanes/load/workload-load.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
+import { blockOf } from '../../shared/objects/amounts.ts'
 import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import type { Selection } from '../../shared/objects/selection.ts'
@@ -77,7 +77,7 @@ function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
   return renamed.map(({ lot, numbers }) => ({ lot, numbers, to: toUnsure }))
 }
 
-/** Unsure objects stay unsure: only the agent that has listed them knows which ones it has taken. */
+/** Only the agent that has listed unsure objects knows which ones it has taken. They stay unsure, unless an ideal epoch takes all. */
 function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Change> {
   const { receipts } = outcome
   const left = new Map([...receipts].map(([agent, { taken }]) => [agent, taken?.[position]]))
@@ -85,6 +85,10 @@ function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Ch
 
   for (const deal of dealsOf(op, choices, work)) {
     const { lot, performers } = deal
+    if (performers.every((agent) => isSure(agent) && left.get(agent) === Number.POSITIVE_INFINITY)) {
+      yield { lot, numbers: deal.numbers, to: toDeleted }
+      continue
+    }
     if (lot.state !== 'there') continue
 
     const counts = countsOf(deal)
@@ -95,22 +99,10 @@ function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Ch
       return { count, isSure: isSure(agent) }
     })
 
-    yield {
-      lot,
-      numbers: firstOf(
-        deal,
-        taken.map(({ count, isSure }) => (isSure ? count : 0)),
-      ),
-      to: toDeleted,
-    }
-    yield {
-      lot,
-      numbers: firstOf(
-        deal,
-        taken.map(({ count, isSure }) => (isSure ? 0 : count)),
-      ),
-      to: toUnsure,
-    }
+    const deleted = taken.map(({ count, isSure }) => (isSure ? count : 0))
+    const tried = taken.map(({ count, isSure }) => (isSure ? 0 : count))
+    yield { lot, numbers: firstOf(deal, deleted), to: toDeleted }
+    yield { lot, numbers: firstOf(deal, tried), to: toUnsure }
   }
 }
 

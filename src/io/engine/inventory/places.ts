@@ -4,7 +4,7 @@ import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { type Collection, collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { allBelow, filtered, NO_NUMBERS, type Selection } from '../../shared/objects/selection.ts'
-import type { SharingMode, WorkloadOp } from '../../shared/types.ts'
+import type { ExecuteWork, SharingMode, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
 import type { Crew } from './inventory.ts'
 
@@ -41,6 +41,20 @@ export function onAllWays(op: WorkloadOp, { targets = [] }: Crew): WorkloadOp {
   const paths = op.uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
   const others = [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
   return { ...op, uris: [...new Set([...op.uris, ...others.filter((uri) => uri.endsWith(op.pattern ?? ''))])] }
+}
+
+/** In the turn of an endpoint, a path below the target also means the objects that were prepared through another one only. */
+export function throughEndpointOf(
+  { uris, pattern }: WorkloadOp,
+  set: PreparedSet,
+  { endpoints = [] }: ExecuteWork,
+): PreparedSet {
+  if (uris.length > 1 || set.baseUris.length > 1 || uris[0] === pattern) return set
+
+  const roots = endpoints.map(asFolder)
+  const [from, to] = [set.baseUris, uris].map(([uri]) => roots.find((root) => uri?.startsWith(root)))
+  if (from === undefined || to === undefined || from === to) return set
+  return { ...set, baseUris: set.baseUris.map((base) => to + base.slice(from.length)) }
 }
 
 /**

@@ -22,6 +22,7 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
     mayRemain: false,
     unfinished: [],
     makers,
+    formerMakers: [],
     forms: [set.data],
     otherSizes: [],
     filling: set.isHollow === true ? 'hollow' : 'whole',
@@ -119,6 +120,7 @@ function withMade(lots: readonly Lot[], made: Lot, overwrites: boolean, outcome:
     const fresh = {
       ...made,
       numbers,
+      formerMakers: former === null ? [] : otherMakers(former, makers),
       variant: isExact ? variant : UNKNOWN_VARIANT,
       wereMissing: isWritten && !overwrites,
     }
@@ -138,14 +140,20 @@ function withMade(lots: readonly Lot[], made: Lot, overwrites: boolean, outcome:
   return [...known, ...replace(null, unknownIn(set, lots))]
 }
 
+function otherMakers(former: Lot, { agents, rotation }: Makers): Makers[] {
+  return distinct([former.makers, ...former.formerMakers]).filter(
+    (one) => one.agents.length > 0 && (one.rotation !== rotation || one.agents.join() !== agents.join()),
+  )
+}
+
 function isKeptForSure({ state, set, otherSizes }: Lot, { size }: PreparedSet): boolean {
   return state === 'there' && distinct([size, set.size, ...otherSizes]).length === 1
 }
 
 /** A prepare keeps an object that has the right size, whatever its contents are. */
 function afterKeeping(former: Lot, fresh: Lot): Lot {
-  const { set, numbers, makers } = fresh
-  if (isKeptForSure(former, set)) return { ...former, set, numbers, makers }
+  const { set, numbers, makers, formerMakers } = fresh
+  if (isKeptForSure(former, set)) return { ...former, set, numbers, makers, formerMakers }
 
   const sizes = [former.set.size, ...former.otherSizes]
   const mayKeep = sizes.some(

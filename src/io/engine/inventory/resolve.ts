@@ -74,6 +74,7 @@ class Resolver {
   readonly #rewritten: Rewritten
   readonly #putsVariant: number
   readonly #toList: ToList[] = []
+  readonly #indexes = new Map<string, number>()
 
   constructor(inventory: Inventory, work: ExecuteWork, crew: Crew) {
     this.#inventory = inventory
@@ -160,12 +161,19 @@ class Resolver {
     return {
       ...this.#expectedOf(op, choice),
       set,
-      index: 2 * this.#inventory.lots.indexOf(lot) + Number(set !== choice.set),
+      index: this.#indexOf(lot, set),
       numbers,
       rotation: lot.makers.rotation - first,
       run: hasWholeFolders ? collectionOf(set).run : 1,
       isSized: hasBlocksAsTurns(op, this.#work) || !this.#isReplaced(choice),
     }
+  }
+
+  #indexOf(lot: Lot, { baseUris }: PreparedSet): number {
+    const key = `${this.#inventory.lots.indexOf(lot)} ${baseUris}`
+    const index = this.#indexes.get(key) ?? this.#indexes.size
+    this.#indexes.set(key, index)
+    return index
   }
 
   #listedLot(op: WorkloadOp, choice: Choice): ListedPart {

@@ -1,14 +1,14 @@
 /** Whether the stages of a plan may change what a path matches, on any agent. In doubt they may. Pure. */
 
 import type { Pattern } from '../../shared/objects/glob.ts'
-import { kindOf, localPath, shortUri } from '../../shared/schemes.ts'
-import { asFolder, isRemote } from '../../shared/uri.ts'
+import { kindOf, shortUri } from '../../shared/schemes.ts'
+import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
 
 /** The folders in and below which a stage may create, replace or remove objects. Null: anywhere. */
 export type Changes = readonly string[] | null
 
 /** `file:` and `direct:` reach the same files. */
-const placeOf = (uri: string): string => asFolder(localPath(uri) ?? shortUri(uri))
+const folderOf = (uri: string): string => asFolder(placeOf(uri))
 
 /** `s3://bucket` or `s3://host:port`. */
 const originOf = (uri: string): string => shortUri(uri).split('/', 3).join('/')
@@ -32,14 +32,14 @@ export function mayAffect(
 
   const realChanged = isRemote(changed) ? changed : resolve(changed)
   if (realChanged === undefined) return true
-  if (overlap(placeOf(realChanged), placeOf(resolve(folder) ?? folder))) return true
+  if (overlap(folderOf(realChanged), folderOf(resolve(folder) ?? folder))) return true
 
-  const roots = targets.map(placeOf)
+  const roots = targets.map(folderOf)
   const pathsTo = (place: string): string[] =>
     roots.flatMap((root) => (place.startsWith(root) ? place.slice(root.length) : []))
-  const written = pathsTo(placeOf(changed))
-  if (written.some((path) => roots.some((root) => overlap(root + path, placeOf(folder))))) return true
-  if (written.length > 0 && pathsTo(placeOf(folder)).length > 0) return false
+  const written = pathsTo(folderOf(changed))
+  if (written.some((path) => roots.some((root) => overlap(root + path, folderOf(folder))))) return true
+  if (written.length > 0 && pathsTo(folderOf(folder)).length > 0) return false
 
   return !isRemote(folder) || originOf(changed) !== originOf(folder)
 }

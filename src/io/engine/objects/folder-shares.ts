@@ -38,11 +38,11 @@ export function folderRenameFault(ops: readonly WorkloadOp[]): string | null {
 /**
  * Returns whether the folder with a URI is left to `op`. `users`: the ops of the stage that work on folders, including `op`.
  *
- * All stats are one side, all rmdirs are one because each agent removes its own folders, and each rename is one. With a stat, a rename
- * and a rmdir, each gets about a third. The name decides, so all agents choose the same side.
+ * All stats are one side, and each rename or rmdir is one. With a stat, a rename and a rmdir, each gets about a third. The name decides,
+ * so all agents choose the same side.
  */
 export function sideOf(op: WorkloadOp, users: readonly WorkloadOp[], runTag: string): (uri: string) => boolean {
-  const sideFor = (one: WorkloadOp): WorkloadOp | string => (one.op === 'rename' ? one : one.op)
+  const sideFor = (one: WorkloadOp): WorkloadOp | string => (one.op === 'rename' || one.op === 'rmdir' ? one : one.op)
   const rivals = users.map((one) => ({ side: sideFor(one), patterns: folderPatternsOf(one, runTag) }))
   if (rivals.every(({ side }) => side === sideFor(op))) return () => true
 

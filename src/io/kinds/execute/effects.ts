@@ -10,7 +10,7 @@ import { TRACE_FORMATS } from '../traces.ts'
 /** It owns the prepared objects that it knows of, and what its operations or its trace create. Throws IoError BAD_WORK. */
 export function claimsOfWorkload(work: ExecuteWork): Pick<Effects, 'owns' | 'fills' | 'changes'> {
   const { ops, prepared, trees, sharing } = work
-  const patterns = ops.flatMap((op) => patternsOf(op).filter(() => OPERATIONS[op.op].does === 'create'))
+  const patterns = ops.filter(({ op }) => OPERATIONS[op].does === 'create').flatMap((op) => patternsOf(op))
   const traced = TRACE_FORMATS.flatMap((format) => format.putFolders(work))
   const putUris = [...patterns.map(({ folder, prefix }) => folder + prefix), ...traced]
 

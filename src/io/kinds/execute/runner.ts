@@ -138,7 +138,10 @@ class Workload {
     // Links in a data set may point to other folders of the plan's target.
     const onlyReads = work.ops.every(({ op }) => OPERATIONS[op].does === 'read')
     if (onlyReads) stage.containment = allowReads(stage.containment, context.targets ?? [])
-    for (const op of work.ops.filter((one) => !context.agents.some((agent) => isOwnOp(one, { agent })))) {
+    // In turns, the entries of other members have their time too.
+    const members =
+      context.turnOf === undefined ? context.agents : stage.runtime.attendance.membersOf(context.sequence).began
+    for (const op of work.ops.filter((one) => !members.some((agent) => isOwnOp(one, { agent })))) {
       warnings.push(causeOf('ENTRY_WITHOUT_AGENTS', { entry: op.name ?? op.op, named: op.agents?.join(', ') ?? '' }))
     }
     if (
@@ -364,7 +367,9 @@ function progressOf(
       return length === 0 ? 1 : Math.min(1, (ops + errors) / length)
     }
     const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)
-    const byOps = opsMax === null ? 0 : Atomics.load(control, CONTROL.TAKEN) / opsMax
+    const taken = opsMax === null ? 0 : Atomics.load(control, CONTROL.TAKEN) / opsMax
+    const measuredMs = seconds * 1000 - warmupMs
+    const byOps = taken === 0 || measuredMs <= 0 ? 0 : (seconds * 1000) / (warmupMs + measuredMs / taken)
     return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))
   }
 }

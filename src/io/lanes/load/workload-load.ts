@@ -1,6 +1,7 @@
 /** Describes the load of a workload on one agent: see load.ts. Pure. */
 
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { blockOf } from '../../shared/objects/amounts.ts'
 import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { numberAt, type Selection } from '../../shared/objects/selection.ts'
@@ -25,7 +26,6 @@ import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf
 
 const ALONE: Seat = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
-const DEFAULT_BLOCK_BYTES = 4096
 
 type Given = Pick<Job, 'context' | 'sources' | 'listings' | 'lanes'>
 
@@ -68,10 +68,6 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       ...choice,
     })
   })
-}
-
-export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: WorkloadOp): number {
-  return OPERATIONS[op].isOnBlocks ? blockBytes : op === 'get' ? (rangeBytes ?? 0) : 0
 }
 
 /** With files of different sizes, it goes through all of them. `leftOut` has the bytes of each op. */

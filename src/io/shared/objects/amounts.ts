@@ -4,6 +4,7 @@ import { movesData, OPERATIONS, transferOf } from '../operations.ts'
 import { type AgentCause, causeOf, describeAgentCause } from '../results/causes.ts'
 import { supports } from '../schemes.ts'
 import type { ExecuteWork, ObjectSet, StageWork, TreeSpec, WorkloadOp } from '../types.ts'
+import { placeOf } from '../uri.ts'
 import { collectionsOf } from './collections.ts'
 import { pathsOf, patternsOf } from './glob.ts'
 import { matchesAny } from './matching.ts'
@@ -95,9 +96,4 @@ function cachedBytes(work: StageWork): number {
     baseUris.map(placeOf).some((base) => cached.some((folder) => base.startsWith(folder) || folder.startsWith(base)))
   const inSets = work.prepared.filter(isCached).reduce((sum, set) => sum + set.count * meanBytes(set), 0)
   return work.trees.filter(isCached).reduce((sum, tree) => sum + treeFiles(tree) * meanBytes(tree), inSets)
-}
-
-/** The same for `file:` and `direct:`. */
-function placeOf(uri: string): string {
-  return uri.slice(uri.indexOf(':'))
 }

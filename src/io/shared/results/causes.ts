@@ -54,7 +54,7 @@ export const IO_CAUSES = {
   SHARE_UNFINISHED: {
     ...missing,
     tells: 'absence',
-    text: "{agent} did not finish its share of the prepared objects, so they aren't used",
+    text: '{agent} did not finish its share of the prepared objects, so some may be missing',
   },
   OBJECTS_RAN_OUT: {
     ...missing,
