@@ -77,7 +77,7 @@ export const timelineFields = {
     })
     .optional()
     .describe(
-      'only if processes were lost in its load. Its `mayHideMs` is the longest pause that their loss may hide, or null if that is unknown. Its `ops` lists their operations in format 5, and is empty in format 6, where the totals include them',
+      'only if processes were lost in its load. Its `mayHideMs` is the longest pause that their loss may hide, or null if that is unknown. Its `ops` lists their operations in format 5, and is empty from format 6 on, where the totals include them',
     ),
 }
 

@@ -4,7 +4,7 @@
  * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
  * Format 4: limits, failed operations and a failover test; a failover with a pause; promises; a curve with a limit.
  * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
- * Format 6: an agent that is restarted, and one that is lost. Each plan.yaml has the command that made it.
+ * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes. Each plan.yaml has the command that made it.
  */
 
 import { execFile } from 'node:child_process'
@@ -150,7 +150,7 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost']
+const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes']
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
