@@ -49,6 +49,7 @@ export const GATE_SUITES = {
     'io/engine/kept-listings.long',
     'io/shared/matching.long',
     'plans/nodes/planted-faults.long',
+    'plans/pure/planted-faults.long',
     // Other people's data stays.
     'io/shared/containment.long',
     'cli/kinds/losses.long',
@@ -150,7 +151,8 @@ export function partsWith(seed: number): Part[] {
         script('verdicts -- --runs 150'),
         script('verdicts:records -- --runs 500'),
         script("verdicts:mutations -- --only 'a failed request for a success'"),
-        script('plans -- --count 48'),
+        script('plans -- --pure --count 2000'),
+        script('plans -- --count 36'),
         compute.gate,
       ],
       rest: [
@@ -158,7 +160,8 @@ export function partsWith(seed: number): Part[] {
         script('verdicts -- --from 151 --runs 450'),
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
-        script('plans -- --from 49 --count 250'),
+        script('plans -- --pure --from 2001 --count 8000'),
+        script('plans -- --from 37 --count 250'),
         script('sim:ci'),
         script('sim:scale'),
         script('model'),

@@ -10,7 +10,7 @@ import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../src/cli/report/mod.ts'
 import { ResultsSoFar } from '../../src/cli/results/folder/so-far.ts'
 import { toldReport } from '../../src/cli/results/reports/stage-report.ts'
-import { type Edition, now as engineNow, type StageResult, withSamples } from '../../src/io/mod.ts'
+import { type Edition, now as engineNow, receiptOf, type StageResult, withSamples } from '../../src/io/mod.ts'
 import { resolveContainment } from '../../src/io/shared/containment.ts'
 import { Prng } from '../sim/prng.ts'
 import { type History, isPrepared, planOf, targetsOf } from './history.ts'
@@ -130,7 +130,12 @@ class World {
     const work = async (runtime: AgentRuntime, index: number): Promise<StageReport[]> => {
       const { agent } = runtime
       const reportOf = (peer: string, measured: StageResult): StageReport => {
-        const { result, payload } = toldReport({ result: measured, offsetMs: 0, about: { ...ownAbout(), host: agent } })
+        const { result, payload } = toldReport({
+          result: measured,
+          receipt: receiptOf(measured),
+          offsetMs: 0,
+          about: { ...ownAbout(), host: agent },
+        })
         return { peer, name: agent, sequence, status: result.status, payload }
       }
       const kill = kills.find((one) => one.agent === agent)

@@ -57,7 +57,15 @@ function releaseOf(ready: readonly string[], failed: readonly string[]): Release
     members,
     ready,
     excluded: [],
-    reports: failed.map((peer) => ({ peer, name: peer, sequence: 1, status: 'failed', payload: '' })),
+    reports: members
+      .filter(({ peer }) => ready.includes(peer))
+      .map(({ peer, name }) => ({
+        peer,
+        name,
+        sequence: 1,
+        status: failed.includes(peer) ? 'failed' : 'ok',
+        payload: JSON.stringify({ receipt: { isFinished: !failed.includes(peer) } }),
+      })),
     waitedMs: 0,
     startAt: 0,
   }

@@ -439,7 +439,7 @@ it('aliases that repeat little are allowed', () => {
   const plan = parsePlan(
     changed('{ base_uri: data/, count: 10, size: 4KiB }', '&set { base_uri: data/, count: 10 }\n    - *set'),
   )
-  expect(plan.stages[1]?.workFor('a')).toMatchObject({ objects: [{ count: 10 }, { count: 10 }] })
+  expect(plan.stages[1]?.workFor('a')).toMatchObject({ objects: [{ count: 10 }] })
 })
 
 it('a randomly damaged plan is accepted or refused, never a crash', () => {

@@ -128,6 +128,7 @@ describe('an answer with status 200', () => {
 
 describe('stages', () => {
   const engine = sharedEngine()
+  const ofTwoAgents = [sharedEngine(), sharedEngine()]
   const server = new LyingS3()
   const set = objectSet(S3, { count: 30, size: { kind: 'fixed', bytes: 1 } })
   const work = cleanup([set], { putUris: [S3] })
@@ -173,8 +174,9 @@ describe('stages', () => {
     await fill({})
     const agents = ['b', context().agent]
     for (const [agentIndex, agent] of agents.entries()) {
+      const own = ofTwoAgents[agentIndex] ?? engine
       expect(server.objects.size).toBeGreaterThan(0)
-      expect((await runStage(engine, work, context({ agent, agents, agentIndex }))).warnings).toEqual([])
+      expect((await runStage(own, work, context({ agent, agents, agentIndex }))).warnings).toEqual([])
     }
     expect(server.objects.size).toBe(0)
   })

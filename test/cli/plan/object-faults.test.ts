@@ -1,0 +1,68 @@
+/** `validate` refuses entries whose objects can't exist, and accepts those that may. */
+
+import { expect, it } from 'vitest'
+import { PlanError, parsePlan, withAgents } from '../../../src/cli/plan/mod.ts'
+
+const prepare = (count = 12, more = '') =>
+  `{ type: prepare, ensure_objects: [{ base_uri: data/, count: ${count}, size: 4KiB }], ${more} }`
+const entry = (op: string) => `{ op: ${op}, path: data/, ${op === 'put' ? 'size: 4KiB' : ''} }`
+const tasks = (op: string, count = 4, more = '') =>
+  `{ type: hybrid, expected_tasks: ${count}, workload: [${entry(op)}], ${more} }`
+const epoch = (op: string) => `{ type: execute, epochs: 1, workload: [${entry(op)}] }`
+const TIMED_DELETE = `{ type: execute, duration: 1s, workload: [${entry('delete')}] }`
+const CLEANUP = '{ type: cleanup }'
+const COMMAND = '{ type: custom, command: restore }'
+
+/** Stage 1 is in line 3. */
+function validate(stages: readonly string[], agents = ['a', 'b']) {
+  const named = stages.map((stage, at) => `  - ${stage.replace('{', `{ name: s${at + 1},`)}`)
+  try {
+    const { notices } = withAgents(parsePlan(['target: file:///bench/', 'stages:', ...named].join('\n')), agents)
+    return { problems: [], notes: notices.filter(({ message }) => message.includes('in stage')) }
+  } catch (error) {
+    if (error instanceof PlanError) return { problems: error.problems, notes: [] }
+    throw error
+  }
+}
+
+it.each([
+  ['a read after an epoch of deletes', [prepare(), epoch('delete'), tasks('get')], 3, 'remove all'],
+  ['the same after timed deletes', [prepare(), TIMED_DELETE, epoch('delete'), tasks('get')], 4, 'remove all'],
+  ['a read of puts that are all deleted', [tasks('put'), epoch('delete'), tasks('get')], 3, 'remove all'],
+  ['a second run of deletes that take all', [prepare(), tasks('delete', 6, 'repeat: 2')], 2, 'remove all'],
+  ['a read after the cleanup', [prepare(), COMMAND, CLEANUP, tasks('get')], 4, 'an earlier cleanup'],
+  ['a read before the prepare', [tasks('get'), prepare()], 1, 'only a later stage'],
+  ['a rmdir before the mkdir', [epoch('rmdir'), tasks('mkdir')], 1, 'Add a mkdir'],
+  [
+    'a large set over one with other shards',
+    [prepare(200_000, 'key_prefix_shards: 2'), prepare(200_000, 'key_prefix_shards: 4')],
+    2,
+    'other shards',
+  ],
+  ['two sets with the same names', [prepare().replace('}]', '}, { base_uri: data/, count: 1 }]')], 1, 'same names'],
+])('refuses %s, with its line', (_, stages, stage, words) => {
+  expect(validate(stages).problems).toMatchObject([{ line: stage + 2, message: expect.stringContaining(words) }])
+})
+
+it('counts the deletes of all agents', () => {
+  const stages = [prepare(), tasks('delete'), tasks('get')]
+  expect(validate(stages, ['a', 'b']).problems).toHaveLength(0)
+  expect(validate(stages, ['a', 'b', 'c']).problems).toHaveLength(1)
+})
+
+it.each([
+  ['timed deletes', [prepare(), TIMED_DELETE]],
+  ['a second prepare', [prepare(), CLEANUP, prepare()]],
+  ['puts into an emptied folder', [prepare(), epoch('delete'), tasks('put')]],
+  ['a command that may restore what was deleted', [prepare(), epoch('delete'), COMMAND]],
+  ['a command that follows a cleanup', [prepare(), CLEANUP, COMMAND]],
+])('accepts a read after %s', (_, stages) => {
+  expect(validate([...stages, tasks('get')])).toEqual({ problems: [], notes: [] })
+})
+
+it.each([
+  ['objects from before the run would do', [tasks('get'), tasks('put')]],
+  ['the stage is optional', [tasks('get', 1, 'optional: true'), prepare()]],
+])('only prints a note if %s', (_, stages) => {
+  expect(validate(stages)).toMatchObject({ problems: [], notes: [{ message: expect.stringContaining(':3:') }] })
+})

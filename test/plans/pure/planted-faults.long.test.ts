@@ -1,0 +1,41 @@
+/** Generated plans must notice an inventory that is wrong. Each fault changes what `after` is told, or what it gives. */
+
+import { expect, it } from 'vitest'
+import { after } from '../../../src/io/mod.ts'
+import { generate } from '../generator/generate.ts'
+import { judge } from '../oracle/judge.ts'
+import { playPure } from './play.ts'
+
+const SEEDS_MAX = 1500
+
+type Lot = ReturnType<typeof after>['lots'][number]
+
+const withLots =
+  (change: (lot: Lot) => Partial<Lot>): typeof after =>
+  (...given) => {
+    const next = after(...given)
+    return { ...next, lots: next.lots.map((lot) => ({ ...lot, ...change(lot) })) }
+  }
+
+const FAULTS: Record<string, typeof after> = {
+  'forgets deletes': withLots(({ state }) => (state === 'deleted' ? { state: 'there' } : {})),
+  'forgets cleanups': (known, effects, outcome) => (effects.cleans ? known : after(known, effects, outcome)),
+  'takes unsure objects for existing': withLots(({ state }) => (state === 'unsure' ? { state: 'there' } : {})),
+  'takes unsure objects for deleted': withLots(({ state }) => (state === 'unsure' ? { state: 'deleted' } : {})),
+  'forgets that puts change sizes': withLots(() => ({ otherSizes: [] })),
+  'takes all hosts for one storage': (known, effects, outcome) => ({
+    ...after(known, effects, outcome),
+    seeingLocks: outcome.crew.agents,
+  }),
+}
+
+it.each(Object.entries(FAULTS))('an inventory that %s is found', async (_, fold) => {
+  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+    const given = generate(seed)
+    if (judge(given, await playPure(given, fold)).length === 0) continue
+
+    expect(judge(given, await playPure(given))).toEqual([])
+    return
+  }
+  expect.fail(`None of ${SEEDS_MAX} plans has noticed it`)
+})
