@@ -3,10 +3,12 @@
 import { describe, expect, it } from 'vitest'
 import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
 import { listingOps, mayNeedListing } from '../../../src/io/engine/inventory/outlook.ts'
+import { sharedNames } from '../../../src/io/engine/inventory/places.ts'
 import { mustOverwrite } from '../../../src/io/engine/inventory/preparing.ts'
 import { type Resolved, resolve } from '../../../src/io/engine/inventory/resolve.ts'
 import { checkSupply } from '../../../src/io/kinds/execute/supply.ts'
 import { after, EMPTY_INVENTORY, effectsOf, type Inventory, type Receipt, type StageWork } from '../../../src/io/mod.ts'
+import { collectionOf } from '../../../src/io/shared/objects/collections.ts'
 import { numberAt, type Selection } from '../../../src/io/shared/objects/selection.ts'
 import { Random } from '../../../src/io/shared/random.ts'
 import { agentOf, cleanup, context, custom, execute, objectSet, op, prepare, tree } from '../helpers.ts'
@@ -218,3 +220,24 @@ it.each([
   },
   60_000,
 )
+
+it('knows the names that any two layouts in one folder share', () => {
+  const sets = [1, 2, 3].flatMap((width) => [
+    objectSet(BASE, { count: 10 * width, prefixShards: width }),
+    ...[1, 2, 3].flatMap((depth) =>
+      (['all', 'bottom'] as const).flatMap((distribution) =>
+        [2, 6].map((filesPerDir) => tree(BASE, { width, depth, filesPerDir, distribution })),
+      ),
+    ),
+  ])
+  const names = new Map(
+    sets.map((set) => [set, range(0, collectionOf(set).count).map((at) => collectionOf(set).pathOf(at))]),
+  )
+
+  for (const [one, own] of names) {
+    for (const [other, theirs] of names) {
+      const shared = own.flatMap((name, number) => (theirs.includes(name) ? number : []))
+      expect(numbersOf(sharedNames(one, other) as Selection)).toEqual(shared)
+    }
+  }
+})

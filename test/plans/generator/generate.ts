@@ -117,6 +117,9 @@ function withImpossibleStage(random: Prng, given: Case): Case {
   const path = random.pick(['data/*', 'more/*', 'tree/*'])
   const stages = given.plan.stages.slice(0, STAGES_MAX - 2)
   const at = random.int(0, stages.length)
+  // A command may create any object.
+  if (stages.slice(0, at).some(({ type }) => type === 'custom')) return given
+
   const reads: Stage = { name: 'impossible', type: 'hybrid', expected_tasks: 5, workload: [{ op: 'get', path }] }
   const deletes: Stage = { name: 'delete-all', type: 'execute', epochs: 1, workload: [{ op: 'delete', path }] }
 

@@ -67,10 +67,19 @@ export function sharedNames(one: PreparedSet, other: PreparedSet): Selection | n
   const a = collectionOf(one)
   const b = collectionOf(other)
   const common = allBelow(Math.min(a.count, b.count))
-  // Names contain their numbers. Two layouts that start in different folders don't meet later.
-  if (a.pathOf(0) !== b.pathOf(0)) return NO_NUMBERS
+  if (!mayMeet(a, b)) return NO_NUMBERS
   if (shapeOf(a) === shapeOf(b)) return common
   return common.count > COMPARED_MAX ? null : filtered(common, (number) => a.pathOf(number) === b.pathOf(number))
+}
+
+/** Names contain their numbers, so the first ones show the masks. `d1_1/f0` and `d1_1/d2_1/f0` meet later if both have files on level 2. */
+function mayMeet(a: Collection, b: Collection): boolean {
+  const [upper, lower] = a.layout.topLevel <= b.layout.topLevel ? [a, b] : [b, a]
+  if (upper.layout.topLevel === lower.layout.topLevel) return a.pathOf(0) === b.pathOf(0)
+
+  const parts = lower.pathOf(0).split('/')
+  const raised = [...parts.slice(0, upper.layout.topLevel), parts.at(-1)].join('/')
+  return upper.layout.depth >= lower.layout.topLevel && upper.pathOf(0) === raised
 }
 
 /** A deeper tree with files on all levels begins with the names of a shallower one. */
