@@ -56,7 +56,9 @@ class Versions {
     return this.versions.find((one) => one.key === key)?.isMarker === false
   }
 
-  #list(keyMarker: string, idMarker: string | null): string {
+  /** Like MinIO, it appends a note to its markers. */
+  #list(marker: string, idMarker: string | null): string {
+    const keyMarker = marker.replace('[note]', '')
     const all = [...this.versions].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
     const at = all.findIndex(({ key, id }) => key === keyMarker && id === idMarker)
     const rest = at >= 0 ? all.slice(at + 1) : all.filter(({ key }) => key > keyMarker)
@@ -66,7 +68,7 @@ class Versions {
       const name = isMarker ? 'DeleteMarker' : 'Version'
       return `<${name}><Key>${key}</Key><VersionId>${id}</VersionId></${name}>`
     })
-    const next = `<NextKeyMarker>${last?.key}</NextKeyMarker><NextVersionIdMarker>${last?.id}</NextVersionIdMarker>`
+    const next = `<NextKeyMarker>${last?.key}[note]</NextKeyMarker><NextVersionIdMarker>${last?.id}</NextVersionIdMarker>`
     return `<ListVersionsResult>${rest.length > page.length ? next : ''}${entries.join('')}</ListVersionsResult>`
   }
 

@@ -118,7 +118,11 @@ export class Bulk {
       const markers = AFTER_VERSION(page)
       if (markers === null) return null
 
-      const reached = Buffer.from(markers[0] ?? '')
+      // MinIO appends a note to its marker, which then seems to be past a key that has more versions.
+      const listed = versionsIn(page.text).map(({ key }) => Buffer.from(key))
+      const reached = listed.sort(Buffer.compare).at(-1)
+      if (reached === undefined) return markers
+
       while (sorted[next]?.compare(reached) === -1) next++
       if (next === sorted.length) return null
       // Millions of other keys may come first, if the batch goes on in another folder.
