@@ -9,7 +9,13 @@ import { type Resolved, resolve } from '../../../src/io/engine/inventory/resolve
 import { checkSupply } from '../../../src/io/kinds/execute/supply.ts'
 import { after, EMPTY_INVENTORY, effectsOf, type Inventory, type Receipt, type StageWork } from '../../../src/io/mod.ts'
 import { collectionOf } from '../../../src/io/shared/objects/collections.ts'
-import { numberAt, type Selection } from '../../../src/io/shared/objects/selection.ts'
+import {
+  allBelow,
+  countsByRemainder,
+  filtered,
+  numberAt,
+  type Selection,
+} from '../../../src/io/shared/objects/selection.ts'
 import { Random } from '../../../src/io/shared/random.ts'
 import { agentOf, cleanup, context, custom, execute, objectSet, op, prepare, tree } from '../helpers.ts'
 
@@ -240,4 +246,10 @@ it('knows the names that any two layouts in one folder share', () => {
       expect(numbersOf(sharedNames(one, other) as Selection)).toEqual(shared)
     }
   }
+})
+
+it.each([1, 3, 199])('counts the numbers of %i agents in a large set with holes', (agents) => {
+  const numbers = filtered(allBelow(450_000), (number) => number % 10 !== 7 && number > 1234)
+  const counts = Map.groupBy(numbersOf(numbers), (number) => number % agents)
+  expect(countsByRemainder(numbers, agents)).toEqual(range(0, agents).map((seat) => counts.get(seat)?.length))
 })

@@ -3,7 +3,15 @@
  * ones are gone. Pure.
  */
 
-import { atPositions, filtered, NO_NUMBERS, numberAt, type Selection, slice } from '../../shared/objects/selection.ts'
+import {
+  atPositions,
+  countsByRemainder,
+  filtered,
+  NO_NUMBERS,
+  numberAt,
+  type Selection,
+  slice,
+} from '../../shared/objects/selection.ts'
 import { modulo, shareOf } from '../../shared/objects/shares.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import type { Choice } from './choices.ts'
@@ -65,13 +73,8 @@ export function countsOf(deal: Deal): number[] {
   if (by === 'position')
     return performers.map((_, agentIndex) => shareOf({ agentIndex, agents }, rotation, 0, numbers.count).count)
 
-  const counts = performers.map(() => 0)
-  filtered(numbers, (number, position) => {
-    const seat = seatOf(deal, number, position)
-    counts[seat] = (counts[seat] ?? 0) + 1
-    return false
-  })
-  return counts
+  const counts = countsByRemainder(numbers, agents)
+  return performers.map((_, seat) => counts[modulo(seat + rotation, agents)] ?? 0)
 }
 
 export function dealtTo(agent: string, { by, set, numbers, performers, rotation }: Deal): Selection {
@@ -85,9 +88,13 @@ export function dealtTo(agent: string, { by, set, numbers, performers, rotation 
 
 /** The first objects of each performer, as many as `taken` says. It must not be more than they were dealt. */
 export function firstOf(deal: Deal, taken: readonly number[]): Selection {
-  const { by, numbers, performers } = deal
+  const { numbers, performers } = deal
   const total = taken.reduce((sum, count) => sum + count, 0)
-  const reached = by === 'position' ? slice(numbers, 0, Math.max(...taken) * performers.length) : numbers
+  const isShort = (some: Selection): boolean =>
+    some.count < numbers.count && countsOf({ ...deal, numbers: some }).some((count, seat) => count < (taken[seat] ?? 0))
+
+  let reached = slice(numbers, 0, Math.max(...taken) * performers.length)
+  while (isShort(reached)) reached = slice(numbers, 0, 2 * reached.count)
   if (total === 0 || total === reached.count) return slice(reached, 0, total)
 
   const left = [...taken]

@@ -105,6 +105,34 @@ export function filtered(all: Selection, keeps: (number: number, position: numbe
   )
 }
 
+/** How many members leave each remainder. Equal pages are counted once. */
+export function countsByRemainder(all: Selection, divisor: number): number[] {
+  const counts = new Array<number>(divisor).fill(0)
+  const pageAt = pagesOf(all)
+  const known = new Map<Page, Uint32Array>()
+  const end = all.count === 0 ? 0 : endOf(all)
+
+  for (let first = 0; first < end; first += PAGE_NUMBERS) {
+    const page = pageAt(first / PAGE_NUMBERS)
+    for (const [inPage, count] of remembered(known, page, () => remaindersIn(page, divisor)).entries()) {
+      const remainder = (first + inPage) % divisor
+      counts[remainder] = (counts[remainder] as number) + count
+    }
+  }
+  return counts
+}
+
+function remaindersIn(page: Page, divisor: number): Uint32Array {
+  const counts = new Uint32Array(divisor)
+  for (let at = 0; at < PAGE_WORDS; at++) {
+    for (let word = (page[at] as number) | 0; word !== 0; word &= word - 1) {
+      const remainder = (at * 32 + 31 - Math.clz32(word & -word)) % divisor
+      counts[remainder] = (counts[remainder] as number) + 1
+    }
+  }
+  return counts
+}
+
 /** The position of the last of the sorted `values` that isn't above `value`. */
 export function lastUpTo(values: ArrayLike<number>, value: number, from = 0, to = values.length): number {
   let low = from
