@@ -46,6 +46,10 @@ interface Ended extends Pick<ReleasedStage, 'work' | 'context'> {
   readonly receipt: Receipt
 }
 
+interface Unfolded extends ReleasedStage {
+  readonly variant?: number | undefined
+}
+
 interface Host extends Threads {
   readonly channel: { readonly id: string }
   effectsOf(work: StageWork): Effects
@@ -58,7 +62,7 @@ export class InventoryKeeper {
   #inventory: Inventory
   /** The number of stages that have been released, and those of them that the inventory doesn't contain yet. */
   #released = 0
-  readonly #unfolded: ReleasedStage[] = []
+  readonly #unfolded: Unfolded[] = []
   /** The stage that the last answer of `before` has guessed at. */
   #guessed: ReleasedStage | null = null
   /** The last stage of this process, until it is released. */
@@ -93,6 +97,7 @@ export class InventoryKeeper {
   }
 
   noteEnd(work: StageWork, context: StageContext, result: StageResult): void {
+    if (!this.isAgreed && this.#ended !== null) this.#take(withoutReports(this.#ended, context))
     this.#used.set(context.sequence, this.variantFor(context))
     this.#ended = { work, context, receipt: receiptOf(result) }
   }
@@ -111,7 +116,7 @@ export class InventoryKeeper {
       this.#inventory = await this.#after(stage)
       this.#unfolded.shift()
     }
-    this.#guessed = this.#ended && asIfAllAlike(this.#ended)
+    this.#guessed = this.#ended && (this.isAgreed ? asIfAllAlike : withoutReports)(this.#ended, context)
     const inventory = this.#guessed === null ? this.#inventory : await this.#after(this.#guessed)
 
     // Other agents may begin a later stage while this one still reads.
@@ -134,10 +139,7 @@ export class InventoryKeeper {
 
   #takeReleased(next: StageContext): void {
     const { released } = this.#options
-    if (released === undefined) {
-      if (this.#ended !== null) this.#take(withoutReports(this.#ended, next))
-      return
-    }
+    if (released === undefined) return
 
     while (this.#released + 1 < next.sequence) {
       const stage = released(this.#released + 1)
@@ -150,11 +152,11 @@ export class InventoryKeeper {
     this.#released++
     if (stage === null) return
 
-    this.#unfolded.push(stage)
+    this.#unfolded.push({ ...stage, variant: this.variantUsedIn(stage.context.sequence) })
     if (stage.context.sequence === this.#ended?.context.sequence) this.#ended = null
   }
 
-  async #after({ work, context, receipts, late }: ReleasedStage): Promise<Inventory> {
+  async #after({ work, context, receipts, late, variant }: Unfolded): Promise<Inventory> {
     const { sequence, agent } = context
     const effects: Effects = {
       ...this.#host.effectsOf(work),
@@ -164,7 +166,7 @@ export class InventoryKeeper {
       crew: crewOf(context),
       receipts: this.#madeUp.has(sequence) ? new Map([[agent, { isFinished: true }]]) : receipts,
       late,
-      variant: this.variantUsedIn(sequence) ?? this.variantFor(context),
+      variant: variant ?? this.variantUsedIn(sequence) ?? this.variantFor(context),
     }
 
     const inventory = this.#inventory
