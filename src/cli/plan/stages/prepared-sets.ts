@@ -1,6 +1,7 @@
 /** Folds a plan's prepares and cleanups into the inventory, to know which sets each stage will find. Pure. */
 
 import {
+  afterEarlierLoads,
   afterEarlierPrepare,
   EMPTY_INVENTORY,
   hasObjectsOf,
@@ -10,7 +11,7 @@ import {
 } from '../../../io/mod.ts'
 import { createdIn, type PlanContext, type Whole } from '../../kinds/mod.ts'
 import type { AgentPlace } from '../../language/places.ts'
-import type { PrepareTemplate } from '../../language/storage.ts'
+import { expandOps, type PrepareTemplate } from '../../language/storage.ts'
 import type { Stage } from './read-stages.ts'
 
 export class PreparedSets {
@@ -37,7 +38,10 @@ export class PreparedSets {
   /** What exists before the run. Skipped prepares count as done, in their order, as `--prepare-only` does them. */
   beforeRun(place: AgentPlace): Inventory {
     const skipped = this.#written.flatMap((stage) => (this.#running.has(stage) ? [] : (stage.prepares ?? [])))
-    return this.#after(EMPTY_INVENTORY, [...this.#section, ...skipped], place)
+    const prepared = this.#after(EMPTY_INVENTORY, [...this.#section, ...skipped], place)
+
+    const onlyCleans = [...this.#running].every(({ cleans }) => cleans)
+    return onlyCleans ? afterEarlierLoads(prepared, expandOps(this.#whole.entries, place)) : prepared
   }
 
   /** Whether stages before this one have prepared the set since the last cleanup. Only the agents learn what workloads do to it. */

@@ -48,9 +48,13 @@ export interface Written {
   readonly agents: readonly string[]
   /** Who has deleted there since: nobody, all of `agents` together, or others, who may have taken all that one agent had made. */
   readonly thinnedBy: 'nobody' | 'makers' | 'others'
+  /** By the sequence of a stage: the size of each object that it has created. Null if they differ, or some may be incomplete. */
+  readonly sizes: PutSizes
   /** It may have left files with a mix of contents, which no read can verify. */
   readonly mayMix: boolean
 }
+
+export type PutSizes = Readonly<Record<string, number | null>>
 
 /** An epoch that has written each block of its region on a raw device. */
 export interface DeviceFill {
@@ -85,10 +89,16 @@ export const EMPTY_INVENTORY: Inventory = {
 }
 
 /** The agent whose inventory it is, and the agents that work in a stage. It needn't be one of them. */
-export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'>
+export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
+  Partial<Pick<StageContext, 'sequence'>>
 
 export function isGone({ state }: Lot): boolean {
   return state === 'deleted' || state === 'cleaned'
+}
+
+/** A put with the distribution of the set draws other sizes than the prepare. */
+export function hasSizesOfSet({ set: { size }, otherSizes }: Lot): boolean {
+  return otherSizes.every((other) => other.kind === 'fixed' && size.kind === 'fixed' && other.bytes === size.bytes)
 }
 
 /** Splits a lot, and changes the piece with these numbers. */

@@ -3,18 +3,19 @@
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
-import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
+import { agentFolder, collectionOf, setsIn } from '../../shared/objects/collections.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
-import type { Selection } from '../../shared/objects/selection.ts'
+import { allBelow, intersection, type Selection, slice } from '../../shared/objects/selection.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
-import type { ExecuteWork, ReplaySpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
+import type { LoggedChange } from '../../shared/results/result-schema.ts'
+import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
 import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choices.ts'
 import { countsOf, dealsOf, firstOf } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
 import { changed, distinct, type Inventory, isGone, joined, type Lot } from './inventory.ts'
 import { areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
-import { assuming } from './preparing.ts'
+import { alsoIn, assuming } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
 
@@ -39,7 +40,7 @@ const toDeleted = (): Partial<Lot> => ({ state: 'deleted', mayRemain: false, unf
 
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
   const inventory = assuming(before, setsInUse(work))
-  if (work.replay != null) return afterReplay(inventory, work.replay, outcome)
+  if (work.replay != null) return afterReplay(inventory, work, outcome)
   if (work.ops.every(({ op }) => OPERATIONS[op].does === 'read')) return inventory
   if (work.ops.some(isOnRawDevice)) return afterDeviceWrites(inventory, work, outcome)
 
@@ -166,7 +167,11 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
     const replacing = neighbours.filter((other) => other.op.op === 'put' && other.choices.length > 0)
     return withWritten(inventory, op, [], mayTear(replacing.map((other) => other.op)))
   }
-  if (OPERATIONS[op.op].does === 'create') return withWritten(inventory, op, performers, false)
+  if (OPERATIONS[op.op].does === 'create') {
+    const isWhole = op.op === 'put' && haveWrittenAll(performers, outcome)
+    const bytes = isWhole && op.size?.kind === 'fixed' ? op.size.bytes : null
+    return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: bytes })
+  }
   if (OPERATIONS[op.op].maker === undefined || choices.some(({ lot }) => lot.state === 'there')) return inventory
 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
@@ -177,24 +182,36 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
 const ANY_SIZE: SizeSpec = { kind: 'uniform', min: 0, max: Number.MAX_SAFE_INTEGER }
 const LOGGED_DATA = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
 
-/** A log may name any object below its target. Only the agents have read it, so their reports say whether it puts or deletes. */
-function afterReplay(inventory: Inventory, { target }: ReplaySpec, { receipts }: Outcome): Inventory {
+/** Only the agents have read the log, so their reports say what it changes. */
+function afterReplay(inventory: Inventory, work: ExecuteWork, { receipts }: Outcome): Inventory {
   const told = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.log ?? [])
   const puts = told.length === 0 || told.some((log) => log.puts)
-  const deletes = told.length === 0 || told.some((log) => log.deletes)
   const known = puts ? { ...withoutVariants(inventory), devices: inventory.devices } : inventory
+  const changes = told.length === 0 ? anyChanges(work) : distinct(told.flatMap((log) => log.changes))
 
-  const lots = known.lots.map((lot): Lot => {
-    if (target !== null && !areNear([placeOf(asFolder(target))], foldersOfSet(lot.set))) return lot
-
-    const replaced = {
-      forms: distinctForms([...lot.forms, LOGGED_DATA]),
-      otherSizes: [ANY_SIZE],
-      mayRemain: isGone(lot),
-    }
-    return { ...lot, ...(puts && replaced), ...(deletes && toUnsure(lot)) }
+  const toReplaced = (lot: Lot): Partial<Lot> => ({
+    forms: distinctForms([...lot.forms, LOGGED_DATA]),
+    otherSizes: [ANY_SIZE],
+    mayRemain: isGone(lot),
   })
-  return { ...known, lots: joined(lots) }
+
+  let { lots } = known
+  for (const [at, set] of setsIn(work).entries()) {
+    for (const { op, first, end } of changes.filter((change) => change.set === at)) {
+      const named = (lot: Lot): Selection => intersection(alsoIn(set, lot), slice(allBelow(end), first))
+      lots = joined(lots.flatMap((lot) => changed(lot, named(lot), op === 'put' ? toReplaced : toUnsure)))
+    }
+  }
+  return { ...known, lots }
+}
+
+/** An unknown log may name any object below its target. */
+function anyChanges(work: ExecuteWork): LoggedChange[] {
+  const target = work.replay?.target
+  return setsIn(work).flatMap((one, set) => {
+    if (target != null && !areNear([placeOf(asFolder(target))], foldersOfSet(one))) return []
+    return (['put', 'delete'] as const).map((op) => ({ op, set, first: 0, end: collectionOf(one).count }))
+  })
 }
 
 function afterDeviceWrites(inventory: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {

@@ -1,13 +1,25 @@
 /** What a prepare and a cleanup do to the inventory. Pure. */
 
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { mayMatch } from '../../shared/objects/amounts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { allBelow, intersection, NO_NUMBERS, type Selection, without } from '../../shared/objects/selection.ts'
 import { shareOf } from '../../shared/objects/shares.ts'
 import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
-import type { CleanupWork, ObjectSet, PrepareWork } from '../../shared/types.ts'
+import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../../shared/types.ts'
+import { takesAway } from './choices.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
-import { type Crew, changed, distinct, type Inventory, isGone, joined, type Lot, type Makers } from './inventory.ts'
+import {
+  type Crew,
+  changed,
+  distinct,
+  hasSizesOfSet,
+  type Inventory,
+  isGone,
+  joined,
+  type Lot,
+  type Makers,
+} from './inventory.ts'
 import { foldersOfSet, sharedNames, sharersIn } from './places.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
@@ -146,8 +158,8 @@ function otherMakers(former: Lot, { agents, rotation }: Makers): Makers[] {
   )
 }
 
-function isKeptForSure({ state, set, otherSizes }: Lot, { size }: PreparedSet): boolean {
-  return state === 'there' && distinct([size, set.size, ...otherSizes]).length === 1
+function isKeptForSure(lot: Lot, { size }: PreparedSet): boolean {
+  return lot.state === 'there' && hasSizesOfSet(lot) && distinct([size, lot.set.size]).length === 1
 }
 
 /** A prepare keeps an object that has the right size, whatever its contents are. */
@@ -170,7 +182,7 @@ function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
   return {
     ...unsure,
     forms: distinct([...done.forms, ...former.forms]),
-    otherSizes: distinct([done.set.size, former.set.size, ...former.otherSizes]).slice(1),
+    otherSizes: distinct([...distinct([done.set.size, former.set.size]).slice(1), ...former.otherSizes]),
     filling: former.filling === 'whole' ? done.filling : 'patchy',
   }
 }
@@ -180,6 +192,12 @@ export function afterEarlierPrepare(inventory: Inventory, work: Preparation, cre
   const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, { isFinished: true }]))
   const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
   return { ...inventory, lots: lots.map((lot) => ({ ...lot, makers: { ...lot.makers, arePresumed: true } })) }
+}
+
+/** A run that only cleans up doesn't know how far the entries of the earlier run have come. */
+export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp[]): Inventory {
+  const mayBeTaken = ({ set }: Lot): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))
+  return { ...inventory, lots: inventory.lots.map((lot) => (mayBeTaken(lot) ? { ...lot, state: 'unsure' } : lot)) }
 }
 
 export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: Outcome): Inventory {

@@ -8,7 +8,7 @@ import { largestOf } from '../../shared/objects/sizes.ts'
 import { OPERATIONS, transferOf } from '../../shared/operations.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, WorkloadOp } from '../../shared/types.ts'
-import { type Crew, distinct, type Inventory, type Written } from './inventory.ts'
+import { type Crew, distinct, type Inventory, type PutSizes, type Written } from './inventory.ts'
 import { areNear, foldersOfOp, foldersOfSet, onAllWays } from './places.ts'
 
 /** Whether the path of `op` may match what `maker` creates. */
@@ -77,12 +77,28 @@ export function mayTear(puts: readonly WorkloadOp[]): boolean {
   return onFiles.some(dependsOnSize) || sizes.some((size) => largestOf(size) > CHUNK_BYTES)
 }
 
+/** The sizes that a verified get must find. A write of a block may lengthen a file. */
+export function putSizesFor(op: WorkloadOp, inventory: Inventory, work: ExecuteWork, crew: Crew): PutSizes {
+  const mayGrow = [...inventory.written.map((one) => one.op), ...work.ops].some((one) => one.op === 'write')
+  if (!work.verify || op.op !== 'get' || mayGrow) return {}
+  return joinedSizes(makersFor(op, inventory, crew).map(({ sizes }) => sizes))
+}
+
+function joinedSizes(all: readonly PutSizes[]): PutSizes {
+  const joined: Record<string, number | null> = {}
+  for (const [sequence, bytes] of all.flatMap((sizes) => Object.entries(sizes))) {
+    joined[sequence] = sequence in joined && joined[sequence] !== bytes ? null : bytes
+  }
+  return joined
+}
+
 /** Steps and rounds repeat an entry, so it is kept once. */
 export function withWritten(
   inventory: Inventory,
   op: WorkloadOp,
   agents: readonly string[],
   mayMix: boolean,
+  sizes: PutSizes = {},
 ): Inventory {
   const keyOf = (one: WorkloadOp): string =>
     JSON.stringify([one.op, one.uris, one.data, one.prefixShards, one.hasLaneFolders])
@@ -91,6 +107,7 @@ export function withWritten(
     op: known?.op ?? op,
     agents: [...new Set([...(known?.agents ?? []), ...agents])],
     thinnedBy: known?.thinnedBy ?? 'nobody',
+    sizes: joinedSizes([known?.sizes ?? {}, sizes]),
     mayMix: mayMix || known?.mayMix === true,
   }
   const written =

@@ -11,11 +11,11 @@ import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { isRemote, waysTo } from '../../shared/uri.ts'
 import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { dealsOf, dealtTo } from './deals.ts'
-import { type Crew, distinct, type Inventory, type Lot } from './inventory.ts'
+import { type Crew, hasSizesOfSet, type Inventory, type Lot, type PutSizes } from './inventory.ts'
 import { needsNames } from './outlook.ts'
 import { areNear, foldersOfOp, onAllWays, performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
-import { distinctForms, listedForms, makersFor, putForms } from './puts.ts'
+import { distinctForms, listedForms, makersFor, putForms, putSizesFor } from './puts.ts'
 import { type Rewritten, rewrittenBy } from './rewrites.ts'
 
 /** The listing of an entry's path. */
@@ -27,6 +27,7 @@ export interface PathToList {
   readonly hasEachMade: boolean
   /** Deletes have taken some of them. */
   readonly isThinned: boolean
+  readonly putSizes: PutSizes
 }
 
 /** The listing of prepared objects that may be missing, or whose sizes are needed and unknown. */
@@ -127,9 +128,9 @@ class Resolver {
     return dealsOf(op, choices, this.#work).map((deal) => ({ ...deal, numbers: dealtTo(this.#crew.agent, deal) }))
   }
 
-  #needsListing(op: WorkloadOp, { state, set, otherSizes }: Lot): boolean {
+  #needsListing(op: WorkloadOp, lot: Lot): boolean {
     if (op.op === 'put' || op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
-    return state !== 'there' || (hasBlocksAsTurns(op, this.#work) && distinct([set.size, ...otherSizes]).length > 1)
+    return lot.state !== 'there' || (hasBlocksAsTurns(op, this.#work) && !hasSizesOfSet(lot))
   }
 
   /** The puts of this stage that may replace some of these objects. */
@@ -165,7 +166,7 @@ class Resolver {
       numbers,
       rotation: lot.makers.rotation - first,
       run: hasWholeFolders ? collectionOf(set).run : 1,
-      isSized: hasBlocksAsTurns(op, this.#work) || !this.#isReplaced(choice),
+      isSized: hasBlocksAsTurns(op, this.#work) || (hasSizesOfSet(lot) && this.#putsInto(choice).length === 0),
     }
   }
 
@@ -196,7 +197,8 @@ class Resolver {
     const hasEachMade = performersAmong(sharersIn(crew, work.sharing, op.sharers), op).every((agent) =>
       makers.has(agent),
     )
-    const listing = this.#toList.push({ op, onlyPuts, hasEachMade, isThinned }) - 1
+    const putSizes = putSizesFor(op, inventory, work, crew)
+    const listing = this.#toList.push({ op, onlyPuts, hasEachMade, isThinned, putSizes }) - 1
 
     const [ofBlocks = op.data] = work.verify ? putForms(op, inventory, crew) : []
     const forms = op.op === 'write' ? [ofBlocks] : listedForms(op, inventory, work, crew)

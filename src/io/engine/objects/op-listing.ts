@@ -218,12 +218,8 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
   if (needsSizes) await findSizes(listing, numbers, reader)
 
   const { sizes, ...own } = numbers === null ? listing : partOf(listing, numbers, reader)
-  return {
-    ...own,
-    ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}),
-    isDealt,
-    mayBeForeign: work.verify && !('set' in wanted) && !hasOnlyOwnPuts(own, lister),
-  }
+  const share = { ...own, ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}), isDealt }
+  return work.verify && !('set' in wanted) ? withOwnPuts(share, wanted, lister) : share
 }
 
 /** The entry's part of the prepared objects that were found, without files that an agent has only begun. */
@@ -319,17 +315,26 @@ function partOf(listing: Listing, numbers: readonly number[], { beat }: Reader):
   return part.finish(listing.bases, false, beat)
 }
 
-/** Whether the names end with the numbers of this plan, a stage, a lane and a put. An earlier run with the same ID had these names too. */
-function hasOnlyOwnPuts(listing: Listing, { context, reader }: Lister): boolean {
-  if (context.isNewRun !== true) return false
+/**
+ * Adds what `verify` knows about this plan's puts. Their names end with the numbers of the plan, a stage, a lane and a put. An earlier
+ * run with the same ID had these names too.
+ */
+function withOwnPuts(listing: Listing, { putSizes }: PathToList, { context, reader }: Lister): Listing {
+  if (context.isNewRun !== true) return { ...listing, mayBeForeign: true }
 
-  const own = new RegExp(`${putNames(context, context.agent).runTag}[0-9a-f]+_${context.plan}_\\d+(_r\\d+)?(_\\d+){2}$`)
+  const { runTag } = putNames(context, context.agent)
+  const own = new RegExp(`${runTag}[0-9a-f]+_${context.plan}_(\\d+)(_r\\d+)?(_\\d+){2}$`)
   const names = new ListedNames(listing)
+  const sizes = new Float64Array(new SharedArrayBuffer(8 * listing.count))
+
+  let mayBeForeign = false
   for (let number = 0; number < listing.count; number++) {
-    if (!own.test(names.pathOf(number))) return false
+    const [, sequence = ''] = own.exec(names.pathOf(number)) ?? []
+    mayBeForeign ||= sequence === ''
+    sizes[number] = putSizes[sequence] ?? names.sizeOf(number)
     reader.beat()
   }
-  return true
+  return { ...listing, mayBeForeign, ...(Object.keys(putSizes).length > 0 && { sizes: sizes.buffer }) }
 }
 
 /** The folders that a mkdir of this run has made. An isolated agent only uses its own. */

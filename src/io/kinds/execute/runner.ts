@@ -37,12 +37,14 @@ import { OPERATIONS } from '../../shared/operations.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { isUnderWay } from '../../shared/results/editions.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
+import type { LoggedChange } from '../../shared/results/result-schema.ts'
 import type { ArmingOptions, ExecuteWork, RunOptions, StageResult } from '../../shared/types.ts'
 import { announceStart } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { untilComputed, withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
+import { loggedChanges } from '../replay/logged-changes.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
 import { claimsOfWorkload } from './effects.ts'
 import { loadPathOf } from './load-path.ts'
@@ -106,6 +108,7 @@ class Workload {
   /** Null on raw devices, and for a replay. */
   #resolved: Resolved | null = null
   #replay: ReplayPart | null = null
+  #loggedChanges: LoggedChange[] = []
   #script: Scripted | null = null
   #devices: DeviceLoad | null = null
   /** This agent's operations, if the stage is an epoch. */
@@ -225,6 +228,7 @@ class Workload {
     if ('arrivals' in log) return this.#follow(await log.script(work, stage))
     this.#replay = partOf(log, context.agentIndex, context.agents.length)
     this.#work = workOfLog(work, log, context.agents.length)
+    this.#loggedChanges = await loggedChanges(log, work)
     stage.warnings.push(...log.warnings)
     const changes = this.#work.ops.some(({ op }) => op === 'put' || op === 'delete')
     if (!changes) stage.containment = allowReads(stage.containment, log.names.bases)
@@ -337,8 +341,8 @@ class Workload {
     if (this.#resolved !== null) result = withTaken(result, work, job)
     if (work.replay != null) {
       // A trace only uses names of its own.
-      const does = (name: string): boolean => this.#script === null && work.ops.some(({ op }) => op === name)
-      result = { ...result, forInventory: { log: { puts: does('put'), deletes: does('delete') } } }
+      const puts = this.#script === null && work.ops.some(({ op }) => op === 'put')
+      result = { ...result, forInventory: { log: { puts, changes: this.#loggedChanges } } }
     }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
     return withCauses(result, [...limits, this.#judgeReads(result)])

@@ -134,14 +134,19 @@ const diagnostic = z.object({
   values: z.record(text(64), z.unknown()).transform(knownValues).pipe(values),
 })
 
+/** Prepared objects that a log may put or delete: the numbers from `first` to before `end`. `set`: a position in `setsIn`. */
+const loggedChange = z.object({ op: z.enum(['put', 'delete']), set: count, first: count, end: count })
+
+export interface LoggedChange extends Data<typeof loggedChange> {}
+
 /** What only this agent knows about the plan's objects. No figure depends on it. */
 const forInventory = z.object({
   /** Each object that `taken` counts was deleted. A lane may have failed, or taken one just before its time was up. */
   hasDeletedAllTaken: z.boolean().exactOptional(),
   /** It has read the lock files that the first agent has written. */
   seesLocks: z.boolean().exactOptional(),
-  /** What the log of a replay does to objects that may be prepared ones. */
-  log: z.object({ puts: z.boolean(), deletes: z.boolean() }).exactOptional(),
+  /** Of a replay. `puts`: it may rewrite any object, through another mount. */
+  log: z.object({ puts: z.boolean(), changes: z.array(loggedChange) }).exactOptional(),
 })
 
 export const resultSchema = z.object({

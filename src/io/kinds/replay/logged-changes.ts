@@ -1,0 +1,70 @@
+/** Finds the prepared objects that a log puts or deletes, so that all others stay expected after its replay. */
+
+import { foldersOfSet } from '../../engine/inventory/places.ts'
+import { inTurns } from '../../engine/objects/listing.ts'
+import type { ReplayLog } from '../../lanes/jobs.ts'
+import { ListedNames } from '../../lanes/load/parts.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { OPS } from '../../shared/operations.ts'
+import type { LoggedChange } from '../../shared/results/result-schema.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import { placeOf } from '../../shared/uri.ts'
+
+/** Each agent's report has them. Beyond this many for one set and op, a range also takes in objects that the log doesn't name. */
+const RANGES_MAX = 16
+
+interface Range {
+  first: number
+  end: number
+}
+
+export async function loggedChanges(log: ReplayLog, work: ExecuteWork): Promise<LoggedChange[]> {
+  const sets = setsIn(work).map((set) => ({ numberOf: numbersIn(set), put: [] as Range[], delete: [] as Range[] }))
+  if (sets.length === 0) return []
+
+  const names = new ListedNames(log.names)
+  const bases = log.names.bases.map(placeOf)
+  const ops = new Uint8Array(log.ops)
+  await inTurns(new Uint32Array(log.nameOf), (name, at) => {
+    const op = OPS[ops[at] ?? 0]
+    if (op !== 'put' && op !== 'delete') return
+
+    const place = bases[names.baseOf(name)] + names.pathOf(name)
+    for (const set of sets) {
+      const number = set.numberOf(place)
+      if (number !== null) include(set[op], number)
+    }
+  })
+
+  return sets.flatMap((ranges, set) =>
+    (['put', 'delete'] as const).flatMap((op) => ranges[op].map((range) => ({ op, set, ...range }))),
+  )
+}
+
+/** The folder of an isolated agent may lie between the base and the path. */
+function numbersIn(set: PreparedSet): (place: string) => number | null {
+  const collection = collectionOf(set)
+  const { prefix, suffix } = collection.layout
+  const folders = foldersOfSet({ ...set, subfolder: '' })
+
+  return (place) => {
+    if (!folders.some((folder) => place.startsWith(folder))) return null
+
+    const number = Number(place.slice(place.lastIndexOf('/') + 1 + prefix.length, place.length - suffix.length))
+    const isInSet = Number.isInteger(number) && number >= 0 && number < collection.count
+    return isInSet && place.endsWith(`/${collection.pathOf(number)}`) ? number : null
+  }
+}
+
+/** Keeps the ranges sorted, and closes the smallest gap if they are too many. */
+function include(ranges: Range[], number: number): void {
+  const before = ranges.findLastIndex(({ first }) => first <= number)
+  if (number < (ranges[before]?.end ?? 0)) return
+
+  ranges.splice(before + 1, 0, { first: number, end: number + 1 })
+  if (ranges.length <= RANGES_MAX) return
+
+  const gaps = ranges.slice(1).map(({ first }, at) => first - (ranges[at] as Range).end)
+  const at = gaps.indexOf(Math.min(...gaps))
+  ranges.splice(at, 2, { first: (ranges[at] as Range).first, end: (ranges[at + 1] as Range).end })
+}
