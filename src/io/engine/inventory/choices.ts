@@ -18,6 +18,7 @@ import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
 import {
+  alsoIn,
   areNear,
   foldersOfOp,
   foldersOfSet,
@@ -60,17 +61,20 @@ export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): 
     const near = lot.state === 'cleaned' ? [] : sets.filter((set) => haveOnePlace(set, lot.set))
     const seen = near.find(({ baseUris }) => baseUris.join() === lot.set.baseUris.join()) ?? near[0]
     if (seen === undefined) return []
-    return { lot, set: { ...lot.set, baseUris: seen.baseUris, ...(seen.sharers && { sharers: seen.sharers }) } }
+
+    // A program may name only some of the objects that it has prepared.
+    const named = near.map((set) => alsoIn(set, lot)).reduce(union)
+    return { lot, named, set: { ...lot.set, baseUris: seen.baseUris, ...(seen.sharers && { sharers: seen.sharers }) } }
   })
 
   const wishes = work.ops.map((op) => {
     const folders = foldersOfOp(op)
-    const matching = visible.flatMap(({ lot, set: prepared }): Wish[] => {
+    const matching = visible.flatMap(({ lot, named, set: prepared }): Wish[] => {
       const set = throughEndpointOf(op, prepared, work)
       if (!canUse(op, set) || !areNear(folders, foldersOfSet({ ...set, subfolder: '' }))) return []
 
       const matches = matchesOf(op, set)
-      const numbers = intersection(lot.numbers, matches)
+      const numbers = intersection(named, matches)
       const performers = performersAmong(sharersIn(crew, work.sharing, set.sharers), op)
       return numbers.count === 0 ? [] : [{ op, lot, set, performers, matches, numbers }]
     })

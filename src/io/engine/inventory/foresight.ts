@@ -10,8 +10,7 @@ import { type Choice, canUse, choicesOf } from './choices.ts'
 import type { Effects, Outcome, Receipt } from './effects.ts'
 import { type Crew, distinct, type Inventory, isGone } from './inventory.ts'
 import { needsNames, possibleSources } from './outlook.ts'
-import { areNear, foldersOfOp, foldersOfSet, performersAmong, sharedNames, sharersIn } from './places.ts'
-import { alsoIn } from './preparing.ts'
+import { alsoIn, areNear, foldersOfOp, foldersOfSet, performersAmong, sharedNames, sharersIn } from './places.ts'
 import { isFed, makersFor, mayFind } from './puts.ts'
 
 /** No agent is lost, and no operation fails. How far a timed or mixed delete gets stays unsure. */

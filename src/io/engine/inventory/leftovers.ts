@@ -9,8 +9,8 @@ import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { setsInUse } from './choices.ts'
 import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
-import { sharersIn } from './places.ts'
-import { alsoIn, assuming, madeBy } from './preparing.ts'
+import { alsoIn, sharersIn } from './places.ts'
+import { assuming, madeBy } from './preparing.ts'
 
 /** One for each of `collectionsIn`. An object that several sets have is in one of them. */
 export function leftoversOf(

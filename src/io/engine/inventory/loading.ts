@@ -14,8 +14,8 @@ import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choic
 import { countsOf, dealsOf, firstOf } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
 import { changed, distinct, type Inventory, isGone, joined, type Lot } from './inventory.ts'
-import { areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
-import { alsoIn, assuming } from './preparing.ts'
+import { alsoIn, areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
+import { assuming } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
 

@@ -3,10 +3,10 @@
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { type Collection, collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
-import { allBelow, filtered, NO_NUMBERS, type Selection } from '../../shared/objects/selection.ts'
+import { allBelow, filtered, intersection, NO_NUMBERS, type Selection } from '../../shared/objects/selection.ts'
 import type { ExecuteWork, SharingMode, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
-import type { Crew } from './inventory.ts'
+import type { Crew, Lot } from './inventory.ts'
 
 /** Sets with different layouts are compared name by name, up to this many. */
 const COMPARED_MAX = 100_000
@@ -70,6 +70,11 @@ export function sharedNames(one: PreparedSet, other: PreparedSet): Selection | n
   if (!mayMeet(a, b)) return NO_NUMBERS
   if (shapeOf(a) === shapeOf(b)) return common
   return common.count > COMPARED_MAX ? null : filtered(common, (number) => a.pathOf(number) === b.pathOf(number))
+}
+
+/** The numbers of a lot whose objects this set has too. */
+export function alsoIn(set: PreparedSet, lot: Lot): Selection {
+  return intersection(lot.numbers, sharedNames(set, lot.set) ?? NO_NUMBERS)
 }
 
 /** Names contain their numbers, so the first ones show the masks. `d1_1/f0` and `d1_1/d2_1/f0` meet later if both have files on level 2. */

@@ -20,7 +20,7 @@ import {
   type Lot,
   type Makers,
 } from './inventory.ts'
-import { foldersOfSet, sharedNames, sharersIn } from './places.ts'
+import { alsoIn, foldersOfSet, sharersIn } from './places.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -41,11 +41,6 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
     variant: UNKNOWN_VARIANT,
     wereMissing: false,
   }
-}
-
-/** The numbers of a lot whose objects this set has too. */
-export function alsoIn(set: PreparedSet, lot: Lot): Selection {
-  return intersection(lot.numbers, sharedNames(set, lot.set) ?? NO_NUMBERS)
 }
 
 /** Whether all names of a set were prepared, and some of them still have its size. */

@@ -8,6 +8,7 @@ import { largestOf } from '../../shared/objects/sizes.ts'
 import { OPERATIONS, transferOf } from '../../shared/operations.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { placeOf } from '../../shared/uri.ts'
 import { type Crew, distinct, type Inventory, type PutSizes, type Written } from './inventory.ts'
 import { areNear, foldersOfOp, foldersOfSet, onAllWays } from './places.ts'
 
@@ -29,6 +30,15 @@ export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
 export function makersFor(op: WorkloadOp, { written }: Inventory, crew: Crew): Written[] {
   const anyWay = onAllWays(op, crew)
   return written.filter((one) => mayFind(anyWay, one.op))
+}
+
+/** Whether the op's path had objects that deletes may have taken. A delete of `data/*` doesn't show that `data/typo-*` ever had any. */
+export function mayBeUsedUp(op: WorkloadOp, inventory: Inventory, crew: Crew): boolean {
+  if (makersFor(op, inventory, crew).some(({ thinnedBy }) => thinnedBy !== 'nobody')) return true
+
+  const startsOf = (one: WorkloadOp): string[] => patternsOf(one).map(({ folder, prefix }) => placeOf(folder) + prefix)
+  const removed = inventory.removals.flatMap((one) => startsOf(one.op))
+  return startsOf(onAllWays(op, crew)).some((start) => removed.some((one) => one.startsWith(start)))
 }
 
 /** Whether lanes of the stage itself create objects for the op. */

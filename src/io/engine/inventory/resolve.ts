@@ -13,9 +13,9 @@ import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { dealsOf, dealtTo } from './deals.ts'
 import { type Crew, hasSizesOfSet, type Inventory, type Lot, type PutSizes } from './inventory.ts'
 import { needsNames } from './outlook.ts'
-import { areNear, foldersOfOp, onAllWays, performersAmong, sharersIn } from './places.ts'
+import { performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
-import { distinctForms, listedForms, makersFor, putForms, putSizesFor } from './puts.ts'
+import { distinctForms, listedForms, makersFor, mayBeUsedUp, putForms, putSizesFor } from './puts.ts'
 import { type Rewritten, rewrittenBy } from './rewrites.ts'
 
 /** The listing of an entry's path. */
@@ -206,15 +206,13 @@ class Resolver {
   }
 
   #supplyOf(op: WorkloadOp, choices: readonly Choice[]): Supply {
-    if (
-      choices.some(({ lot, numbers }) => (numbers.count > 0 || lot.state === 'there') && !this.#needsListing(op, lot))
-    )
-      return 'prepared'
-    if (choices.length > 0)
-      return choices.some(({ lot }) => lot.state !== 'there' && lot.unfinished.length === 0) ? 'used up' : 'none'
+    const isKnown = ({ lot, numbers }: Choice): boolean =>
+      (numbers.count > 0 || lot.state === 'there') && !this.#needsListing(op, lot)
+    if (choices.some(isKnown)) return 'prepared'
 
-    const folders = foldersOfOp(onAllWays(op, this.#crew))
-    return this.#inventory.removals.some((one) => areNear(folders, foldersOfOp(one.op))) ? 'used up' : 'none'
+    const wasTaken = ({ lot }: Choice): boolean => lot.state !== 'there' && lot.unfinished.length === 0
+    const isUsedUp = choices.length > 0 ? choices.some(wasTaken) : mayBeUsedUp(op, this.#inventory, this.#crew)
+    return isUsedUp ? 'used up' : 'none'
   }
 
   /** Two puts that replace one file at once may leave holes in it, and block writes change only a part of a listed file. */
