@@ -147,14 +147,21 @@ export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: n
   }
 }
 
-/** The sets of these prepares. Those that don't exist when the stage begins are marked as repeats. */
+/** The sets of these prepares. Those that don't exist when the stage begins, or that another one contains, are marked as repeats. */
 export function markedSetsOf(
   { place, exists }: Scene,
   prepares: readonly PrepareTemplate[],
 ): ReturnType<typeof setsOf> {
   const { objects, trees } = setsOf(prepares, place)
-  const marked = <One extends ObjectSet | TreeSpec>(set: One): One => (exists(set) ? set : { ...set, isRepeat: true })
-  return { objects: objects.map(marked), trees: trees.map(marked) }
+  const marked = <One extends ObjectSet | TreeSpec>(sets: readonly One[]): One[] => {
+    const countOf = (set: One): number => ('count' in set ? set.count : 0)
+    const existing = sets.filter((set) => set.isRepeat !== true && exists(set)).sort((a, b) => countOf(b) - countOf(a))
+    const alike = Map.groupBy(existing, (set) => JSON.stringify({ ...set, count: 0, data: null, sharers: null }))
+
+    const used = new Set([...alike.values()].map(([largest]) => largest))
+    return sets.map((set) => (used.has(set) ? set : { ...set, isRepeat: true }))
+  }
+  return { objects: marked(objects), trees: marked(trees) }
 }
 
 /** An operation in a folder, on objects that the engine names itself. */

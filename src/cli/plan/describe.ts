@@ -1,7 +1,15 @@
 /** The output of `paceline validate`. Pure. */
 
 import { type BarrierSpec, limitRules, type Wanted } from '../../barrier/mod.ts'
-import { byTenant, cacheNote, type StoreOptions, signedBy, storeNeeds, THREAD_BYTES } from '../../io/mod.ts'
+import {
+  byTenant,
+  cacheNote,
+  effectsOf as effectsOnObjects,
+  type StoreOptions,
+  signedBy,
+  storeNeeds,
+  THREAD_BYTES,
+} from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
 import type { IterationOutline, Outline, StageOutline } from '../model/mod.ts'
@@ -221,8 +229,24 @@ function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string
   const why =
     lastCleanup === 0 ? 'It has no cleanup stage, so they stay there.' : 'What it writes after its cleanup stays there.'
   const written = writesText(all.flatMap(({ writes }) => writes))
-  const first = written === '' ? [] : [`This plan writes ${written}.${stays ? ` ${why}` : ''}`]
+  const bound = preparesTwice(shares) && /^\d/.test(written) ? 'up to ' : ''
+  const first = written === '' ? [] : [`This plan writes ${bound}${written}.${stays ? ` ${why}` : ''}`]
   return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? [])), ...searches, ...commands]
+}
+
+/** Whether a prepare may keep objects of an earlier one. */
+function preparesTwice(shares: readonly Shares[]): boolean {
+  const filled = new Set<string>()
+  for (const { work } of shares.flatMap((all) => all.slice(0, 1))) {
+    const { prepares, cleans } = effectsOnObjects(work)
+    if (cleans !== undefined) filled.clear()
+    if (prepares === undefined) continue
+
+    const bases = [...prepares.objects, ...prepares.trees].flatMap(({ baseUris }) => baseUris)
+    if (!prepares.forceOverwrite && bases.some((base) => filled.has(base))) return true
+    for (const base of bases) filled.add(base)
+  }
+  return false
 }
 
 /** The rates of a search aren't known before it runs, so this says how high they may go. */

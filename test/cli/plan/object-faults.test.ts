@@ -1,7 +1,7 @@
 /** `validate` refuses entries whose objects can't exist, and accepts those that may. */
 
 import { expect, it } from 'vitest'
-import { PlanError, parsePlan, withAgents } from '../../../src/cli/plan/mod.ts'
+import { describePlan, PlanError, parsePlan, withAgents } from '../../../src/cli/plan/mod.ts'
 
 const prepare = (count = 12, more = '') =>
   `{ type: prepare, ensure_objects: [{ base_uri: data/, count: ${count}, size: 4KiB }], ${more} }`
@@ -14,10 +14,14 @@ const CLEANUP = '{ type: cleanup }'
 const COMMAND = '{ type: custom, command: restore }'
 
 /** Stage 1 is in line 3. */
-function validate(stages: readonly string[], agents = ['a', 'b']) {
+function yamlOf(stages: readonly string[]): string {
   const named = stages.map((stage, at) => `  - ${stage.replace('{', `{ name: s${at + 1},`)}`)
+  return ['target: file:///bench/', 'stages:', ...named].join('\n')
+}
+
+function validate(stages: readonly string[], agents = ['a', 'b']) {
   try {
-    const { notices } = withAgents(parsePlan(['target: file:///bench/', 'stages:', ...named].join('\n')), agents)
+    const { notices } = withAgents(parsePlan(yamlOf(stages)), agents)
     return { problems: [], notes: notices.filter(({ message }) => message.includes('in stage')) }
   } catch (error) {
     if (error instanceof PlanError) return { problems: error.problems, notes: [] }
@@ -65,4 +69,13 @@ it.each([
   ['the stage is optional', [tasks('get', 1, 'optional: true'), prepare()]],
 ])('only prints a note if %s', (_, stages) => {
   expect(validate(stages)).toMatchObject({ problems: [], notes: [{ message: expect.stringContaining(':3:') }] })
+})
+
+it('announces the objects of a second prepare as a bound, and their data once', () => {
+  const describe = (...stages: string[]) => describePlan(parsePlan(yamlOf(stages)), 1, 2 ** 30)
+  const refilled = describe(prepare(), tasks('delete'), prepare(), epoch('get'))
+
+  expect(refilled.effects[0]).toContain('writes up to 24 objects')
+  expect(refilled.notices.join()).toContain('data to read (48.0 KiB)')
+  expect(describe(prepare(), CLEANUP, prepare()).effects[0]).toContain('writes 24 objects')
 })
