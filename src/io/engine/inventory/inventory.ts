@@ -54,6 +54,15 @@ export interface Written {
   readonly mayMix: boolean
 }
 
+/** An entry that has removed listed objects or folders. */
+export interface Removal {
+  readonly op: WorkloadOp
+  /** Its path matches none any more. */
+  readonly isEmptied: boolean
+  /** The speed of the storage has decided how many it took. */
+  readonly isTimed: boolean
+}
+
 export type PutSizes = Readonly<Record<string, number | null>>
 
 /** An epoch that has written each block of its region on a raw device. */
@@ -66,8 +75,7 @@ export interface DeviceFill {
 export interface Inventory {
   readonly lots: readonly Lot[]
   readonly written: readonly Written[]
-  /** Entries that have removed listed objects or folders. `isEmptied`: their path matches none any more. */
-  readonly removals: readonly { readonly op: WorkloadOp; readonly isEmptied: boolean }[]
+  readonly removals: readonly Removal[]
   /** The variant of the objects that puts have named. */
   readonly putsVariant: number
   /** `variant` null: the plan hasn't written to a device yet. */

@@ -176,7 +176,8 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
   const isComplete = work.isEpoch === true && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
-  return withRemoval(inventory, op, performers, isComplete && neighbours.every((other) => other.op.op === op.op))
+  const isEmptied = isComplete && neighbours.every((other) => other.op.op === op.op)
+  return withRemoval(inventory, { op, isEmptied, isTimed: work.durationMs !== null }, performers)
 }
 
 const ANY_SIZE: SizeSpec = { kind: 'uniform', min: 0, max: Number.MAX_SAFE_INTEGER }

@@ -9,7 +9,7 @@ import { OPERATIONS, transferOf } from '../../shared/operations.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
 import type { DataSpec, ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { placeOf } from '../../shared/uri.ts'
-import { type Crew, distinct, type Inventory, type PutSizes, type Written } from './inventory.ts'
+import { type Crew, distinct, type Inventory, type PutSizes, type Removal, type Written } from './inventory.ts'
 import { areNear, foldersOfOp, foldersOfSet, onAllWays } from './places.ts'
 
 /** Whether the path of `op` may match what `maker` creates. */
@@ -37,7 +37,7 @@ export function mayBeUsedUp(op: WorkloadOp, inventory: Inventory, crew: Crew): b
   if (makersFor(op, inventory, crew).some(({ thinnedBy }) => thinnedBy !== 'nobody')) return true
 
   const startsOf = (one: WorkloadOp): string[] => patternsOf(one).map(({ folder, prefix }) => placeOf(folder) + prefix)
-  const removed = inventory.removals.flatMap((one) => startsOf(one.op))
+  const removed = inventory.removals.filter(({ isTimed }) => isTimed).flatMap((one) => startsOf(one.op))
   return startsOf(onAllWays(op, crew)).some((start) => removed.some((one) => one.startsWith(start)))
 }
 
@@ -125,12 +125,8 @@ export function withWritten(
   return { ...inventory, written }
 }
 
-export function withRemoval(
-  inventory: Inventory,
-  op: WorkloadOp,
-  agents: readonly string[],
-  isEmptied: boolean,
-): Inventory {
+export function withRemoval(inventory: Inventory, removal: Removal, agents: readonly string[]): Inventory {
+  const { op } = removal
   const deleters = new Set(agents)
   const written = inventory.written.map((one): Written => {
     if (one.thinnedBy === 'others' || !mayFind(op, one.op)) return one
@@ -138,13 +134,14 @@ export function withRemoval(
   })
 
   const others = inventory.removals.filter((one) => one.op.op !== op.op || one.op.uris.join() !== op.uris.join())
-  return { ...inventory, written, removals: [...others, { op, isEmptied }] }
+  return { ...inventory, written, removals: [...others, removal] }
 }
 
 /** After a stage that may have created objects in these folders. Null: anywhere. */
 export function refilled(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
-  const removals = inventory.removals.map(({ op, isEmptied }) => ({
+  const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({
     op,
+    isTimed,
     isEmptied: isEmptied && folders !== null && !areNear(folders, foldersOfOp(onAllWays(op, crew))),
   }))
   return { ...inventory, removals }
