@@ -37,7 +37,8 @@ export interface InventoryOptions {
   readonly inventory?: Inventory
   /**
    * Gives a stage once its barrier is released, and is then not asked for it again. Null if it was left out. Without this option, the
-   * engine only knows its own results, so deletes by several agents leave objects unsure.
+   * engine only knows its own results, so deletes by several agents leave objects unsure. After a cleanup, it then trusts the next
+   * work that names the objects as prepared: another engine may have made them again.
    */
   readonly released?: (sequence: number) => ReleasedStage | null | undefined
 }
@@ -171,9 +172,10 @@ export class InventoryKeeper {
 
     const inventory = this.#inventory
     const isQuick = areFew(inventory, effects.prepares ?? effects.loads)
-    return isQuick
+    const next = isQuick
       ? after(inventory, effects, outcome)
       : await compute(this.#host, 'after', inventory, effects, outcome)
+    return this.isAgreed ? next : { ...next, lots: next.lots.filter(({ state }) => state !== 'cleaned') }
   }
 }
 
@@ -181,11 +183,12 @@ function asIfAllAlike({ work, context, receipt }: Ended): ReleasedStage {
   return { work, context, receipts: new Map(context.agents.map((agent) => [agent, receipt])), late: [] }
 }
 
-/** Only the members of the next stage show who has finished. Agents that share objects must all know the same about deletes. */
+/** Agents that share objects must all know the same. So only the next stage's context says who has finished a prepare, even this agent. */
 function withoutReports({ work, context, receipt }: Ended, { agents, unfinished = [] }: StageContext): ReleasedStage {
   const { taken: _, forInventory: { hasDeletedAllTaken: __, ...forInventory } = {}, ...rest } = receipt
   const isAlone = context.agents.length === 1 || ('sharing' in work && work.sharing === 'isolated')
-  const own = isAlone ? receipt : { ...rest, forInventory }
+  const isFailedPrepare = work.type === 'prepare' && (!receipt.isFinished || receipt.hasErrors === true)
+  const own = isFailedPrepare ? { isFinished: true } : isAlone ? receipt : { ...rest, forInventory }
 
   const finished = agents.filter((agent) => !unfinished.includes(agent))
   const receipts = new Map(finished.map((agent) => [agent, agent === context.agent ? own : { isFinished: true }]))
