@@ -5,7 +5,16 @@ import path from 'node:path'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
 /** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4 and 5. */
-export const RELEASES = ['13608b9', 'a088e70', 'fc729b4', '14a31d5', 'fee0bd6', '3380ace', 'd3d8a52'] as const
+export const RELEASES = [
+  '13608b9',
+  'a088e70',
+  'fc729b4',
+  '14a31d5',
+  'fee0bd6',
+  '3380ace',
+  'd3d8a52',
+  '1aaa4236',
+] as const
 
 export type Release = (typeof RELEASES)[number]
 
