@@ -45,6 +45,7 @@ export interface InventoryOptions {
 
 interface Ended extends Pick<ReleasedStage, 'work' | 'context'> {
   readonly receipt: Receipt
+  readonly isPrepare: boolean
 }
 
 interface Unfolded extends ReleasedStage {
@@ -100,7 +101,8 @@ export class InventoryKeeper {
   noteEnd(work: StageWork, context: StageContext, result: StageResult): void {
     if (!this.isAgreed && this.#ended !== null) this.#take(withoutReports(this.#ended, context))
     this.#used.set(context.sequence, this.variantFor(context))
-    this.#ended = { work, context, receipt: receiptOf(result) }
+    const isPrepare = this.#host.effectsOf(work).prepares !== undefined
+    this.#ended = { work, context, receipt: receiptOf(result), isPrepare }
   }
 
   noteMadeUp({ sequence }: StageContext): void {
@@ -184,10 +186,13 @@ function asIfAllAlike({ work, context, receipt }: Ended): ReleasedStage {
 }
 
 /** Agents that share objects must all know the same. So only the next stage's context says who has finished a prepare, even this agent. */
-function withoutReports({ work, context, receipt }: Ended, { agents, unfinished = [] }: StageContext): ReleasedStage {
+function withoutReports(
+  { work, context, receipt, isPrepare }: Ended,
+  { agents, unfinished = [] }: StageContext,
+): ReleasedStage {
   const { taken: _, forInventory: { hasDeletedAllTaken: __, ...forInventory } = {}, ...rest } = receipt
   const isAlone = context.agents.length === 1 || ('sharing' in work && work.sharing === 'isolated')
-  const isFailedPrepare = work.type === 'prepare' && (!receipt.isFinished || receipt.hasErrors === true)
+  const isFailedPrepare = isPrepare && (!receipt.isFinished || receipt.hasErrors === true)
   const own = isFailedPrepare ? { isFinished: true } : isAlone ? receipt : { ...rest, forInventory }
 
   const finished = agents.filter((agent) => !unfinished.includes(agent))

@@ -59,7 +59,7 @@ export const IO_CAUSES = {
   OBJECTS_RAN_OUT: {
     ...missing,
     text: '{op} ran out of objects before the stage ended',
-    advice: 'Prepare more, or delete fewer in this stage, its warm-up and earlier stages',
+    advice: 'Prepare more, or reduce the weight, warm-up or duration of the deletes in this and earlier stages',
   },
   ENTRY_WITHOUT_AGENTS: {
     ...missing,
