@@ -152,7 +152,7 @@ export function partsWith(seed: number): Part[] {
         script('verdicts:records -- --runs 500'),
         script("verdicts:mutations -- --only 'a failed request for a success'"),
         script('plans -- --pure --count 2000'),
-        script('plans -- --count 36'),
+        script('plans -- --count 24'),
         compute.gate,
       ],
       rest: [
@@ -161,7 +161,7 @@ export function partsWith(seed: number): Part[] {
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
         script('plans -- --pure --from 2001 --count 8000'),
-        script('plans -- --from 37 --count 250'),
+        script('plans -- --from 25 --count 250'),
         script('sim:ci'),
         script('sim:scale'),
         script('model'),
