@@ -151,7 +151,8 @@ export function partsWith(seed: number): Part[] {
         script('verdicts -- --runs 150'),
         script('verdicts:records -- --runs 500'),
         script("verdicts:mutations -- --only 'a failed request for a success'"),
-        script('plans -- --pure --count 2000'),
+        // One process uses only one core.
+        { command: 'echo 1 1001 | xargs -P 2 -n 1 npm run plans -- --pure --count 1000 --from' },
         script('plans -- --count 24'),
         compute.gate,
       ],
