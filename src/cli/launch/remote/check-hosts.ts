@@ -48,13 +48,23 @@ export async function checkHosts(
         .catch((error: unknown) => [describeFailure(error).message.replace(`${planned.target}: `, '')]),
     ),
   )
-  const rows = checked.flatMap((one, at) => ('host' in one ? [] : one.map((text) => [hosts[at]?.target ?? '', text])))
+  const rows = checked.flatMap((one, at) =>
+    'host' in one ? [] : one.map((text): Problem => [hosts[at]?.target ?? '', text]),
+  )
   if (rows.length === 0) return checked.filter((one) => 'host' in one)
   await Promise.all(connected.map((host) => host.close()))
+  throw hostsNotReady(rows, hosts.length)
+}
+
+/** A line of the table: what is wrong with a host, then a semicolon and the cure. */
+export type Problem = readonly [target: string, problem: string]
+
+/** The one table of all that keeps a run from starting. */
+export function hostsNotReady(rows: readonly Problem[], hostCount: number): PacelineError {
   const table = renderColumns([['host', 'problem'], ...rows]).join('\n')
   const count = new Set(rows.map(([target]) => target)).size
-  const text = `Cannot start: ${count} of ${hosts.length} hosts ${count === 1 ? 'has' : 'have'} problems\n${table}`
-  throw new PacelineError('HOSTS_NOT_READY', text)
+  const text = `Cannot start: ${count} of ${hostCount} hosts ${count === 1 ? 'has' : 'have'} problems\n${table}`
+  return new PacelineError('HOSTS_NOT_READY', text)
 }
 
 /** Returns the host's problems if it has any. */

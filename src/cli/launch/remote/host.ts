@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import type { PacelineError } from '../../shared/errors.ts'
 
 /** Every script prints this first, because a login shell may print before it. The escapes keep it out of command lines. */
 const OUTPUT_BEGINS = '\u0002paceline\u0003'
@@ -33,6 +34,8 @@ export abstract class Host {
   readonly target: string
   /** IP addresses that the launcher knows. If there are none, the host is asked. */
   readonly addresses: readonly string[]
+  /** Set once the host can't be reached any more because a login was refused. No further login is tried. */
+  refusal: PacelineError | null = null
   readonly #servers: Server[] = []
 
   constructor(target: string, addresses: readonly string[] = []) {
@@ -51,9 +54,19 @@ export abstract class Host {
 
   /** Starts a POSIX shell script on the host. `args` become `$1`, `$2`, … */
   start(script: string, args: readonly string[] = []): ChildProcess {
+    return this.spawn(this.words(script, args))
+  }
+
+  /** A local program with its arguments that runs a script on the host, even after this process has ended. Null if there is none. */
+  commandLine(_script: string, _args: readonly string[]): readonly string[] | null {
+    return null
+  }
+
+  /** The program and arguments that run a script, as the host gets them. */
+  protected words(script: string, args: readonly string[]): string[] {
     // Some login shells end a quoted word at a line break, so the script is sent as one line.
     const line = escapedLine(`${BEGIN}${script.trim()}`)
-    return this.spawn(['sh', '-c', 'eval "$(printf %b "$0")"', line, ...args])
+    return ['sh', '-c', 'eval "$(printf %b "$0")"', line, ...args]
   }
 
   /** Runs a script to its end; `input` goes to its standard input. */

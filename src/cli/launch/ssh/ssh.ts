@@ -102,6 +102,14 @@ class SshHost extends Host {
     return this.#ssh(['-T'], `exec ${words.map(quoted).join(' ')}`)
   }
 
+  override commandLine(script: string, args: readonly string[]): readonly string[] {
+    return [
+      'ssh',
+      ...this.#words(['-o', 'ControlMaster=no', '-T']),
+      `exec ${this.words(script, args).map(quoted).join(' ')}`,
+    ]
+  }
+
   isDisconnect(code: number): boolean {
     return code === SSH_FAILED
   }
