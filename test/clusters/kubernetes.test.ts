@@ -134,6 +134,38 @@ stages: [{ name: first, type: integrity, duration: 60s, objects: 8, concurrency:
     await kubectl('delete', 'pvc', 'once')
   })
 
+  const signal = (name: string) => lab.do('run', 'sh', '-c', `kill -${name} "$(cat pid)"`)
+  const peersHaveEnded = () =>
+    vi.waitFor(async () => {
+      expect(await lab.do('run', 'sh', '-c', 'cat /proc/[0-9]*/cmdline || true')).not.toContain('--stop-on-eof')
+    }, WAIT)
+  /** The lab has its own process numbers, so these are only the command's. */
+  const breakConnections = () =>
+    lab.do('run', 'sh', '-c', 'kill -KILL $(grep -lx kubectl /proc/[0-9]*/comm | cut -d / -f 3) || true')
+
+  it("goes on when kubectl's connections break, and fetches the results of a plan that has ended meanwhile", async () => {
+    const started = run(planOn('file:///mnt/bench/broken/', '30s'), ...FITTING, '--claim', 'data', '--agents', '2')
+    await hasStarted(started)
+    await breakConnections()
+    const heard = started.stderr.length
+    await vi.waitFor(() => expect(started.stderr.slice(heard)).toContain('(first): '), WAIT)
+    await signal('STOP')
+    await breakConnections()
+    await peersHaveEnded()
+    await signal('CONT')
+    await endsWith(started, 0)
+    expect(lab.summary().stages.at(-1)?.counted).toHaveLength(2)
+  })
+
+  it('stops the load after kill -9 of the command, and keeps the results for --attach', async () => {
+    const started = run(planOn('null://x/', '1h'), ...FITTING, '--agents', '2', '--run-id', 'killed')
+    await hasStarted(started)
+    await signal('KILL')
+    await peersHaveEnded()
+    await lab.start('', [lab.executable, 'run', '--attach', 'killed']).ended
+    expect(lab.summary().agents).toHaveLength(2)
+  })
+
   it('profiles a claim', { tags: ['soak'] }, async () => {
     const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--claim', 'data', '--agents', '1']
     const small = ['--time', '4s', '--size', '64MiB']

@@ -144,6 +144,15 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(cancelled.stderr).not.toContain('reaches its time limit')
   })
 
+  it('stops the load and ends its job after kill -9 of the command', async () => {
+    const killed = run(plan('1h'), 'plan.yaml', '--slurm', '--run-id', 'killed')
+    await hasStarted(killed)
+    await lab.do('run', 'sh', '-c', 'kill -KILL "$(cat pid)"')
+    await vi.waitFor(async () => expect(await jobs()).toBe(''), WAIT)
+    await run('', '--attach', 'killed').ended
+    expectLogs(NODES)
+  })
+
   it('uses all components of a heterogeneous job, warns of its time limit, and names that limit as the cause', {
     tags: ['soak'],
   }, async () => {

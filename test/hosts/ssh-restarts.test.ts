@@ -167,6 +167,7 @@ stages: [{ name: writes, type: integrity, duration: ${duration}, objects: 8, con
     const hasHeard = async () => (await readHeard(witness)).statesOf(ledgerTopic).some((one) => one.acknowledged > 0)
     await vi.waitUntil(hasHeard, WAIT)
     set.powerOff(h1)
+    alone.child.kill('SIGINT')
     await alone.ended
     const silent = await verify(witness, 'h1')
     expect(silent).toMatchObject({ code: 1, verdict: 'failed' })

@@ -166,12 +166,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     expect(runsLeft()).toEqual([])
   })
 
-  it('continues under majority when a host dies, and ends its peers when the machine that started them is gone', async () => {
-    const vanished = startOn(['h4', 'h5'], plan('1h'))
-    await hasStarted(vanished)
-    cutLaptopFrom(set.net.hosts.slice(3))
-
-    // It takes a while until both sides notice.
+  it('continues under majority when a host dies', async () => {
     const run = start(plan('5s', 'majority'))
     await hasStarted(run)
     kill(0)
@@ -186,20 +181,6 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     const apart = await start(plan('1s').replace('distributed:', 'distributed:\n  agent_ready_timeout: 5s')).ended
     expect(apart.text).toMatch(/must reach each other at TCP port 4001: .*not connected/)
     for (const host of [first, ...others]) set.net.heal(host)
-
-    const killed = start(plan('1h'))
-    await hasStarted(killed)
-    killed.child.kill('SIGKILL')
-
-    const end = await vanished.ended
-    expect(end.code, end.text).toBe(6)
-    set.net.heal()
-    const fetched = await set.start([executable], attachIn(end.text)).ended
-    expect(fetched.code, fetched.text).toBe(3)
-    expect(summaryOf(fetched.text).stages.at(-1)).toMatchObject({ name: 'first', partial: ['h4', 'h5'] })
-    expectLogs(fetched.text, ['h4', 'h5'])
-    const processes = () => set.net.hosts.flatMap((host) => set.processesOn(host))
-    await vi.waitFor(() => expect(processes()).toEqual([]), { timeout: 60_000 })
   })
 
   it('shows the results before it waits for a lost host, and removes only what has arrived', async () => {

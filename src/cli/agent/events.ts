@@ -50,6 +50,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
       hash: text.describe('SHA-256 of the plan as submitted'),
       agents: names.describe('the roster'),
       stages: names.describe('stages in order'),
+      uid: text.optional().describe('tells this run of the plan from all others'),
     })
     .describe('all agents have agreed to take part'),
   z

@@ -147,7 +147,8 @@ class MeshLogger {
       for (const member of decision.members) this.#names.set(member.peer, member.name)
       this.#stages = decision.spec.stages.map((stage) => stage.name)
       const { hash } = decision.spec
-      this.#log({ event: 'plan.accepted', plan: common.plan, hash, agents: members, stages: this.#stages })
+      const { uid } = decision.plan
+      this.#log({ event: 'plan.accepted', plan: common.plan, hash, agents: members, stages: this.#stages, uid })
     }
     this.#log({
       event: 'barrier.released',

@@ -66,7 +66,7 @@ export const run = command({
     attach: optional(
       'RUN',
       peerName,
-      'follow a detached run again, or fetch what a run has left on its hosts; needs no plan',
+      'follow a run on hosts again, or fetch what a run has left on its hosts; needs no plan',
     ),
     agents: agents(
       'number of local peers or pods, including those that the plan names (default: the number it lists, else 3)',
@@ -294,6 +294,7 @@ const abort = command({
   },
   notes: [
     'If no plan is running, one that is still waiting for agents is cancelled.',
+    'A run that this machine has started with --hosts, --slurm or --kubernetes needs only its --run-id.',
     'Exit codes: 0 aborted or cancelled, or nothing was running; 1 not aborted; 4 no peer found.',
   ],
 })

@@ -3,10 +3,13 @@
  * one that is waiting for agents.
  */
 
+import type { Mesh } from '../../mesh/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { type AskedMesh, askPeer, askPeers } from '../control/ask-peers.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
+import { loadRun } from '../launch/remote/run-state.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
+import { describeFailure } from '../shared/failure.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
 
@@ -23,16 +26,45 @@ type AbortOutcome =
   | { readonly kind: 'unknown'; readonly silent: readonly string[] }
 
 export async function abortPlan(command: Options<'abort'>): Promise<number> {
-  const mesh = await joinAsClient({ ...command, busyPeerMs: BUSY_PEER_MS })
+  const outcome = (await abortOnHosts(command)) ?? (await abortIn(await join(command), command.reason))
+  const isStopped = outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind !== 'unknown'
+  const exit = isStopped ? 0 : 1
+  if (command.json) printJson({ run: command.runId, ...outcome, exit })
+  else process.stdout.write(`${printable(describe(command.runId, outcome))}\n`)
+  return exit
+}
+
+function join(command: Options<'abort'>): Promise<Mesh> {
+  return joinAsClient({ ...command, busyPeerMs: BUSY_PEER_MS })
+}
+
+async function abortIn(mesh: Mesh, reason: string): Promise<AbortOutcome> {
+  return await askMembers(mesh, reason).finally(() => mesh.close())
+}
+
+/** Reaches a run that this machine has started on hosts, in the same way as `run --attach`. Null for other runs. */
+async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | null> {
+  const { runId, reason } = command
+  const saved = command.peer.length === 0 ? await loadRun(runId) : null
+  if (saved?.secret == null) return null
+
+  const { launcherOfSaved } = await import('../launch/launchers.ts')
+  const { findRun } = await import('../launch/remote/find-run.ts')
+  const { joinOnHosts } = await import('../launch/remote/hosted-run.ts')
+  const { hosts, peers, silent } = await findRun(await launcherOfSaved(saved), runId, saved)
   try {
-    const outcome = await askMembers(mesh, command.reason)
-    const isStopped = outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind !== 'unknown'
-    const exit = isStopped ? 0 : 1
-    if (command.json) printJson({ run: command.runId, ...outcome, exit })
-    else process.stdout.write(`${printable(describe(command.runId, outcome))}\n`)
-    return exit
+    const alive = peers.filter(({ state }) => state === 'working' || state === 'idle').map(({ at }) => at)
+    if (alive.length > 0) return await abortIn(await joinOnHosts(alive, { ...saved, secret: saved.secret }), reason)
   } finally {
-    await mesh.close()
+    await Promise.all(hosts.map((host) => host.close()))
+  }
+
+  // Nodes that were started in another way may have the same run ID by now.
+  try {
+    return await abortIn(await join(command), reason)
+  } catch (error) {
+    if (describeFailure(error).code !== 'NO_PEER') throw error
+    return silent.length > 0 ? { kind: 'unknown', silent } : { kind: 'idle' }
   }
 }
 

@@ -13,17 +13,19 @@ import { startTracing } from '../agent/tracing/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../arguments/env-file.ts'
 import { PlanFeed } from '../control/feed.ts'
+import { isDecided } from '../control/follow.ts'
 import { HandIn } from '../control/hand-in.ts'
 import { peerStatus, serveClients } from '../control/serve-clients.ts'
 import type { HttpServer, openPages } from '../live/mod.ts'
 import { killAtBarrier } from '../session/kill.ts'
 import { readSecret, rendezvousDir } from '../session/mesh-options.ts'
 import { checkAllowed, checkOut } from '../session/mounts.ts'
+import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
 import { type StopSignals, watchSignals } from '../session/signals.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
-import { parentEnd } from '../shared/parent.ts'
+import { listenToParent, NO_PARENT, type Parent } from '../shared/parent.ts'
 import { ownVersion } from '../shared/version.ts'
 
 /** With --once: time for clients to receive the end of the plan and the last results before the node exits. */
@@ -76,7 +78,9 @@ interface Part {
   readonly look: Look | null
 }
 
-interface Leaving extends Pick<Part, 'command' | 'mesh' | 'observers' | 'signals'> {
+interface Leaving extends Pick<Part, 'command' | 'mesh' | 'observers'> {
+  /** Resolves at a signal, or at the parent's word. */
+  readonly stopped: Promise<unknown>
   readonly agent: Agent
 }
 
@@ -154,37 +158,58 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   })
   serveClients(served)
 
-  const inputEnded = command.stopOnEof ? parentEnd() : new Promise<never>(() => {})
-  const ends = [signals.first, planEnded.promise, broken.promise, inputEnded]
+  const parent = command.stopOnEof ? parentOf(mesh) : NO_PARENT
+  const stopped = Promise.race([signals.first, parent.stopped])
+  const ends = [signals.first, planEnded.promise, broken.promise, parent.ended]
   const why = await Promise.race(ends)
-  const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, signals, agent }) : why
+  const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, stopped, agent }) : why
   if (typeof why === 'number') {
     const drained = Promise.all([feed.drain(DRAIN_MS), handIn.drain(DRAIN_MS)])
-    await Promise.race([drained, signals.first, inputEnded])
-    await leaveAfterPlan(mesh, signals)
+    await Promise.race([drained, signals.first, parent.ended])
+    await leaveAfterPlan(mesh, stopped)
+    // A command that stops this peer removes the folders itself.
+    const removed = removeOwnFolders(parent, feed, command.runId).catch(tellDefect("Could not remove the run's folder"))
+    await Promise.race([removed, stopped])
     const { linger } = command
-    if (linger !== null) await Promise.race([pages?.unread(linger), signals.first, inputEnded])
+    if (linger !== null) await Promise.race([pages?.unread(linger), signals.first, parent.ended])
   }
   pages?.close()
   await look?.server.close()
   return exit
 }
 
-/** An agent that is cut off may still need the last decision from this node. A signal ends the wait for it. */
-async function leaveAfterPlan(mesh: Mesh, signals: StopSignals): Promise<void> {
+function parentOf(mesh: Mesh): Parent {
+  let hasStarted = false
+  let isReturning = false
+  mesh.onEvent((event) => {
+    if (event.type === 'plan_started') hasStarted = true
+    if (event.type === 'plan_elsewhere') isReturning = event.isReturning
+    if (event.type === 'plan_withdrawn') isReturning = false
+  })
+  return listenToParent(() => hasStarted || isReturning || mesh.status().plan !== null)
+}
+
+/** Only after an end that the group has decided. After any other, the remaining agents may still work in these folders. */
+async function removeOwnFolders({ ownFolders }: Parent, { latest }: PlanFeed, runId: string): Promise<void> {
+  if (latest?.finished == null || !isDecided(latest.finished)) return
+  for (const folder of ownFolders) if (isOwnFolder(folder, runId)) await removeOwnFolder(folder)
+}
+
+/** An agent that is cut off may still need the last decision from this node. `stopped` ends the wait for it. */
+async function leaveAfterPlan(mesh: Mesh, stopped: Promise<unknown>): Promise<void> {
   const left = mesh.leave(LEAVE_MS, { isPatient: true })
-  await Promise.race([left, signals.first.then(() => mesh.leave(LEAVE_MS))])
+  await Promise.race([left, stopped.then(() => mesh.leave(LEAVE_MS))])
 }
 
 /** A leader hands over, the other peers learn of it at once, and the results so far are completed. */
-async function leaveRun(why: string, { command, mesh, observers, signals, agent }: Leaving): Promise<number> {
+async function leaveRun(why: string, { command, mesh, observers, stopped, agent }: Leaving): Promise<number> {
   const isUnderWay = mesh.status().plan !== null
   const isByHand = why === 'SIGINT'
   observers.log({ event: 'node.leaving', reason: why })
   if (isUnderWay && why !== 'a defect') await agent.handOver()
   // A broken core can't say goodbye.
   if (why === 'a defect') await mesh.close()
-  else await (command.once && !isUnderWay ? leaveAfterPlan(mesh, signals) : mesh.leave(LEAVE_MS))
+  else await (command.once && !isUnderWay ? leaveAfterPlan(mesh, stopped) : mesh.leave(LEAVE_MS))
   const exit = await agent.leave(isByHand ? EXIT_INTERRUPTED : EXIT_OF_STATUS.excluded)
   // Its state may be wrong: exit with an error, so that a service manager restarts it.
   if (why === 'a defect') return 1

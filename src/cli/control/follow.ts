@@ -15,6 +15,8 @@ export interface FollowOptions {
   readonly plan: FollowedPlan
   /** How long to look for agents that are out of reach once the plan was accepted, ms: as long as it can run. Default: a minute. */
   readonly patienceMs?: number
+  /** Once the plan was accepted, waits for agents until `isUnwanted`, even if all seem to have ended. */
+  readonly neverGivesUp?: boolean
   /** Return once the plan is accepted. */
   readonly detach: boolean
   /** Gets each decision once, in order, and other documents as they arrive. Must not throw. */
@@ -161,7 +163,8 @@ class PlanFollower {
   #mayHearMore(): boolean {
     const now = performance.now()
     const silentMs = now - this.#heardAt
-    const silent = this.#silent()
+    const isEndless = this.#options.neverGivesUp === true && this.#accepted && this.#quorumLost === null
+    const silent = isEndless ? this.#members.map(({ name }) => name) : this.#silent()
     // After a lost quorum there already is an end to report: don't wait as long.
     if (silent.length > 0 && this.#quorumLost === null) this.#reachedAt = now
     if (silentMs < TELL_SILENCE_AFTER_MS) this.#isSilenceTold = false
@@ -169,6 +172,7 @@ class PlanFollower {
       this.#isSilenceTold = true
       this.#options.onSilent(silent)
     }
+    if (isEndless) return true
     const patienceMs = this.#accepted ? (this.#options.patienceMs ?? SILENT_MAX_MS) : SILENT_MAX_MS
     return silentMs < patienceMs && now - Math.max(this.#heardAt, this.#reachedAt) < LOST_AFTER_MS
   }
@@ -440,6 +444,11 @@ async function firstWord(
   } finally {
     signal.removeEventListener('abort', stop)
   }
+}
+
+/** The group has agreed on this end, so no agent can know of another one. */
+export function isDecided({ status, unilateral }: { readonly status: string; readonly unilateral: boolean }): boolean {
+  return (status === 'completed' || status === 'aborted') && !unilateral
 }
 
 export function agentsOf(mesh: Pick<Mesh, 'peerId' | 'peers'>): PeerInfo[] {

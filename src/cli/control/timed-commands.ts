@@ -1,5 +1,6 @@
 /** Runs the commands of `during` that name no agent, in the process that submitted the plan, and tells the agents what became of them. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
 import {
   type CommandNews,
@@ -13,10 +14,16 @@ import {
 import { SUBMITTER } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
+import type { Contact } from './contact.ts'
 import type { PlanView } from './progress.ts'
 
 /** Whoever submits a plan has allowed its commands on their own host. */
 const OWN_HOST = { allow: [], allowExec: true }
+
+/** Time for the progress of all agents to arrive, which may show that the iteration is over. */
+const CATCH_UP_MS = 2000
+/** A timer with a longer time fires at once. */
+const TIMER_MAX_MS = 2 ** 31 - 1
 
 export function hasOwnCommands({ stages }: Plan): boolean {
   return stages.some(({ during = [] }) => during.some(({ on }) => on === null))
@@ -26,17 +33,25 @@ interface Stage {
   readonly sequence: number
   readonly start: LoadStart
   readonly ended: AbortController
+  /** By the wall clock, ms: its duration isn't over before then. */
+  lastsUntil: number
   /** By name. `begunAt`: by the engine's clock, ms; null if the command never ran. */
   readonly told: Map<string, { readonly action: ToldAction; readonly begunAt: number | null }>
 }
 
 function newStage(sequence: number, startAt: number): Stage {
-  return { sequence, start: new LoadStart(startAt), ended: new AbortController(), told: new Map() }
+  return { sequence, start: new LoadStart(startAt), ended: new AbortController(), lastsUntil: 0, told: new Map() }
+}
+
+/** For a command whose wait is over: it starts unless the stage has ended by now. */
+function timingNow({ start, ended }: Stage): { start: LoadStart; ended: AbortSignal } {
+  return { start: new LoadStart(start.at), ended: ended.signal.aborted ? ended.signal : new AbortController().signal }
 }
 
 export class TimedCommands {
   readonly #plan: Plan
   readonly #runId: string
+  readonly #contact: Pick<Contact, 'isCurrent' | 'confirm'>
   readonly #watchers = new Set<(news: CommandNews) => void>()
   readonly #cancel = new AbortController()
   readonly #actions: Promise<void>[] = []
@@ -44,7 +59,8 @@ export class TimedCommands {
   /** Only set during a stage with commands. */
   #repeating: NodeJS.Timeout | undefined
 
-  constructor(plan: Plan, runId: string) {
+  constructor(plan: Plan, runId: string, contact: Pick<Contact, 'isCurrent' | 'confirm'>) {
+    this.#contact = contact
     this.#plan = plan
     this.#runId = runId
   }
@@ -84,13 +100,12 @@ export class TimedCommands {
     const startAt = planned.isDelayed || planned.waitsUntilArmed ? Number.POSITIVE_INFINITY : now() + leadMs
     const stage = newStage(sequence, startAt)
     this.#stage = stage
+    this.#noteTimeLeft(0)
     const agents = decision.members.map(({ name }) => name)
     const where = { run: this.#runId, plan: decision.plan.number, stage: planned.name, sequence }
     const options = {
       context: { ...where, agent: SUBMITTER, agentIndex: 0, agents, seed: 0 },
       containment: OWN_HOST,
-      start: stage.start,
-      ended: stage.ended.signal,
       signal: this.#cancel.signal,
       inherited: userEnvironment(),
     }
@@ -105,7 +120,9 @@ export class TimedCommands {
         begunAt = now()
         note({ name: own.name, atMs: own.atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
       }
-      const done = runAction(own, { ...options, onBegun })
+      const done = this.#untilDue(stage, own.atMs).then(() =>
+        runAction(own, { ...options, ...timingNow(stage), onBegun }),
+      )
       this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
       this.#repeating ??= setInterval(() => this.#tell(), COMMAND_NEWS_MS).unref()
     }
@@ -113,7 +130,35 @@ export class TimedCommands {
   }
 
   progressed(sequence: number, { seconds, isOver }: Pick<StageProgress, 'seconds' | 'isOver'>): void {
-    if (sequence === this.#stage.sequence && isOver !== true) this.#stage.start.progressed(seconds)
+    if (sequence !== this.#stage.sequence || isOver === true) return
+    this.#stage.start.progressed(seconds)
+    this.#noteTimeLeft(Math.max(0, now() - this.#stage.start.at))
+  }
+
+  #noteTimeLeft(elapsedMs: number): void {
+    const seconds = this.#plan.stages[this.#stage.sequence - 1]?.expectedSeconds ?? 0
+    if (this.#contact.isCurrent) this.#stage.lastsUntil = Date.now() + seconds * 1000 - elapsedMs
+  }
+
+  /**
+   * Waits until a command is due and its iteration is known to be running, or until that has ended. If no agent answers, the
+   * iteration's duration decides: the command may be the one that brings the agents back.
+   */
+  async #untilDue(stage: Stage, atMs: number): Promise<void> {
+    const { signal } = stage.ended
+    const leftMs = (): number => stage.start.at + atMs - now()
+    while (!signal.aborted && leftMs() > 0) {
+      const woken = AbortSignal.any([signal, stage.start.moved])
+      await sleep(Math.min(leftMs(), TIMER_MAX_MS), null, { signal: woken }).catch(() => {})
+    }
+
+    while (!signal.aborted && !this.#contact.isCurrent) {
+      const isRunning = await this.#contact.confirm(stage.sequence)
+      if (isRunning === 'yes') return
+      if (isRunning === 'no') stage.lastsUntil = 0
+      if (Date.now() < stage.lastsUntil) return
+      await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
+    }
   }
 
   /** The agents wait for all outcomes. Once none of them works any more, commands that haven't begun never run. */

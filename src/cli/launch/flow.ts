@@ -23,13 +23,13 @@ export interface StartedPeers {
   readonly plan?: Plan
   /** Rejects when a peer has failed. */
   readonly failure: Promise<never>
-  readonly session: Pick<SessionOptions, 'isPatient' | 'cutOff' | 'attachWith' | 'onView'>
+  readonly session: Pick<SessionOptions, 'isPatient' | 'cutOff' | 'onHeard' | 'onView'>
   /** Joins their mesh as a client. `stop` ends the search. */
   join(stop: Promise<unknown>): Promise<Mesh>
-  /** Called when the plan has started. */
-  onStarted?(mesh: Mesh): void
-  /** Adds what the launcher knows about an end, while the mesh is open. Lets go of a detached run. */
-  conclude(end: SessionEnd, mesh: Mesh): Promise<SessionEnd>
+  /** Called when the plan has started. `stopWanted`: the first Ctrl-C. */
+  onStarted?(mesh: Mesh, stopWanted: Promise<unknown>): void
+  /** Adds what the launcher knows about an end, while the mesh is open. `quit`: the second Ctrl-C. */
+  conclude(end: SessionEnd, mesh: Mesh, quit: Promise<unknown>): Promise<SessionEnd>
 }
 
 /** The part of a run that differs among launchers. */
@@ -124,17 +124,17 @@ async function follow(
       },
       onStarted: () => {
         known.started = 'yes'
-        peers.onStarted?.(mesh)
+        peers.onStarted?.(mesh, caller.signals.first)
       },
     })
     if (end.status === 'rejected') known.started = 'no'
     else if (end.plan > 0) known.started = 'yes'
-    return await peers.conclude(end, mesh)
+    return await peers.conclude(end, mesh, caller.signals.second)
   })
 }
 
 /** Closes the mesh afterwards. `stop` may come before a peer is found. */
-export async function whileJoined(
+async function whileJoined(
   joining: Promise<Mesh>,
   stop: Promise<string>,
   use: (mesh: Mesh) => Promise<SessionEnd>,

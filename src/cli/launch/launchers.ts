@@ -9,6 +9,7 @@ import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
+import type { RunState } from './remote/run-state.ts'
 
 /** A run as a launcher gets it. */
 interface Start extends NewRun {
@@ -27,7 +28,11 @@ interface Row {
 }
 
 /** The row of a launcher whose hosts run shell scripts. */
-function onHosts(isChosen: Row['isChosen'], maker: () => Promise<LauncherMaker>): Row {
+interface HostRow extends Row {
+  readonly maker: () => Promise<LauncherMaker>
+}
+
+function onHosts(isChosen: Row['isChosen'], maker: HostRow['maker']): HostRow {
   const peersFor = async (start: Start): Promise<PeerSet> => {
     const { HostPeers } = await import('./remote/run-hosts.ts')
     return new HostPeers(start, await (await maker()).forRun(start), start.ownFolders)
@@ -35,7 +40,7 @@ function onHosts(isChosen: Row['isChosen'], maker: () => Promise<LauncherMaker>)
   return { isChosen, idPrefix: 'run', peersFor, maker }
 }
 
-const LAUNCHERS: Readonly<Record<Site['kind'] | 'local', Row>> = {
+const LAUNCHERS: Readonly<Record<Site['kind'], HostRow> & { local: Row }> = {
   ssh: onHosts(
     ({ hosts, hostsFile, ssh }) => hosts !== null || hostsFile !== null || ssh,
     async () => (await import('./ssh/maker.ts')).ssh,
@@ -79,6 +84,11 @@ export async function runWithLauncher(
   await checkOut(command.out)
   const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })
   return (await runOnPeers(peers, start, { signals, onEnd })).exit
+}
+
+export async function launcherOfSaved({ run, site }: RunState): Promise<Launcher> {
+  const maker = await LAUNCHERS[site.kind].maker()
+  return await maker.forAttach({ hosts: null, hostsFile: null, namespace: null }, run, site)
 }
 
 /** For `--attach`: the flags count first, then the `site` that this machine has saved. */

@@ -22,7 +22,7 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
     summary,
     ...(source === null ? {} : { source }),
   }
-  // Peers stop, or leave the plan, if the machine that started them is gone.
+  // The peers were killed, or were told to leave because their command was.
   const isCutShort = status === 'running' || status === 'excluded'
   if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
   const why = summary.damaged === undefined ? 'its peers stopped before the end' : describeDamage(summary.damaged)

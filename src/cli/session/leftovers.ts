@@ -10,7 +10,6 @@ import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { kinds, type StageKind } from '../kinds/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
-import { EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { formatBytes, plural } from '../shared/format.ts'
 import { printable, shellWord } from '../shared/width.ts'
 import type { SessionEnd } from './session.ts'
@@ -25,7 +24,7 @@ type SavePlan = (yaml: string) => string | null
 export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
   const { source: plan, summary } = end
   const hasStarted = end.results !== null || summary !== null
-  if (plan === undefined || !hasStarted || end.exit === EXIT_OUT_OF_REACH) return []
+  if (plan === undefined || !hasStarted || end.mayGoOn) return []
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
   const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)

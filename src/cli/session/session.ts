@@ -4,6 +4,7 @@ import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '.
 import type { Mesh } from '../../mesh/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { Collector, stoppedBy } from '../control/collect.ts'
+import { Contact } from '../control/contact.ts'
 import { type FollowEnd, followPlan } from '../control/follow.ts'
 import { describeGathering, type Gathering } from '../control/gathering.ts'
 import {
@@ -77,8 +78,8 @@ export interface SessionOptions {
   readonly quitBeforeStart: boolean
   /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */
   readonly cutOff?: Promise<'unreachable' | 'ended'>
-  /** The command that fetches the results later. Default: `submit --attach`. */
-  readonly attachWith?: string
+  /** Called for each document of an agent. A caller that listens judges the silence too: only its `cutOff` ends the wait. */
+  readonly onHeard?: () => void
   readonly onStarted: () => void
 }
 
@@ -94,6 +95,8 @@ export interface SessionEnd {
   readonly results: Pick<PlanResults, 'dir'> | null
   /** They contain all that is known of the plan, up to its end. */
   readonly isWhole: boolean
+  /** The agents are out of reach, and may still work on the plan. */
+  readonly mayGoOn?: boolean
   readonly summary: RunSummary | null
   readonly source?: Plan
   /** Tells this run of the plan from all others. Missing if it never started. */
@@ -130,6 +133,7 @@ class Session {
   readonly #editions = new Editions()
   #editionJournal: EditionJournal | null = null
   readonly #toldReleases = new Set<string>()
+  readonly #contact: Contact
   readonly #commands: TimedCommands
   #decisions: DecisionDocument[] = []
   readonly #submission: string
@@ -149,7 +153,8 @@ class Session {
   constructor(options: SessionOptions) {
     this.#options = options
     this.#submission = options.attachedTo ?? newSubmission(process.env)
-    this.#commands = new TimedCommands(options.plan, options.runId)
+    this.#contact = new Contact(options.mesh)
+    this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
     this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
     const isTerminal = isWatched(process.stderr)
@@ -158,7 +163,7 @@ class Session {
   }
 
   async run(): Promise<SessionEnd> {
-    const { mesh, plan, agents, detach, signals, attachedTo, isPatient } = this.#options
+    const { mesh, plan, agents, detach, signals, attachedTo, isPatient, onHeard } = this.#options
     const abort = new AbortController()
     let hasEnded = false
     void signals.first.then((signal) => {
@@ -171,11 +176,14 @@ class Session {
       mesh,
       plan: { yaml: plan.yaml, agents, submission: this.#submission, isAccepted: attachedTo !== null },
       ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
+      neverGivesUp: onHeard !== undefined,
       detach,
       abortPlan: abort.signal,
       watchCommands: (tell) => this.#commands.watch(tell),
       isUnwanted: () => hasEnded,
-      onDocument: (document, from) => this.#take(document, from.peerId),
+      onDocument: (document, from) => {
+        if (!hasEnded) this.#take(document, from.peerId)
+      },
       onOverruled: (sequence) => this.#goBack(sequence),
       onSilent: (names) => {
         this.#isOutOfReach = true
@@ -190,7 +198,7 @@ class Session {
       if (typeof end === 'string') return this.#quit()
       await this.#commands.finish()
       await this.#written
-      this.#askMembers()
+      if (end.kind !== 'lost') this.#askMembers()
       const closed = await this.#close(end)
       await Promise.race([this.#collector.done(), signals.second])
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
@@ -212,7 +220,8 @@ class Session {
 
   async #cutOffEnd(): Promise<FollowEnd> {
     const how = await (this.#options.cutOff ?? new Promise<never>(() => {}))
-    return { kind: 'lost', silent: this.#accepted === 0 || how === 'ended' ? [] : (this.#options.names ?? []) }
+    const { names = ['the agents'] } = this.#options
+    return { kind: 'lost', silent: how === 'ended' ? [] : names }
   }
 
   /** Waits until the members have written their result folders. Their reports come too late for our own results. */
@@ -234,6 +243,8 @@ class Session {
 
   #take(document: NodeDocument, from: PeerId): void {
     const now = Date.now()
+    this.#contact.heard(from)
+    this.#options.onHeard?.()
     if (this.#isOutOfReach) this.#display.print('connected again')
     this.#isOutOfReach = false
     switch (document.type) {
@@ -439,7 +450,8 @@ class Session {
       case 'error':
         throw new PacelineError(end.code, end.message, { exitCode: end.exit })
       case 'lost': {
-        if (end.silent.length > 0 && plan !== 0) return { ...nothing, ...this.#outOfReach(end.silent) }
+        const isAccepted = plan !== 0 || this.#options.attachedTo !== null
+        if (end.silent.length > 0 && isAccepted) return { ...nothing, ...this.#outOfReach(end.silent) }
         const reason =
           end.silent.length === 0
             ? 'lost all peers before the plan had ended'
@@ -460,10 +472,10 @@ class Session {
   }
 
   /** The plan may well complete: its results aren't marked as ended. */
-  #outOfReach(names: readonly string[]): Pick<SessionEnd, 'status' | 'reason' | 'exit'> {
-    const { runId, attachWith = `paceline submit --attach --run-id ${runId}` } = this.#options
+  #outOfReach(names: readonly string[]): Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'mayGoOn'> {
+    const attachWith = `paceline submit --attach --run-id ${this.#options.runId}`
     const reason = `no connection to ${names.join(', ')}; the plan may still be running. "${attachWith}" fetches its results`
-    return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH }
+    return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH, mayGoOn: true }
   }
 
   async #finish(status: PlanStatus, reason: string, unilateral: boolean): Promise<RunSummary | null> {

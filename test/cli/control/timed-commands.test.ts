@@ -8,10 +8,16 @@ import { planOf, sketchOf } from '../results/runs.ts'
 
 const AT_MS = 500
 
+type Answer = 'yes' | 'no' | 'unknown'
+
+function contactThatSays(answer: Answer, isCurrent = true) {
+  return { isCurrent, confirm: vi.fn(async () => answer) }
+}
+
 /** The commands of a stage that begins now. */
-function begun(at: string, command = "'true'") {
+function begun(at: string, command = "'true'", contact = contactThatSays('yes')) {
   const yaml = planOf(`type: execute, during: [{ at: ${at}, name: fault, command: ${command} }]`)
-  const commands = new TimedCommands(parsePlan(yaml), 'run')
+  const commands = new TimedCommands(parsePlan(yaml), 'run', contact)
   onTestFinished(() => commands.cancel())
   const news: CommandNews[] = []
   commands.watch((one) => news.push(one))
@@ -51,6 +57,35 @@ it('tells a new peer the outcome at once, with the time that later progress has 
   const tell = vi.fn()
   commands.watch(tell)
   expect(tell.mock.lastCall?.[0].actions[0].atMs).toBeGreaterThan(3_500_000)
+})
+
+it.each([
+  ['runs if an agent still works on its iteration', 'yes', 0],
+  ['never runs if the agents have gone on', 'no', null],
+  ['never runs if nobody answers', 'unknown', null],
+] as const)('after old news of its start, a command %s', async (_, answer, exitCode) => {
+  const contact = contactThatSays(answer, false)
+  const { commands, outcome } = begun('0s', "'true'", contact)
+  commands.progressed(1, { seconds: 0.2 })
+  await vi.waitFor(() => expect(contact.confirm).toHaveBeenCalledWith(1))
+  await setImmediate()
+  commands.viewed({ sequence: 1, agents: [] })
+  expect(await outcome()).toMatchObject({ exitCode })
+})
+
+it.each([
+  ['runs within the duration of its stage', 0, 0],
+  ['never runs after a sleep of a day', 86_400_000, null],
+])('while no agent answers, a command %s', async (_, sleptMs, exitCode) => {
+  const contact = contactThatSays('unknown')
+  const { commands, outcome } = begun('0s', "'true'", contact)
+  commands.progressed(1, { seconds: 0.2 })
+  contact.isCurrent = false
+  vi.setSystemTime(Date.now() + sleptMs)
+  onTestFinished(() => void vi.useRealTimers())
+  await setImmediate()
+  commands.viewed({ sequence: 1, agents: [] })
+  expect(await outcome()).toMatchObject({ exitCode })
 })
 
 it('gives up a command only when no agent works any more', async () => {

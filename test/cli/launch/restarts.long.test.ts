@@ -40,7 +40,7 @@ barrier: { type: majority, rejoin: 1m }
 stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 }] }]`)
   const command = { port: 1, allow: [], endpoint: null, insecure: false, proxy: false }
   const input = { secret: 'key\nb\nc\n', started: '{}', environment: { a: 'variable' } }
-  const settings = { runId: 'run', command, plan, once: false, ...input }
+  const settings = { runId: 'run', command, plan, ownFolders: [], ...input }
   const launcher = Object.assign(new FakeLauncher(top), { replace: vi.fn(async () => {}) })
   const planned = TARGETS.map((target) => ({ target, name: target }))
   const hosts = await checkHosts(planned, launcher, needsOf(plan, command, TARGETS))
@@ -64,7 +64,9 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
     }, WAIT)
   // As in a real run, the first peer runs before its host is watched.
   const first = await nextLog()
-  const restarts = new Restarts(seats, { launcher, settings, mesh }, (peer) => peers.splice(1, 1, peer))
+  const restarts = new Restarts(seats, { launcher, settings, mesh, isInTouch: () => true }, (peer) =>
+    peers.splice(1, 1, peer),
+  )
   restarts.see({ agents: [{ peer: 'agent-2', name: 'agent-2', state: 'dead', progress: null }] })
   onTestFinished(async () => {
     await restarts.close()

@@ -2,15 +2,15 @@
 
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { HERE_EVERY_MS, parentEnd, SILENT_MAX_MS } from '../../../src/cli/shared/parent.ts'
+import { HERE_EVERY_MS, listenToParent, SILENT_MAX_MS } from '../../../src/cli/shared/parent.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => void vi.useRealTimers())
 
 /** `lines` arrive, one every few seconds; then a long time passes, and the input ends if `ends`. */
-async function endAfter(lines: readonly string[], ends: boolean): Promise<string> {
+async function endAfter(lines: readonly string[], ends: boolean, hasPlan = false): Promise<string> {
   const input = new PassThrough()
-  const end = parentEnd(input)
+  const end = listenToParent(() => hasPlan, input).ended
   for (const line of lines) {
     input.write(line)
     await new Promise(setImmediate)
@@ -26,11 +26,15 @@ it('the end of standard input ends it, silence does not', async () => {
   expect(await endAfter(['anything\n'], true)).toBe('standard input ended')
 })
 
-it('after a sign of life, silence ends it too', async () => {
+it('the silence of a remote parent ends a peer that has no plan', async () => {
   expect(await endAfter(['he', 're\n', 'here\n'], false)).toBe('the host that started it is silent')
 })
 
-it('a peer that shall stay ignores both', async () => {
-  expect(await endAfter(['here\n', 'here\nst', 'ay\n'], true)).toBe('runs')
-  expect(await endAfter([`${'x'.repeat(200)}stay\n`], true)).toBe('standard input ended')
+it('with a plan, only the word of a remote parent ends it', async () => {
+  expect(await endAfter(['here\n', 'nonstop\n'], true, true)).toBe('runs')
+  expect(await endAfter(['here\nst', 'op\n'], false, true)).toBe('the command that started it has stopped it')
+})
+
+it('the end of a local parent ends a peer with a plan too', async () => {
+  expect(await endAfter([], true, true)).toBe('standard input ended')
 })

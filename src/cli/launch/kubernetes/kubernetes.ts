@@ -38,6 +38,9 @@ const TELL_AFTER_MS = 5000
 /** Some container runtimes kill a command when its connection ends, but not its children. */
 const IN_BACKGROUND = 'exec 4<&0; "$@" <&4 4<&- & wait $!'
 
+/** What kubectl says if the user's token has expired, or has lost its rights. */
+const REFUSED = /^error: You must be logged in|^Error from server \(Forbidden\)/
+
 export interface KubernetesOptions {
   readonly runId: string
   /** Null: the pods exist already, and can't be replaced. */
@@ -317,13 +320,25 @@ class PodHost extends Host {
     this.#flags = flags
   }
 
-  protected spawn(words: readonly string[]): ChildProcess {
-    const exec = ['exec', '-i', this.target, '-c', CONTAINER, '--', 'sh', '-c', IN_BACKGROUND, 'sh']
-    return spawn('kubectl', [...this.#flags, ...exec, ...words], { stdio: 'pipe', detached: true })
+  #execArguments(words: readonly string[]): string[] {
+    return [...this.#flags, 'exec', '-i', this.target, '-c', CONTAINER, '--', 'sh', '-c', IN_BACKGROUND, 'sh', ...words]
   }
 
+  protected spawn(words: readonly string[]): ChildProcess {
+    const child = spawn('kubectl', this.#execArguments(words), { stdio: 'pipe', detached: true })
+    createInterface(child.stderr).on('line', (line) => {
+      if (REFUSED.test(line)) this.refusal ??= failed(`${this.target}: ${printable(line)}`)
+    })
+    return child
+  }
+
+  override commandLine(script: string, args: readonly string[]): readonly string[] {
+    return ['kubectl', ...this.#execArguments(this.words(script, args))]
+  }
+
+  /** kubectl may also end with 0 if its connection is closed. */
   isDisconnect(code: number): boolean {
-    return code === 1
+    return code === 0 || code === 1
   }
 
   /** `kubectl port-forward` ends when a connection is refused, so each connection gets its own. */

@@ -38,7 +38,7 @@ export type HostFlags = Partial<Pick<Options<'run'>, 'hosts' | 'slurm' | 'kubern
 
 export interface Launcher {
   readonly site: Site
-  /** The hosts come from a queue, so the peers of a detached run end with their plan. */
+  /** The hosts come from a queue, and usually share a home. */
   readonly isQueued: boolean
   /** Gets hosts for a new run and returns their names. `release` may be called while it waits. */
   acquire(): Promise<readonly string[]>
@@ -71,7 +71,11 @@ export interface NewRun {
 export interface LauncherMaker {
   forRun(run: NewRun): Promise<Launcher>
   /** For `--attach`. `site`: what this machine has saved about the run; it may be of another kind. */
-  forAttach(command: Options<'run'>, runId: string, site: Site | null): Promise<Launcher>
+  forAttach(
+    command: Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'namespace'>,
+    runId: string,
+    site: Site | null,
+  ): Promise<Launcher>
 }
 
 /** The command that fetches the results of a run, for a shell. */

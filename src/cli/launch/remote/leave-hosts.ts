@@ -44,6 +44,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
     const { at } = peer
     const { host, folder } = at
     const own = `results/*/${agentFolder(at.name)}`
+    const logs = ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`]
     return {
       target: host.target,
       async stop() {
@@ -57,8 +58,8 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
         )
       },
       hasResults: () => hasResults(at),
-      fetch: (dir) => fetchFiles(at, ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`], placeIn(dir, at)),
-      remove: () => removeFolder(host, folder),
+      fetch: (dir) => twice(() => fetchFiles(at, logs, placeIn(dir, at))),
+      remove: () => twice(() => removeFolder(host, folder)),
     }
   })
   const left = [...(await leavePeers(toLeave, leaving)).map(({ target }) => target), ...silent]
@@ -82,6 +83,11 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
       `The storage of ${uncleared.join(', ')} may still have this run's folder. Run "${removalCommand(ownFolders)}" there`,
     )
   }
+}
+
+/** If a connection breaks, the second attempt gets a new one. */
+async function twice(step: () => Promise<void>): Promise<void> {
+  await step().catch(step)
 }
 
 /** Where a file from the folder of a peer belongs in a result folder. */

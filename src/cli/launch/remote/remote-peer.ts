@@ -4,9 +4,11 @@ import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, open, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { z } from 'zod'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { HERE, HERE_EVERY_MS, STAY } from '../../shared/parent.ts'
+import { jsonIn } from '../../shared/json-in.ts'
+import { HERE, HERE_EVERY_MS, OWNS, STOP } from '../../shared/parent.ts'
 import { say } from '../../terminal/say.ts'
 import { escapedLine, type Host, printedBy, whyFailed } from './host.ts'
 import type { Answer } from './launcher.ts'
@@ -80,14 +82,26 @@ done
 echo alive
 `
 
-/** Prints what the peer does. */
+/** Only asks the program to leave. */
+const TELL_TO_LEAVE = `
+${IS_ALIVE}
+! is_alive "$1" || kill "$pid"
+`
+
+/** Prints a `PeerState`. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
 const STATE = `
 ${IS_ALIVE}
-if [ ! -d "$1" ]; then echo gone
-elif ! is_alive "$1"; then echo ended
-elif grep -q '"run.finished"' "$1/log.jsonl"; then echo idle
-else echo working; fi
+[ -d "$1" ] || { echo gone; exit; }
+if is_alive "$1"; then life=alive; else life=ended; fi
+case $life$(grep -E '"event":"(plan.accepted|run.finished)"' "$1/log.jsonl" | tail -n 1) in
+  *'"status":"completed"'*'"unilateral":false'* | *'"status":"aborted"'*'"unilateral":false'*) echo decided;;
+  ended*) echo ended;;
+  *'"event":"plan.accepted"'*) echo working;;
+  *) echo idle;;
+esac
 `
+
+const ACCEPTED = `grep -h '"event":"plan.accepted"' "$1"/log*.jsonl | head -n 1`
 
 const HAS_RESULTS = `
 ${HAS_HOME}
@@ -196,6 +210,8 @@ export interface PeerInput {
   /** One line for started.json. */
   readonly started: string
   readonly environment: Variables
+  /** Folders on the storage that the peer removes when its plan has ended. */
+  readonly ownFolders: readonly string[]
 }
 
 export class RemotePeer {
@@ -203,20 +219,30 @@ export class RemotePeer {
   readonly #child: ChildProcess
   readonly #ended: Promise<number | null>
   readonly #signs: NodeJS.Timeout
+  #hasEnded = false
 
   /** `words`: the program with its arguments. */
-  constructor(at: PeerFolder, words: readonly string[], { secret, started, environment }: PeerInput) {
+  constructor(at: PeerFolder, words: readonly string[], { secret, started, environment, ownFolders }: PeerInput) {
     this.at = at
     this.#child = at.host.start(START, [at.folder, ...words])
     this.#child.stdin?.on('error', () => {})
     const settings = Object.entries(environment).map(([name, value = '']) => `${name}=${escapedLine(value)}\n`)
     this.#child.stdin?.write(`${secret}${started}\n${settings.join('')}\n${HERE}\n`)
+    for (const folder of ownFolders) this.#child.stdin?.write(`${OWNS}${JSON.stringify(folder)}\n`)
     this.#signs = setInterval(() => this.#child.stdin?.write(`${HERE}\n`), HERE_EVERY_MS)
     this.#ended = new Promise((resolve) => {
       this.#child.once('error', () => resolve(null))
       this.#child.once('close', resolve)
     })
-    void this.#ended.then(() => clearInterval(this.#signs))
+    void this.isCutOff().then((isCutOff) => {
+      clearInterval(this.#signs)
+      this.#hasEnded = !isCutOff
+    })
+  }
+
+  /** Its exit code has arrived. */
+  get hasEnded(): boolean {
+    return this.#hasEnded
   }
 
   /** Resolves if it ends, with its error messages. */
@@ -234,15 +260,6 @@ export class RemotePeer {
     return code === null || this.at.host.isDisconnect(code)
   }
 
-  /** The peer keeps running when the connection ends. */
-  async detach(): Promise<void> {
-    clearInterval(this.#signs)
-    await new Promise<void>((resolve) => this.#child.stdin?.write(`${STAY}\n`, () => resolve()))
-    // The line has arrived by the time a later command has been answered.
-    if ((await ask(this.at.host, 'exit 0', '')) !== null) return
-    say(`warning: ${this.at.host.target} does not answer, so its peer may end with this command`)
-  }
-
   /** For a peer that has ended: after a power cut, its connection may stay open without a word. */
   hangUp(): void {
     this.#child.stdin?.end()
@@ -252,7 +269,7 @@ export class RemotePeer {
   /** Asks it to leave. Resolves to false if it may still run. */
   async stop(): Promise<boolean> {
     clearInterval(this.#signs)
-    this.#child.stdin?.end()
+    this.#child.stdin?.end(`${STOP}\n`)
     return (await atMost(LEAVE_MS, this.isCutOff())) === false || (await leaveRun(this.at))
   }
 }
@@ -262,8 +279,16 @@ export async function leaveRun({ host, folder }: PeerFolder): Promise<boolean> {
   return (await ask(host, LEAVE, folder)) === ''
 }
 
-/** `idle`: its plan has ended, and it waits for another one. `gone`: its host says that nothing is left of it. */
-const PEER_STATES = ['working', 'idle', 'ended', 'gone'] as const
+/** A local command line that stops the peer, also when this process is gone. */
+export function stopCommand({ host, folder }: PeerFolder): readonly string[] | null {
+  return host.commandLine(TELL_TO_LEAVE, [folder])
+}
+
+/**
+ * `idle`: it runs, but has no plan. `decided`: it has written the end on which its group agreed. `ended`: its process has ended without
+ * that. `gone`: nothing is left of it.
+ */
+const PEER_STATES = ['working', 'idle', 'decided', 'ended', 'gone'] as const
 
 export type PeerState = (typeof PEER_STATES)[number] | 'unknown'
 
@@ -275,6 +300,12 @@ export async function stateOf({ host, folder }: PeerFolder): Promise<PeerState> 
 export async function hasResults({ host, folder }: PeerFolder): Promise<Answer> {
   const word = await ask(host, HAS_RESULTS, folder)
   return word === 'yes' || word === 'no' ? word : 'unknown'
+}
+
+/** Some stages name their files after it. Undefined if the host hasn't answered, and for peers of earlier releases. */
+export async function planIdOn({ host, folder }: PeerFolder): Promise<string | undefined> {
+  const event = jsonIn((await ask(host, ACCEPTED, folder)) ?? '')
+  return z.object({ uid: z.string() }).safeParse(event).data?.uid
 }
 
 /** The content of started.json; null if the host hasn't answered. */

@@ -49,8 +49,8 @@ export interface RestartOptions {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers'>
   /** The least time for which a peer stays away. */
   readonly pauseMs?: number | null
-  /** New peers outlive this command. */
-  readonly isDetached?: boolean
+  /** False while the command hears no agent. It is probably offline itself then, or the plan has ended. */
+  readonly isInTouch: () => boolean
 }
 
 export class Restarts {
@@ -89,7 +89,7 @@ export class Restarts {
     return [...this.#emptied]
   }
 
-  /** Ends the connections that were made here, and so the peers that aren't detached. */
+  /** Ends the connections that were made here. */
   async close(): Promise<void> {
     this.stop()
     await Promise.all([...this.#opened].map((host) => host.close()))
@@ -112,12 +112,11 @@ export class Restarts {
 
   #start(ready: ReadyHost, folder: string): RemotePeer {
     const { target, name, facts } = ready
-    const { settings, isDetached } = this.#options
+    const { settings } = this.#options
     const others = [...this.#addresses].filter(([other]) => other !== name)
     this.#addresses = new Map([[name, facts.addresses], ...others])
     const byPresence = others.toSorted(([a], [b]) => Number(this.#isThere(b)) - Number(this.#isThere(a)))
     const peer = startPeer(ready, settings, { folder, others: byPresence.flatMap(([, ips]) => ips), kill: null })
-    if (isDetached) void peer.detach()
     this.#emptied.delete(target)
     this.#onPeer(peer)
     say(`${target} answers, so its peer starts again`)
@@ -135,9 +134,7 @@ export class Restarts {
    * silently, so the host is also examined if only the mesh misses its peer.
    */
   async #awaitReturn(seat: Seat, watched: Watched): Promise<ReadyHost | null> {
-    let hasEnded = false
     void watched.peer?.isCutOff().then(async () => {
-      hasEnded = true
       if (!watched.wasSeen && !this.#isStopped) tell(`warning: ${(await watched.peer?.failure())?.message}`)
     })
     const told = new Set<string>()
@@ -148,6 +145,9 @@ export class Restarts {
     for (let seenAt = performance.now(); ; ) {
       await sleep(Math.min(PAUSE_MAX_MS, PAUSE_MS + (performance.now() - seenAt) / 10), null, { ref: false })
       if (this.#isStopped) return null
+      if (!this.#options.isInTouch()) continue
+
+      const hasEnded = watched.peer?.hasEnded === true
       if (this.#isThere(seat.name) && !hasEnded) {
         watched.wasSeen = true
         seenAt = performance.now()
@@ -192,7 +192,7 @@ export class Restarts {
 
   async #prepare({ target, name, folder, atStart }: Seat, host: Host): Promise<ReadyHost | null> {
     // After a power cut the folder may be damaged or gone. The check of the port then shows whether the old peer runs.
-    if (['working', 'idle'].includes(await stateOf({ host, name, folder }))) return null
+    if (['working', 'idle', 'decided'].includes(await stateOf({ host, name, folder }))) return null
     const ready = await checkHost({ target, name }, host, this.#needs)
     if (Array.isArray(ready)) throw new Error(ready.join('; '))
     if (ready.facts.isBetweenBoots && !atStart.isBetweenBoots) throw new Error('it is starting or shutting down')

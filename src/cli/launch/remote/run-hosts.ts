@@ -1,6 +1,5 @@
 /** The peers of a run on the hosts of a launcher: checks the hosts, installs the program, and starts and leaves the peers. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Mesh } from '../../../mesh/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../arguments/env-file.ts'
@@ -8,31 +7,26 @@ import { askPeers } from '../../control/ask-peers.ts'
 import { hasRejoin, type Plan, withAgents } from '../../plan/mod.ts'
 import { describeConnections } from '../../session/connection-problems.ts'
 import { backAfterNotice, killOfPeers } from '../../session/kill.ts'
-import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
+import { readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
-import { atMost } from '../../shared/at-most.ts'
-import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { describeFailure } from '../../shared/failure.ts'
 import { plural } from '../../shared/format.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
-import { FIND_PEER_MS, type PeerSet, type StartedPeers } from '../flow.ts'
+import type { PeerSet, StartedPeers } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
 import { checkHosts, type ReadyHost } from './check-hosts.ts'
-import type { Host } from './host.ts'
+import { DeathWatch } from './death-watch.ts'
 import { planHosts } from './host-list.ts'
+import { HostedPeer } from './hosted-peer.ts'
+import { abortCommand, HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
 import { attachCommand, type Launcher, type NewRun } from './launcher.ts'
-import { leaveHosts, logsIn } from './leave-hosts.ts'
+import { logsIn } from './leave-hosts.ts'
 import { installProgram } from './program.ts'
-import { peerFolder, type RemotePeer, shellVariables } from './remote-peer.ts'
-import { Restarts } from './restarts.ts'
+import { peerFolder, type RemotePeer, shellVariables, stateOf } from './remote-peer.ts'
 import { type AtStart, saveRun } from './run-state.ts'
 import { needsOf, startPeer } from './start-peer.ts'
 import { startedText } from './started.ts'
-
-/** Time for the last messages of peers that have ended. */
-const LAST_WORDS_MS = 3000
-/** The results don't wait longer for a scheduler. */
-const WHY_ENDED_MS = 10_000
 
 export class HostPeers implements PeerSet {
   readonly isHere = false
@@ -46,9 +40,9 @@ export class HostPeers implements PeerSet {
   readonly #startedAt = new Date()
   #targets: readonly string[] = []
   #hosts: readonly ReadyHost[] = []
-  /** The last peer that was started on each host. */
-  #peers: readonly RemotePeer[] = []
-  #restarts: Restarts | null = null
+  /** Null until the peers are started. */
+  #run: HostedRun | null = null
+  #deathWatch: DeathWatch | null = null
   #secret = ''
   #isCancelled = false
 
@@ -95,7 +89,7 @@ export class HostPeers implements PeerSet {
     if (this.#isCancelled) return null
     const settings = {
       ...{ runId: this.#runId, command: this.#command, plan: this.#plan, secret: this.#secret, environment },
-      once: detach && this.#launcher.isQueued,
+      ownFolders: this.#ownFolders,
       started: startedText({ command: { ...this.#command, ...this.flags() }, ownFolders: this.#ownFolders }),
     }
     const seats = this.#hosts.map((ready) => {
@@ -103,54 +97,41 @@ export class HostPeers implements PeerSet {
       const folder = peerFolder(ready.facts.home, this.#runId, this.#startedAt, ready.name)
       return { ...ready, folder, atStart: atStartOf(ready), peer: startPeer(ready, settings, { folder, others, kill }) }
     })
-    this.#peers = seats.map(({ peer }) => peer)
-    const failure = Promise.race(this.#peers.map(async (peer) => Promise.reject(await peer.failure())))
+    const failure = Promise.race(seats.map(({ peer }) => failureOf(peer, () => this.#run?.isWatched === true)))
     failure.catch(() => {})
+
+    const peers = seats.map(({ peer }) => new HostedPeer(peer.at, this.#launcher, peer))
+    const run = new HostedRun(peers, {
+      runId: this.#runId,
+      launcher: this.#launcher,
+      targets: this.#targets,
+      out: this.#command.out,
+      ownFolders: this.#ownFolders,
+      silent: [],
+    })
+    this.#run = run
+    this.#deathWatch = new DeathWatch(peers.map(({ at }) => at))
     // Without the saved run, --attach needs the flags that name the hosts. A cleanup has the ID of another run.
-    if (this.#command.cleanupRun === null) await this.#save(null).catch(() => {})
-    const attachWith = attachCommand(this.#runId, this.#launcher.flagsFor(this.#targets), this.#command.out)
+    if (this.#command.cleanupRun === null) await this.#save(run).catch(() => {})
+
     return {
       names,
       plan: this.#plan,
       failure,
-      session: { isPatient: true, cutOff: this.#cutOff(), attachWith, onView: (view) => this.#restarts?.see(view) },
+      session: run.session,
       join: (stop) => joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, stop),
-      onStarted: (mesh) => {
-        if (detach || (!hasRejoin(this.#plan) && backAfter === null)) return
-        this.#restarts ??= new Restarts(
-          seats,
-          { launcher: this.#launcher, settings, mesh, pauseMs: backAfter },
-          (peer) => {
-            this.#peers = this.#peers.map((one) => (one.at.name === peer.at.name ? peer : one))
-          },
-        )
+      onStarted: (mesh, stopWanted) => {
+        if (detach) return
+        run.watch()
+        void stopWanted.then(() => run.wantStop())
+        if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(seats, { settings, mesh, pauseMs: backAfter })
       },
-      conclude: (end, mesh) => this.#conclude(end, mesh),
+      conclude: async (end, mesh, quit) => {
+        if (end.status === 'accepted') return await this.#save(run).then(() => end)
+        const reason = end.status === 'rejected' ? `${end.reason}${await this.#whyApart(mesh)}` : end.reason
+        return await run.conclude({ ...end, reason }, quit)
+      },
     }
-  }
-
-  async #conclude(end: SessionEnd, mesh: Mesh): Promise<SessionEnd> {
-    this.#restarts?.stop()
-    if (end.status === 'accepted') {
-      await this.#save(this.#secret)
-      await Promise.all(this.#peers.map((peer) => peer.detach()))
-      return end
-    }
-    const reason = end.status === 'rejected' ? `${end.reason}${await this.#whyApart(mesh)}` : end.reason
-    const isCompleted = end.status === 'completed'
-    const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
-    // Inside a batch job, the time limit and scancel arrive as SIGTERM, so an aborted plan needs the cause too.
-    if (hasAll || end.status === 'interrupted') return { ...end, reason }
-    const why = await this.#whyEnded()
-    if (why === null) return { ...end, reason }
-    if (!isCompleted) return { ...end, reason: `${reason}. ${why}`, launcherCause: why }
-    say(`note: ${why}`)
-    return end
-  }
-
-  async #whyEnded(): Promise<string | null> {
-    const why = await atMost(WHY_ENDED_MS, this.#launcher.whyEnded(this.#targets)).catch(() => null)
-    return why === 'late' ? null : why
   }
 
   /** The hosts may reach this machine but not each other: then a plan waits for its agents in vain. */
@@ -163,17 +144,9 @@ export class HostPeers implements PeerSet {
     return `. The hosts must reach each other at TCP port ${this.#command.port}: ${problems.join('; ')}`
   }
 
-  /** Resolves when no peer is left. Peers whose connections have failed stop within a minute. */
-  async #cutOff(): Promise<'unreachable' | 'ended'> {
-    const peers = this.#peers
-    const cutOff = await Promise.all(peers.map((peer) => peer.isCutOff()))
-    if (peers !== this.#peers) return await this.#cutOff()
-    return cutOff.includes(true) ? 'unreachable' : await sleep(LAST_WORDS_MS, 'ended' as const)
-  }
-
-  /** `secret`: only for a detached run. */
-  async #save(secret: string | null): Promise<void> {
-    const hosts = this.#peers.map(({ at }) => ({ target: at.host.target, name: at.name, folder: at.folder }))
+  async #save({ peers }: HostedRun): Promise<void> {
+    const secret = this.#secret
+    const hosts = peers.map(({ target, at }) => ({ target, name: at.name, folder: at.folder }))
     const atStart = hasRejoin(this.#plan)
       ? Object.fromEntries(this.#hosts.map((one) => [one.name, atStartOf(one)]))
       : undefined
@@ -181,45 +154,64 @@ export class HostPeers implements PeerSet {
   }
 
   async logs({ results, isWhole }: SessionEnd, leave: () => Promise<void>): Promise<readonly string[] | null> {
-    if (results === null || !isWhole) return null
+    if (results === null || !isWhole || this.#run === null) return null
     await leave()
-    return (await Promise.all(this.#peers.map(({ at }) => logsIn(results.dir, at)))).flat()
+    return (await Promise.all(this.#run.peers.map(({ at }) => logsIn(results.dir, at)))).flat()
   }
 
   async leave(leaving: Leaving): Promise<void> {
     this.#isCancelled = true
-    this.#restarts?.stop()
-    const { out } = this.#command
-    const gone = this.#restarts?.emptied() ?? []
-    const run = { runId: this.#runId, launcher: this.#launcher, out, ownFolders: this.#ownFolders, silent: [], gone }
+    const { end } = leaving
+    const run = this.#run
     try {
-      const why = leaving.end === null && this.#targets.length > 0 ? await this.#whyEnded() : null
+      const hasFailed = end === null && this.#targets.length > 0
+      const why = hasFailed ? await whyEnded({ launcher: this.#launcher, targets: this.#targets }) : null
       if (why !== null) say(`note: ${why}`)
-      if (leaving.end?.status === 'accepted') {
-        const attach = attachCommand(this.#runId, {}, out)
-        say(`The run continues without this machine. "${attach}" shows it and fetches the results.`)
-        if (hasRejoin(this.#plan))
-          say('note: the peer of a host that is back starts again only while that command runs')
-      } else if (leaving.end?.exit !== EXIT_OUT_OF_REACH) await leaveHosts(this.#peers, run, leaving)
-      else if (this.#ownFolders.length > 0) say(`That command also removes ${this.#ownFolders.join(' and ')}`)
+
+      if (run === null) await this.#launcher.release([])
+      else if (end?.status === 'accepted' || end?.mayGoOn) await this.#letGo(run, end)
+      else await this.#stop(run, leaving)
     } finally {
-      await Promise.all([...this.#hosts.map(({ host }) => host.close()), this.#restarts?.close()])
+      await Promise.all([...this.#hosts.map(({ host }) => host.close()), run?.close()])
     }
   }
+
+  /** The plan goes on without this command. */
+  async #letGo(run: HostedRun, { status }: SessionEnd): Promise<void> {
+    this.#deathWatch?.dismiss()
+    if (status === 'accepted') {
+      const attach = attachCommand(this.#runId, {}, this.#command.out)
+      say(`The run continues without this machine. "${attach}" shows it and fetches the results.`)
+      if (hasRejoin(this.#plan)) say('note: the peer of a host that is back starts again only while that command runs')
+      return
+    }
+
+    await this.#save(run).catch((error: unknown) => {
+      const advice = `To stop an agent, send SIGTERM to its "paceline node"`
+      say(`warning: "paceline abort" won't find this run: ${describeFailure(error).message}. ${advice}`)
+    })
+    if (this.#ownFolders.length > 0) say(`That command also removes ${this.#ownFolders.join(' and ')}`)
+  }
+
+  async #stop(run: HostedRun, leaving: Leaving): Promise<void> {
+    await run.leave(leaving)
+
+    // After a second Ctrl-C, the command doesn't wait until the peers have heard it. So the watcher tells them too.
+    const isHurried = leaving.started === 'yes' && leaving.end?.status === 'interrupted'
+    if (isHurried)
+      say(`Agents that can't be reached now go on with the plan. "${abortCommand(this.#runId)}" stops them`)
+    else this.#deathWatch?.dismiss()
+  }
+}
+
+/** Rejects when the peer or its connection ends, unless it has got its plan: the command may hear of the acceptance later. */
+async function failureOf(peer: RemotePeer, isAccepted: () => boolean): Promise<never> {
+  await peer.isCutOff()
+  const hasPlan = isAccepted() || ['working', 'decided'].includes(await stateOf(peer.at))
+  if (hasPlan) return await new Promise<never>(() => {})
+  throw await peer.failure()
 }
 
 function atStartOf({ facts: { addresses, isBetweenBoots }, mounts }: ReadyHost): AtStart {
   return { addresses, mounts, isBetweenBoots }
-}
-
-/** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */
-export async function joinOnHosts(
-  hosts: readonly { readonly host: Host }[],
-  { run: runId, port, secret }: { readonly run: string; readonly port: number; readonly secret: string },
-  stop: Promise<unknown>,
-): Promise<Mesh> {
-  const { normalizeSecret } = await import('../../../mesh/mod.ts')
-  const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
-  const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS }
-  return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
 }

@@ -1,5 +1,5 @@
 /**
- * What this machine remembers about a run until its results have arrived. This includes the key of a detached run, so only its
+ * What this machine remembers about a run until its results have arrived. This includes the key of the run, so only its
  * user can read it.
  */
 

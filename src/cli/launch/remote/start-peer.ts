@@ -15,8 +15,6 @@ export interface PeerSettings extends PeerInput {
   readonly runId: string
   readonly command: Pick<Options<'run'>, 'port' | 'allow' | 'endpoint' | 'insecure' | 'proxy'>
   readonly plan: Plan
-  /** The peer ends with its plan. */
-  readonly once: boolean
 }
 
 interface OnePeer {
@@ -28,7 +26,7 @@ interface OnePeer {
 
 export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, others, kill }: OnePeer): RemotePeer {
   const { host, name, facts, program } = ready
-  const { runId, plan, once } = settings
+  const { runId, plan } = settings
   const { port, allow, endpoint, insecure, proxy } = settings.command
   const options = nodeArguments({
     runId,
@@ -41,7 +39,7 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
     allow,
     allowPlan: plan.hash,
     kill,
-    once,
+    once: true,
     endpoint,
     insecureTls: insecure,
     proxy,

@@ -1,11 +1,13 @@
 /** How a run was started. Each peer's folder has this, so that `--attach` knows it on any machine. Pure. */
 
-import path from 'node:path'
 import { z } from 'zod'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords, parseCommandLine } from '../../arguments/parse-arguments.ts'
 import { placeFlags } from '../../session/leftovers.ts'
+import { isOwnFolder } from '../../session/own-folders.ts'
 import { shellWord } from '../../shared/width.ts'
+
+export { ownFolderName } from '../../session/own-folders.ts'
 
 export interface HowStarted {
   /** Only the flags that choose hosts and storage are set. */
@@ -33,15 +35,11 @@ export function readStarted(text: string, runId: string): HowStarted | null {
     const { flags, ownFolder, more } = schema.parse(JSON.parse(text))
     const ownFolders = ownFolder === null ? [] : [ownFolder, ...more]
     const line = parseCommandLine(['run', ...flags], {})
-    const isOwn = ownFolders.every((one) => path.isAbsolute(one) && path.basename(one) === ownFolderName(runId))
+    const isOwn = ownFolders.every((one) => isOwnFolder(one, runId))
     return line.name === 'run' && isOwn ? { command: line.options, ownFolders } : null
   } catch {
     return null
   }
-}
-
-export function ownFolderName(runId: string): string {
-  return `paceline-${runId}`
 }
 
 export function removalCommand(folders: readonly string[]): string {

@@ -301,11 +301,20 @@ class SlurmNode extends Host {
     this.#options = options
   }
 
-  protected spawn(words: readonly string[]): ChildProcess {
+  #shellArguments(words: readonly string[]): string[] {
     const { job, flags, name, mayRunHere } = this.#options
     const script = `job=$1 flags=$2 name=$3 node=$4; shift 4${mayRunHere ? OR_HERE : ''}${STEP}`
-    const args = ['-c', script, 'srun', job ?? '', flags.join(' '), name, this.target, ...words]
-    return spawn('sh', args, { stdio: 'pipe', detached: true, env: plainEnvironment() })
+    return ['-c', script, 'srun', job ?? '', flags.join(' '), name, this.target, ...words]
+  }
+
+  protected spawn(words: readonly string[]): ChildProcess {
+    return spawn('sh', this.#shellArguments(words), { stdio: 'pipe', detached: true, env: plainEnvironment() })
+  }
+
+  override commandLine(script: string, args: readonly string[]): readonly string[] {
+    const plain = plainEnvironment()
+    const unset = Object.keys(process.env).flatMap((name) => (name in plain ? [] : ['-u', name]))
+    return ['env', ...unset, 'sh', ...this.#shellArguments(this.words(script, args))]
   }
 
   /** A step never outlives its srun. */

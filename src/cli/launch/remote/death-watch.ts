@@ -1,0 +1,52 @@
+/** A process beside the command that stops the peers if the command is killed. The peers can't tell that from a broken connection. */
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { shellWord } from '../../shared/width.ts'
+import { escapedLine } from './host.ts'
+import { type PeerFolder, stopCommand } from './remote-peer.ts'
+
+/** With its defaults, sshd drops logins if ten others are under way. */
+const LOGINS_AT_ONCE = 8
+
+/**
+ * Reads one command line for each peer, and runs them all when its input ends. A line is tried three times, but a refused login
+ * only once. Each lane takes every eighth line, so a dead host holds up few others.
+ */
+const WATCH = `
+while IFS= read -r line; do set -- "$@" "$line"; done
+tell() {
+  for pause in 0 1 3; do
+    sleep $pause
+    said=$(eval "$(printf %b "$1")" 2>&1) && return
+    case $said in *'Permission denied'* | *'uthentication fail'* | *'verification failed'* | *Unauthorized*) return;; esac
+  done
+}
+lanes=0
+while [ $# -gt 0 ] && [ $lanes -lt ${LOGINS_AT_ONCE} ]; do
+  while tell "$1"; [ $# -gt ${LOGINS_AT_ONCE} ]; do shift ${LOGINS_AT_ONCE}; done &
+  shift
+  lanes=$((lanes + 1))
+done
+wait
+`
+
+export class DeathWatch {
+  readonly #watcher: ChildProcess
+
+  /** A peer that is started again has the same host and folder, so the list never changes. */
+  constructor(peers: readonly PeerFolder[]) {
+    // In its own session, it survives a signal to the command's process group.
+    this.#watcher = spawn('sh', ['-c', WATCH], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+    this.#watcher.on('error', () => {})
+    this.#watcher.stdin?.on('error', () => {})
+
+    for (const words of peers.map(stopCommand)) {
+      if (words !== null) this.#watcher.stdin?.write(`${escapedLine(words.map(shellWord).join(' '))}\n`)
+    }
+  }
+
+  /** From now on, the end of the command means nothing to the peers. */
+  dismiss(): void {
+    this.#watcher.kill('SIGKILL')
+  }
+}

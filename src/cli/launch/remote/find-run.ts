@@ -1,0 +1,63 @@
+/** Finds the peers that an earlier command has started on hosts. */
+
+import { PacelineError } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { say } from '../../terminal/say.ts'
+import type { Host } from './host.ts'
+import { HostedPeer } from './hosted-peer.ts'
+import type { Launcher } from './launcher.ts'
+import { findPeers, type PeerFolder, startedOn } from './remote-peer.ts'
+import type { RunState } from './run-state.ts'
+import { type HowStarted, readStarted } from './started.ts'
+
+export interface FoundRun {
+  readonly targets: readonly string[]
+  /** Those that could be reached. The caller closes them. */
+  readonly hosts: readonly Host[]
+  /** Each has been looked at once. */
+  readonly peers: readonly HostedPeer[]
+  /** Hosts that may have a peer, but haven't answered. */
+  readonly silent: readonly string[]
+  /** Hosts that went with their files. */
+  readonly gone: readonly string[]
+}
+
+/** `saved` names the hosts and folders. Without it, the launcher's hosts are searched. */
+export async function findRun(launcher: Launcher, runId: string, saved: RunState | null): Promise<FoundRun> {
+  const ofLauncher = await launcher.find()
+  const targets = saved?.hosts.map(({ target }) => target) ?? ofLauncher
+
+  const warn = (error: unknown) => say(`warning: ${describeFailure(error).message}`)
+  const connected = await Promise.all(targets.map((target) => launcher.connect(target).catch(warn)))
+  const hosts = connected.filter((host) => host !== undefined)
+  const unreached = targets.filter((_, at) => connected[at] === undefined)
+
+  const found = saved === null ? await findPeers(hosts, runId, unreached) : { peers: savedOn(hosts, saved), silent: [] }
+  const peers = found.peers.map((at) => new HostedPeer(at, launcher))
+  await Promise.all(peers.map((peer) => peer.look()))
+
+  const unanswered = peers.filter(({ state }) => state === 'unknown').map(({ target }) => target)
+  const missing = [...new Set([...unreached, ...found.silent, ...unanswered])]
+  const gone = missing.length === 0 ? [] : await launcher.goneOf(missing)
+  return { targets, hosts, peers, silent: missing.filter((target) => !gone.includes(target)), gone }
+}
+
+function savedOn(hosts: readonly Host[], saved: RunState): PeerFolder[] {
+  return saved.hosts.flatMap(({ target, name, folder }) => {
+    const host = hosts.find((one) => one.target === target)
+    return host === undefined ? [] : [{ host, name, folder }]
+  })
+}
+
+/** Null for a run of an earlier release. Throws if it is unknown: a printed cleanup could then go to another server. */
+export async function howStarted(peers: readonly HostedPeer[], runId: string): Promise<HowStarted | null> {
+  let hasAnswer = false
+  for (const { at } of peers) {
+    const text = await startedOn(at)
+    const started = readStarted(text ?? '', runId)
+    if (started !== null) return started
+    hasAnswer ||= text !== null
+  }
+  if (hasAnswer) return null
+  throw new PacelineError('NOT_FETCHED', `No host has said how run "${runId}" was started. Try again later`)
+}

@@ -1,0 +1,84 @@
+/** What a command knows about the peer of one agent, whichever command has started it. */
+
+import { atMost } from '../../shared/at-most.ts'
+import type { Launcher } from './launcher.ts'
+import type { Watched } from './lookout.ts'
+import { leaveRun, type PeerFolder, type PeerState, type RemotePeer, stateOf } from './remote-peer.ts'
+
+/** kubectl may wait forever for a server that has fallen silent. Slurm may need 40 s at the end of a job. */
+const LOOK_MS = 60_000
+const GONE_MS = 10_000
+
+export class HostedPeer implements Watched {
+  readonly #launcher: Launcher
+  #at: PeerFolder
+  /** Null if another command has started it. */
+  #process: RemotePeer | null
+  /** The last answer of its host. */
+  #answer: PeerState = 'unknown'
+  /** A look has found its folder. */
+  #wasSeen = false
+
+  constructor(at: PeerFolder, launcher: Launcher, process: RemotePeer | null = null) {
+    this.#at = at
+    this.#launcher = launcher
+    this.#process = process
+  }
+
+  get at(): PeerFolder {
+    return this.#at
+  }
+
+  get target(): string {
+    return this.#at.host.target
+  }
+
+  /** At the last look. An exit code counts without an answer, because the nodes of a Slurm job that has ended give none. */
+  get state(): PeerState {
+    return this.#answer === 'unknown' && this.#process?.hasEnded === true ? 'ended' : this.#answer
+  }
+
+  /** Its host has answered the last look, and still had the folder. */
+  get hasFiles(): boolean {
+    return this.#answer !== 'unknown' && this.#answer !== 'gone'
+  }
+
+  /** Its folder was seen or made by this command, and may still be there. */
+  get isToLeave(): boolean {
+    return this.#answer !== 'gone' && (this.#process !== null || this.#wasSeen)
+  }
+
+  replaceWith(process: RemotePeer): void {
+    this.#at = process.at
+    this.#process = process
+    this.#answer = 'unknown'
+    this.#wasSeen = false
+  }
+
+  async look(): Promise<PeerState> {
+    const answer = this.isRefused() ? 'unknown' : await atMost(LOOK_MS, stateOf(this.#at))
+    const isSilent = answer === 'late' || answer === 'unknown'
+    if (isSilent) this.#answer = (await this.#isHostGone()) ? 'gone' : 'unknown'
+    else this.#answer = answer
+
+    this.#wasSeen ||= this.hasFiles
+    return this.state
+  }
+
+  async #isHostGone(): Promise<boolean> {
+    if (this.isRefused()) return false
+    const gone = await atMost(GONE_MS, this.#launcher.goneOf([this.target]))
+    return gone !== 'late' && gone.length > 0
+  }
+
+  isRefused(): boolean {
+    return this.#at.host.refusal !== null
+  }
+
+  /** Resolves to false if it may still run. */
+  async stop(): Promise<boolean> {
+    // After a break, the connection of its start may hang without a word.
+    if (this.#process === null || this.#wasSeen) return await leaveRun(this.#at)
+    return await this.#process.stop()
+  }
+}

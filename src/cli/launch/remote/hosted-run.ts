@@ -1,0 +1,247 @@
+/**
+ * A run whose peers are on hosts, from the acceptance of its plan until their files have arrived. The peers need no command, so this
+ * is the same for the command that has started them and for `--attach`.
+ */
+
+import type { Mesh } from '../../../mesh/mod.ts'
+import { isDecided } from '../../control/follow.ts'
+import { exitAfterSignal } from '../../model/mod.ts'
+import { joinAsClient } from '../../session/mesh-options.ts'
+import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { shellWord } from '../../shared/width.ts'
+import { say } from '../../terminal/say.ts'
+import { FIND_PEER_MS } from '../flow.ts'
+import type { Leaving } from '../leave.ts'
+import { collectResults } from './collect-results.ts'
+import type { Host } from './host.ts'
+import { HostedPeer } from './hosted-peer.ts'
+import { attachCommand } from './launcher.ts'
+import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
+import { GIVE_UP_MS, Lookout, type Outcome } from './lookout.ts'
+import type { RemotePeer } from './remote-peer.ts'
+import { type RestartOptions, Restarts, type Seat } from './restarts.ts'
+import { forgetPeers } from './run-state.ts'
+
+/** The results don't wait longer for a scheduler. */
+const WHY_ENDED_MS = 10_000
+/** Nor for a host that may know of a better end than the one that was heard. */
+const LAST_LOOK_MS = 3000
+/** After a longer silence, the hosts have seen work that the command's own folder lacks. */
+const MISSED_AFTER_MS = 15_000
+/** A connection may break again while the results are fetched. */
+const FETCHES_MAX = 3
+
+/** The end for a command that has heard no agent. */
+export const UNHEARD: SessionEnd = {
+  ...QUIT_BY_HAND,
+  status: 'lost',
+  reason: '',
+  exit: EXIT_OUT_OF_REACH,
+  mayGoOn: true,
+}
+
+export interface HostedRunOptions extends Omit<RunOnHosts, 'gone'> {
+  /** All hosts of the run. */
+  readonly targets: readonly string[]
+}
+
+export class HostedRun {
+  readonly #options: HostedRunOptions
+  readonly #peers: HostedPeer[]
+  #lookout: Lookout
+  #restarts: Restarts | null = null
+  /** By the wall clock, which also counts sleep. */
+  #heardAt = Date.now()
+  #isStopWanted = false
+
+  constructor(peers: readonly HostedPeer[], options: HostedRunOptions) {
+    this.#options = options
+    this.#peers = [...peers]
+    this.#lookout = new Lookout(this.#peers)
+  }
+
+  get peers(): readonly HostedPeer[] {
+    return this.#peers
+  }
+
+  get isWatched(): boolean {
+    return this.#lookout.isStarted
+  }
+
+  /** For the session that follows the plan. It waits for silent agents until the lookout gives up. */
+  get session(): Required<Pick<SessionOptions, 'isPatient' | 'cutOff' | 'onHeard' | 'onView'>> {
+    return {
+      isPatient: true,
+      cutOff: this.#lookout.outcome.then((outcome) =>
+        outcome === 'over' && this.#hasHeardAll() ? 'ended' : 'unreachable',
+      ),
+      onHeard: () => {
+        this.#heardAt = Date.now()
+        this.#lookout.heard()
+      },
+      onView: (view) => this.#restarts?.see(view),
+    }
+  }
+
+  /** Call it once the plan is accepted. */
+  watch(): void {
+    this.#lookout.start()
+  }
+
+  /** The user has asked to stop the plan, and shouldn't wait long for hosts that can't be told. */
+  wantStop(): void {
+    this.#isStopWanted = true
+    this.#lookout.wantStop()
+  }
+
+  /** Starts lost peers again, until the plan ends. */
+  keepPeers(seats: readonly Seat[], options: Omit<RestartOptions, 'launcher' | 'isInTouch'>): void {
+    const { launcher } = this.#options
+    const isInTouch = () => this.#lookout.isInTouch
+    this.#restarts ??= new Restarts(seats, { ...options, launcher, isInTouch }, (peer) => this.#adopt(peer))
+  }
+
+  #adopt(process: RemotePeer): void {
+    const known = this.#peers.find(({ at }) => at.name === process.at.name)
+    if (known === undefined) this.#peers.push(new HostedPeer(process.at, this.#options.launcher, process))
+    else known.replaceWith(process)
+  }
+
+  /** Completes the end that a session has heard with what the hosts and the launcher know. `quit` ends the wait for them. */
+  async conclude(heard: SessionEnd, quit: Promise<unknown>): Promise<SessionEnd> {
+    this.#restarts?.stop()
+    try {
+      const cancelled = quit.then(() => ({ ...QUIT_BY_HAND, plan: heard.plan, results: heard.results }))
+      const end = (await this.#mayKnowMore(heard)) ? await Promise.race([this.#endOnHosts(heard), cancelled]) : heard
+      const exit = this.#isStopWanted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
+      return await this.#withCause({ ...end, exit })
+    } finally {
+      this.#lookout.close()
+    }
+  }
+
+  /** The peers were killed while the command listened, so its own folder has the newest of what they did. */
+  #hasHeardAll(): boolean {
+    if (!this.#peers.some((peer) => peer.hasFiles)) return true
+    return Date.now() - this.#heardAt < MISSED_AFTER_MS && !this.#peers.some(({ state }) => state === 'decided')
+  }
+
+  async #mayKnowMore(heard: SessionEnd): Promise<boolean> {
+    if (heard.mayGoOn) return true
+    const wasCutOff = heard.status === 'quorum_lost' || heard.unilateral
+    if (!wasCutOff) return false
+
+    // The majority may have finished the plan and ended, while the command only reached an agent that was cut off from it.
+    await atMost(LAST_LOOK_MS, Promise.all(this.#peers.map((peer) => peer.look())))
+    return this.#peers.some(({ state }) => state === 'decided')
+  }
+
+  /** Waits until no peer works any more, and makes the results from their files. */
+  async #endOnHosts(heard: SessionEnd): Promise<SessionEnd> {
+    for (let fetches = 1; ; fetches += 1) {
+      const outcome = this.isWatched ? await this.#lookout.outcome : 'over'
+      if (outcome !== 'over') return this.#goingOn(heard, outcome)
+
+      try {
+        const end = { ...heard, mayGoOn: false, ...(await collectResults(this.#peers, this.#options, heard.results)) }
+        // Unless the group has decided the end, the peers on silent hosts may be continuing without the others.
+        return isDecided(end) || this.#silent().length === 0 ? end : this.#goingOn(end, outcome)
+      } catch (error) {
+        const isBreak = error instanceof PacelineError && error.code === 'NOT_FETCHED'
+        if (!isBreak || !this.isWatched || fetches === FETCHES_MAX) throw error
+      }
+
+      this.#lookout = new Lookout(this.#peers)
+      this.#lookout.start()
+      if (this.#isStopWanted) this.#lookout.wantStop()
+    }
+  }
+
+  /** Hosts that may have a peer or its files, and haven't answered. */
+  #silent(): string[] {
+    const unreached = this.#options.silent.filter((target) => !this.#peers.some((peer) => peer.target === target))
+    const unknown = this.#peers.filter(({ state }) => state === 'unknown').map(({ target }) => target)
+    return [...new Set([...unreached, ...unknown])]
+  }
+
+  #goingOn(end: SessionEnd, outcome: Outcome): SessionEnd {
+    const { runId, launcher, targets, out } = this.#options
+    const attach = `"${attachCommand(runId, launcher.flagsFor(targets), out)}" fetches its results`
+    const silence = `no answer from ${this.#silent().join(', ') || 'the hosts'}`
+    const open = { ...end, exit: EXIT_OUT_OF_REACH, isWhole: false, mayGoOn: true }
+
+    if (outcome === 'not stopped') {
+      const advice = `Once you can reach them, "${abortCommand(runId)}" stops it, and ${attach}`
+      return { ...open, status: 'interrupted', reason: `${silence}, so the agents go on with the plan. ${advice}` }
+    }
+
+    const refusal = this.#peers.find((peer) => peer.isRefused())?.at.host.refusal
+    const causes = {
+      over: silence,
+      unreachable: `${silence} for ${GIVE_UP_MS / 60_000} minutes`,
+      refused: `a login was refused (${refusal?.message})`,
+    }
+    const reason = `${causes[outcome]}; the plan may still be running, so nothing was removed. ${attach}`
+    return { ...open, status: 'lost', reason }
+  }
+
+  async #withCause(end: SessionEnd): Promise<SessionEnd> {
+    const isCompleted = end.status === 'completed'
+    const hasAll = isCompleted && end.summary?.stages.every(({ excluded }) => excluded.length === 0) === true
+    // Inside a batch job, the time limit and scancel arrive as SIGTERM, so an aborted plan needs the cause too.
+    if (hasAll || end.status === 'interrupted') return end
+
+    const why = await whyEnded(this.#options)
+    if (why === null) return end
+    if (!isCompleted) return { ...end, reason: `${end.reason}. ${why}`, launcherCause: why }
+    say(`note: ${why}`)
+    return end
+  }
+
+  /** Stops the peers, fetches their logs, and removes what has arrived. */
+  async leave(leaving: Leaving): Promise<void> {
+    this.#restarts?.stop()
+    this.#lookout.close()
+
+    const peers = this.#peers.filter((peer) => peer.isToLeave)
+    const silent = this.#silent().filter((target) => !peers.some((peer) => peer.target === target))
+    const vanished = this.#peers.filter(({ state }) => state === 'gone').map(({ at }) => at.folder)
+    await forgetPeers(this.#options.runId, vanished, [])
+    await leaveHosts(peers, { ...this.#options, silent, gone: this.#restarts?.emptied() ?? [] }, leaving)
+  }
+
+  /** The peers go on. */
+  async close(): Promise<void> {
+    this.#lookout.close()
+    await this.#restarts?.close()
+  }
+}
+
+/** Null if the launcher knows no cause, or doesn't answer. */
+export async function whyEnded({
+  launcher,
+  targets,
+}: Pick<HostedRunOptions, 'launcher' | 'targets'>): Promise<string | null> {
+  const why = await atMost(WHY_ENDED_MS, launcher.whyEnded(targets)).catch(() => null)
+  return why === 'late' ? null : why
+}
+
+/** Works on the machine that has started the run. */
+export function abortCommand(runId: string): string {
+  return `paceline abort --run-id ${shellWord(runId)}`
+}
+
+/** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */
+export async function joinOnHosts(
+  hosts: readonly { readonly host: Host }[],
+  { run: runId, port, secret }: { readonly run: string; readonly port: number; readonly secret: string },
+  stop?: Promise<unknown>,
+): Promise<Mesh> {
+  const { normalizeSecret } = await import('../../../mesh/mod.ts')
+  const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
+  const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS }
+  return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
+}

@@ -1,0 +1,140 @@
+/**
+ * While no agent talks to the command, asks the hosts what has become of their peers, and decides when to stop waiting. The mesh
+ * can't decide that: through a tunnel, a peer that has ended looks the same as a broken connection.
+ */
+
+import type { PeerState } from './remote-peer.ts'
+
+const TICK_MS = 250
+/** The machine was asleep if a tick takes longer. That time counts for no limit. */
+const TICK_MAX_MS = 10_000
+/** A followed agent says something every second or two. */
+const QUIET_MS = 3000
+/** The pause between two looks at a host. It grows by a tenth of the silence. */
+const PAUSE_MS = 1000
+const PAUSE_MAX_MS = 5000
+/** Once a host knows how the plan ended, the others have this long to answer, and to complete their files. */
+const LAST_HOSTS_MS = 30_000
+/** After Ctrl-C, the user waits this long for a host. */
+const STOPPING_MS = 8000
+/** After Ctrl-C, hosts that answer stop their peers themselves if the mesh stays silent for this long. */
+const UNHEARD_STOP_MS = 20_000
+export const GIVE_UP_MS = 15 * 60_000
+
+export interface Watched {
+  /** Asks its host. Never rejects, and takes a bounded time. */
+  look(): Promise<PeerState>
+  isRefused(): boolean
+  stop(): Promise<unknown>
+}
+
+/** `over`: no peer works on the plan any more. After all others, the plan may go on. */
+export type Outcome = 'over' | 'refused' | 'unreachable' | 'not stopped'
+
+/** What was found since an agent was last heard. All times are in ms awake. */
+interface Silence {
+  readonly since: number
+  /** The last answer of each host. */
+  readonly states: Map<Watched, PeerState>
+  /** When a peer was last known to work. */
+  workingAt: number
+  decidedAt: number | null
+}
+
+export class Lookout {
+  readonly #peers: readonly Watched[]
+  readonly #outcome = Promise.withResolvers<Outcome>()
+  /** When to look at each peer again; infinite during a look. */
+  readonly #dueAt = new Map<Watched, number>()
+  #timer: NodeJS.Timeout | undefined
+  #awakeMs = 0
+  #silence = silenceSince(0)
+  #stopWantedAt: number | null = null
+
+  constructor(peers: readonly Watched[]) {
+    this.#peers = peers
+  }
+
+  /** Stays pending while agents are heard. */
+  get outcome(): Promise<Outcome> {
+    return this.#outcome.promise
+  }
+
+  get isStarted(): boolean {
+    return this.#timer !== undefined
+  }
+
+  get isInTouch(): boolean {
+    return this.#awakeMs - this.#silence.since < QUIET_MS
+  }
+
+  /** Call it once the plan is accepted. */
+  start(): void {
+    let tickAt = performance.now()
+    this.#timer ??= setInterval(() => {
+      const elapsedMs = performance.now() - tickAt
+      tickAt += elapsedMs
+      this.#awakeMs += elapsedMs > TICK_MAX_MS ? TICK_MS : elapsedMs
+      if (!this.isInTouch) this.#tick()
+    }, TICK_MS)
+  }
+
+  heard(): void {
+    this.#silence = silenceSince(this.#awakeMs)
+  }
+
+  /** The user has asked to stop the plan. */
+  wantStop(): void {
+    this.#stopWantedAt ??= this.#awakeMs
+  }
+
+  close(): void {
+    clearInterval(this.#timer)
+  }
+
+  #tick(): void {
+    const outcome = this.#decide()
+    if (outcome !== null) {
+      this.close()
+      this.#outcome.resolve(outcome)
+      return
+    }
+
+    for (const peer of this.#peers) if ((this.#dueAt.get(peer) ?? 0) <= this.#awakeMs) void this.#look(peer)
+  }
+
+  async #look(peer: Watched): Promise<void> {
+    const silence = this.#silence
+    this.#dueAt.set(peer, Number.POSITIVE_INFINITY)
+    const state = await peer.look()
+
+    silence.states.set(peer, state)
+    if (state === 'decided') silence.decidedAt ??= this.#awakeMs
+    if (state === 'working') silence.workingAt = this.#awakeMs
+    if (state === 'working' && this.#stopWantedFor(this.#silence.since) >= UNHEARD_STOP_MS) void peer.stop()
+
+    const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MS + (this.#awakeMs - silence.since) / 10)
+    this.#dueAt.set(peer, this.#awakeMs + pauseMs)
+  }
+
+  #decide(): Outcome | null {
+    const { states, workingAt, decidedAt } = this.#silence
+    const found = [...states.values()]
+    const isNoneAtWork = states.size === this.#peers.length && !found.includes('working')
+
+    if (isNoneAtWork && !found.includes('unknown')) return 'over'
+    if (decidedAt !== null) return this.#awakeMs - decidedAt >= LAST_HOSTS_MS ? 'over' : null
+    if (this.#stopWantedFor(workingAt) >= STOPPING_MS) return 'not stopped'
+    if (isNoneAtWork && this.#peers.some((peer) => peer.isRefused())) return 'refused'
+    return this.#awakeMs - workingAt >= GIVE_UP_MS ? 'unreachable' : null
+  }
+
+  /** How long the user has been waiting for a stop, counted from `since` at the earliest. */
+  #stopWantedFor(since: number): number {
+    return this.#stopWantedAt === null ? 0 : this.#awakeMs - Math.max(since, this.#stopWantedAt)
+  }
+}
+
+function silenceSince(since: number): Silence {
+  return { since, states: new Map(), workingAt: since, decidedAt: null }
+}
