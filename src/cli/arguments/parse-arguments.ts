@@ -14,9 +14,7 @@ function usageError(message: string): PacelineError {
 }
 
 export type CommandLine =
-  | Command
-  | { readonly name: 'help'; readonly topic: Command['name'] | null }
-  | { readonly name: 'version' }
+  Command | { readonly name: 'help'; readonly topic: Command['name'] | null } | { readonly name: 'version' }
 
 /** Throws a PacelineError with code `USAGE`, which suggests the nearest command or flag. */
 export function parseCommandLine(argv: readonly string[], env: Environment): CommandLine {
