@@ -43,7 +43,7 @@ export function resultsTable(): string {
   const tables = parts.map(([title, fields]) => {
     const rows = Object.entries(fields).map(([name, schema]) => [`\`${name}\``, schema.description ?? ''])
     const plainFirst = rows.toSorted(([, a], [, b]) => Number(a !== '') - Number(b !== ''))
-    return `### ${title}\n\n${markdownList(joinedRows(plainFirst))}`
+    return `## ${title}\n\n${markdownList(joinedRows(plainFirst))}`
   })
   return `${tables.join('\n\n')}\n`
 }

@@ -32,7 +32,7 @@ function membersOf(type: string): string[] {
 describe('docs/reference/troubleshooting.md', () => {
   it('explains every error code, once', () => {
     const used = sources.flatMap((source) => [...source.matchAll(CODES)].map(([, code = '']) => code))
-    // The causes of checks have codes too, and docs/reference/results.md lists those.
+    // The causes of checks have codes too, and docs/reference/causes.md lists those.
     const errors = used.filter((code) => !Object.hasOwn(CAUSES, code) || CAUSES[code]?.severity !== undefined)
     const codes = new Set([...errors, ...Object.keys(IO_ERROR_CODES)])
     expect(codes.size).toBeGreaterThan(50)

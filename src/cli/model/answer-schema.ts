@@ -17,7 +17,7 @@ export function worstOf(verdicts: readonly Verdict[]): Verdict {
 export const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
 
 export const readingSchema = z.object({
-  name: text.describe('name of the [metric](#metrics)'),
+  name: text.describe('name of the [metric](results.md#metrics)'),
   op: text.nullable().describe('its operation; null for all operations together, or for the stage as a whole'),
   value: number.describe('of several iterations: their median, unless the metric takes the worst'),
   unit: unitSchema,
@@ -28,7 +28,7 @@ export const readingSchema = z.object({
 })
 
 export const diagnosticSchema = z.object({
-  code: text.describe('a stable [code](#causes)'),
+  code: text.describe('a stable [code](causes.md)'),
   severity: z.enum(['error', 'warning', 'note']).describe('`error`, `warning` or `note`'),
   agents: z.array(text).describe('agents that it is about; empty if it is about the whole stage'),
   values: z.record(text, z.unknown()).transform(knownValues).describe('the numbers and names in the text'),

@@ -9,7 +9,7 @@ const text = z.string().max(100_000)
 export const checkResultSchema = z.enum(['held', 'unchecked', 'broken'])
 
 export const causeSchema = z.object({
-  code: text.describe('a stable code of a [cause](#causes)'),
+  code: text.describe('a stable code of a [cause](causes.md)'),
   agents: z.array(text).describe('agents that it is about; empty if it is about all'),
   iterations: z.array(text).describe('names of the iterations that it is about; empty if it is about the whole stage'),
   values: diagnosticSchema.shape.values,
@@ -31,7 +31,7 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
 
 export const checkSchema = z.object({
   stage: text.nullable().describe('name of the stage in the plan; null for the whole run'),
-  name: text.describe('name of the [check](#checks)'),
+  name: text.describe('name of the [check](results.md#checks)'),
   result: checkResultSchema.describe('`held`, `broken` or `unchecked`'),
   causes: z
     .array(causeSchema)

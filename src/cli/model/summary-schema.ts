@@ -1,4 +1,4 @@
-/** The fields of summary.json. docs/reference/results.md lists them from here. */
+/** The fields of summary.json. docs/reference/summary.md lists them from here. */
 
 import { z } from 'zod'
 import { KIND_FIELDS } from '../kinds/findings.ts'
@@ -88,7 +88,9 @@ export const summarySchema = z.object({
   damaged: z
     .array(damageSchema)
     .optional()
-    .describe('files that are [not whole](#a-damaged-folder), each with its `problem`; only in the output of `--json`'),
+    .describe(
+      'files that are [not whole](results.md#a-damaged-folder), each with its `problem`; only in the output of `--json`',
+    ),
 })
 
 export type RunSummary = z.infer<typeof summarySchema>
