@@ -1,6 +1,6 @@
 /** Rules of the code base that no other tool checks. */
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { stageTypes } from '../src/cli/kinds/mod.ts'
@@ -272,7 +272,7 @@ describe('a kind of stage lives in two folders', () => {
 
 it('documents name only files of the sources that exist', () => {
   const names = source.map(({ name }) => name)
-  const missing = ['ARCHITECTURE.md', 'src/cli/report/README.md'].flatMap((page) =>
+  const missing = ['ARCHITECTURE.md', ...globSync('src/**/README.md', { cwd: root })].flatMap((page) =>
     [...readFileSync(path.join(root, page), 'utf8').matchAll(/`([a-z][a-z/-]*\.ts)`/g)]
       .map(([, file]) => file ?? '')
       .filter((file) => !file.startsWith('test/') && !names.some((name) => `/${name}`.endsWith(`/${file}`))),

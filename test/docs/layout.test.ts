@@ -15,10 +15,15 @@ it.each([...pages, ...benchPages])(`%s has no line wider than ${MAX_WIDTH} colum
   expect(lines.filter((line) => line.length > MAX_WIDTH)).toEqual([])
 })
 
+const words = (page: string): number => read(page).split(/\s+/).length
+
 it('the README and the guide are short enough to be read to the end', () => {
-  const words = (page: string): number => read(page).split(/\s+/).length
   expect(words('README.md')).toBeLessThanOrEqual(1500)
   expect(guide.reduce((sum, page) => sum + words(page), 0)).toBeLessThanOrEqual(15_000)
+})
+
+it('ARCHITECTURE.md is a map: protocols belong on the pages beside their code', () => {
+  expect(words('ARCHITECTURE.md')).toBeLessThanOrEqual(2000)
 })
 
 it('a table that is too wide becomes a list', () => {

@@ -73,5 +73,5 @@ it('the README leads to every page', () => {
   for (const page of reached) {
     for (const { file } of linksOf(page)) if (markdown.includes(file)) reached.add(file)
   }
-  expect([...pages, ...filesLike('*.md', 'bench/**/*.md')].filter((page) => !reached.has(page))).toEqual([])
+  expect([...pages, ...filesLike('*.md', '{bench,src}/**/*.md')].filter((page) => !reached.has(page))).toEqual([])
 })

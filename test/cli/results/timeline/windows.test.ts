@@ -230,7 +230,7 @@ it('a full list of pauses may lack one that no fault excuses, but a full list of
   expect(verdictWith({ partialOutages: spans(200).map((one) => ({ ...one, hasHung: true })) })).toBe('passed')
 })
 
-it('the example of ARCHITECTURE.md is NOT MET for the reasons that it gives', () => {
+it('the example of src/cli/results/README.md is NOT MET for the reasons that it gives', () => {
   const pauses = [{ op: 'get', fromMs: 5012, ms: 3480 }]
   const { checks, stages } = runOf([[5, 1]], [[5, 5.125, 1]], 'expect: { pause_below: 3s }', { pauses })
 
