@@ -8,7 +8,10 @@ const long = ['test/{e2e,hosts,clusters}/**/*.test.ts', 'test/**/*.long.test.ts'
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
-const launchers = ['test/hosts/{ssh,ssh-restarts,readme}.test.ts', 'test/clusters/{kubernetes,slurm}.test.ts']
+const launchers = [
+  'test/hosts/{ssh,ssh-follow,ssh-restarts,readme,untidy-site,site-traits}.test.ts',
+  'test/clusters/{kubernetes,slurm}.test.ts',
+]
 /** These judge rates or races on hosts of their own, so nothing runs beside them. */
 const alone = ['test/hosts/diagnose.test.ts', 'test/clusters/{nfs,smb,storage}.test.ts']
 /** These only compute or build, so one runs on each core, with long time limits. */

@@ -23,7 +23,7 @@ export interface Part {
 /** Long suites of the gate: one of each kind, those that have found faults, and those that guard verdicts or data in a few seconds. */
 export const GATE_SUITES = {
   compute: ['fuzz/decoders.long', 'sim/seeds.long', 'sim/editions.long', 'cli/results/folder/less-evidence.long'],
-  clusters: ['hosts/readme'],
+  clusters: ['hosts/readme', 'hosts/untidy-site'],
   timed: [
     'e2e/failover',
     'io/kinds/execute/error-limits.long',
@@ -113,7 +113,7 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'clusters',
-      gate: [clusters.gate],
+      gate: [executable, clusters.gate],
       rest: [executable, clusters.rest],
     },
     {

@@ -38,13 +38,13 @@ export interface HostOptions {
 
 /**
  * `$1`: home, `$2`: temp folder, `$3`: room in the home or "", `$4`: host name. Only this host sees these mounts, and they end with
- * it.
+ * it. /var/tmp is on the disk of the home.
  */
 const START_SERVER = `
 home=$1
 hostname "$4" || exit 1
 if [ -n "$3" ]; then home=/mnt && mount -t tmpfs -o "size=$3m" home /mnt && cp -r "$1/." /mnt || exit 1; fi
-mount --bind "$home" /root && mount --bind "$2" /tmp && exec ${SSHD} -D -e -f /root/.server/config
+mount --bind "$home" /root && mount --bind "$home/.server/var" /var/tmp && mount --bind "$2" /tmp && exec ${SSHD} -D -e -f /root/.server/config
 `
 
 const SERVER_CONFIG = `
@@ -100,7 +100,8 @@ export class SshHosts implements AsyncDisposable {
     const { homeOf } = this.#options[host.name] ?? {}
     const home = this.homeOf(host)
     const programs = path.join(home, '.server', 'bin')
-    for (const folder of [programs, path.join(home, '.ssh')]) mkdirSync(folder, { recursive: true })
+    for (const folder of [programs, path.join(home, '.server', 'var'), path.join(home, '.ssh')])
+      mkdirSync(folder, { recursive: true })
     if (homeOf === undefined) {
       for (const name of PROGRAMS) await symlink(`/bin/${name}`, path.join(programs, name))
       await writeFile(path.join(home, '.bashrc'), GREETING)
@@ -161,14 +162,7 @@ export class SshHosts implements AsyncDisposable {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
-    let text = ''
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (more: string) => {
-        text += more
-      })
-    }
-    const ended = new Promise<Ended>((resolve) => child.once('close', (code) => resolve({ code, text })))
-    return { child, ended, text: () => text }
+    return watch(child)
   }
 
   /** Processes on a host, except for its SSH server. */
@@ -212,4 +206,16 @@ function commandOf(pid: string): string {
   } catch {
     return ''
   }
+}
+
+/** Collects all that a process prints. */
+export function watch(child: ChildProcess): Running {
+  let text = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.setEncoding('utf8').on('data', (more: string) => {
+      text += more
+    })
+  }
+  const ended = new Promise<Ended>((resolve) => child.once('close', (code) => resolve({ code, text })))
+  return { child, ended, text: () => text }
 }

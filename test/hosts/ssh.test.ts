@@ -152,16 +152,16 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
   it('lists every problem of every host, and starts nothing', async () => {
     set.net.isolate(set.net.host(4))
     const greeting = path.join(set.homeOf(set.net.host(1)), '.bashrc')
-    appendFileSync(greeting, 'HOME=\n')
+    appendFileSync(greeting, 'PATH=\n')
     const hosts = ['h1', 'h2', 'h5', 'h6', 'nowhere']
     const { code, text } = await startOn(hosts, plan('1s'), '--allow', 'file:///no/such/mount').ended
     writeFileSync(greeting, '')
     expect(code, text).toBe(1)
     expect(text).toContain('Cannot start: 5 of 5 hosts have problems')
     expect(text).toMatch(/h1 +\/no\/such\/mount does not exist/)
-    expect(text).toMatch(/h2 +.*HOME: is empty/)
+    expect(text).toMatch(/h2 +cannot run a shell script/)
     expect(text).toMatch(/h5 +.*timed out/)
-    expect(text).toMatch(/h6 +only \d+ MiB free in \/root\/.cache\/paceline/)
+    expect(text).toMatch(/h6 +.*\/root\/.cache\/paceline has only \d+ of 300 MiB free/)
     expect(text).toMatch(/nowhere +.*resolve/)
     expect(runsLeft()).toEqual([])
   })

@@ -8,12 +8,12 @@ import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
 import { describeLeftovers, type Started } from '../session/leftovers.ts'
-import { whileAnswering } from '../session/mounts.ts'
+import { ownFolderName, removeOwnFolder } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { say } from '../terminal/say.ts'
 import { launch } from './launch.ts'
-import { ownFolderName, removalCommand } from './remote/started.ts'
+import { removalCommand } from './remote/started.ts'
 
 /** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
 const RARE_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT'] as const
@@ -95,8 +95,7 @@ async function launchAndRemove(
 
 /** Tasks on other nodes may still write there. The last task removes the rest. */
 async function removeHere(folder: string, isHurried: boolean): Promise<void> {
-  const removing = rm(folder, { recursive: true, force: true, maxRetries: 5 })
-  await whileAnswering(path.dirname(folder), removing, isHurried).catch((error: unknown) => {
+  await removeOwnFolder(folder, isHurried).catch((error: unknown) => {
     say(`warning: cannot remove ${folder}: ${describeFailure(error).message}. Run "${removalCommand([folder])}"`)
   })
 }

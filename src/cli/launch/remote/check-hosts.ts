@@ -3,16 +3,23 @@
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { renderColumns } from '../../shared/format.ts'
+import { say } from '../../terminal/say.ts'
+import { chooseHome, type Home } from './home.ts'
 import type { Host } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
 import type { Launcher } from './launcher.ts'
-import { type Program, programFor } from './program.ts'
+import { GLIBC_MIN, type Program, programFor } from './program.ts'
+import { describeGrant, type Grant, tryRights } from './rights.ts'
 import { type HostFacts, mountsOn, surveyHost } from './survey.ts'
 
 export interface ReadyHost extends PlannedHost {
   readonly host: Host
-  readonly facts: HostFacts
+  readonly facts: HostFacts & Home
   readonly program: Program
+  /** What its agent adds to the user's umask, so that agents with other uids can write into its folders. */
+  readonly grant: Grant | null
+  /** The local places of its agent. */
+  readonly storage: readonly string[]
   /** Mount points of its agent's storage. */
   readonly mounts: readonly string[]
 }
@@ -22,12 +29,12 @@ export interface Needs {
   readonly usesFio: boolean
   /** Local places that must exist on the host of an agent. */
   readonly folders: (agent: string) => readonly string[]
+  /** All local places of an agent, and those to which it will write. */
+  readonly storageOf: (agent: string) => readonly string[]
+  readonly writtenBy: (agent: string) => readonly string[]
   /** Local places whose mounts must be there again before an agent returns. */
   readonly mountsOf: (agent: string) => readonly string[]
 }
-
-/** Space for the program, packed and unpacked, and for the files that it unpacks. */
-const PROGRAM_BYTES = 300 * 1024 ** 2
 
 /** Throws a PacelineError `HOSTS_NOT_READY` with a table of all problems, and then closes all connections. */
 export async function checkHosts(
@@ -45,15 +52,28 @@ export async function checkHosts(
     hosts.map((planned) =>
       connect(planned.target)
         .then((host) => checkHost(planned, host, needs))
-        .catch((error: unknown) => [describeFailure(error).message.replace(`${planned.target}: `, '')]),
+        .catch((error: unknown) => [problemIn(error, planned.target)]),
     ),
   )
   const rows = checked.flatMap((one, at) =>
     'host' in one ? [] : one.map((text): Problem => [hosts[at]?.target ?? '', text]),
   )
-  if (rows.length === 0) return checked.filter((one) => 'host' in one)
-  await Promise.all(connected.map((host) => host.close()))
-  throw hostsNotReady(rows, hosts.length)
+  const ready = checked.filter((one) => 'host' in one)
+
+  try {
+    const { grant, problems } = await tryRights(ready, needs.writtenBy)
+    if (rows.length + problems.length > 0) throw hostsNotReady([...rows, ...problems], hosts.length)
+    if (grant !== null) say(`note: ${describeGrant(grant, ready)}`)
+    return ready.map((one) => ({ ...one, grant }))
+  } catch (error) {
+    await Promise.all(connected.map((host) => host.close()))
+    throw error
+  }
+}
+
+/** The message of an error, without the host's name. */
+export function problemIn(error: unknown, target: string): string {
+  return describeFailure(error).message.replace(`${target}: `, '')
 }
 
 /** A line of the table: what is wrong with a host, then a semicolon and the cure. */
@@ -71,23 +91,35 @@ export function hostsNotReady(rows: readonly Problem[], hostCount: number): Pace
 export async function checkHost(planned: PlannedHost, host: Host, needs: Needs): Promise<ReadyHost | string[]> {
   const { port, usesFio } = needs
   const folders = needs.folders(planned.name)
-  // The version is known only with the platform.
-  const facts = await surveyHost(host, { version: '-', port, folders })
-  const { platform, freeBytes, home } = facts
+  const facts = await surveyHost(host, port, folders)
+
   const problems: string[] = []
   if (facts.isPortTaken) problems.push(`port ${port} is in use; choose another one with --port`)
-  if (usesFio && !facts.hasFio) problems.push('fio is not installed')
+  if (usesFio && !facts.hasFio) problems.push('fio is not installed; install it, or add its folder to PATH there')
   for (const folder of folders) {
     if (!facts.folders.includes(folder)) problems.push(`${folder} does not exist; create or mount it`)
   }
-  if (!platform.startsWith('linux-')) return [...problems, `runs ${platform}; only Linux on x64 and arm64 is supported`]
-  const program = await programFor(platform)
-  const { isInstalled } = await surveyHost(host, { version: program.version, port, folders: [] })
-  if (!isInstalled && freeBytes < PROGRAM_BYTES) {
-    const free = Math.floor(freeBytes / 1024 ** 2)
-    problems.push(`only ${free} MiB free in ${home}; ${PROGRAM_BYTES / 1024 ** 2} MiB are needed`)
+  const unsupported = whyUnsupported(facts)
+  if (unsupported !== null) return [...problems, unsupported]
+
+  try {
+    const program = await programFor(facts.platform)
+    const storage = needs.storageOf(planned.name)
+    const home = await chooseHome(host, program.version, storage)
+    if (problems.length > 0) return problems
+
+    const mounts = await mountsOn(host, needs.mountsOf(planned.name))
+    return { ...planned, host, facts: { ...facts, ...home }, program, grant: null, storage, mounts }
+  } catch (error) {
+    return [...problems, problemIn(error, planned.target)]
   }
-  if (problems.length > 0) return problems
-  const mounts = await mountsOn(host, needs.mountsOf(planned.name))
-  return { ...planned, host, facts: { ...facts, isInstalled }, program, mounts }
+}
+
+/** If the host doesn't name its C library, the first start of the program decides. */
+function whyUnsupported({ platform, libc }: HostFacts): string | null {
+  if (!platform.startsWith('linux-')) return `runs ${platform}; use a host with Linux on x64 or arm64`
+
+  const needed = `glibc ${GLIBC_MIN}`
+  const fits = libc === null || (libc !== 'musl' && libc.localeCompare(needed, 'en', { numeric: true }) >= 0)
+  return fits ? null : `has ${libc}; use a system or a container with ${needed} or later, such as RHEL 8 or Debian 10`
 }

@@ -1,9 +1,8 @@
 /** A host on which Paceline runs shell scripts. SSH, Slurm and Kubernetes each provide a way to start them. */
 
-import type { ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
+import { type EventEmitter, once } from 'node:events'
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from 'node:net'
-import { Readable } from 'node:stream'
+import { Readable, type Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { PacelineError } from '../../shared/errors.ts'
 
@@ -22,6 +21,15 @@ wait $program
 `
 
 type Input = Iterable<Buffer> | AsyncIterable<Buffer>
+
+/** A child process, or what stands for one. It emits `close` with its exit code, or `error` if it can't be started. */
+export interface Script extends EventEmitter {
+  readonly stdin: Writable | null
+  readonly stdout: Readable | null
+  readonly stderr: Readable | null
+  readonly exitCode: number | null
+  kill(signal?: NodeJS.Signals): void
+}
 
 export interface Output {
   readonly code: number | null
@@ -44,7 +52,7 @@ export abstract class Host {
   }
 
   /** Runs a program on the host, in its own session: the peers must be told about Ctrl-C before they end. */
-  protected abstract spawn(words: readonly string[]): ChildProcess
+  protected abstract spawn(words: readonly string[]): Script
 
   /** Whether this exit code of `spawn` means that the connection failed, so that the program may still run. */
   abstract isDisconnect(code: number): boolean
@@ -53,7 +61,7 @@ export abstract class Host {
   abstract reach(port: number): Promise<string>
 
   /** Starts a POSIX shell script on the host. `args` become `$1`, `$2`, … */
-  start(script: string, args: readonly string[] = []): ChildProcess {
+  start(script: string, args: readonly string[] = []): Script {
     return this.spawn(this.words(script, args))
   }
 
@@ -76,7 +84,7 @@ export abstract class Host {
   }
 
   /** Opens a local port and passes each connection to `connect`. Returns its multiaddr. */
-  protected async tunnel(connect: (socket: Socket) => ChildProcess): Promise<string> {
+  protected async tunnel(connect: (socket: Socket) => Script): Promise<string> {
     const server = createServer((socket) => {
       const child = connect(socket)
       child.stdin?.on('error', () => {})
@@ -113,7 +121,7 @@ export function multiaddrOf(address: string, port: number): string {
 
 /** Writes `input` to a process and waits for its end. Rejects if it can't be started. */
 export async function outputOf(
-  child: ChildProcess,
+  child: Script,
   input: Input = [],
   printed: AsyncIterable<Buffer> | null = child.stdout,
 ): Promise<Output> {
@@ -142,7 +150,7 @@ export function whyFailed({ code, stderr }: Output): string {
 }
 
 /** The output of a script, without what the login shell printed before it. Empty if the script didn't start. */
-export async function* printedBy({ stdout }: ChildProcess): AsyncGenerator<Buffer> {
+export async function* printedBy({ stdout }: Script): AsyncGenerator<Buffer> {
   let before: Buffer | null = Buffer.alloc(0)
   for await (const chunk of stdout ?? []) {
     if (before === null) {
@@ -157,6 +165,6 @@ export async function* printedBy({ stdout }: ChildProcess): AsyncGenerator<Buffe
   }
 }
 
-async function drained(child: ChildProcess): Promise<void> {
+async function drained(child: Script): Promise<void> {
   await new Promise<void>((resolve) => child.stdin?.once('drain', resolve))
 }

@@ -11,6 +11,7 @@ import { gzip } from 'node:zlib'
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { ownVersion } from '../../shared/version.ts'
+import type { Home } from './home.ts'
 import { type Host, whyFailed } from './host.ts'
 import type { HostFacts } from './survey.ts'
 
@@ -78,18 +79,34 @@ async function builtFor(platform: string): Promise<string> {
   return path.join(root, 'artifacts', `paceline-${platform}`)
 }
 
+/** The oldest that Node and the C module run on. */
+export const GLIBC_MIN = '2.28'
+
+/** Exit codes of the script. */
+const NOT_STORED = 3
+const NOT_RUN = 4
+
 /**
  * `$1`: folder for all versions, `$2`: this version, `$3`: "gzip" or "plain", `$4`: bytes, `$5`: a name that no other host uses,
- * because hosts may share the folder. The file appears under its name when it is
- * complete, and the versions that were used last stay.
+ * because hosts may share the folder. The file appears under its name once it has unpacked itself there and its Node has started.
+ * That ends at once, because loading the program takes much longer. The versions that were used last stay.
  */
 const SCRIPT = `
 umask 077
-mkdir -p "$1/$2" && cd "$1/$2" || exit 3
+mkdir -p "$1/$2" && cd "$1/$2" || exit ${NOT_STORED}
 [ -x paceline ] && exit 0
 new=paceline.$5
+trap 'rm -f "$1/$2/$new" "$1/$2/$new.cjs"' EXIT
 if [ "$3" = gzip ]; then gzip -dc > "$new"; else cat > "$new"; fi
-[ "$(($(wc -c < "$new")))" = "$4" ] && chmod 700 "$new" && mv "$new" paceline || { rm -f "$new"; exit 4; }
+[ "$(($(wc -c < "$new")))" = "$4" ] && chmod 700 "$new" && echo 'process.exit()' > "$new.cjs" || exit ${NOT_STORED}
+
+unpacked() { for start in "$1"/*/start.cjs; do [ "\${start%/*}" -ot "$new" ] || { [ -e "$start" ] && return; }; done; false; }
+if ! PACELINE_HOME=$(cd .. && pwd -P) HOME= XDG_CACHE_HOME= TMPDIR=/dev/null NODE_OPTIONS="-r ./$new.cjs" "./$new" --version; then
+  unpacked "$1" && exit ${NOT_RUN}
+  echo 'it cannot be unpacked there' >&2
+  exit ${NOT_STORED}
+fi
+mv "$new" paceline || exit ${NOT_STORED}
 cd .. && ls -dt *-????????????/ | tail -n +${VERSIONS_KEPT + 1} | while read -r old; do
   [ -f "$old/paceline" ] && rm -rf "./$old"
 done
@@ -98,15 +115,27 @@ exit 0
 
 const packed = new Map<string, Promise<Buffer>>()
 
-/** Copies the program to a host that doesn't have this version. Throws a PacelineError `NOT_INSTALLED`. */
-export async function installProgram(host: Host, facts: HostFacts, { file, version }: Program): Promise<void> {
+/**
+ * Copies the program to a host that doesn't have this version, and tries it. Returns why the folder can't hold it, or null. Throws a
+ * PacelineError `NOT_INSTALLED` if another folder wouldn't help.
+ */
+export async function installProgram(
+  host: Host,
+  facts: HostFacts & Home,
+  { file, version }: Program,
+): Promise<string | null> {
   const bytes = facts.hasGzip ? await compressed(file) : await readFile(file)
   const { size } = await stat(file)
   const args = [facts.home, version, facts.hasGzip ? 'gzip' : 'plain', String(size), randomUUID()]
   const output = await host.run(SCRIPT, args, pieces(bytes))
-  if (output.code === 0) return
-  const text = `${host.target}: cannot copy the program to ${facts.home}/${version}: ${whyFailed(output)}`
-  throw new PacelineError('NOT_INSTALLED', text)
+  if (output.code === 0) return null
+  if (output.code === NOT_STORED) return whyFailed(output)
+
+  const text =
+    output.code === NOT_RUN
+      ? `the program doesn't start: ${whyFailed(output)}; check that the host has glibc ${GLIBC_MIN} or later, and "ulimit -a" there`
+      : `cannot copy the program to ${facts.home}/${version}: ${whyFailed(output)}; check the connection, and try again`
+  throw new PacelineError('NOT_INSTALLED', `${host.target}: ${text}`)
 }
 
 /** Once for all hosts. */

@@ -1,6 +1,5 @@
 /** One peer on a host: started, watched and ended with shell scripts. */
 
-import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, open, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -10,9 +9,9 @@ import { PacelineError } from '../../shared/errors.ts'
 import { jsonIn } from '../../shared/json-in.ts'
 import { HERE, HERE_EVERY_MS, OWNS, STOP } from '../../shared/parent.ts'
 import { say } from '../../terminal/say.ts'
-import { escapedLine, type Host, printedBy, whyFailed } from './host.ts'
+import { HOMES } from './home.ts'
+import { escapedLine, type Host, printedBy, type Script, whyFailed } from './host.ts'
 import type { Answer } from './launcher.ts'
-import { HOME } from './survey.ts'
 
 /** Time for a peer to leave the run and complete its results. */
 const LEAVE_MS = 10_000
@@ -117,12 +116,16 @@ const REMOVE = 'for pause in 0 1 2; do sleep $pause; rm -rf -- "$1"; [ -e "$1" ]
 
 /** `$1`: run. Prints the folders of this host's peers: other hosts may share its home. With `every_host`, it prints all as "any". */
 const FIND = `
-${HOME}
-for folder in "$home/runs/$1"@*; do
-  [ -f "$folder/pid" ] || continue
-  node=$(tail -n 1 "$folder/pid") || exit 4
-  if [ -n "$every_host" ]; then echo "any $folder"; elif [ "$node" = "$(uname -n)" ]; then echo "own $folder"; fi
-done
+${HOMES}
+run=$1
+find_in() {
+  for folder in "$1/runs/$run"@*; do
+    [ -f "$folder/pid" ] || continue
+    node=$(tail -n 1 "$folder/pid") || exit 4
+    if [ -n "$every_host" ]; then echo "any $folder"; elif [ "$node" = "$(uname -n)" ]; then echo "own $folder"; fi
+  done
+}
+each_home find_in
 `
 
 /** Each file: a line with its length and name, then its content. `$1`: folder of the peer, others: patterns of names. */
@@ -216,7 +219,7 @@ export interface PeerInput {
 
 export class RemotePeer {
   readonly at: PeerFolder
-  readonly #child: ChildProcess
+  readonly #child: Script
   readonly #ended: Promise<number | null>
   readonly #signs: NodeJS.Timeout
   #hasEnded = false

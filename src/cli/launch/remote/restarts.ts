@@ -9,8 +9,8 @@ import { say } from '../../terminal/say.ts'
 import { checkHost, type Needs, type ReadyHost } from './check-hosts.ts'
 import type { Host } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
+import { installOn } from './install.ts'
 import type { Launcher } from './launcher.ts'
-import { installProgram } from './program.ts'
 import { type RemotePeer, stateOf } from './remote-peer.ts'
 import type { AtStart } from './run-state.ts'
 import { needsOf, type PeerSettings, startPeer } from './start-peer.ts'
@@ -201,8 +201,7 @@ export class Restarts {
       (mount) => !ready.mounts.some((now) => `${now}/`.startsWith(mount.replace(/\/?$/, '/'))),
     )
     if (unmounted.length > 0) throw new Error(`nothing is mounted at ${unmounted.join(', ')}`)
-    if (!ready.facts.isInstalled) await installProgram(host, ready.facts, ready.program)
-    return ready
+    return await installOn(ready)
   }
 
   async #close(host: Host): Promise<void> {

@@ -20,9 +20,9 @@ import { DeathWatch } from './death-watch.ts'
 import { planHosts } from './host-list.ts'
 import { HostedPeer } from './hosted-peer.ts'
 import { abortCommand, HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
+import { installOnAll } from './install.ts'
 import { attachCommand, type Launcher, type NewRun } from './launcher.ts'
 import { logsIn } from './leave-hosts.ts'
-import { installProgram } from './program.ts'
 import { peerFolder, type RemotePeer, shellVariables, stateOf } from './remote-peer.ts'
 import { type AtStart, saveRun } from './run-state.ts'
 import { needsOf, startPeer } from './start-peer.ts'
@@ -76,12 +76,7 @@ export class HostPeers implements PeerSet {
     if (back !== null) say(`note: ${back}`)
     say(`Checking ${plural(planned.length, 'host')}: ${planned.map((one) => one.target).join(', ')}`)
     this.#hosts = await checkHosts(planned, this.#launcher, needsOf(this.#plan, this.#command, names))
-    const without = this.#hosts.filter(({ facts }) => !facts.isInstalled)
-    if (without.length > 0) say(`Copying the program to ${without.map(({ target }) => target).join(', ')}`)
-    // The nodes of a Slurm cluster usually share a home, so the others find the first one's copy.
-    for (const hosts of this.#launcher.isQueued ? [without.slice(0, 1), without.slice(1)] : [without]) {
-      await Promise.all(hosts.map(({ host, facts, program }) => installProgram(host, facts, program)))
-    }
+    this.#hosts = await installOnAll(this.#hosts, this.#launcher.isQueued)
     const { generateSecret } = await import('../../../mesh/mod.ts')
     this.#secret =
       secretFile === null ? generateSecret() : new TextDecoder().decode((await readSecret(secretFile)) ?? undefined)

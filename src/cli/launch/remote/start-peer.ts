@@ -8,6 +8,7 @@ import { kinds } from '../../kinds/mod.ts'
 import { hasRejoin, type Plan } from '../../plan/mod.ts'
 import type { Needs, ReadyHost } from './check-hosts.ts'
 import { multiaddrOf } from './host.ts'
+import { agentWords } from './install.ts'
 import { type PeerInput, RemotePeer } from './remote-peer.ts'
 
 /** What all peers of a run get. */
@@ -25,7 +26,7 @@ interface OnePeer {
 }
 
 export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, others, kill }: OnePeer): RemotePeer {
-  const { host, name, facts, program } = ready
+  const { host, name, facts } = ready
   const { runId, plan } = settings
   const { port, allow, endpoint, insecure, proxy } = settings.command
   const options = nodeArguments({
@@ -44,17 +45,28 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
     insecureTls: insecure,
     proxy,
   })
-  return new RemotePeer({ host, name, folder }, [`${facts.home}/${program.version}/paceline`, ...options], settings)
+  return new RemotePeer({ host, name, folder }, [...agentWords(ready), ...options], settings)
 }
 
 export function needsOf(plan: Plan, { port, allow }: PeerSettings['command'], agents: readonly string[]): Needs {
-  const storageOf = (agent: string) => [...plan.targetsFor(agent), ...plan.placesFor(agent).map(({ uri }) => uri)]
+  const pathsOf = (uris: readonly string[]) => [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))]
+  const storageOf = (agent: string) =>
+    pathsOf([...plan.targetsFor(agent), ...plan.placesFor(agent).map(({ uri }) => uri)])
+  const writtenBy = (agent: string) => pathsOf(plan.placesFor(agent).flatMap(({ uri, writes }) => (writes ? uri : [])))
+  const isAllowed = (place: string) =>
+    allow.length === 0 || localPlaces(allow).some((prefix) => `${place}/`.startsWith(prefix.replace(/\/*$/, '/')))
   return {
     port,
     usesFio: plan.stages.some(({ type }) => kinds[type].programs?.includes('fio')),
     folders: placesNeeded(plan, allow, agents),
-    mountsOf: (agent) => (hasRejoin(plan) ? [...new Set(storageOf(agent).flatMap((uri) => localPath(uri) ?? []))] : []),
+    storageOf,
+    writtenBy: (agent) => writtenBy(agent).filter(isAllowed),
+    mountsOf: (agent) => (hasRejoin(plan) ? storageOf(agent) : []),
   }
+}
+
+function localPlaces(allow: readonly string[]): string[] {
+  return allow.flatMap((prefix) => (prefix.startsWith('/') ? prefix : (localPath(prefix) ?? [])))
 }
 
 /**
@@ -62,7 +74,7 @@ export function needsOf(plan: Plan, { port, allow }: PeerSettings['command'], ag
  * the plan names for other agents only, such as the devices of their hosts.
  */
 function placesNeeded(plan: Plan, allow: readonly string[], agents: readonly string[]): (agent: string) => string[] {
-  const places = allow.flatMap((prefix) => (prefix.startsWith('/') ? prefix : (localPath(prefix) ?? [])))
+  const places = localPlaces(allow)
   const named = new Map(
     agents.map((agent) => {
       const works = plan.stages.map((stage) => stage.workFor(agent))

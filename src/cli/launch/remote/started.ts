@@ -7,8 +7,6 @@ import { placeFlags } from '../../session/leftovers.ts'
 import { isOwnFolder } from '../../session/own-folders.ts'
 import { shellWord } from '../../shared/width.ts'
 
-export { ownFolderName } from '../../session/own-folders.ts'
-
 export interface HowStarted {
   /** Only the flags that choose hosts and storage are set. */
   readonly command: Options<'run'>

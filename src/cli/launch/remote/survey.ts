@@ -8,11 +8,10 @@ export interface HostFacts {
   readonly platform: string
   /** Addresses at which other hosts may reach it, the most likely one first. */
   readonly addresses: readonly string[]
-  /** Folder for the program and for runs. */
-  readonly home: string
-  readonly freeBytes: number
-  /** Whether it has this version of the program. */
-  readonly isInstalled: boolean
+  /** "glibc 2.36" or "musl"; null if the host doesn't say. */
+  readonly libc: string | null
+  /** The number of the user there. */
+  readonly uid: string
   readonly isPortTaken: boolean
   readonly hasFio: boolean
   readonly hasGzip: boolean
@@ -22,27 +21,21 @@ export interface HostFacts {
   readonly isBetweenBoots: boolean
 }
 
-/** Sets `home`, the folder for the program and for runs. Without it, everything would be written to the root folder. */
-export const HOME = 'home=${XDG_CACHE_HOME:-${HOME:?is empty}/.cache}/paceline'
+/** Defines `is_listening PORT`. */
+export const IS_LISTENING = `
+is_listening() { grep -qs ":$(printf %04X "$1") [0:]* 0A " /proc/net/tcp /proc/net/tcp6; }
+`
 
-const NO_HOME = 3
-
-/**
- * Prints `name value` lines. `$1`: version, `$2`: port in hexadecimal, others: folders to look for. Only a POSIX shell and the usual
- * small programs are needed.
- */
+/** `$1`: port, others: folders to look for. Only a POSIX shell and the usual small programs are needed. */
 const SCRIPT = `
-version=$1 port=$2; shift 2
-${HOME}
-(umask 077; mkdir -p "$home") || exit ${NO_HOME}
-echo "home $home"
+${IS_LISTENING}
+port=$1; shift
 echo "system $(uname -s) $(uname -m)"
+echo "libc $(getconf GNU_LIBC_VERSION || ldd --version 2>&1 | head -n 1)"
+echo "uid $(grep ^Uid: /proc/self/status | cut -f 3)"
 for ip in $(echo "$SSH_CONNECTION" | cut -d' ' -f3) $(hostname -I 2> /dev/null); do echo "address $ip"; done
-df -Pk "$home" | tail -n 1 | { read -r _ _ _ free _; echo "free $free"; }
-[ -x "$home/$version/paceline" ] && { touch "$home/$version"; echo 'installed yes'; }
-cat /proc/net/tcp /proc/net/tcp6 2> /dev/null | while read -r _ local _ state _; do
-  case "$local $state" in *":$port 0A") echo 'taken yes'; break;; esac
-done
+is_listening "$port" && echo 'taken yes'
+for tool in cat chmod cut df grep head ls mkdir mv rm sleep tail touch uname wc; do command -v $tool > /dev/null || echo "lacks $tool"; done
 command -v fio > /dev/null && echo 'fio yes'
 command -v gzip > /dev/null && echo 'gzip yes'
 [ -e /run/nologin ] && echo 'nologin yes'
@@ -57,24 +50,34 @@ const PLATFORMS: Readonly<Record<string, string>> = {
   'Linux arm64': 'linux-arm64',
 }
 
-export interface Survey {
-  readonly version: string
-  readonly port: number
-  readonly folders: readonly string[]
+/** The values of the lines with this name. */
+export type Answers = (name: string) => string[]
+
+/** Runs a script that prints at least one `name value` line. Throws a PacelineError `HOST_UNUSABLE` if it doesn't. */
+export async function askHost(host: Host, script: string, args: readonly string[]): Promise<Answers> {
+  const output = await host.run(script, args)
+  if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
+
+  const what =
+    output.code === 0 ? 'its login shell runs no commands' : `cannot run a shell script: ${whyFailed(output)}`
+  throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}; check what "ssh ${host.target} sh -c pwd" prints`)
 }
 
-/** Throws a PacelineError `HOST_UNUSABLE` if the host can't run the script. */
-export async function surveyHost(host: Host, { version, port, folders }: Survey): Promise<HostFacts> {
-  const hexPort = port.toString(16).toUpperCase().padStart(4, '0')
-  const output = await host.run(SCRIPT, [version, hexPort, ...folders])
-  if (output.code !== 0) {
-    const what = output.code === NO_HOME ? 'cannot create a folder in ~/.cache' : 'cannot run a shell script'
-    throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}: ${whyFailed(output)}`)
+function answersIn(text: string): Answers {
+  const lines = text.split('\n')
+  return (name) => lines.flatMap((line) => (line.startsWith(`${name} `) ? [line.slice(name.length + 1)] : []))
+}
+
+/** Throws a PacelineError `HOST_UNUSABLE` if the host can't run Paceline's scripts. */
+export async function surveyHost(host: Host, port: number, folders: readonly string[]): Promise<HostFacts> {
+  const all = await askHost(host, SCRIPT, [String(port), ...folders])
+  if (all('lacks').length > 0) {
+    const text = `${host.target}: its shell doesn't find ${all('lacks').join(', ')}; install what is missing, or correct PATH there`
+    throw new PacelineError('HOST_UNUSABLE', text)
   }
-  const facts = readFacts(output.stdout.toString('utf8'))
-  if (facts.home.startsWith('/')) return host.addresses.length > 0 ? { ...facts, addresses: host.addresses } : facts
-  const what = `it has no folder for the program (${facts.home === '' ? 'its login shell runs no commands' : facts.home})`
-  throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}; check what "ssh ${host.target} pwd" prints`)
+
+  const facts = readFacts(all)
+  return host.addresses.length > 0 ? { ...facts, addresses: host.addresses } : facts
 }
 
 /** Prints the mount point of each argument, or of its nearest parent that exists. */
@@ -94,22 +97,26 @@ export async function mountsOn(host: Host, places: readonly string[]): Promise<s
   return [...new Set(lines)].filter((line) => line.startsWith('/'))
 }
 
-function readFacts(text: string): HostFacts {
-  const all = (name: string): string[] =>
-    text.split('\n').flatMap((line) => (line.startsWith(`${name} `) ? [line.slice(name.length + 1)] : []))
+function readFacts(all: Answers): HostFacts {
   const system = all('system')[0] ?? ''
   return {
     platform: PLATFORMS[system] ?? system,
     addresses: [...new Set(all('address'))].filter((ip) => ip !== '' && !isLoopback(ip)),
-    home: all('home')[0] ?? '',
-    freeBytes: Number(all('free')[0] ?? 0) * 1024,
-    isInstalled: all('installed').length > 0,
+    libc: libcIn(all('libc')[0] ?? ''),
+    uid: all('uid')[0] ?? '',
     isPortTaken: all('taken').length > 0,
     hasFio: all('fio').length > 0,
     hasGzip: all('gzip').length > 0,
     folders: all('folder'),
     isBetweenBoots: all('nologin').length > 0,
   }
+}
+
+/** `line`: from getconf or ldd. */
+function libcIn(line: string): string | null {
+  if (line.includes('musl')) return 'musl'
+  const version = /libc.* (\d+\.\d+)[.\d]*$/i.exec(line)?.[1]
+  return version === undefined ? null : `glibc ${version}`
 }
 
 function isLoopback(ip: string): boolean {

@@ -9,7 +9,7 @@ import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { plural } from '../../shared/format.ts'
 import { say } from '../../terminal/say.ts'
-import { Host, multiaddrOf, WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
+import { Host, multiaddrOf, type Script, WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
 import { type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
 import { ask, askAboutJob, askWhyEnded, FORGOTTEN, plainEnvironment } from './ask.ts'
 import { ENDED, hasEnded, type Job, minutesToAsk, timeNotice } from './job.ts'
@@ -99,7 +99,7 @@ export class SlurmLauncher implements Launcher {
   #job: string | null
   #nodes: Job['nodes'] = new Map()
   #salloc: ChildProcess | null = null
-  #watcher: ChildProcess | null = null
+  #watcher: Script | null = null
   #isAttached = false
   #isReleased = false
 

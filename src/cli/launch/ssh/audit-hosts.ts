@@ -3,6 +3,7 @@
 import { createInterface } from 'node:readline'
 import { buffer, text } from 'node:stream/consumers'
 import { z } from 'zod'
+import { localPath } from '../../../io/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../arguments/env-file.ts'
 import { type AuditHosts, answerAudit, hostNamesOf, type OwnHost, type PastRun } from '../../kinds/mod.ts'
@@ -14,8 +15,8 @@ import { say } from '../../terminal/say.ts'
 import { checkHost, type ReadyHost } from '../remote/check-hosts.ts'
 import { type Host, printedBy, whyFailed } from '../remote/host.ts'
 import { planHosts } from '../remote/host-list.ts'
+import { installOn, programWords } from '../remote/install.ts'
 import type { Launcher } from '../remote/launcher.ts'
-import { installProgram } from '../remote/program.ts'
 import { listedHosts } from './maker.ts'
 import { sshLauncher, USUAL_SSH } from './ssh.ts'
 
@@ -26,7 +27,7 @@ const lineSchema = z.object({ environment: z.record(z.string(), z.string()), req
 const failureSchema = z.object({ error: z.object({ message: z.string() }) })
 
 /** Port 0 is never taken. */
-const NEEDS = { port: 0, usesFio: false, folders: () => [], mountsOf: () => [] }
+const NEEDS = { port: 0, usesFio: false, folders: () => [], mountsOf: () => [], writtenBy: () => [] }
 
 /**
  * The host of each agent that has one among `targets`: the one that it is named after, that has its host name, or that a run with this
@@ -63,7 +64,10 @@ export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run:
   const targets = (await listedHosts(command)) ?? []
   const own = hostsOfAgents(targets, plan, hostNamesOf(run))
   const environment = command.envFile === null ? {} : await readEnvironment(command.envFile)
-  return new HostAudits(own, targets[0] ?? '', sshLauncher(targets, plan.ssh ?? USUAL_SSH), environment)
+  const storage = [...hostNamesOf(run).keys()].flatMap(plan.targetsFor).flatMap((uri) => localPath(uri) ?? [])
+  return new HostAudits(own, targets[0] ?? '', sshLauncher(targets, plan.ssh ?? USUAL_SSH), environment, [
+    ...new Set(storage),
+  ])
 }
 
 export class HostAudits implements AuditHosts {
@@ -71,16 +75,25 @@ export class HostAudits implements AuditHosts {
   readonly other: string
   readonly #launcher: Launcher
   readonly #environment: Variables
+  /** The local places that the audits read. */
+  readonly #storage: readonly string[]
   readonly #opened: Host[] = []
   readonly #ready = new Map<string, Promise<ReadyHost>>()
   /** The last audit of each host. The next one waits for it, because each is a process there. */
   readonly #last = new Map<string, Promise<unknown>>()
 
-  constructor(own: ReadonlyMap<string, OwnHost>, other: string, launcher: Launcher, environment: Variables) {
+  constructor(
+    own: ReadonlyMap<string, OwnHost>,
+    other: string,
+    launcher: Launcher,
+    environment: Variables,
+    storage: readonly string[] = [],
+  ) {
     this.own = own
     this.other = other
     this.#launcher = launcher
     this.#environment = environment
+    this.#storage = storage
   }
 
   async ask(target: string, request: object): Promise<unknown> {
@@ -95,12 +108,11 @@ export class HostAudits implements AuditHosts {
   async #prepare(target: string): Promise<ReadyHost> {
     const host = await this.#launcher.connect(target)
     this.#opened.push(host)
-    const ready = await checkHost({ target, name: target }, host, NEEDS)
+    const ready = await checkHost({ target, name: target }, host, { ...NEEDS, storageOf: () => this.#storage })
     if (Array.isArray(ready)) throw new Error(ready.join('; '))
     if (ready.facts.isInstalled) return ready
     say(`Copying the program to ${target}`)
-    await installProgram(host, ready.facts, ready.program)
-    return ready
+    return await installOn(ready)
   }
 
   async close(): Promise<void> {
@@ -108,8 +120,8 @@ export class HostAudits implements AuditHosts {
   }
 }
 
-async function askOn({ host, facts, program }: ReadyHost, line: string): Promise<unknown> {
-  const child = host.start('exec "$1" verify - --on-host --json', [`${facts.home}/${program.version}/paceline`])
+async function askOn(ready: ReadyHost, line: string): Promise<unknown> {
+  const child = ready.host.start('exec "$@" verify - --on-host --json', programWords(ready))
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve).once('error', () => resolve(null)))
   child.stdin?.on('error', () => {}).write(`${line}\n`)
   const [stdout, stderr, code] = await Promise.all([

@@ -1,36 +1,34 @@
-/** One host reached by the system's `ssh`, with the user's own configuration. All commands share one connection. */
+/** One host reached by the system's `ssh`, with the user's own configuration. After a broken connection, it logs in again. */
 
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import path from 'node:path'
-import { PacelineError } from '../../shared/errors.ts'
-import { Host, WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Host, printedBy, type Script } from '../remote/host.ts'
 import type { Launcher } from '../remote/launcher.ts'
-
-/** Settings of a plan's `distributed.ssh`. For missing ones, the user's configuration applies. */
-export interface SshSettings {
-  readonly user: string | null
-  readonly keyFile: string | null
-  readonly knownHosts: string | null
-}
+import { BRIDGE, LISTENS } from './bridge.ts'
+import { Connection, ONLY_A_SESSION } from './connection.ts'
+import { LoginError } from './login-error.ts'
+import { Logins } from './logins.ts'
+import { quoted, type Route, routeTo, type SshSettings, sshWords } from './route.ts'
+import { type Request, Session, SSH_FAILED, type Tried } from './session.ts'
 
 export const USUAL_SSH: SshSettings = { user: null, keyFile: null, knownHosts: null }
 
-/** Notices a dead connection within half a minute. If it is lost, later commands open their own. */
-const PATIENCE = ['-o', 'ConnectTimeout=10', '-o', 'ServerAliveInterval=10', '-o', 'ServerAliveCountMax=3']
-
-/** Exit code of ssh if the connection failed. */
-const SSH_FAILED = 255
+/** After a failed login, the next one waits this long. */
+const LOGIN_PAUSE_MS = 1000
+/** With `MaxSessions 1`, that is enough for the agent, a tunnel and two scripts. */
+const CONNECTIONS_MAX = 4
+/** If all connections are full, a script waits for a free session: this often, and this long each time. */
+const FULL_TRIES = 20
+const FULL_PAUSE_MS = 250
 
 /** `targets`: names, addresses or aliases of the SSH configuration, as the user wrote them. */
 export function sshLauncher(targets: readonly string[], settings: SshSettings): Launcher {
+  const logins = new Logins()
   return {
     site: { kind: 'ssh', ...settings },
     isQueued: false,
     acquire: async () => targets,
     find: async () => targets,
-    connect: (target) => SshHost.connect(target, settings),
+    connect: async (target) => await SshHost.connect(await routeTo(target, settings), logins),
     release: async () => {},
     goneOf: async () => [],
     whyEnded: async () => null,
@@ -39,75 +37,112 @@ export function sshLauncher(targets: readonly string[], settings: SshSettings): 
 }
 
 class SshHost extends Host {
-  readonly #settings: readonly string[]
-  readonly #folder: string
-  #connection: ChildProcess | null = null
+  readonly #route: Route
+  readonly #logins: Logins
+  readonly #closed = new AbortController()
+  /** More than one only if sshd limits the sessions of each. */
+  readonly #connections = new Set<Connection>()
+  /** All who need a connection meanwhile wait for this one. */
+  #adding: Promise<Connection> | null = null
+  #nextLoginAt = 0
+  /** The user's master has been silent, so a login of our own comes first. */
+  #hasStalled = false
+  #forwarding: 'unknown' | 'suspect' | 'allowed' | 'forbidden' = 'unknown'
 
-  private constructor(target: string, settings: readonly string[], folder: string) {
-    super(target)
-    this.#settings = settings
-    this.#folder = folder
+  private constructor(route: Route, logins: Logins) {
+    super(route.target)
+    this.#route = route
+    this.#logins = logins
   }
 
-  /** Throws a PacelineError `SSH_FAILED` with the message of ssh. */
-  static async connect(target: string, settings: SshSettings): Promise<SshHost> {
-    // A socket's path may have about 100 characters.
-    const folder = await mkdtemp(path.join(tmpdir(), 'pl-ssh-'))
-    const host = new SshHost(target, [...settingsOf(settings), ...PATIENCE], folder)
-    try {
-      await host.#open()
-    } catch (error) {
-      await host.close()
-      throw error
-    }
+  /** Throws a PacelineError `SSH_FAILED` or `LOGIN_REFUSED` with the message of ssh. */
+  static async connect(route: Route, logins: Logins): Promise<SshHost> {
+    const host = new SshHost(route, logins)
+    await host.#connection()
     return host
   }
 
-  /**
-   * The connection that all others use. Nothing runs on the host for it: that would stay there if the network fails. So ssh doesn't
-   * read our input, and a shell on this machine ends it once we are gone.
-   */
-  async #open(): Promise<void> {
-    const master = ['-o', 'ControlMaster=yes', '-o', 'ControlPersist=no', ...this.#control]
-    const tell = ['-o', 'PermitLocalCommand=yes', '-o', 'LocalCommand=echo connected']
-    const words = this.#words([...master, ...tell, '-N', '-T'])
-    const child = spawn('sh', ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'ssh', ...words], { stdio: 'pipe', detached: true })
-    this.#connection = child
-    const said: string[] = []
-    child.stdin.on('error', () => {})
-    child.stderr.setEncoding('utf8').on('data', (text: string) => said.push(text))
-    const connected = new Promise<boolean>((resolve) => {
-      child.stdout.once('data', () => resolve(true))
-      child.once('close', () => resolve(false))
-      child.once('error', () => resolve(false))
+  /** An open connection that isn't among `full`. Throws if that needs a login, and the login fails. */
+  async #connection(full: ReadonlySet<Connection> = new Set()): Promise<Connection> {
+    this.#closed.signal.throwIfAborted()
+    const open = this.#connections.values().find((one) => !full.has(one))
+    if (open !== undefined) return open
+    if (this.#connections.size >= CONNECTIONS_MAX) throw new Error('all SSH connections are full')
+
+    this.#adding ??= this.#add().finally(() => {
+      this.#adding = null
     })
-    if (!(await connected)) throw failure(this.target, said.join(''))
+    return await this.#adding
   }
 
-  get #control(): string[] {
-    return ['-o', `ControlPath=${path.join(this.#folder, 'c')}`]
+  async #add(): Promise<Connection> {
+    const connection = this.#connections.size === 0 ? await this.#borrowOrLogIn() : await this.#logIn()
+    if (this.#closed.signal.aborted) connection.end()
+    connection.ended.throwIfAborted()
+
+    this.#connections.add(connection)
+    connection.ended.addEventListener('abort', () => {
+      this.#connections.delete(connection)
+      this.#hasStalled ||= connection.hasStalled
+    })
+    return connection
   }
 
-  #words(flags: readonly string[]): string[] {
-    // A program that waits for a password would wait forever.
-    return ['-o', 'BatchMode=yes', ...this.#settings, ...flags, '--', this.target]
+  async #borrowOrLogIn(): Promise<Connection> {
+    const borrowed = await Connection.borrow(this.#route)
+    if (borrowed !== null && !this.#hasStalled) return borrowed
+
+    try {
+      return await this.#logIn()
+    } catch (error) {
+      if (!(error instanceof LoginError) || error.outcome !== 'refused') throw error
+      // It is the only way in, and may recover when the network is back.
+      if (borrowed !== null) return borrowed
+      this.refusal = error
+      throw error
+    }
   }
 
-  #ssh(flags: readonly string[], command: string): ChildProcessWithoutNullStreams {
-    const words = this.#words(['-o', 'ControlMaster=no', ...this.#control, ...flags])
-    return spawn('ssh', [...words, command], { stdio: 'pipe', detached: true })
+  async #logIn(): Promise<Connection> {
+    await sleep(Math.max(0, this.#nextLoginAt - performance.now()))
+    try {
+      return await this.#logins.pace(this.#route, () => Connection.open(this.#route, this.#closed.signal))
+    } catch (error) {
+      this.#nextLoginAt = performance.now() + LOGIN_PAUSE_MS
+      throw error
+    }
   }
 
-  protected spawn(words: readonly string[]): ChildProcess {
-    return this.#ssh(['-T'], `exec ${words.map(quoted).join(' ')}`)
+  protected spawn(words: readonly string[]): Script {
+    return new Session((session) => this.#execute(session, requestFor(words)))
   }
 
   override commandLine(script: string, args: readonly string[]): readonly string[] {
-    return [
-      'ssh',
-      ...this.#words(['-o', 'ControlMaster=no', '-T']),
-      `exec ${this.words(script, args).map(quoted).join(' ')}`,
-    ]
+    const { flags, command } = requestFor(this.words(script, args))
+    const { controlPath } = this.#route
+    return ['ssh', ...sshWords(this.#route, ['-S', controlPath ?? 'none', ...ONLY_A_SESSION, ...flags]), ...command]
+  }
+
+  /** Runs a command on the first connection that has a session for it. */
+  async #execute(session: Session, request: Request): Promise<Tried> {
+    const full = new Set<Connection>()
+    for (let tries = 0; tries < FULL_TRIES; tries++) {
+      const connection = await this.#connection(full).catch((error: unknown) => {
+        if (full.size === 0) throw error
+        return null
+      })
+      if (connection === null) {
+        full.clear()
+        await sleep(FULL_PAUSE_MS)
+        continue
+      }
+
+      const tried = await session.tryOn(connection, request)
+      if (tried.outcome === 'ended') return tried
+      if (tried.outcome === 'denied') full.add(connection)
+      else connection.end()
+    }
+    throw new Error('sshd opens no further session; close other sessions, or raise MaxSessions in its sshd_config')
   }
 
   isDisconnect(code: number): boolean {
@@ -116,50 +151,46 @@ class SshHost extends Host {
 
   async reach(port: number): Promise<string> {
     return await this.tunnel((socket) => {
-      const child = this.#ssh(['-W', `127.0.0.1:${port}`], '')
-      socket.pipe(child.stdin)
-      child.stdout.pipe(socket)
-      return child
+      const session = new Session((own) => this.#carry(own, port))
+      socket.pipe(session.stdin)
+      session.stdout.pipe(socket)
+      return session
     })
   }
 
-  override hangUp(): void {
-    this.#connection?.stdin?.end()
+  /**
+   * Connects a session to a port of the host. Forwarding comes first, because it needs no process there. A client can't tell forbidden
+   * forwarding from a closed port, so only a denial after the port was seen open counts.
+   */
+  async #carry(session: Session, port: number): Promise<Tried> {
+    while (this.#forwarding !== 'forbidden') {
+      const before = this.#forwarding
+      const connection = await this.#connection()
+      const tried = await session.tryOn(connection, { flags: ['-W', `127.0.0.1:${port}`], command: [] }).finally(() => {
+        if (session.hasAnswer) this.#forwarding = 'allowed'
+      })
+      if (tried.outcome === 'gone') connection.end()
+      if (tried.outcome !== 'denied' || before === 'allowed') return tried
+
+      if (before === 'suspect') this.#forwarding = 'forbidden'
+      else if ((await this.run(LISTENS, [String(port)])).code === 0) this.#forwarding = 'suspect'
+      else return tried
+    }
+    return await this.#execute(session, { ...requestFor(this.words(BRIDGE, [String(port)])), printed: printedBy })
   }
 
-  /** Ends the connection, and everything that still uses it. */
+  override hangUp(): void {
+    for (const connection of this.#connections) connection.end()
+  }
+
+  /** Ends everything that still uses a connection. The user's own master stays open. */
   override async close(): Promise<void> {
     await super.close()
+    this.#closed.abort(new Error('the SSH connection was closed'))
     this.hangUp()
-    await rm(this.#folder, { recursive: true, force: true })
   }
 }
 
-function settingsOf({ user, keyFile, knownHosts }: SshSettings): string[] {
-  return [
-    ...(user === null ? [] : ['-l', user]),
-    ...(keyFile === null ? [] : ['-i', keyFile]),
-    ...(knownHosts === null ? [] : ['-o', `UserKnownHostsFile=${knownHosts}`]),
-  ]
-}
-
-/** Quotes a word for any shell: in single quotes, with its own single quotes outside of them. */
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", `'"'"'`)}'`
-}
-
-/** What to do about the most common errors of ssh. */
-const ADVICE: readonly (readonly [RegExp, string])[] = [
-  [/permission denied/i, 'add your key there ("ssh-copy-id HOST"), or start your SSH agent'],
-  [/host key verification failed|REMOTE HOST IDENTIFICATION/i, 'connect once by hand and check the key of the host'],
-  [/could not resolve/i, 'check the name'],
-  [/timed out|no route/i, 'check that the host is up, and the firewall'],
-  [/connection refused/i, 'no SSH server answers at that port'],
-]
-
-function failure(target: string, words: string): PacelineError {
-  const lines = words.split('\n').filter((line) => line.trim() !== '' && !/^Warning: Permanently added/.test(line))
-  const said = lines.at(-1)?.trim() ?? 'ssh could not be started; is it installed?'
-  const advice = ADVICE.find(([pattern]) => pattern.test(words))?.[1]
-  return new PacelineError('SSH_FAILED', `${target}: ${said}${advice === undefined ? '' : `; ${advice}`}`)
+function requestFor(words: readonly string[]): Request {
+  return { flags: ['-T'], command: [`exec ${words.map(quoted).join(' ')}`] }
 }

@@ -1,0 +1,31 @@
+/** Scripts that reach a port of a host whose sshd forbids forwarding. */
+
+import { HOMES } from '../remote/home.ts'
+import { IS_LISTENING } from '../remote/survey.ts'
+
+/** `$1`: port. Succeeds if a program listens there. */
+export const LISTENS = `${IS_LISTENING}\nis_listening "$1"`
+
+const COPY_BOTH_WAYS = `
+const socket = require("node:net").connect({ host: "127.0.0.1", port: Number(process.argv[1]), noDelay: true })
+process.stdin.pipe(socket).pipe(process.stdout)
+socket.on("close", () => process.stdin.destroy())
+`
+
+/**
+ * `$1`: port. Connects standard input and output to it. Hosts may have no netcat, but an agent has unpacked Node (see scripts/launcher).
+ * Any version will do that runs here: hosts with different CPUs may share a home.
+ */
+export const BRIDGE = `
+${HOMES}
+port=$1 libraries=$LD_LIBRARY_PATH
+bridge() {
+  for start in "$1"/*/start.cjs; do
+    unpacked=\${start%/*}
+    export LD_LIBRARY_PATH="$unpacked/missing\${libraries:+:$libraries}"
+    "$unpacked/paceline" --version > /dev/null 2>&1 && exec "$unpacked/paceline" -e '${COPY_BOTH_WAYS}' "$port"
+  done
+}
+each_home bridge
+exit 1
+`

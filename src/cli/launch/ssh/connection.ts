@@ -1,0 +1,109 @@
+/** One SSH connection that scripts and tunnels share: a ControlMaster that Paceline has opened, or the user's own. */
+
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { rmSync } from 'node:fs'
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
+import { runClient } from '../remote/launcher.ts'
+import { LoginError } from './login-error.ts'
+import { options, type Route, sshWords } from './route.ts'
+
+/** The user's master may have no keep-alives. It counts as broken if a new session has had no answer for this long. */
+const SILENCE_MS = 30_000
+
+/** The login has done these. */
+export const ONLY_A_SESSION = options({ ClearAllForwardings: 'yes', PermitLocalCommand: 'no' })
+
+/** A session that the master doesn't take would log in by itself, past the pacing and after a refusal. */
+const NO_LOGIN = options({ ProxyCommand: 'false' })
+
+/** A socket's path may have about 100 characters, and ssh gives a meaning to some. */
+const FIT_FOR_SOCKETS = /^[\w./-]{1,64}$/
+
+export class Connection {
+  /** It is the user's, so it stays open. */
+  readonly isBorrowed: boolean
+  hasStalled = false
+  readonly #route: Route
+  readonly #socket: string
+  readonly #ended = new AbortController()
+  #silence: NodeJS.Timeout | undefined
+
+  private constructor(route: Route, socket: string, isBorrowed: boolean) {
+    this.#route = route
+    this.#socket = socket
+    this.isBorrowed = isBorrowed
+  }
+
+  /** Null unless the user has an open ControlMaster for the host. */
+  static async borrow(route: Route): Promise<Connection | null> {
+    if (route.controlPath === null) return null
+    const { code } = await runClient('ssh', sshWords(route, ['-S', route.controlPath, '-O', 'check']))
+    return code === 0 ? new Connection(route, route.controlPath, true) : null
+  }
+
+  /**
+   * Logs in once, or throws a LoginError. Nothing runs on the host for it: that would stay there if the network fails. So ssh doesn't
+   * read our input, and a shell on this machine ends it once we are gone.
+   */
+  static async open(route: Route, cancelled: AbortSignal): Promise<Connection> {
+    cancelled.throwIfAborted()
+    const folder = await mkdtemp(path.join(FIT_FOR_SOCKETS.test(tmpdir()) ? tmpdir() : '/tmp', 'pl-ssh-'))
+    const connection = new Connection(route, path.join(folder, 'c'), false)
+    const master = options({ ControlMaster: 'yes', ControlPersist: 'no' })
+    const tell = options({ PermitLocalCommand: 'yes', LocalCommand: 'echo connected' })
+    const words = sshWords(route, ['-S', connection.#socket, '-N', ...master, ...tell])
+    const child = spawn('sh', ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'ssh', ...words], { stdio: 'pipe', detached: true })
+
+    const end = (): void => connection.end()
+    child.once('exit', end).once('error', end)
+    cancelled.addEventListener('abort', end)
+    connection.ended.addEventListener('abort', () => {
+      cancelled.removeEventListener('abort', end)
+      child.stdin.on('error', () => {}).end()
+      rmSync(folder, { recursive: true, force: true })
+    })
+    if (cancelled.aborted) end()
+
+    let said = ''
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      said += text
+    })
+    await new Promise((resolve, reject) => {
+      child.stdout.once('data', resolve)
+      child.once('close', () => reject(new LoginError(route, said))).once('error', reject)
+    })
+    child.stderr.removeAllListeners('data').resume()
+    return connection
+  }
+
+  /** Its sessions must end with this: the user's master wouldn't end them. */
+  get ended(): AbortSignal {
+    return this.#ended.signal
+  }
+
+  /** Starts a client of the master. It has a session of its own, so Ctrl-C doesn't reach it. */
+  spawn(flags: readonly string[], command: readonly string[]): ChildProcessWithoutNullStreams {
+    if (this.isBorrowed) this.#silence ??= setTimeout(() => this.#stall(), SILENCE_MS).unref()
+    const words = sshWords(this.#route, ['-S', this.#socket, ...NO_LOGIN, ...ONLY_A_SESSION, ...flags])
+    return spawn('ssh', [...words, ...command], { stdio: 'pipe', detached: true })
+  }
+
+  /** Call this whenever the host has answered. */
+  heard(): void {
+    clearTimeout(this.#silence)
+    this.#silence = undefined
+  }
+
+  #stall(): void {
+    this.hasStalled = true
+    this.end()
+  }
+
+  end(): void {
+    clearTimeout(this.#silence)
+    this.#ended.abort(new Error('the SSH connection is silent or has ended'))
+  }
+}

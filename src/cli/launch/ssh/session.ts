@@ -1,0 +1,117 @@
+/**
+ * A script or a tunnel on an SSH host. It looks like a process from the start, but may first wait for a login, and may need several
+ * tries. Each try gets the input from its beginning.
+ */
+
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import { EventEmitter, once } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { unlessAborted } from '../../shared/at-most.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import type { Script } from '../remote/host.ts'
+import type { Connection } from './connection.ts'
+
+/** Exit code of ssh if the connection failed. */
+export const SSH_FAILED = 255
+
+/** Some callers never read the output, which then only has the greeting of a login shell. */
+const UNREAD_BYTES = 1024 ** 2
+
+export interface Request {
+  readonly flags: readonly string[]
+  readonly command: readonly string[]
+  /** Chooses the output that counts. By default, all does. */
+  readonly printed?: (client: Script) => AsyncIterable<Buffer>
+}
+
+export interface Tried {
+  /** Nothing has run on the host if sshd has `denied` the request, or if the master was `gone`. */
+  readonly outcome: 'ended' | 'denied' | 'gone'
+  readonly code: number | null
+  readonly stderr: string
+}
+
+export class Session extends EventEmitter implements Script {
+  readonly stdin = new PassThrough()
+  readonly stdout = new PassThrough({ highWaterMark: UNREAD_BYTES })
+  readonly stderr = new PassThrough()
+  exitCode: number | null = null
+  readonly #killed = new AbortController()
+  /** The input so far. Null once the host has answered, because no try follows that. */
+  #sent: Buffer[] | null = []
+
+  /** `work` makes the tries and returns the last one. If it throws, the session ends like a failed connection. */
+  constructor(work: (session: Session) => Promise<Tried>) {
+    super()
+    void unlessAborted(this.#killed.signal, work(this)).then(
+      ({ code, stderr }) => this.#end(code, stderr),
+      (error: unknown) => this.#end(SSH_FAILED, describeFailure(error).message),
+    )
+  }
+
+  get hasAnswer(): boolean {
+    return this.#sent === null
+  }
+
+  kill(): void {
+    this.#killed.abort(new Error('the session was ended'))
+  }
+
+  async tryOn(connection: Connection, { flags, command, printed }: Request): Promise<Tried> {
+    this.#killed.signal.throwIfAborted()
+    if (connection.ended.aborted) return { outcome: 'gone', code: SSH_FAILED, stderr: '' }
+
+    const client = connection.spawn(flags, command)
+    // The clients of our own master end with it, after the output that has arrived.
+    const stop = AbortSignal.any([this.#killed.signal, ...(connection.isBorrowed ? [connection.ended] : [])])
+    const stopFeeding = this.#feed(client)
+    try {
+      const output = this.#passOn(printed?.(client) ?? client.stdout, connection, stop)
+      const [[code], stderr] = await unlessAborted(
+        stop,
+        Promise.all([once(client, 'exit'), text(client.stderr), output]),
+      )
+      connection.heard()
+      return { outcome: code === SSH_FAILED && !this.hasAnswer ? outcomeOf(stderr) : 'ended', code, stderr }
+    } finally {
+      stopFeeding()
+      client.kill()
+      // The master has copies of these, so they don't close with the client.
+      for (const stream of [client.stdin, client.stdout, client.stderr]) stream.destroy()
+    }
+  }
+
+  /** Returns a function that stops it. */
+  #feed({ stdin }: ChildProcessWithoutNullStreams): () => void {
+    const keep = (chunk: Buffer): void => void this.#sent?.push(chunk)
+    stdin.on('error', () => {})
+    for (const chunk of this.#sent ?? []) stdin.write(chunk)
+    this.stdin.on('data', keep).pipe(stdin)
+    return () => this.stdin.unpipe(stdin).pause().off('data', keep)
+  }
+
+  async #passOn(output: AsyncIterable<Buffer>, connection: Connection, signal: AbortSignal): Promise<void> {
+    for await (const chunk of output) {
+      signal.throwIfAborted()
+      connection.heard()
+      this.#sent = null
+      if (!this.stdout.write(chunk)) await once(this.stdout, 'drain', { signal })
+    }
+  }
+
+  #end(code: number | null, stderr: string): void {
+    this.exitCode = code
+    this.stdin.resume()
+    this.stdout.end()
+    this.stderr.end(stderr)
+    // As with a process, listeners get the output first.
+    setImmediate(() => this.emit('close', code))
+  }
+}
+
+function outcomeOf(stderr: string): Tried['outcome'] {
+  if (stderr.includes('open refused by peer')) return 'denied'
+  // Without a master, the client has tried its ProxyCommand.
+  return /exchange_identification|UNKNOWN port/.test(stderr) ? 'gone' : 'ended'
+}
