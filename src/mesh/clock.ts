@@ -5,11 +5,11 @@ export function now(): number {
   return performance.timeOrigin + performance.now()
 }
 
-/** Waits for something, at most `ms`. Leaves no timer that would keep the process running. */
-export async function atMost(ms: number, something: Promise<void> | void): Promise<void> {
+/** Waits for something, at most `ms`; undefined if it is late. Leaves no timer that would keep the process running. */
+export async function atMost<T>(ms: number, something: Promise<T> | T): Promise<T | undefined> {
   const over = new AbortController()
   try {
-    await Promise.race([something, sleep(ms, undefined, { signal: over.signal })])
+    return await Promise.race([something, sleep(ms, undefined, { signal: over.signal })])
   } finally {
     over.abort()
   }

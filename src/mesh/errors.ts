@@ -8,6 +8,8 @@ export type MeshErrorCode =
   | 'MESH_SECRET'
   | 'MESH_RENDEZVOUS'
   | 'MESH_BAD_LINE'
+  | 'MESH_UNREACHED'
+  | 'MESH_ONLY_IPV6'
   | 'MESH_CHANNEL'
   | 'MESH_CLOSED'
   | 'MESH_VALUE'

@@ -20,3 +20,10 @@ export function splitHostPort(text: string): { host: string; port: number } | nu
   const host = match[1] ?? (match[2] === undefined || match[2] === '' ? '127.0.0.1' : match[2])
   return { host, port }
 }
+
+/** As people write it: "10.0.0.7:4001". */
+export function shortAddress(address: string): string {
+  const [, family, host, port] = /^\/(ip4|ip6|dns[46]?)\/([^/]+)\/tcp\/([0-9]+)/.exec(address) ?? []
+  if (host === undefined) return address
+  return family === 'ip6' ? `[${host}]:${port}` : `${host}:${port}`
+}

@@ -82,6 +82,25 @@ export const limits = {
   requestOpenMs: 1500,
   /** If a peer answers nothing for this long, a new connection to it is tried. Also the least age of a link that is replaced. */
   unansweredMs: 1500,
+  /** Before that, after this long, it is asked whether it is there: only a leader answers the core's pings. */
+  askAgainMs: 500,
+  /** How long the best address of a known peer may take to accept a connection, before all others are tried too. */
+  headStartMs: 250,
+  /** A link that isn't on the preferred network tries to return to it after this many looks. */
+  betterPathLooks: 4,
+  /** An address that lost large packets is tried again after this many looks. */
+  echoAgainLooks: 48,
+  /** The large message with which a path is tried: more than a jumbo frame. */
+  echoBytes: 10 * 1024,
+  /** Enough for TCP to send its first packet three times. */
+  echoConnectMs: 3500,
+  /** The message is sent again on a new connection after this time. Large packets are lost if that fails this many times. */
+  echoAgainMs: 1000,
+  echoStallsMax: 4,
+  /** A whole trial of one address. */
+  echoMs: 15_000,
+  /** A node warns about the addresses of `join` that it hasn't reached this long after its start. */
+  unjoinedWarningMs: 4000,
   /** Between our hello to a peer of another run, and the end of its connection. */
   turnAwayMs: 200,
   /** A line is called bad after this many dropouts within `dropoutsForgottenMs`. */
@@ -91,7 +110,7 @@ export const limits = {
   renewAgainMs: 250,
   /** How long an address may take to accept a connection, before the next one gets its turn. */
   connectMs: 1500,
-  /** A whole dial; each further address adds `connectMs`. */
+  /** A whole dial of one address. */
   dialMs: 5000,
   /** A peer on this host may take long to answer while it starts, or lacks CPU time. Both sides of a handshake wait this long. */
   patientDialMs: 30_000,

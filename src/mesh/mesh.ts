@@ -18,8 +18,9 @@ import { clientChannel, requestBudget } from './client.ts'
 import { atMost, now } from './clock.ts'
 import { CrowdWatch } from './crowd.ts'
 import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
-import { whyUnreached } from './discovery/dial-errors.ts'
-import { keepJoining } from './discovery/join.ts'
+import { describeUnreached, type Unreached, whyUnreached } from './discovery/dial-errors.ts'
+import type { Acquaintance } from './discovery/introductions.ts'
+import { Joiner } from './discovery/join.ts'
 import { type Entry, Rendezvous, sealOf } from './discovery/rendezvous.ts'
 import { Successors } from './discovery/successors.ts'
 import { type Carrier, Driver } from './driver.ts'
@@ -29,15 +30,17 @@ import { limits, protocols } from './limits.ts'
 import { showVersion } from './links/greeting.ts'
 import { Peers, type PeersParts } from './links/peers.ts'
 import { GossipTopic } from './messages/gossip.ts'
+import { moveGossip } from './messages/gossip-move.ts'
 import { answeredAtOnce, isForLinked } from './messages/handling.ts'
 import { PostOffice } from './messages/posts.ts'
 import { Subscribers } from './messages/subscribers.ts'
-import { checkMessage, checkOwn, checkProgress, isOfType } from './messages/wire.ts'
+import { checkIntroduction, checkMessage, checkOwn, checkProgress, isOfType } from './messages/wire.ts'
 import { checkOptions } from './options.ts'
 import { listenWhenFree } from './transport/busy-port.ts'
 import { Gate } from './transport/connection-gate.ts'
 import { type Node, startNode } from './transport/libp2p-node.ts'
-import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PeerInfo, RefuseReason } from './types.ts'
+import { resolveListen } from './transport/listen.ts'
+import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PathTrial, PeerInfo, RefuseReason } from './types.ts'
 import { runtimeName } from './version.ts'
 
 /** Joins the mesh of a run. Throws MeshError if an option is wrong or the node can't listen. */
@@ -45,10 +48,13 @@ export async function createMesh(options: MeshOptions): Promise<Mesh> {
   checkOptions(options)
   const gate = new Gate(options.secret !== null)
   const book = new AddressBook()
-  const node = await startNode(options, gate, book)
-  const mesh = new RunningMesh({ node, gate, book }, options)
+  const { addresses: listen, warning } = await resolveListen(options.listen)
+  for (const address of listen) book.named.add(address)
+
+  const node = await startNode({ ...options, listen }, gate, book)
+  const mesh = new RunningMesh({ node, gate, book, secret: options.secret }, options)
   try {
-    await mesh.open()
+    await mesh.open(warning)
   } catch (error) {
     await mesh.close()
     throw error
@@ -89,7 +95,8 @@ class RunningMesh implements Mesh {
   readonly #closing = new AbortController()
   readonly #refusedAt = new Map<string, number>()
   /** Addresses of `join` that don't answer. */
-  readonly #unjoined = new Map<string, FailedAddress>()
+  readonly #unjoined = new Map<string, Unreached>()
+  #joiner: Joiner | undefined
   /** Resolves when the core has left the run cleanly. */
   readonly #left = Promise.withResolvers<void>()
   /** Events from before the first listener was added: all listeners of the same turn get them. */
@@ -111,6 +118,10 @@ class RunningMesh implements Mesh {
       onHearsay: (peer) => this.#rendezvous?.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
       onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
+      onUnreached: (address, why, name) => {
+        // A client needs only one peer, and often has no route to the others.
+        if (role === 'agent' || why.kind === 'large_packets') this.#warnUnreached(address, why, name)
+      },
       onRefused: (reason, from, expected, got) => this.#refused(reason, from, expected, got),
       onOtherRelease: (other) => this.#emit({ type: 'other_release', ...other }),
     })
@@ -124,13 +135,14 @@ class RunningMesh implements Mesh {
     if (role === 'agent') this.#driver = new Driver(member, carrier)
   }
 
-  async open(): Promise<void> {
+  async open(warning: MeshError | undefined): Promise<void> {
+    if (warning !== undefined) this.#emit({ type: 'trouble', error: warning })
     await this.#peers.open()
     if (this.#driver !== undefined) await this.#openAgent()
     await this.#openRendezvous()
     this.#meetDiscovered()
     const { join, listenLater } = this.#options
-    if (join.length > 0) void this.#join()
+    if (join.length > 0) this.#join()
     if (listenLater !== undefined) void listenWhenFree(this.#node, listenLater, this.#closing.signal)
     if (this.#driver !== undefined) {
       this.#emit({ type: 'listening', addrs: this.addrs() })
@@ -165,7 +177,20 @@ class RunningMesh implements Mesh {
   }
 
   unreached(): readonly FailedAddress[] {
-    return [...this.#unjoined.values(), ...this.#peers.unreached()]
+    const unjoined = [...this.#unjoined].map(([address, { words }]) => ({ address, reason: words }))
+    return [...unjoined, ...this.#peers.unreached()]
+  }
+
+  joinNow(): void {
+    this.#joiner?.hurry()
+  }
+
+  async tryPaths(peers: readonly Acquaintance[]): Promise<PathTrial[]> {
+    for (const peer of peers) {
+      const checked = checkIntroduction({ type: 'introduction', peers: [peer] })
+      if (!checked.ok) throw new MeshError('MESH_VALUE', `Wrong value: ${checked.fault}`)
+    }
+    return await Promise.all(peers.map((peer) => this.#peers.tryPath(peer)))
   }
 
   awaitsLocalPeer(): boolean {
@@ -277,6 +302,7 @@ class RunningMesh implements Mesh {
       knows: (peer, incarnation) => this.#peers.knows(peer, incarnation),
       guardOf: (peer) => this.#peers.guardOf(peer),
     })
+    moveGossip(this.#node, (peer) => this.#peers.connectionTo(peer))
     this.#subscribers.announceSoon()
     const bounds = { maxInboundStreams: limits.clientStreamsPerConnection }
     await this.#node.handle(
@@ -346,21 +372,35 @@ class RunningMesh implements Mesh {
     })
   }
 
-  async #join(): Promise<void> {
+  #join(): void {
     const events = {
       dial: (address: string) => this.#peers.join(address),
-      isConnected: (peer: string) => this.#peers.list().some((one) => one.peerId === peer && one.connected),
+      isConnected: (peer: string) => this.#peers.isHere(peer),
       isOwn: (address: string) => this.#peers.where.isOwn(address),
+      onNamed: (address: string) => this.#book.named.add(address),
       onReached: (address: string) => void this.#unjoined.delete(address),
       onFailure: (address: string, error: unknown) => {
         const { kind, words } = whyUnreached(error)
-        this.#unjoined.set(address, { address, reason: words })
+        this.#unjoined.set(address, { kind, words })
         const event = { reason: 'join', from: address, expected: 'a peer of this run', got: words } as const
         this.#emit({ type: 'refused', ...event, problem: kind })
       },
     }
     const waitMsMax = this.#options.group === undefined ? limits.joinRetryMaxMs : limits.groupJoinRetryMaxMs
-    await keepJoining(this.#options.join, events, this.#closing.signal, waitMsMax)
+    this.#joiner = new Joiner(events, this.#closing.signal, waitMsMax)
+    for (const address of this.#options.join) void this.#joiner.keep(address)
+
+    // A client names these causes in its own error.
+    if (this.#options.role === 'client') return
+    setTimeout(() => {
+      for (const [address, why] of this.#unjoined) this.#warnUnreached(address, why)
+    }, limits.unjoinedWarningMs).unref()
+  }
+
+  #warnUnreached(address: string, why: Unreached, name?: string): void {
+    const message = describeUnreached(address, why, name)
+    if (message === undefined || this.#closing.signal.aborted) return
+    this.#emit({ type: 'trouble', error: new MeshError('MESH_UNREACHED', message) })
   }
 
   #carry(output: Output): void {

@@ -60,6 +60,11 @@ export interface PeerInfo {
   readonly unreachable?: readonly FailedAddress[]
 }
 
+/** Whether any address of a peer carries large messages. `unknown`: it is too busy to say, or only it can open a connection. */
+export type PathTrial =
+  | { readonly peer: string; readonly result: 'passed' | 'unknown' }
+  | { readonly peer: string; readonly result: 'failed'; readonly address: string; readonly problem: UnreachedKind }
+
 /** An agent of this run that has another release of Paceline. It can't come back into a running plan. */
 export interface OtherRelease {
   readonly name: string
@@ -152,6 +157,10 @@ export interface Mesh {
   peers(): readonly PeerInfo[]
   /** Addresses that can't be reached at present: those of `join`, and those of peers that only others have met. */
   unreached?(): readonly FailedAddress[]
+  /** Dials the addresses of `join` that aren't connected, without waiting for their next turn. */
+  joinNow?(): void
+  /** Tries the paths to these peers, and connects to them. Throws MeshError with code `MESH_VALUE` for a wrong address. */
+  tryPaths?(peers: readonly { readonly peer: string; readonly addrs: readonly string[] }[]): Promise<PathTrial[]>
   /** True while a process of this run on this host is being dialled or greeted: it exists, but may lack CPU time. */
   awaitsLocalPeer?(): boolean
   /** How long a peer of this host may be silent because so many share its cores; 0 if there are few. */

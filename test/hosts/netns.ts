@@ -112,6 +112,40 @@ export class HostNetwork implements AsyncDisposable {
     nft(host, `add rule ${TABLE} loss iifname != "lo" ip daddr ${address} drop`)
   }
 
+  /** Gives all hosts a second network, eth1, with this many subnets: 10.80.0.N, 10.81.0.N and so on. */
+  addStorageNetwork(subnets: number): void {
+    batch(this.hub, ['link add br1 type bridge forward_delay 0', 'link set br1 up'])
+    for (const [at, host] of this.hosts.entries()) {
+      batch(this.hub, [
+        `link add storage${at} type veth peer name eth1 netns ${host.namespace}`,
+        `link set storage${at} master br1 up`,
+      ])
+      const steps = Array.from({ length: subnets }, (_, subnet) => `addr add 10.${80 + subnet}.0.${at + 1}/24 dev eth1`)
+      batch(host, [...steps, 'link set eth1 up'])
+    }
+  }
+
+  /** Drops all packets of one network interface, until `heal`. */
+  unplug(host: Host, device: 'eth0' | 'eth1'): void {
+    nft(host, `add rule ${TABLE} cuts iifname ${device} drop; add rule ${TABLE} leaving oifname ${device} drop`)
+  }
+
+  /** The hosts send jumbo frames on eth0, and the bridge drops them without a word. */
+  loseLargePackets(): void {
+    for (const host of this.hosts) batch(host, ['link set eth0 mtu 9000 gso_max_segs 1'])
+  }
+
+  /** A firewall that rejects connections to this port, as firewalld does, until `heal`. */
+  reject(host: Host, port: number): void {
+    nft(host, `add rule ${TABLE} cuts iifname != "lo" tcp dport ${port} reject with icmpx admin-prohibited`)
+  }
+
+  /** The IP at the other end of each open TCP connection of a host. */
+  connectedTo(host: Host): string[] {
+    const lines = tool('ip', inside(host, 'ss', '-Htn', 'state', 'established'))
+    return [...lines.matchAll(/(\S+):\d+ *$/gm)].map(([, ip = '']) => ip)
+  }
+
   /**
    * Simulates a host that loses power and returns with the same address and nothing else. The unused host `by` takes
    * its place. IPv4 only.
@@ -292,9 +326,10 @@ function nft(host: Host, rules: string): void {
   tool('ip', inside(host, 'nft', '-f', '-'), `${rules.split('; ').join('\n')}\n`)
 }
 
-function tool(program: string, args: readonly string[], input = ''): void {
-  const { status, stderr } = spawnSync(program, args, { input, encoding: 'utf8' })
+function tool(program: string, args: readonly string[], input = ''): string {
+  const { status, stdout, stderr } = spawnSync(program, args, { input, encoding: 'utf8' })
   if (status !== 0) throw new Error(`${program} ${args.join(' ')}: ${stderr.trim()}\n${input}`)
+  return stdout
 }
 
 function bracketed(address: string): string {

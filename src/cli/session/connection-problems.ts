@@ -1,5 +1,6 @@
 /** Says which peers aren't connected to each other, and at which addresses they can't be reached. */
 
+import { shortAddress } from '../../mesh/host-port.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import { compareNames } from '../shared/names.ts'
 
@@ -62,11 +63,4 @@ function describeAddresses(witnesses: readonly Witness[]): string[] {
   return [...problems]
     .sort(([a], [b]) => compareNames(a, b))
     .map(([problem, from]) => `! ${problem} from ${from.sort(compareNames).join(', ')}`)
-}
-
-/** As people write it: "10.0.0.7:4001". */
-export function shortAddress(address: string): string {
-  const [, family, host, port] = /^\/(ip4|ip6|dns[46]?)\/([^/]+)\/tcp\/([0-9]+)/.exec(address) ?? []
-  if (host === undefined) return address
-  return family === 'ip6' ? `[${host}]:${port}` : `${host}:${port}`
 }

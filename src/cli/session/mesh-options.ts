@@ -70,8 +70,11 @@ export async function joinAsClient(
     version: ownVersion(),
   })
   const refused: Extract<MeshEvent, { type: 'refused' }>[] = []
-  const stopListening = mesh.onEvent((event) => {
+  // A path that loses large packets shows only some seconds after the peer was found.
+  mesh.onEvent((event) => {
     if (event.type === 'trouble') say(`warning: ${event.error.message}`)
+  })
+  const stopListening = mesh.onEvent((event) => {
     if (event.type === 'refused') refused.push(event)
   })
   const { wait, busyPeerMs = 0 } = flags

@@ -1,9 +1,9 @@
 /** Explains why a command found no peer of its run: each address fails for a reason of its own, which needs its own remedy. */
 
+import { shortAddress } from '../../mesh/host-port.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import type { ClientFlags } from '../arguments/command-table.ts'
 import { PacelineError } from '../shared/errors.ts'
-import { shortAddress } from './connection-problems.ts'
 
 type Refused = Extract<MeshEvent, { type: 'refused' }>
 type Problem = NonNullable<Refused['problem']>
@@ -45,9 +45,11 @@ export function describeSearch(search: Search): string {
 }
 
 const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
-  refused: () => 'connection refused. Nothing listens there: start the node, or check the port',
+  refused: () => 'connection refused. Nothing listens there: start the node, or check the port and the firewall',
   no_answer: () => 'no answer. A firewall drops the packets, or the host is down',
-  no_route: () => 'no route to this address. Use one that this host can reach',
+  no_route: () =>
+    'no route to this address, or a firewall rejects it. Open the port, or use an address that this host can reach',
+  large_packets: () => 'large packets are lost. Give the hosts and the switches between them the same MTU',
   name_not_found: () => 'name not found. Check the spelling, or use the IP address',
   other_peer: () =>
     'this is the address of the command itself, or of a peer with another ID. Check the port and the ID',

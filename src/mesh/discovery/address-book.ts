@@ -1,7 +1,9 @@
-/** Remembers which addresses of other peers answered: those are dialled first, and people can see which ones fail. */
+/** Decides in which order the addresses of a peer are dialled, and remembers which ones fail, so that people can see them. */
 
 import { limits } from '../limits.ts'
 import { withoutPeer } from './addresses.ts'
+import { LARGE_PACKETS_LOST } from './dial-errors.ts'
+import { NamedNetworks } from './named-networks.ts'
 
 export interface FailedAddress {
   readonly address: string
@@ -13,9 +15,18 @@ interface Experience {
   hasWorked: boolean
   /** Why the last attempt failed; undefined if it worked, or if nobody tried. */
   failure: string | undefined
+  /** Its peer says that it is on a network that a person has named. */
+  isOnNamedNetwork?: boolean
+  /** Its peer was first met there. */
+  isFirst?: boolean
+  losesLargePackets?: boolean
 }
 
+/** Lower is better. They are two apart, because within each the address of the first meeting wins. */
+const PREFERENCE = { namedHost: 0, namedNetwork: 2, other: 4, losesLargePackets: 6 } as const
+
 export class AddressBook {
+  readonly named: NamedNetworks = new NamedNetworks()
   /** By address without the peer ID, the oldest first. */
   readonly #experiences = new Map<string, Experience>()
 
@@ -27,24 +38,52 @@ export class AddressBook {
   }
 
   failed(address: string, reason: string): void {
-    this.#note(address, { hasWorked: this.#of(address)?.hasWorked ?? false, failure: reason })
+    this.#note(address, { failure: reason })
   }
 
   /** Its host has just connected to us from this address, so it's a better guess than the others. */
   isLikely(address: string): void {
-    if (this.#of(address) === undefined) this.#note(address, { hasWorked: false, failure: undefined })
+    this.#note(address, {})
   }
 
-  /** Order for dialling: worked before, likely to work, untried, failed. */
+  isOnNamedNetwork(address: string): void {
+    this.#note(address, { isOnNamedNetwork: true })
+  }
+
+  /** Between routed subnets, only this tells which network the names meant. `all`: the addresses of the same peer. */
+  metAt(address: string, all: readonly string[]): void {
+    if (!all.some((one) => this.#of(one)?.isFirst)) this.#note(address, { isFirst: true })
+  }
+
+  triedLargePackets(address: string, result: 'passed' | 'lost'): void {
+    this.#note(address, { losesLargePackets: result === 'lost' })
+  }
+
+  losesLargePackets(address: string): boolean {
+    return this.#of(address)?.losesLargePackets === true
+  }
+
+  /** Where a link belongs; lower is better. An outage doesn't change it, so the link returns afterwards. */
+  preference(address: string): number {
+    const { losesLargePackets, isOnNamedNetwork, isFirst } = this.#of(address) ?? {}
+    if (losesLargePackets) return PREFERENCE.losesLargePackets
+
+    const later = isFirst ? 0 : 1
+    if (this.named.hasHost(address)) return PREFERENCE.namedHost + later
+    if (isOnNamedNetwork || this.named.hasSubnet(address)) return PREFERENCE.namedNetwork + later
+    return PREFERENCE.other + later
+  }
+
+  /** Order for dialling: by preference, and then worked before, likely to work, untried, failed. */
   compare(a: string, b: string): -1 | 0 | 1 {
-    const [first, second] = [this.#rank(a), this.#rank(b)]
-    if (first === second) return 0
-    return first < second ? -1 : 1
+    const difference = this.preference(a) - this.preference(b) || this.#rank(a) - this.#rank(b)
+    if (difference === 0) return 0
+    return difference < 0 ? -1 : 1
   }
 
   failures(addresses: readonly string[]): FailedAddress[] {
     return addresses.flatMap((address) => {
-      const reason = this.#of(address)?.failure
+      const reason = this.losesLargePackets(address) ? LARGE_PACKETS_LOST.words : this.#of(address)?.failure
       return reason === undefined ? [] : [{ address, reason }]
     })
   }
@@ -61,7 +100,8 @@ export class AddressBook {
     return this.#experiences.get(withoutPeer(address))
   }
 
-  #note(address: string, experience: Experience): void {
+  #note(address: string, news: Partial<Experience>): void {
+    const experience = { hasWorked: false, failure: undefined, ...this.#of(address), ...news }
     const key = withoutPeer(address)
     this.#experiences.delete(key)
     this.#experiences.set(key, experience)

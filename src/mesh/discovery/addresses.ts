@@ -1,5 +1,6 @@
 /** Reads multiaddrs: finds where they lead, and which ones other peers can use. */
 
+import { lookup } from 'node:dns/promises'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 
 export interface Endpoint {
@@ -13,6 +14,28 @@ export function endpointOf(address: string | Multiaddr): Endpoint | undefined {
   const isDirect = (host?.name === 'ip4' || host?.name === 'ip6') && port?.name === 'tcp'
   if (!isDirect || host.value === undefined || rest.some(({ name }) => name !== 'p2p')) return undefined
   return { host: host.value, port: Number(port.value) }
+}
+
+const TCP_ADDRESS = /^\/(?:ip|dns)([46]?)\/([^/]+)\/tcp\/([0-9]+)/
+
+/** Also for a name. `family` is 4 or 6, or 0 for any. */
+export function hostAndPortOf(address: string): (Endpoint & { readonly family: number }) | undefined {
+  const [, family, host, port] = TCP_ADDRESS.exec(address) ?? []
+  return host === undefined ? undefined : { host, port: Number(port), family: Number(family) }
+}
+
+/** The IP or the name. */
+export function hostOf(address: string): string | undefined {
+  return hostAndPortOf(address)?.host
+}
+
+/** The same address with each IP of its name; none if the name isn't found. */
+export async function resolveAddress(address: string): Promise<string[]> {
+  const target = hostAndPortOf(address)
+  if (target === undefined || ipOf(address) !== undefined) return [address]
+
+  const found = await lookup(target.host, { all: true, family: target.family }).catch(() => [])
+  return found.map((one) => `/ip${one.family}/${one.address}/tcp/${target.port}`)
 }
 
 /** The IP of an address, undefined for a name. */

@@ -1,14 +1,15 @@
 /** What the errors of a failed dial say about the other side. */
 
 import { allMessages } from '../errors.ts'
+import { shortAddress } from '../host-port.ts'
 import { limits } from '../limits.ts'
 
 /** Nothing answered at an address: the host is down, or a firewall drops the packets. */
 export class NoAnswerError extends Error {
   override readonly name = 'NoAnswerError'
 
-  constructor(address: string) {
-    super(`no answer from ${address} within ${limits.connectMs / 1000} s`)
+  constructor(address: string, waitedMs: number = limits.connectMs) {
+    super(`no answer from ${address} within ${waitedMs / 1000} s`)
   }
 }
 
@@ -20,7 +21,10 @@ export type UnreachedKind =
   | 'refused'
   /** Nothing came back in time. */
   | 'no_answer'
+  /** Or a firewall rejects the connection: the system reports both alike. */
   | 'no_route'
+  /** Small packets arrive, and large ones don't. */
+  | 'large_packets'
   | 'name_not_found'
   /** A peer with another ID answered. */
   | 'other_peer'
@@ -34,16 +38,24 @@ export interface Unreached {
   readonly words: string
 }
 
+export const LARGE_PACKETS_LOST: Unreached = { kind: 'large_packets', words: 'large packets are lost: check the MTU' }
+export const ANOTHER_PEER: Unreached = { kind: 'other_peer', words: 'another peer answered' }
+
 /** Another peer than the expected one answered. libp2p drops the name of noise's error and keeps only its words. */
 const OTHER_PEER = /UnexpectedPeer|does not match expected remote identity key/
 
 const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; readonly words: string }[] = [
   { kind: 'handshake', pattern: new RegExp(NO_HANDSHAKE), words: NO_HANDSHAKE },
   { kind: 'refused', pattern: /ECONNREFUSED/, words: 'connection refused' },
-  { kind: 'no_route', pattern: /EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL/, words: 'no route to this address' },
+  { kind: 'no_route', pattern: /ENETUNREACH|EADDRNOTAVAIL/, words: 'no route to this address' },
+  {
+    kind: 'no_route',
+    pattern: /EHOSTUNREACH|EACCES|EPERM/,
+    words: 'rejected by a firewall, or no route to this address',
+  },
   { kind: 'name_not_found', pattern: /ENOTFOUND|EAI_AGAIN|EAI_NONAME|failed to lookup/, words: 'name not found' },
   { kind: 'no_answer', pattern: /NoAnswerError|ETIMEDOUT|timed? ?out|aborted/i, words: 'no answer' },
-  { kind: 'other_peer', pattern: new RegExp(`${OTHER_PEER.source}|dial self`), words: 'another peer answered' },
+  { ...ANOTHER_PEER, pattern: new RegExp(`${OTHER_PEER.source}|dial self`) },
   {
     kind: 'handshake',
     pattern: /InvalidCryptoExchange|EncryptionFailed|ECONNRESET|closed|reset|unexpected end/i,
@@ -56,6 +68,22 @@ export function whyUnreached(error: unknown): Unreached {
   const text = allMessages(error)
   const known = kinds.find(({ pattern }) => pattern.test(text))
   return known ?? { kind: 'unknown', words: text.slice(0, 200) }
+}
+
+const cures: Readonly<Partial<Record<UnreachedKind, string>>> = {
+  refused:
+    'No node listens there yet, or a firewall rejects the port. A node that is reached over IPv6 needs --listen [::]:PORT',
+  no_answer: 'A firewall drops the packets, or the host is down. Open that TCP port between the hosts',
+  no_route: 'Open that TCP port between the hosts, or use an address that this host can reach',
+  name_not_found: 'Check the spelling, or use the IP address',
+  large_packets: 'Small packets arrive. Give the hosts and the switches between them the same MTU',
+}
+
+/** A warning with the cause and the cure; undefined if the network isn't the cause. `name`: of the peer there. */
+export function describeUnreached(address: string, { kind, words }: Unreached, name?: string): string | undefined {
+  const cure = cures[kind]
+  const where = name === undefined ? shortAddress(address) : `${name} at ${shortAddress(address)}`
+  return cure === undefined ? undefined : `Cannot reach ${where} (${words}). ${cure}`
 }
 
 /** The other side closed the connection before we had greeted it, such as a client that had finished. */

@@ -7,9 +7,9 @@ import { limits } from '../limits.ts'
 import type { PeerRecord } from '../links/peer-records.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
-import { isLoopback, withPeer } from './addresses.ts'
-import { isRefusal } from './dial-errors.ts'
-import { knock } from './knock.ts'
+import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
+import { isRefusal, type Unreached, whyUnreached } from './dial-errors.ts'
+import { firstOpen, knock } from './knock.ts'
 import { isAlive } from './rendezvous.ts'
 
 export interface DialerActs {
@@ -19,6 +19,8 @@ export interface DialerActs {
   onGone(record: PeerRecord): void
   /** Nothing listens at its addresses any more. */
   onUnreachable(peer: string): void
+  /** The first dial to a peer that others have named has failed. */
+  onUnreached(record: PeerRecord, address: string, why: Unreached): void
 }
 
 export interface DialerParts {
@@ -48,8 +50,19 @@ export class Dialer {
     this.#closed = true
   }
 
-  openTo({ id }: PeerRecord): Connection | undefined {
-    return this.#node.getConnections(id).find((connection) => connection.status === 'open')
+  /** Connections that are in use come first, because others may be on a dead network. */
+  openTo({ id, linkedOver, heardOver }: PeerRecord): Connection | undefined {
+    return [linkedOver, heardOver, ...this.#node.getConnections(id)].find((connection) => connection?.status === 'open')
+  }
+
+  /** Where to dial a peer, the best address first. Another host's loopback and container bridges lead back to this host. */
+  targets({ addrs, near }: PeerRecord, isWanted: (address: string) => boolean = () => true): string[] {
+    const outside = near ? [] : addrs.filter((address) => !isLoopback(address))
+    const usable = (outside.length === 0 ? addrs : outside).filter(isWanted)
+    if (near || usable.length === 0) return usable
+
+    const own = this.#node.getMultiaddrs().map((address) => withoutPeer(address.toString()))
+    return usable.filter((address) => !own.includes(withoutPeer(address))).sort((a, b) => this.#book.compare(a, b))
   }
 
   isConnected(record: PeerRecord): boolean {
@@ -95,33 +108,38 @@ export class Dialer {
 
   /** Returns a connection to a peer, a new one if needed. Throws if nobody answers at its addresses. */
   async connect(record: PeerRecord, signal: AbortSignal): Promise<Connection> {
-    return this.openTo(record) ?? (await this.#node.dial(targets(record), { signal }))
+    return this.openTo(record) ?? (await this.#open(record, { signal }))
   }
 
   /** A new connection to a peer, beside the old ones. Throws if nobody answers at its addresses. */
   async connectBeside(record: PeerRecord, signal: AbortSignal): Promise<Connection> {
-    return await this.#node.dial(targets(record), { signal, force: true })
+    return await this.#open(record, { signal, force: true })
   }
 
-  /** The same, for a peer that may be gone, or out of reach. Closes what earlier calls left unused. */
+  /** The same, for a peer that may be gone, or out of reach. */
   async connectAgain(record: PeerRecord): Promise<Connection | 'gone' | 'silent'> {
     try {
-      const fresh = await this.connectBeside(record, patience(record, limits.dialMs))
-      // Gossip stays on the oldest one, and recovers with it.
-      const [_oldest, ...later] = this.#node.getConnections(record.id)
-      const isUnused = (one: Connection) => one !== fresh && one !== record.linkedOver && one.direction === 'outbound'
-      for (const one of later.filter(isUnused)) void one.close().catch(() => undefined)
-      return fresh
+      return await this.connectBeside(record, patience(record, limits.dialMs))
     } catch (error) {
       return isRefusal(error) ? 'gone' : 'silent'
     }
+  }
+
+  /** A new connection at this address only. Throws if the peer doesn't answer there. */
+  async connectAt({ peer }: PeerRecord, address: string): Promise<Connection> {
+    // libp2p makes all dials to a peer wait for each other, so it gets no address that may be dead.
+    const open = await firstOpen([address], 0, (_, error) => this.#book.failed(address, whyUnreached(error).words))
+    if (open === undefined) throw new Error(`${address} accepts no connection`)
+
+    const signal = AbortSignal.timeout(limits.dialMs)
+    return await this.#node.dial(multiaddr(withPeer(address, peer)), { signal, force: true })
   }
 
   /** Tries a new connection to find out whether a peer is there, even if old ones look open. */
   async reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
     if (hasEnded(record)) return 'gone'
     try {
-      await this.#node.dial(targets(record), { signal: patience(record, limits.dialMs), force: record.up })
+      await this.#open(record, { signal: patience(record, limits.dialMs), force: record.up })
       return 'there'
     } catch (error) {
       return isRefusal(error) ? 'gone' : 'silent'
@@ -155,15 +173,47 @@ export class Dialer {
       return false
     }
     if (hasEnded(record)) return true
-    const knocked = await knock(record.addrs, limits.probeMs)
+    const knocked = await knock(this.targets(record), limits.probeMs)
     if (knocked === 'refused') return true
     if (knocked === 'open' && !staysOpen) return false
     try {
-      await this.#node.dial(targets(record), { signal })
+      await this.#open(record, { signal })
       return false
     } catch (error) {
       return isRefusal(error)
     }
+  }
+
+  /** libp2p tries addresses in turn, which takes too long if a network is down. So it gets one that has just answered. */
+  async #open(record: PeerRecord, options: { signal: AbortSignal; force?: boolean }): Promise<Connection> {
+    const toMultiaddr = (address: string) => multiaddr(withPeer(address, record.peer))
+    const all = this.targets(record)
+    if (record.near || all.length < 2) return await this.#node.dial(all.map(toMultiaddr), options)
+
+    const errors = new Map<string, unknown>()
+    const onFailure = (address: string, error: unknown): void => {
+      errors.set(address, error)
+      this.#book.failed(address, whyUnreached(error).words)
+    }
+    // Nobody counts the silence of a new peer yet, so its best address may take all its time, even if it is far away.
+    const headStartMs = record.info === undefined ? limits.dialMs : limits.headStartMs
+
+    for (let left = all; left.length > 0; left = left.filter((address) => !errors.has(address))) {
+      const sound = left.filter((address) => !this.#book.losesLargePackets(address))
+      const address = await firstOpen(sound.length > 0 ? sound : left, headStartMs, onFailure)
+      if (address === undefined) continue
+
+      try {
+        return await this.#node.dial(toMultiaddr(address), options)
+      } catch (error) {
+        if (options.signal.aborted || this.#closed) throw error
+        errors.set(address, error)
+      }
+    }
+    throw new AggregateError(
+      all.map((address) => errors.get(address)),
+      'No address of the peer works',
+    )
   }
 
   async #dialInTurn(record: PeerRecord): Promise<void> {
@@ -182,14 +232,26 @@ export class Dialer {
       if (this.#closed || this.isConnected(record)) return
       if (hasEnded(record)) return this.#acts.onGone(record)
       const dialMs = record.near ? limits.patientDialMs : limits.dialMs
-      await this.#node.dial(targets(record), { signal: patience(record, dialMs) })
+      await this.#open(record, { signal: patience(record, dialMs) })
     } catch (error) {
       if (isRefusal(error)) this.#acts.onGone(record)
       // A process of this host that is only too busy to answer is still there.
-      else if (!record.present) record.tending.seek()
+      else if (!record.present) this.#seek(record, error)
     } finally {
       record.dialing = false
     }
+  }
+
+  #seek(record: PeerRecord, error: unknown): void {
+    const isFirstFailure = record.info === undefined && record.tending.search === undefined
+    record.tending.seek()
+    if (!isFirstFailure || this.#closed || record.near || this.isConnected(record)) return
+
+    const [best] = this.targets(record)
+    const why = whyUnreached(error instanceof AggregateError ? error.errors[0] : error)
+    // A dial also times out if the peer is too busy for its handshake. The book then has that reason.
+    const isNetwork = best !== undefined && this.#book.failures([best])[0]?.reason === why.words
+    if (isNetwork) this.#acts.onUnreached(record, best, why)
   }
 }
 
@@ -198,13 +260,7 @@ function hasEnded({ near, pid }: PeerRecord): boolean {
   return near && pid !== undefined && !isAlive(pid)
 }
 
-/** Loopback addresses of other hosts lead nowhere. */
-function targets({ peer, addrs, near: isNear }: PeerRecord): ReturnType<typeof multiaddr>[] {
-  const outside = isNear ? [] : addrs.filter((address) => !isLoopback(address))
-  return (outside.length === 0 ? addrs : outside).map((address) => multiaddr(withPeer(address, peer)))
-}
-
-/** Long enough for each address to have its turn, and for a handshake at the last one. */
-function patience(record: PeerRecord, dialMs: number): AbortSignal {
-  return AbortSignal.timeout(dialMs + limits.connectMs * Math.max(0, targets(record).length - 1))
+/** Long enough for the best address to stay silent, and for a handshake at another one. */
+function patience({ addrs }: PeerRecord, dialMs: number): AbortSignal {
+  return AbortSignal.timeout(addrs.length > 1 ? dialMs + limits.connectMs : dialMs)
 }

@@ -1,9 +1,7 @@
 /** Keeps a connection to each address that a person gave: two halves of a split mesh meet again there. */
 
-import { lookup } from 'node:dns/promises'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { multiaddr } from '@multiformats/multiaddr'
 import { limits } from '../limits.ts'
+import { resolveAddress } from './addresses.ts'
 
 export interface JoinEvents {
   /** The peer that answers there; rejects if there is none. */
@@ -11,49 +9,68 @@ export interface JoinEvents {
   isConnected(peer: string): boolean
   /** This peer listens at that address. */
   isOwn(address: string): boolean
+  /** An address as it was given, or with an IP in place of its name. */
+  onNamed(address: string): void
   /** A peer has answered there, or this one listens there. */
-  onReached?(address: string): void
+  onReached(address: string): void
   /** Called once each time that an address stops answering. */
   onFailure(address: string, error: unknown): void
 }
 
-export async function keepJoining(
-  addresses: readonly string[],
-  events: JoinEvents,
-  signal: AbortSignal,
-  waitMsMax: number = limits.joinRetryMaxMs,
-): Promise<void> {
-  await Promise.all(addresses.map((address) => keepOne(address, events, signal, waitMsMax)))
-}
+export class Joiner {
+  readonly #events: JoinEvents
+  readonly #signal: AbortSignal
+  readonly #waitMsMax: number
+  /** Each ends the pause of one address. */
+  readonly #pauses = new Set<() => void>()
 
-async function keepOne(address: string, events: JoinEvents, signal: AbortSignal, waitMsMax: number): Promise<void> {
-  let wait: number = limits.joinRetryMs
-  let reported = false
-  let peer: string | undefined
-  while (!signal.aborted) {
-    if (peer !== undefined && events.isConnected(peer)) {
-      wait = limits.joinRetryMs
-      reported = false
-    } else {
-      // Often all hosts are given the same list. A peer may also begin to listen there later.
-      if (await isOwn(address, events)) return events.onReached?.(address)
-      try {
-        peer = await events.dial(address)
-        events.onReached?.(address)
-      } catch (error) {
-        if (!reported && !signal.aborted) events.onFailure(address, error)
-        reported = true
-      }
-      wait = Math.min(waitMsMax, wait * 2)
-    }
-    await sleep(wait, undefined, { signal, ref: false }).catch(() => undefined)
+  constructor(events: JoinEvents, signal: AbortSignal, waitMsMax: number) {
+    this.#events = events
+    this.#signal = signal
+    this.#waitMsMax = waitMsMax
+    signal.addEventListener('abort', () => this.hurry())
   }
-}
 
-/** Also if it is a name, and the name is that of this host. */
-async function isOwn(address: string, events: JoinEvents): Promise<boolean> {
-  const [name, port] = multiaddr(address).getComponents()
-  if (port?.name !== 'tcp' || name?.value === undefined || !/^dns[46]?$/.test(name.name)) return events.isOwn(address)
-  const found = await lookup(name.value, { all: true }).catch(() => [])
-  return found.some((one) => events.isOwn(`/ip${one.family}/${one.address}/tcp/${port.value}`))
+  /** Dials the addresses that aren't connected now. */
+  hurry(): void {
+    for (const end of this.#pauses) end()
+  }
+
+  async keep(address: string): Promise<void> {
+    const events = this.#events
+    let waitMs: number = limits.joinRetryMs
+    let reported = false
+    let peer: string | undefined
+
+    while (!this.#signal.aborted) {
+      if (peer !== undefined && events.isConnected(peer)) {
+        waitMs = limits.joinRetryMs
+        reported = false
+      } else {
+        const resolved = await resolveAddress(address)
+        for (const one of [address, ...resolved]) events.onNamed(one)
+        // Often all hosts are given the same list. A peer may also begin to listen there later.
+        if (resolved.some((one) => events.isOwn(one))) return events.onReached(address)
+
+        try {
+          peer = await events.dial(address)
+          events.onReached(address)
+        } catch (error) {
+          if (!reported && !this.#signal.aborted) events.onFailure(address, error)
+          reported = true
+        }
+        waitMs = Math.min(this.#waitMsMax, waitMs * 2)
+      }
+      await this.#pause(waitMs)
+    }
+  }
+
+  async #pause(ms: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = setTimeout(resolve, ms).unref()
+    this.#pauses.add(resolve)
+    await promise
+    this.#pauses.delete(resolve)
+    clearTimeout(timer)
+  }
 }

@@ -1,8 +1,11 @@
-/** Finds out whether anything listens at an address. A refusal comes within a millisecond and costs next to nothing. */
+/** Finds out whether anything listens at an address. The host's kernel answers, so this is quick even if the process is busy. */
 
-import { connect } from 'node:net'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type Endpoint, endpointOf } from './addresses.ts'
+import { setMaxListeners } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { atMost } from '../clock.ts'
+import { limits } from '../limits.ts'
+import { endpointOf, hostAndPortOf } from './addresses.ts'
+import { isRefusal, NoAnswerError } from './dial-errors.ts'
 
 export type Knock =
   /** The host answered: nothing listens at any of the addresses. */
@@ -14,30 +17,74 @@ export type Knock =
 
 /** Tries all addresses at the same time. Never rejects. */
 export async function knock(addresses: readonly string[], timeoutMs: number): Promise<Knock> {
-  const targets = addresses.map(endpointOf)
-  if (targets.length === 0 || targets.includes(undefined)) return 'unknown'
-  const late = new AbortController()
-  const answers = targets.map((target) => (target === undefined ? 'unknown' : knockAt(target, late.signal)))
-  const timeout = sleep(timeoutMs, 'unknown' as const, { signal: late.signal }).catch(() => 'unknown' as const)
-  const open = Promise.withResolvers<'open'>()
-  for (const answer of answers) void Promise.resolve(answer).then((one) => one === 'open' && open.resolve(one))
-  const all = Promise.all(answers).then((list) => (list.every((one) => one === 'refused') ? 'refused' : 'unknown'))
+  if (addresses.length === 0 || addresses.some((address) => endpointOf(address) === undefined)) return 'unknown'
+
+  const over = new AbortController()
   try {
-    return await Promise.race([open.promise, all, timeout])
+    await Promise.any(addresses.map((address) => openSocket(address, timeoutMs, over.signal)))
+    return 'open'
+  } catch (error) {
+    return isRefusal(error) ? 'refused' : 'unknown'
   } finally {
-    late.abort()
+    over.abort()
   }
 }
 
-function knockAt({ host, port }: Endpoint, signal: AbortSignal): Promise<Knock> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port })
-    const end = (knocked: Knock) => {
-      resolve(knocked)
+/**
+ * The address that accepts a connection first; undefined if none does. The first one has a head start, and then all others are tried
+ * at once: a dead network with eight subnets costs no more time than one address.
+ */
+export async function firstOpen(
+  [best, ...others]: readonly string[],
+  headStartMs: number,
+  onFailure: (address: string, error: unknown) => void,
+): Promise<string | undefined> {
+  if (best === undefined) return undefined
+  const over = new AbortController()
+  const knockAt = async (address: string): Promise<string> => {
+    try {
+      await openSocket(address, limits.connectMs, over.signal)
+      return address
+    } catch (error) {
+      if (!over.signal.aborted) onFailure(address, error)
+      throw error
+    }
+  }
+
+  try {
+    const first = knockAt(best)
+    if ((await atMost(headStartMs, first).catch(() => undefined)) === best) return best
+    return await Promise.any([first, ...others.map(knockAt)]).catch(() => undefined)
+  } finally {
+    over.abort()
+  }
+}
+
+/** A plain TCP connection that lasts until `signal` is aborted. Rejects with the system's error, or with NoAnswerError. */
+export function openSocket(address: string, timeoutMs: number, signal: AbortSignal): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted()
+    const target = hostAndPortOf(address)
+    if (target === undefined) throw new Error(`${address} is not a TCP address`)
+
+    const socket = connect({ ...target, noDelay: true })
+    const fail = (error: unknown): void => {
+      clearTimeout(timer)
+      reject(error)
       socket.destroy()
     }
-    signal.addEventListener('abort', () => end('unknown'), { once: true })
-    socket.on('connect', () => end('open'))
-    socket.on('error', (error) => end('code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'unknown'))
+    const giveUp = (): void => {
+      if (socket.connecting) fail(new NoAnswerError(address, timeoutMs))
+    }
+    // Sockets are looked at first: an answer may have come while this process was busy.
+    const timer = setTimeout(() => setImmediate(giveUp), timeoutMs)
+
+    setMaxListeners(0, signal)
+    signal.addEventListener('abort', () => fail(signal.reason), { once: true })
+    socket.on('error', fail)
+    socket.on('connect', () => {
+      clearTimeout(timer)
+      resolve(socket)
+    })
   })
 }

@@ -2,9 +2,10 @@
 
 import type { PeerId } from '@libp2p/interface'
 import { limits } from '../limits.ts'
+import type { Hello } from '../messages/wire.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { AddressBook, FailedAddress } from './address-book.ts'
-import { ipOf, isLoopback, isSameAddress } from './addresses.ts'
+import { endpointOf, ipOf, isLoopback, isSameAddress } from './addresses.ts'
 
 export class Whereabouts {
   readonly #node: Node
@@ -15,25 +16,41 @@ export class Whereabouts {
     this.#book = book
   }
 
-  /** Where this peer listens; loopback, which other hosts can't use, comes last. */
+  /** Where this peer listens: named networks come first, and loopback, which other hosts can't use, comes last. */
   own(): string[] {
-    const addrs = this.#node.getMultiaddrs().map((address) => address.toString())
-    return addrs.sort((a, b) => Number(isLoopback(a)) - Number(isLoopback(b)))
+    return this.bestFirst(this.#node.getMultiaddrs().map((address) => address.toString()))
+  }
+
+  /** What this peer's hello says about its addresses. A peer without --join learns from it which network the others have named. */
+  told(): Pick<Hello, 'addrs' | 'named'> {
+    const addrs = this.own().slice(0, limits.addressesMax)
+    const named = addrs.filter((address) => this.#book.named.hasSubnet(address))
+    return named.length === 0 ? { addrs } : { addrs, named }
   }
 
   isOwn(address: string): boolean {
-    return this.#node.getMultiaddrs().some((own) => isSameAddress(own.toString(), address))
+    const own = this.#node.getMultiaddrs().map(String)
+    // On Debian, a host's own name means this address.
+    const isOwnName = ipOf(address) === '127.0.1.1'
+    const hasSamePort = (one: string) => !isLoopback(one) && endpointOf(one)?.port === endpointOf(address)?.port
+    return own.some((one) => isSameAddress(one, address) || (isOwnName && hasSamePort(one)))
   }
 
   /** What a peer says about itself, and what its connections show: where it was reached, and where it came from. */
-  ofPeer(id: PeerId, told: readonly string[]): readonly string[] {
-    const addrs = [...told]
+  ofPeer(id: PeerId, told: Pick<Hello, 'addrs' | 'named'>): readonly string[] {
+    const addrs = [...told.addrs]
+    for (const address of told.named ?? []) this.#book.isOnNamedNetwork(address)
+
     for (const { direction, remoteAddr } of this.#node.getConnections(id)) {
       const remote = remoteAddr.toString()
-      if (direction === 'inbound') {
-        const ip = ipOf(remote)
-        for (const address of addrs) if (ip !== undefined && ipOf(address) === ip) this.#book.isLikely(address)
-      } else if (!isLoopback(remote) && !addrs.some((address) => isSameAddress(address, remote))) addrs.push(remote)
+      const isNew = !isLoopback(remote) && !addrs.some((address) => isSameAddress(address, remote))
+      if (direction === 'outbound' && isNew) addrs.push(remote)
+
+      const used = direction === 'outbound' ? [remote] : addrs.filter((address) => ipOf(address) === ipOf(remote))
+      for (const address of used) {
+        this.#book.isLikely(address)
+        this.#book.metAt(address, addrs)
+      }
     }
     return this.bestFirst(addrs).slice(0, limits.addressesMax)
   }

@@ -3,12 +3,23 @@
 import type { Connection, PeerId } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { limits } from '../limits.ts'
+import type { Echo } from '../transport/echo.ts'
 import type { PeerInfo } from '../types.ts'
 import { Guard } from './guard.ts'
 import type { Inbound } from './inbound.ts'
 import type { Link } from './link.ts'
 import { Answers } from './renewal.ts'
 import { type Tended, Tending } from './upkeep.ts'
+
+/** What `Paths` remembers about a peer. */
+interface PathState {
+  /** Trials that are running or have passed, by address. */
+  readonly echoes: Map<string, Promise<Echo>>
+  /** Connections that the link has left behind, until they are closed. */
+  replaced: Set<Connection>
+  moving: Promise<void> | undefined
+  looks: number
+}
 
 export interface PeerRecord extends Tended {
   readonly peer: string
@@ -22,6 +33,9 @@ export interface PeerRecord extends Tended {
   opening: boolean
   readonly answers: Answers
   inbound: Inbound | undefined
+  /** The connection of `inbound`. */
+  heardOver: Connection | undefined
+  readonly path: PathState
   info: PeerInfo | undefined
   /** Linked: both sides have said hello. */
   up: boolean
@@ -139,6 +153,8 @@ function newRecord(peer: string): PeerRecord {
     opening: false,
     answers: new Answers(),
     inbound: undefined,
+    heardOver: undefined,
+    path: { echoes: new Map(), replaced: new Set(), moving: undefined, looks: 0 },
     info: undefined,
     up: false,
     present: false,

@@ -6,7 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
 import { now } from '../clock.ts'
 import type { AddressBook, FailedAddress } from '../discovery/address-book.ts'
-import { isGone } from '../discovery/dial-errors.ts'
+import { hostOf, isLoopback } from '../discovery/addresses.ts'
+import { isGone, type Unreached } from '../discovery/dial-errors.ts'
 import { Dialer } from '../discovery/dialer.ts'
 import { type Acquaintance, Introductions } from '../discovery/introductions.ts'
 import type { Entry } from '../discovery/rendezvous.ts'
@@ -15,14 +16,24 @@ import { allMessages } from '../errors.ts'
 import { limits, protocols } from '../limits.ts'
 import { encodeFrame } from '../messages/frames.ts'
 import { Outbox } from '../messages/outbox.ts'
-import { alive, checkIntroduction, type Hello, type Identity, isOfType, wireVersion } from '../messages/wire.ts'
+import {
+  alive,
+  areYouThere,
+  checkIntroduction,
+  type Hello,
+  type Identity,
+  isOfType,
+  wireVersion,
+} from '../messages/wire.ts'
 import type { Gate } from '../transport/connection-gate.ts'
+import { echoToken } from '../transport/echo.ts'
 import type { Node } from '../transport/libp2p-node.ts'
-import type { OtherRelease, PeerInfo, RefuseReason } from '../types.ts'
+import type { OtherRelease, PathTrial, PeerInfo, RefuseReason } from '../types.ts'
 import { judgeHello } from './greeting.ts'
 import type { Guard } from './guard.ts'
 import { Inbound } from './inbound.ts'
 import { Link } from './link.ts'
+import { Paths } from './paths.ts'
 import { type PeerRecord, Records } from './peer-records.ts'
 import { Renewal } from './renewal.ts'
 import { Upkeep } from './upkeep.ts'
@@ -33,6 +44,8 @@ export interface PeersEvents {
   /** A frame from a peer that is up, not checked yet. `at`: when it arrived, on this process's clock. */
   onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void
   onUnreachable(peer: string): void
+  /** The network keeps this peer from using an address. `name`: of the peer there, if it has said hello. */
+  onUnreached?(address: string, why: Unreached, name: string | undefined): void
   /** The connection to a peer failed several times within minutes, and recovered. */
   onBadLine(peer: PeerInfo, dropouts: number): void
   /** Another peer named one that is new here: it may be on this host. */
@@ -49,6 +62,7 @@ export interface PeersParts {
   readonly node: Node
   readonly gate: Gate
   readonly book: AddressBook
+  readonly secret: Uint8Array | null
 }
 
 export class Peers {
@@ -62,6 +76,7 @@ export class Peers {
   readonly #outbox = new Outbox()
   readonly #upkeep: Upkeep<PeerRecord>
   readonly #renewal: Renewal<PeerRecord>
+  readonly #paths: Paths
   readonly #introductions: Introductions
   readonly #inbounds = new Set<Inbound>()
   /** The members and newcomers of this peer's group. */
@@ -69,30 +84,39 @@ export class Peers {
   #isCrowded = false
   #closed = false
 
-  constructor({ node, gate, book }: PeersParts, self: SelfInfo, events: PeersEvents) {
+  constructor({ node, gate, book, secret }: PeersParts, self: SelfInfo, events: PeersEvents) {
     this.#node = node
     this.#gate = gate
     this.where = new Whereabouts({ node, book })
     this.#self = self
     this.#events = events
+    const onUnreached = ({ info }: PeerRecord, address: string, why: Unreached) =>
+      events.onUnreached?.(address, why, info?.name)
     this.#dialer = new Dialer({ node, book }, self.role === 'client', {
       greet: (record) => this.#openLink(record),
       onGone: (record) => {
         if (record.present) this.#down(record)
       },
       onUnreachable: (peer) => events.onUnreachable(peer),
+      onUnreached,
     })
+    this.#paths = new Paths(
+      { book, dialer: this.#dialer, secret, isAgent: self.role === 'agent' },
+      { link: (record, connection) => this.#move(record, connection), onUnreached },
+    )
     this.#upkeep = new Upkeep<PeerRecord>({
       // Links within a host don't break unnoticed. On a crowded one, silence only means a lack of CPU time.
       peers: () => [...this.#records.all()].filter(({ up, near }) => !(up && near && this.#isCrowded)),
       goesFirst: (record) => this.#dialer.goesFirst(record),
       sayAlive: ({ peer }) => this.send(peer, alive),
+      renew: (record) => this.#renewal.onAsked(record),
       reach: (record) => this.#dialer.reach(record),
       hangUp: (record, why) => this.#dialer.hangUp(record, why),
     })
     this.#renewal = new Renewal<PeerRecord>({
+      ask: ({ peer }) => this.send(peer, areYouThere),
       connectAgain: (record) => this.#dialer.connectAgain(record),
-      link: (record, connection) => this.#link(record, connection),
+      link: (record, connection) => this.#replaceDead(record, connection),
       hangUp: (record, why) => this.#dialer.hangUp(record, why),
       onBadLine: ({ info }, dropouts) => {
         if (info !== undefined) events.onBadLine(info, dropouts)
@@ -106,6 +130,7 @@ export class Peers {
       introduce: (to, peers) => this.send(to, { type: 'introduction', peers }),
     })
     gate.open({
+      echoToken: echoToken(secret, node.peerId.toString()),
       isOwn: (address) => this.where.isOwn(address),
       isBanned: (peer) => this.#records.get(peer)?.guard.banned ?? false,
       onRefused: (reason, from, expected, got) => events.onRefused(reason, from, expected, got),
@@ -123,6 +148,9 @@ export class Peers {
     this.#node.addEventListener('peer:disconnect', ({ detail }) => this.#onDisconnect(detail.toString()))
     this.#node.addEventListener('connection:open', ({ detail }) => {
       this.#gate.onConnection(detail, this.#node.getConnections(detail.remotePeer).length)
+      // The hello may be too large to arrive.
+      if (detail.direction === 'outbound')
+        void this.#paths.check(this.#records.of(detail.remotePeer.toString()), detail)
     })
     this.#node.addEventListener('connection:close', ({ detail }) => this.#gate.onClosed(detail))
     this.#upkeep.start(() => this.#look())
@@ -133,6 +161,7 @@ export class Peers {
     this.#dialer.close()
     this.#upkeep.stop()
     this.#renewal.close()
+    this.#paths.close()
     this.#introductions.close()
   }
 
@@ -140,6 +169,7 @@ export class Peers {
     for (const inbound of this.#inbounds) inbound.look()
     // If one of two connections closes while a link is opened on it, no event reports that the link is missing.
     for (const record of this.#records.all()) void this.#openLink(record)
+    for (const record of this.#records.all()) this.#paths.look(record)
     this.#gate.look((peer) => {
       const record = this.#records.get(peer)
       // A process of this host may lack CPU time.
@@ -160,9 +190,12 @@ export class Peers {
   /** Peers that are connected, and those that were. The address that works best comes first. */
   list(): PeerInfo[] {
     return this.#records.infos().map((info) => {
-      const addrs = this.where.bestFirst(info.addrs)
-      const unreachable = this.where.failures(addrs)
-      return unreachable.length === 0 ? { ...info, addrs } : { ...info, addrs, unreachable }
+      const unreachable = this.where.failures(info.addrs)
+      if (unreachable.length === 0) return info
+
+      const failed = unreachable.map(({ address }) => address)
+      const place = (address: string) => (isLoopback(address) ? 2 : Number(failed.includes(address)))
+      return { ...info, addrs: info.addrs.toSorted((a, b) => place(a) - place(b)), unreachable }
     })
   }
 
@@ -181,6 +214,28 @@ export class Peers {
   isConnecting(onlyNear = false): boolean {
     const unmet = [...this.#records.all()].filter(({ info, near }) => info === undefined && (near || !onlyNear))
     return unmet.some((record) => record.dialing || this.#dialer.isConnected(record))
+  }
+
+  /** The open connection to an agent that its messages use. */
+  connectionTo(peer: string): Connection | undefined {
+    const record = this.#records.get(peer)
+    return record?.info?.role === 'agent' ? this.#dialer.openTo(record) : undefined
+  }
+
+  /** Tries the addresses of a peer with a large message, and connects to it if one works. */
+  async tryPath({ peer, addrs }: Acquaintance): Promise<PathTrial> {
+    const record = this.#records.ofHearsay(peer)
+    if (record === undefined) return { peer, result: 'unknown' }
+    if (record.info === undefined) record.addrs = addrs
+
+    const trial = await this.#paths.find(record)
+    if (trial.result !== 'failed') this.meet(peer, addrs)
+    return trial
+  }
+
+  isHere(peer: string): boolean {
+    const record = this.#records.get(peer)
+    return record !== undefined && (record.up || record.present)
   }
 
   isLinked(peer: string): boolean {
@@ -340,6 +395,7 @@ export class Peers {
   async #link(record: PeerRecord, connection: Connection): Promise<void> {
     const signal = AbortSignal.timeout(record.near ? limits.patientDialMs : limits.linkOpenMs)
     const stream = await connection.newStream(protocols.peer, { signal })
+    if (record.linkedOver !== undefined) record.path.replaced = new Set(this.#node.getConnections(record.id))
     record.link = new Link(stream)
     record.linkedOver = connection
     record.linkedAt = now()
@@ -356,7 +412,26 @@ export class Peers {
     this.#upIfReady(record)
   }
 
-  /** The peer has changed to a new connection because the old one was dead: follow it there. */
+  /** Moves the link to a connection that was opened for it. */
+  async #move(record: PeerRecord, connection: Connection): Promise<void> {
+    try {
+      await this.#link(record, connection)
+    } catch (error) {
+      if (connection !== record.linkedOver && connection !== record.heardOver) connection.abort(new Error('no link'))
+      throw error
+    }
+  }
+
+  /** If only another network reaches the peer, the other links may be dead too. Most of them are too quiet to show it soon. */
+  async #replaceDead(record: PeerRecord, connection: Connection): Promise<void> {
+    const oldHost = hostOf(record.linkedOver?.remoteAddr.toString() ?? '')
+    await this.#move(record, connection)
+    if (oldHost === hostOf(connection.remoteAddr.toString())) return
+
+    for (const { peer, near } of this.#records.all()) if (!near) this.expectAnswer(peer)
+  }
+
+  /** The peer has changed to a new connection, because the old one was dead or on a worse network: follow it there. */
   #follow(record: PeerRecord, connection: Connection): void {
     const isOld = record.up && now() - record.linkedAt > limits.unansweredMs
     if (isOld && record.linkedOver !== connection) void this.#link(record, connection).catch(() => undefined)
@@ -373,7 +448,7 @@ export class Peers {
     return {
       type: 'hello',
       ...this.identity(),
-      addrs: this.where.own().slice(0, limits.addressesMax),
+      ...this.where.told(),
       peers: others.slice(0, limits.peersInHelloMax).map(({ peer, addrs }) => ({ peer, addrs: [...addrs] })),
     }
   }
@@ -383,12 +458,17 @@ export class Peers {
     const inbound: Inbound = new Inbound(stream, record.guard, {
       onHello: (document) => {
         const bytesMax = this.#onHello(record, inbound, document)
-        if (bytesMax > 0) this.#follow(record, connection)
+        if (bytesMax === 0) return 0
+
+        record.heardOver = connection
+        this.#follow(record, connection)
+        void this.#paths.check(record, connection)
         return bytesMax
       },
       onDocument: (document, at, bytes) => {
         if (record.inbound !== inbound || record.info === undefined) return
         if (isOfType(document, 'introduction')) this.#onIntroduction(record, document, bytes)
+        else if (isOfType(document, areYouThere.type)) this.send(record.peer, alive)
         else this.#events.onFrame(record.info, document, at, bytes)
       },
       onBytes: () => {
@@ -419,7 +499,7 @@ export class Peers {
       return 0
     }
     const { name, incarnation, role, version, runtime, peers } = greeting.hello
-    const addrs = this.where.ofPeer(record.id, greeting.hello.addrs)
+    const addrs = this.where.ofPeer(record.id, greeting.hello)
     this.#records.met(record.peer)
     const old = record.inbound
     record.inbound = inbound
@@ -491,6 +571,8 @@ export class Peers {
     if (record === undefined) return
     record.link = undefined
     record.linkedOver = undefined
+    record.heardOver = undefined
+    record.path.replaced.clear()
     record.inbound = undefined
     this.#introductions.forget(peer)
     this.#down(record)

@@ -1,6 +1,7 @@
 /**
  * Replaces a connection on which a peer no longer answers. After an outage TCP needs as long as it lasted to recover, and the peer
- * would be taken for dead; a new connection works at once. Peers for which this happens often have a bad line.
+ * would be taken for dead; a new connection works at once, also over another network.
+ * Peers for which this happens often have a bad line.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,15 +11,16 @@ import { limits } from '../limits.ts'
 
 /** What is remembered about each peer. */
 export class Answers {
-  /** When the peer was asked first since it was last heard; undefined if it has answered. */
-  unansweredSince: number | undefined
+  /** Set from the first question until the peer is heard. */
+  wait: NodeJS.Timeout | undefined
   isRenewing = false
   /** When the peer didn't answer for a while and then did, during the last `limits.dropoutsForgottenMs`. */
   dropouts: number[] = []
 
   /** Something arrived from the peer. */
   heard(): void {
-    this.unansweredSince = undefined
+    clearTimeout(this.wait)
+    this.wait = undefined
   }
 
   recentDropouts(): number {
@@ -34,6 +36,8 @@ export interface Answering {
 }
 
 export interface RenewalActs<T extends Answering> {
+  /** Sends a message that every peer answers. */
+  ask(peer: T): void
   /** Makes a new connection beside the old ones. */
   connectAgain(peer: T): Promise<Connection | 'gone' | 'silent'>
   /** Moves the messages for the peer to that connection. */
@@ -55,19 +59,30 @@ export class Renewal<T extends Answering> {
     this.#closed = true
   }
 
-  /** Call this after each message that the peer answers at once. */
+  /** Expects to hear from the peer at once. If it stays silent, it is asked, and then its connection is replaced. */
   onAsked(peer: T): void {
     const { answers } = peer
-    const at = now()
-    answers.unansweredSince ??= at
-    const isSilent = at - answers.unansweredSince > limits.unansweredMs
-    if (isSilent && !answers.isRenewing && peer.addrs.length > 0) void this.#renew(peer)
+    if (answers.wait !== undefined || answers.isRenewing || peer.addrs.length === 0) return
+
+    this.#ifSilentFor(limits.askAgainMs, answers, () => {
+      this.#acts.ask(peer)
+      this.#ifSilentFor(limits.unansweredMs - limits.askAgainMs, answers, () => void this.#renew(peer))
+    })
+  }
+
+  #ifSilentFor(ms: number, answers: Answers, act: () => void): void {
+    const check = (): void => {
+      if (answers.wait === wait && !this.#closed) act()
+    }
+    // Sockets are looked at first: an answer may have come while this process was busy.
+    const wait = setTimeout(() => setImmediate(check), ms).unref()
+    answers.wait = wait
   }
 
   async #renew(peer: T): Promise<void> {
     const { answers } = peer
     answers.isRenewing = true
-    const isSilent = () => peer.up && answers.unansweredSince !== undefined && !this.#closed
+    const isSilent = () => peer.up && answers.wait !== undefined && !this.#closed
     try {
       while (isSilent()) {
         const connection = await this.#acts.connectAgain(peer)
@@ -82,6 +97,7 @@ export class Renewal<T extends Answering> {
       // The new connection broke as well; the next message tries again.
     } finally {
       answers.isRenewing = false
+      answers.wait = undefined
     }
   }
 

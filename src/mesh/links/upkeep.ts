@@ -3,7 +3,6 @@
  * notice a cut, and minutes to notice that it has healed.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { limits } from '../limits.ts'
 
 /** What is remembered about each peer. Time counts in looks, turns of one timer, so a pause of this process doesn't count. */
@@ -35,7 +34,9 @@ export interface UpkeepActs<T extends Tended> {
   /** Of two peers that have lost each other, this one dials first, so that they don't both connect. */
   goesFirst(peer: T): boolean
   sayAlive(peer: T): void
-  /** Tries a new connection, even if old ones look open. `gone`: the process has ended; `silent`: unknown. */
+  /** Moves the link to a new connection, unless the peer answers now. */
+  renew(peer: T): void
+  /** Tries to connect. `gone`: the process has ended; `silent`: unknown. */
   reach(peer: T): Promise<'there' | 'gone' | 'silent'>
   /** Closes all connections to it. */
   hangUp(peer: T, why: string): void
@@ -43,7 +44,6 @@ export interface UpkeepActs<T extends Tended> {
 
 export class Upkeep<T extends Tended> {
   readonly #acts: UpkeepActs<T>
-  readonly #closing = new AbortController()
   #timer: NodeJS.Timeout | undefined
 
   constructor(acts: UpkeepActs<T>) {
@@ -61,7 +61,6 @@ export class Upkeep<T extends Tended> {
 
   stop(): void {
     clearInterval(this.#timer)
-    this.#closing.abort()
   }
 
   look(): void {
@@ -80,27 +79,10 @@ export class Upkeep<T extends Tended> {
     tending.sent = false
     if (tending.quietLooks >= limits.quietLooks) this.#acts.sayAlive(peer)
     const looksMax = limits.silentLooks + (this.#acts.goesFirst(peer) ? 0 : 2)
-    if (tending.silentLooks >= looksMax && !tending.busy && peer.addrs.length > 0) void this.#lookInto(peer)
-  }
+    if (tending.silentLooks < looksMax || peer.addrs.length === 0) return
 
-  /** Tries a new connection to a silent peer: it may be cut off, or only paused. */
-  async #lookInto(peer: T): Promise<void> {
-    const { tending } = peer
-    tending.busy = true
-    try {
-      const found = await this.#acts.reach(peer)
-      // A peer that was only paused says something on its old link within this time.
-      const patience = (limits.quietLooks + 1) * limits.lookMs
-      if (found === 'there') await sleep(patience, undefined, { signal: this.#closing.signal, ref: false })
-      const isSilent = !tending.heard && tending.silentLooks > 0 && peer.up
-      if (!isSilent || this.#closing.signal.aborted) return
-      const forgotten = tending.silentLooks >= limits.forgottenLooks
-      if (found !== 'silent' || forgotten) this.#acts.hangUp(peer, 'its link was dead')
-    } catch {
-      // Closing.
-    } finally {
-      tending.busy = false
-    }
+    if (tending.silentLooks < limits.forgottenLooks) this.#acts.renew(peer)
+    else this.#acts.hangUp(peer, 'its link was dead')
   }
 
   #lookFor(peer: T, search: { left: number; wait: number; looks: number }): void {

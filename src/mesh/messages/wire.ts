@@ -41,6 +41,8 @@ const hello = z.strictObject({
   type: z.literal('hello'),
   ...identity.shape,
   addrs: z.array(address).max(limits.addressesMax),
+  /** Those of `addrs` on networks that the sender's --listen or --join has named. */
+  named: z.array(address).max(limits.addressesMax).exactOptional(),
   peers: acquaintances,
 })
 
@@ -53,6 +55,9 @@ export type Introduction = z.infer<typeof introduction>
 
 /** Sent by a peer that has had nothing else to send for a while. */
 export const alive = { type: 'alive' } as const
+
+/** Every peer answers it with `alive`. */
+export const areYouThere = { type: 'are_you_there' } as const
 
 /** Checks the type only. */
 export function isOfType(document: unknown, type: string): boolean {

@@ -1,10 +1,14 @@
 /** Decides who may connect: reports failed handshakes, keeps banned peers out, and limits connections per peer. */
 
+import type { Buffer } from 'node:buffer'
 import type { Connection, ConnectionGater, ConnectionProtector, MultiaddrConnection } from '@libp2p/interface'
 import { limits } from '../limits.ts'
 import type { RefuseReason } from '../types.ts'
+import { isHandshake } from './echo.ts'
 
 export interface GateEvents {
+  /** The first bytes of a connection that only tries the path to this peer. */
+  readonly echoToken: Buffer
   /** This peer listens at that address. */
   isOwn(address: string): boolean
   isBanned(peer: string): boolean
@@ -17,7 +21,8 @@ export class Gate {
     // Some addresses are the same on every host, such as that of a container bridge: they lead back to this peer. libp2p
     // by itself would also refuse loopback and private addresses in some set-ups; here they are the rule.
     denyDialMultiaddr: (address) => this.#events?.isOwn(address.toString()) ?? false,
-    denyInboundConnection: (raw) => {
+    denyInboundConnection: async (raw) => {
+      if (this.#events !== undefined && !(await isHandshake(raw, this.#events.echoToken))) return true
       this.#watch(raw)
       return false
     },

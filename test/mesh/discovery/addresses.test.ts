@@ -8,6 +8,9 @@ import { isRefusal, whyUnreached } from '../../../src/mesh/discovery/dial-errors
 import { limits } from '../../../src/mesh/limits.ts'
 import { inTurns } from '../../../src/mesh/transport/turns.ts'
 
+// The order must not depend on the subnets of this machine.
+vi.mock('node:os', () => ({ networkInterfaces: () => ({}) }))
+
 const [a, b, c, d] = [1, 2, 3, 4].map((at) => `/ip4/192.0.2.${at}/tcp/4001`) as [string, string, string, string]
 
 it('addresses that worked come first, then likely ones, then untried ones, then those that failed', () => {
@@ -26,6 +29,22 @@ it('an address that worked once stays before those that never did, and is not li
   expect([a, b].sort((one, other) => book.compare(one, other))).toEqual([b, a])
   book.worked(b)
   expect(book.failures([b])).toEqual([])
+})
+
+it('a named host comes first even after a failure, then a named network, then the address of the first meeting', () => {
+  const book = new AddressBook()
+  const order = () => [a, b, c, d].sort((one, other) => book.compare(one, other))
+  book.worked(a)
+  book.metAt(b, [a, b])
+  book.metAt(a, [a, b])
+  book.isOnNamedNetwork(c)
+  book.named.add(d)
+  book.failed(d, 'no answer')
+  expect(order()).toEqual([d, c, b, a])
+
+  book.triedLargePackets(d, 'lost')
+  book.worked(d)
+  expect(order()).toEqual([c, b, a, d])
 })
 
 it('the book forgets the oldest addresses beyond its limit', () => {

@@ -64,6 +64,15 @@ it('two peers whose connection went dead talk over a new one, and their plan com
   const walk = new Walk([a, b])
   a.mesh.submit(barrierPlan(['a', 'b'], 3))
   await walk.completed()
+
+  // Gossip has to leave the dead connection too.
+  await vi.waitUntil(
+    () => {
+      for (const peer of [a, b]) peer.mesh.publishProgress('moved', true)
+      return [a, b].every((peer) => peer.of('agent_progress').length > 0)
+    },
+    { timeout: 20_000, interval: 200 },
+  )
   expect([a, b].flatMap((peer) => peer.of('peer_left'))).toEqual([])
 })
 
@@ -71,6 +80,7 @@ it('two peers whose connection went dead talk over a new one, and their plan com
 function silentPeer() {
   const peer = { up: true, addrs: ['/ip4/192.0.2.1/tcp/1'], answers: new Answers() }
   const acts = {
+    ask: vi.fn(),
     connectAgain: vi.fn(async () => ({ close: async () => {} }) as unknown as Connection),
     link: vi.fn(async () => peer.answers.heard()),
     hangUp: vi.fn(),
@@ -86,13 +96,19 @@ describe('a peer that does not answer', () => {
   it('gets a new connection after 1.5 s, not before', async () => {
     const { peer, acts, renewal } = silentPeer()
     renewal.onAsked(peer)
-    await vi.advanceTimersByTimeAsync(limits.unansweredMs)
-    renewal.onAsked(peer)
+    await vi.advanceTimersByTimeAsync(limits.unansweredMs - 1)
     expect(acts.connectAgain).not.toHaveBeenCalled()
     await vi.advanceTimersByTimeAsync(100)
-    renewal.onAsked(peer)
-    await vi.advanceTimersByTimeAsync(0)
     expect(acts.link).toHaveBeenCalledTimes(1)
+  })
+
+  it('keeps its connection if it answers the second question, as a former leader does', async () => {
+    const { peer, acts, renewal } = silentPeer()
+    acts.ask.mockImplementation(() => setTimeout(() => peer.answers.heard(), 10))
+    renewal.onAsked(peer)
+    await vi.advanceTimersByTimeAsync(10 * limits.unansweredMs)
+    expect(acts.ask).toHaveBeenCalledTimes(1)
+    expect(acts.connectAgain).not.toHaveBeenCalled()
   })
 
   it('is reported once if its connection keeps failing', async () => {

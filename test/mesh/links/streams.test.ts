@@ -114,7 +114,7 @@ it('a link is opened on the second connection if the first one closes', async ()
     const second = { status: 'open', newStream: async () => stream, close: async () => {} }
     const closing = Promise.withResolvers<FakeStream>()
     const { node, connect } = fakeNode(() => [first, second])
-    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, quiet)
+    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, quiet)
     await peers.open()
     connect(id)
     first.status = 'closed'
@@ -140,7 +140,10 @@ it('a busy peer on this host still counts as there, unlike one that has ended', 
     }
     Object.assign(node, { dial })
     const onDown = ({ peerId }: { peerId: string }) => void gone.push(peerId)
-    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, { ...quiet, onDown })
+    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, {
+      ...quiet,
+      onDown,
+    })
     // It connects to the first ones, and to the others once there is a message for them.
     const count = limits.neighboursMax + limits.newcomerLinks
     const keys = await Promise.all(Array.from({ length: count }, () => generateKeyPair('Ed25519')))
@@ -164,7 +167,10 @@ it('a peer of this host whose process has ended counts as unreachable without a 
   const { node } = fakeNode(() => [])
   Object.assign(node, { dial: () => new Promise(() => {}) })
   const onUnreachable = vi.fn()
-  const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, { ...quiet, onUnreachable })
+  const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, {
+    ...quiet,
+    onUnreachable,
+  })
   // Another process has taken its port.
   await using server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -184,7 +190,7 @@ it('a peer dials only a few others of a crowded host at once, and drops the rest
     const dials: (() => void)[] = []
     const dial = () => new Promise<void>((resolve) => dials.push(resolve))
     const node = { peerId, dial, getConnections: () => [] } as unknown as Node
-    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook() }, self, quiet)
+    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, quiet)
     for (const id of others.map(String)) {
       peers.meetHere(
         { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity(), pid: process.pid },

@@ -1,0 +1,163 @@
+/** Keeps the link to a peer of another host on the best path: one that carries large packets, on the network that a person named. */
+
+import { setMaxListeners } from 'node:events'
+import type { Connection } from '@libp2p/interface'
+import { atMost, now } from '../clock.ts'
+import type { AddressBook } from '../discovery/address-book.ts'
+import { ipOf, isLoopback, withoutPeer } from '../discovery/addresses.ts'
+import { LARGE_PACKETS_LOST, type Unreached } from '../discovery/dial-errors.ts'
+import type { Dialer } from '../discovery/dialer.ts'
+import { limits } from '../limits.ts'
+import { type Echo, echoToken, tryEcho } from '../transport/echo.ts'
+import type { PathTrial } from '../types.ts'
+import type { PeerRecord } from './peer-records.ts'
+
+export interface PathsParts {
+  readonly book: AddressBook
+  readonly dialer: Dialer
+  readonly secret: Uint8Array | null
+  /** A client's links stay where they are, because its requests would end with the old connection. */
+  readonly isAgent: boolean
+}
+
+export interface PathsActs {
+  /** Moves the messages for the peer to that connection. */
+  link(record: PeerRecord, connection: Connection): Promise<void>
+  onUnreached(record: PeerRecord, address: string, why: Unreached): void
+}
+
+export class Paths {
+  readonly #parts: PathsParts
+  readonly #acts: PathsActs
+  readonly #closing = new AbortController()
+
+  constructor(parts: PathsParts, acts: PathsActs) {
+    this.#parts = parts
+    this.#acts = acts
+    setMaxListeners(0, this.#closing.signal)
+  }
+
+  close(): void {
+    this.#closing.abort()
+  }
+
+  /** Tries the path of a connection with a large message, unless it has passed before. Never rejects. */
+  async check(record: PeerRecord, { direction, remoteAddr }: Connection): Promise<void> {
+    const remote = remoteAddr.toString()
+    if (record.near || isLoopback(remote)) return
+
+    const address = direction === 'outbound' ? remote : record.addrs.find((one) => ipOf(one) === ipOf(remote))
+    if (address === undefined) return
+    if ((await this.#echo(record, address)) === LARGE_PACKETS_LOST) await this.find(record)
+  }
+
+  /** Looks for an address of the peer that carries large messages. Never rejects. */
+  async find(record: PeerRecord): Promise<PathTrial> {
+    const { peer } = record
+    const addresses = this.#parts.dialer.targets(record)
+    const [best, ...others] = addresses
+    if (best === undefined) return { peer, result: 'unknown' }
+
+    const first = this.#echo(record, best)
+    const isQuick = (await atMost(limits.echoAgainMs, first)) === 'passed'
+    const trials = isQuick ? [first] : [first, ...others.map((address) => this.#echo(record, address))]
+    for (const trial of trials) {
+      if ((await trial) !== 'passed') continue
+      await this.#leaveBadPath(record)
+      return { peer, result: 'passed' }
+    }
+
+    const echoes = await Promise.all(trials)
+    if (echoes.includes('unknown')) return { peer, result: 'unknown' }
+    // The mesh would use an address that loses large packets, so that problem comes before those of closed ones.
+    const at = Math.max(0, echoes.indexOf(LARGE_PACKETS_LOST))
+    const why = echoes[at]
+    // A peer behind a firewall may have connected to this one.
+    const isLinkedAnyway = record.up && why !== LARGE_PACKETS_LOST
+    if (typeof why !== 'object' || isLinkedAnyway) return { peer, result: 'unknown' }
+    return { peer, result: 'failed', address: withoutPeer(addresses[at] ?? best), problem: why.kind }
+  }
+
+  /** Called regularly. */
+  look(record: PeerRecord): void {
+    const { path } = record
+    // The peer needs a moment to follow a new link.
+    if (!record.up || now() - record.linkedAt <= limits.unansweredMs) return
+    this.#closeReplaced(record)
+
+    path.looks += 1
+    if (record.near) return
+    if (path.looks % limits.betterPathLooks === 1) void this.#improve(record)
+    if (path.looks % limits.echoAgainLooks !== 0) return
+
+    for (const address of record.addrs) {
+      if (this.#parts.book.losesLargePackets(address)) void this.#echo(record, address)
+    }
+  }
+
+  /** Gossip leaves a dead connection only when that is closed. */
+  #closeReplaced({ path, linkedOver, heardOver }: PeerRecord): void {
+    for (const connection of path.replaced) {
+      if (connection === linkedOver || connection === heardOver) continue
+      path.replaced.delete(connection)
+      connection.abort(new Error('replaced by a newer connection'))
+    }
+  }
+
+  async #leaveBadPath(record: PeerRecord): Promise<void> {
+    const { book, dialer } = this.#parts
+    if (!record.addrs.some((address) => book.losesLargePackets(address))) return
+    if (record.up) return await this.#improve(record)
+
+    // A long hello is stuck on it.
+    dialer.hangUp(record, 'its path loses large packets')
+    dialer.dialSoon(record)
+  }
+
+  #improve(record: PeerRecord): Promise<void> {
+    record.path.moving ??= this.#moveToBest(record).finally(() => {
+      record.path.moving = undefined
+    })
+    return record.path.moving
+  }
+
+  /** Only the peer that dialled a connection judges it. Otherwise two peers that prefer different networks would move for ever. */
+  async #moveToBest(record: PeerRecord): Promise<void> {
+    const { book, dialer, isAgent } = this.#parts
+    const dialled = [record.linkedOver, record.heardOver]
+      .flatMap((connection) => (connection?.direction === 'outbound' ? connection.remoteAddr.toString() : []))
+      .filter((address) => !isLoopback(address))
+    if (!isAgent || dialled.length === 0) return
+
+    const isBetter = (address: string) => dialled.some((used) => book.preference(address) < book.preference(used))
+    for (const address of dialer.targets(record, isBetter)) {
+      if ((await this.#echo(record, address)) !== 'passed') continue
+      try {
+        return await this.#acts.link(record, await dialer.connectAt(record, address))
+      } catch {
+        // That network is still down. The link stays where it is.
+      }
+    }
+  }
+
+  #echo(record: PeerRecord, address: string): Promise<Echo> {
+    const { echoes } = record.path
+    const key = withoutPeer(address)
+    const echo = echoes.get(key) ?? this.#echoAnew(record, key)
+    echoes.set(key, echo)
+    return echo
+  }
+
+  async #echoAnew(record: PeerRecord, address: string): Promise<Echo> {
+    const { book, secret } = this.#parts
+    const echo = await tryEcho(address, echoToken(secret, record.peer), this.#closing.signal)
+    if (echo === 'passed') book.triedLargePackets(address, 'passed')
+    else record.path.echoes.delete(address)
+
+    if (echo === LARGE_PACKETS_LOST && !book.losesLargePackets(address)) {
+      book.triedLargePackets(address, 'lost')
+      this.#acts.onUnreached(record, address, echo)
+    }
+    return echo
+  }
+}
