@@ -178,8 +178,8 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     const [first, ...others] = set.net.hosts.slice(0, 3)
     if (first === undefined) throw new Error('no host')
     set.net.split([first], others)
-    const apart = await start(plan('1s').replace('distributed:', 'distributed:\n  agent_ready_timeout: 5s')).ended
-    expect(apart.text).toMatch(/must reach each other at TCP port 4001: .*not connected/)
+    const apart = await start(plan('1s')).ended
+    expect(apart.text).toMatch(/h2, h3 cannot reach it at .*drops the packets; open TCP port 4001/)
     for (const host of [first, ...others]) set.net.heal(host)
   })
 

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
 import { commandNewsSchema, postSchema, stateKeyOf, waitingSchema } from '../../io/mod.ts'
-import type { PeerInfo } from '../../mesh/mod.ts'
+import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
 import { observationSchema, toldEditionSchema } from '../results/mod.ts'
 import { gatheringSchema } from './gathering.ts'
 
@@ -36,6 +36,11 @@ const requestSchema = z.discriminatedUnion('type', [
   /** Follow the plan of a submission, or the current one (null). */
   z.object({ type: z.literal('follow'), submission: z.string().max(128).nullable(), after: sequence }),
   z.object({ type: z.literal('status') }),
+  /** The node tries the port of each of these peers with a large message, and answers with `paths`. */
+  z.object({
+    type: z.literal('try_paths'),
+    peers: z.array(z.object({ peer: name, addrs: z.array(z.string()) })).max(barrierLimits.membersMax),
+  }),
   /**
    * Asks for the reports of a submission's plan that no decision contains. The peer answers when the plan has ended there,
    * and closes the stream when its own results are written.
@@ -123,6 +128,16 @@ const peerStatus: z.ZodType<PeerStatus> = z.object({
   work: z.object({ sequence, progress: progressSchema }).exactOptional(),
 })
 
+const pathTrial: z.ZodType<PathTrial> = z.union([
+  z.object({ peer: name, result: z.enum(['passed', 'unknown']) }),
+  z.object({
+    peer: name,
+    result: z.literal('failed'),
+    address: z.string(),
+    problem: z.enum(['refused', 'no_answer', 'no_route', 'large_packets', 'other_peer', 'unknown']).catch('unknown'),
+  }),
+])
+
 const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('outcome'), outcome: schemas.outcome }),
   z.object({ type: z.literal('decision'), decision: schemas.decision, unilateral: z.boolean(), waitedMs: z.number() }),
@@ -158,6 +173,7 @@ const documentSchema = z.discriminatedUnion('type', [
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
   z.object({ type: z.literal('status'), status: peerStatus }),
+  z.object({ type: z.literal('paths'), trials: z.array(pathTrial) }),
   z.object({ type: z.literal('undelivered'), report: schemas.report }),
   /** The request failed; the stream ends. */
   z.object({ type: z.literal('error'), code: z.string(), message: z.string(), exit: z.number().int() }),

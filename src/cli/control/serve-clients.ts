@@ -96,6 +96,8 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       return await handOver(channel, request.submission, documents, options.handIn)
     case 'commands':
       return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
+    case 'try_paths':
+      return await sendLast(channel, { type: 'paths', trials: (await options.mesh.tryPaths?.(request.peers)) ?? [] })
     case 'status':
       return await sendLast(channel, { type: 'status', status: peerStatus(options) })
   }

@@ -29,7 +29,7 @@ export interface StartedPeers {
   /** Called when the plan has started. `stopWanted`: the first Ctrl-C. */
   onStarted?(mesh: Mesh, stopWanted: Promise<unknown>): void
   /** Adds what the launcher knows about an end, while the mesh is open. `quit`: the second Ctrl-C. */
-  conclude(end: SessionEnd, mesh: Mesh, quit: Promise<unknown>): Promise<SessionEnd>
+  conclude(end: SessionEnd, quit: Promise<unknown>): Promise<SessionEnd>
 }
 
 /** The part of a run that differs among launchers. */
@@ -129,7 +129,7 @@ async function follow(
     })
     if (end.status === 'rejected') known.started = 'no'
     else if (end.plan > 0) known.started = 'yes'
-    return await peers.conclude(end, mesh, caller.signals.second)
+    return await peers.conclude(end, caller.signals.second)
   })
 }
 

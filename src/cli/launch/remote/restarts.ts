@@ -116,7 +116,7 @@ export class Restarts {
     const others = [...this.#addresses].filter(([other]) => other !== name)
     this.#addresses = new Map([[name, facts.addresses], ...others])
     const byPresence = others.toSorted(([a], [b]) => Number(this.#isThere(b)) - Number(this.#isThere(a)))
-    const peer = startPeer(ready, settings, { folder, others: byPresence.flatMap(([, ips]) => ips), kill: null })
+    const peer = startPeer(ready, settings, { folder, others: byPresence.map(([, ips]) => ips), kill: null })
     this.#emptied.delete(target)
     this.#onPeer(peer)
     say(`${target} answers, so its peer starts again`)

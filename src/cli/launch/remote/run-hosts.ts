@@ -1,11 +1,8 @@
 /** The peers of a run on the hosts of a launcher: checks the hosts, installs the program, and starts and leaves the peers. */
 
-import type { Mesh } from '../../../mesh/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../arguments/env-file.ts'
-import { askPeers } from '../../control/ask-peers.ts'
 import { hasRejoin, type Plan, withAgents } from '../../plan/mod.ts'
-import { describeConnections } from '../../session/connection-problems.ts'
 import { backAfterNotice, killOfPeers } from '../../session/kill.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
@@ -27,6 +24,7 @@ import { peerFolder, type RemotePeer, shellVariables, stateOf } from './remote-p
 import { type AtStart, saveRun } from './run-state.ts'
 import { needsOf, startPeer } from './start-peer.ts'
 import { startedText } from './started.ts'
+import { tryNetwork } from './try-network.ts'
 
 export class HostPeers implements PeerSet {
   readonly isHere = false
@@ -88,7 +86,7 @@ export class HostPeers implements PeerSet {
       started: startedText({ command: { ...this.#command, ...this.flags() }, ownFolders: this.#ownFolders }),
     }
     const seats = this.#hosts.map((ready) => {
-      const others = this.#hosts.flatMap((other) => (other === ready ? [] : other.facts.addresses))
+      const others = this.#hosts.filter((other) => other !== ready).map(({ facts }) => facts.addresses)
       const folder = peerFolder(ready.facts.home, this.#runId, this.#startedAt, ready.name)
       return { ...ready, folder, atStart: atStartOf(ready), peer: startPeer(ready, settings, { folder, others, kill }) }
     })
@@ -114,29 +112,22 @@ export class HostPeers implements PeerSet {
       plan: this.#plan,
       failure,
       session: run.session,
-      join: (stop) => joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, stop),
+      join: async (stop) => {
+        const mesh = await joinOnHosts(this.#hosts, { run: this.#runId, port, secret: this.#secret }, stop)
+        await tryNetwork(mesh, this.#hosts, port, stop)
+        return mesh
+      },
       onStarted: (mesh, stopWanted) => {
         if (detach) return
         run.watch()
         void stopWanted.then(() => run.wantStop())
         if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(seats, { settings, mesh, pauseMs: backAfter })
       },
-      conclude: async (end, mesh, quit) => {
+      conclude: async (end, quit) => {
         if (end.status === 'accepted') return await this.#save(run).then(() => end)
-        const reason = end.status === 'rejected' ? `${end.reason}${await this.#whyApart(mesh)}` : end.reason
-        return await run.conclude({ ...end, reason }, quit)
+        return await run.conclude(end, quit)
       },
     }
-  }
-
-  /** The hosts may reach this machine but not each other: then a plan waits for its agents in vain. */
-  async #whyApart(mesh: Mesh): Promise<string> {
-    const witnesses = (await askPeers(mesh)).flatMap(({ name, peerId, status }) =>
-      status === null ? [] : [{ name, peerId, peers: status.peers }],
-    )
-    const problems = describeConnections(witnesses).map((line) => line.replace(/^! /, ''))
-    if (problems.length === 0) return ''
-    return `. The hosts must reach each other at TCP port ${this.#command.port}: ${problems.join('; ')}`
   }
 
   async #save({ peers }: HostedRun): Promise<void> {

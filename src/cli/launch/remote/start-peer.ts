@@ -20,8 +20,8 @@ export interface PeerSettings extends PeerInput {
 
 interface OnePeer {
   readonly folder: string
-  /** IP addresses of the other hosts. */
-  readonly others: readonly string[]
+  /** The IP addresses of each other host, with the one that its name means first. */
+  readonly others: readonly (readonly string[])[]
   readonly kill: string | null
 }
 
@@ -29,14 +29,15 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
   const { host, name, facts } = ready
   const { runId, plan } = settings
   const { port, allow, endpoint, insecure, proxy } = settings.command
+  const named = others.flatMap((ips) => ips.slice(0, 1))
   const options = nodeArguments({
     runId,
     name,
     out: 'results',
     results: 'reports',
     listen: ['0.0.0.0', ...(facts.addresses[0]?.includes(':') ? ['::'] : [])].map((ip) => multiaddrOf(ip, port)),
-    // A peer learns the remaining addresses from these.
-    join: others.slice(0, REPEATS_MAX).map((ip) => multiaddrOf(ip, port)),
+    // The mesh prefers these. A peer learns the remaining addresses from the other peers, or in the trial of the network.
+    join: named.slice(0, REPEATS_MAX).map((ip) => multiaddrOf(ip, port)),
     allow,
     allowPlan: plan.hash,
     kill,

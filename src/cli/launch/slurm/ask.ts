@@ -9,8 +9,11 @@ import { JOB_FORMAT, type Job, readJob, whyEnded } from './job.ts'
 /** What squeue says about a job that has ended so long ago that Slurm has forgotten it. */
 export const FORGOTTEN = 'Invalid job id'
 
-/** srun would take the task counts and output files of the surrounding job from these, and squeue would hide jobs. */
-const SETTING = /^(SRUN_|SQUEUE_|SLURM_(?!CONF|CLUSTERS|JWT))/
+/**
+ * srun would take the task counts and output files of the surrounding job from these, and squeue would hide jobs. With SSH_CONNECTION,
+ * each node would report the login node's address as its own.
+ */
+const SETTING = /^(SSH_CONNECTION$|SRUN_|SQUEUE_|SLURM_(?!CONF|CLUSTERS|JWT))/
 
 export function plainEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !SETTING.test(name)))

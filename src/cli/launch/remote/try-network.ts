@@ -1,0 +1,152 @@
+/** Before a plan is submitted, each agent tries the port of each other one with a large message. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { someOf } from '../../../barrier/mod.ts'
+import { shortAddress } from '../../../mesh/host-port.ts'
+import type { Mesh, PathTrial, PeerInfo } from '../../../mesh/mod.ts'
+import { askPeer } from '../../control/ask-peers.ts'
+import type { NodeDocument } from '../../control/client-protocol.ts'
+import { agentsOf } from '../../control/follow.ts'
+import { say } from '../../terminal/say.ts'
+import { hostsNotReady } from './check-hosts.ts'
+import type { PlannedHost } from './host-list.ts'
+
+/** If no further agent appears for this long, the trial goes on without the rest. The plan has its own limit for them. */
+const NEXT_AGENT_MS = 10_000
+const LOOK_MS = 50
+/** Between two dials to an agent that doesn't listen yet, for each such agent: a dial starts an ssh or a kubectl. */
+const REDIAL_EACH_MS = 200
+/** Longer than an agent tries one address. */
+const ANSWER_MS = 20_000
+
+type Failed = Extract<PathTrial, { result: 'failed' }>
+
+/** What the agent of one host has found. */
+export interface HostTrials {
+  readonly target: string
+  readonly peer: string
+  /** By the ID of the other peer. Empty if the agent didn't answer. */
+  readonly trials: ReadonlyMap<string, PathTrial>
+}
+
+/** If two hosts have no working path, it closes the mesh and throws a PacelineError `HOSTS_NOT_READY`. `stop` ends the trial. */
+export async function tryNetwork(
+  mesh: Mesh,
+  hosts: readonly PlannedHost[],
+  port: number,
+  stop: Promise<unknown>,
+): Promise<void> {
+  if (hosts.length < 2) return
+  const stopped = new AbortController()
+  const abort = (): void => stopped.abort()
+  stop.then(abort, abort)
+
+  const agents = await waitForAgents(mesh, hosts, stopped.signal)
+  const found = await Promise.all(hosts.map((host) => askHost(mesh, host, agents, stopped.signal)))
+  if (stopped.signal.aborted) return
+
+  const rows = networkProblems(found, port)
+  if (rows.length > 0) {
+    await mesh.close()
+    throw hostsNotReady(rows, hosts.length)
+  }
+
+  const untried = found.filter((host) => found.some((other) => other !== host && !hasPath(host, other)))
+  if (untried.length === 0) return
+  const targets = someOf(untried.map(({ target }) => target))
+  say(`note: not all paths between ${targets} could be tried, because agents didn't answer in time`)
+}
+
+async function waitForAgents(mesh: Mesh, hosts: readonly PlannedHost[], signal: AbortSignal): Promise<PeerInfo[]> {
+  const names = new Set(hosts.map(({ name }) => name))
+  let mostFound = 0
+  let foundAt = performance.now()
+  let dialledAt = foundAt
+
+  while (true) {
+    const agents = agentsOf(mesh).filter(({ name }) => names.has(name))
+    const missing = hosts.length - agents.length
+    const now = performance.now()
+    if (agents.length > mostFound) {
+      mostFound = agents.length
+      foundAt = now
+    }
+    if (missing <= 0 || signal.aborted || now - foundAt > NEXT_AGENT_MS) return agents
+
+    if (now - dialledAt >= missing * REDIAL_EACH_MS) {
+      dialledAt = now
+      mesh.joinNow?.()
+    }
+    await sleep(LOOK_MS)
+  }
+}
+
+async function askHost(
+  mesh: Mesh,
+  { name, target }: PlannedHost,
+  agents: readonly PeerInfo[],
+  stop: AbortSignal,
+): Promise<HostTrials> {
+  const agent = agents.find((one) => one.name === name)
+  if (agent === undefined) return { target, peer: '', trials: new Map() }
+
+  const peers = agents.filter((one) => one !== agent).map(({ peerId, addrs }) => ({ peer: peerId, addrs: [...addrs] }))
+  const read = (answer: NodeDocument) => (answer.type === 'paths' ? answer.trials : null)
+  const late = new AbortController()
+  const timer = setTimeout(() => late.abort(), ANSWER_MS)
+  const signal = AbortSignal.any([stop, late.signal])
+  const trials = await askPeer(mesh, agent, { type: 'try_paths', peers }, signal, read).catch(() => null)
+  clearTimeout(timer)
+
+  return { target, peer: agent.peerId, trials: new Map(trials?.map((trial) => [trial.peer, trial])) }
+}
+
+/** One direction is enough, because a connection carries both. */
+function hasPath(one: HostTrials, other: HostTrials): boolean {
+  return one.trials.get(other.peer)?.result === 'passed' || other.trials.get(one.peer)?.result === 'passed'
+}
+
+/** Why `from` doesn't reach `to`, if that is sure to keep them apart. */
+function failureOf(from: HostTrials, to: HostTrials): Failed | null {
+  const trial = from.trials.get(to.peer)
+  if (trial?.result !== 'failed' || hasPath(from, to)) return null
+  // Large messages were tried in both directions. After other failures, a slow `to` may still connect to `from`.
+  return trial.problem === 'large_packets' || to.trials.get(from.peer)?.result === 'failed' ? trial : null
+}
+
+/** Rows for the table of problems: one for each host and cause. Pure. */
+export function networkProblems(hosts: readonly HostTrials[], port: number): [target: string, problem: string][] {
+  const rows: [string, string][] = []
+  for (const to of hosts) {
+    const failures = hosts.flatMap((from) => {
+      const failure = failureOf(from, to)
+      return failure === null ? [] : { ...failure, from: from.target }
+    })
+
+    for (const [problem, same] of Map.groupBy(failures, (one) => one.problem)) {
+      const from = someOf(same.map((one) => one.from))
+      const address = shortAddress(same[0]?.address ?? '')
+      rows.push([to.target, `${from} cannot reach it at ${address}: ${causeAndCure(problem, port)}`])
+    }
+  }
+  return rows
+}
+
+/** The host is up and its agent listens, which rules out the other causes of these errors. */
+function causeAndCure(problem: Failed['problem'], port: number): string {
+  const open = `open TCP port ${port} between the hosts, or choose an open one with --port`
+  switch (problem) {
+    case 'refused':
+      return `a firewall rejects the connection; ${open}`
+    case 'no_route':
+      return `a firewall rejects the connection, or there is no route; ${open}`
+    case 'no_answer':
+      return `a firewall or a security group drops the packets; ${open}`
+    case 'large_packets':
+      return 'small packets arrive, but large ones are lost; give the hosts and the switches between them the same MTU'
+    case 'other_peer':
+      return 'another program or host answers there; name the hosts by addresses at which they reach each other'
+    default:
+      return `the connection fails; ${open}`
+  }
+}
