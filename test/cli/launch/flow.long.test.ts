@@ -30,6 +30,7 @@ import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/s
 import { FakeHost, FakeLauncher, type Fault, TARGETS } from './fake-launcher.ts'
 
 vi.mock('../../../src/mesh/mod.ts', () => ({ generateSecret: () => 'a\nb\nc\n', normalizeSecret: () => null }))
+vi.mock('../../../src/cli/launch/remote/try-network.ts', () => ({ tryNetwork: async () => {} }))
 vi.mock('../../../src/cli/report/write.ts', () => ({ writeReport: async () => {} }))
 vi.mock('../../../src/cli/session/mesh-options.ts', () => ({ joinAsClient: async () => ({ close: async () => {} }) }))
 vi.mock('../../../src/cli/session/session.ts', async (real) => ({ ...(await real<object>()), followSession: vi.fn() }))
