@@ -144,7 +144,10 @@ stages: [{ name: first, type: integrity, duration: 60s, objects: 8, concurrency:
     lab.do('run', 'sh', '-c', 'kill -KILL $(grep -lx kubectl /proc/[0-9]*/comm | cut -d / -f 3) || true')
 
   it("goes on when kubectl's connections break, and fetches the results of a plan that has ended meanwhile", async () => {
-    const started = run(planOn('file:///mnt/bench/broken/', '30s'), ...FITTING, '--claim', 'data', '--agents', '2')
+    // The lab's wrapper would stop together with its child, and never continue.
+    const stoppable = ['sh', '-c', '"$@" & echo $! > pid; wait $!', 'sh', lab.executable]
+    const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--claim', 'data', '--agents', '2']
+    const started = lab.start(planOn('file:///mnt/bench/broken/', '30s'), [...stoppable, 'run', 'plan.yaml', ...flags])
     await hasStarted(started)
     await breakConnections()
     const heard = started.stderr.length

@@ -78,7 +78,8 @@ export class HostedPeer implements Watched {
   /** Resolves to false if it may still run. */
   async stop(): Promise<boolean> {
     // After a break, the connection of its start may hang without a word.
-    if (this.#process === null || this.#wasSeen) return await leaveRun(this.#at)
-    return await this.#process.stop()
+    const isStopped = await (this.#process === null || this.#wasSeen ? leaveRun(this.#at) : this.#process.stop())
+    // The first attempt may have got a connection that was about to fail.
+    return isStopped || (await leaveRun(this.#at))
   }
 }
