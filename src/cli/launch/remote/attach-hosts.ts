@@ -18,7 +18,7 @@ import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
 import { attachCommand, type Launcher } from './launcher.ts'
 import { shellVariables } from './remote-peer.ts'
-import { forgetPeers, loadRun, type RunState } from './run-state.ts'
+import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
 import { type HowStarted, startedText } from './started.ts'
 
 interface Attaching {
@@ -85,12 +85,13 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
 async function listen(attached: Attached): Promise<SessionEnd> {
   const { state, run } = attached
   const working = run.peers.filter((peer) => peer.state === 'working').map(({ at }) => at)
-  if (working.length === 0) return UNHEARD
+  const saved = state !== null && hasPeerIn(state, run.folders) ? state : null
+  if (working.length === 0 || saved?.isOver) return UNHEARD
   run.watch()
 
-  // The saved key doesn't fit a later run with the same ID.
-  const isSame = working.some((at) => state?.hosts.some(({ folder }) => folder === at.folder))
-  const heard = isSame && state?.secret != null ? await followLive(attached, { ...state, secret: state.secret }) : null
+  const isEnding = run.peers.some((peer) => peer.state === 'decided')
+  const heard =
+    saved?.secret == null || isEnding ? null : await followLive(attached, { ...saved, secret: saved.secret })
   if (heard !== null) return heard
 
   const names = working.map(({ name }) => name).join(', ')

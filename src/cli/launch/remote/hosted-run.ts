@@ -23,7 +23,7 @@ import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
 import { GIVE_UP_MS, Lookout, type Outcome } from './lookout.ts'
 import type { RemotePeer } from './remote-peer.ts'
 import { type RestartOptions, Restarts, type Seat } from './restarts.ts'
-import { forgetPeers } from './run-state.ts'
+import { forgetPeers, noteEnd } from './run-state.ts'
 
 /** The results don't wait longer for a scheduler. */
 const WHY_ENDED_MS = 10_000
@@ -65,6 +65,10 @@ export class HostedRun {
 
   get peers(): readonly HostedPeer[] {
     return this.#peers
+  }
+
+  get folders(): string[] {
+    return this.#peers.map(({ at }) => at.folder)
   }
 
   get isWatched(): boolean {
@@ -145,6 +149,9 @@ export class HostedRun {
       const outcome = this.isWatched ? await this.#lookout.outcome : 'over'
       if (outcome !== 'over') return this.#goingOn(heard, outcome)
 
+      // These were cut off, and have missed the end. They complete their files when they leave.
+      await Promise.all(this.#peers.filter(({ state }) => state === 'working').map((peer) => peer.stop()))
+
       try {
         const end = { ...heard, mayGoOn: false, ...(await collectResults(this.#peers, this.#options, heard.results)) }
         // Unless the group has decided the end, the peers on silent hosts may be continuing without the others.
@@ -209,7 +216,10 @@ export class HostedRun {
     const peers = this.#peers.filter((peer) => peer.isToLeave)
     const silent = this.#silent().filter((target) => !peers.some((peer) => peer.target === target))
     const vanished = this.#peers.filter(({ state }) => state === 'gone').map(({ at }) => at.folder)
-    await forgetPeers(this.#options.runId, vanished, [])
+    const { runId } = this.#options
+    await forgetPeers(runId, vanished, [])
+    if (leaving.end !== null && isDecided(leaving.end)) await noteEnd(runId, this.folders)
+
     await leaveHosts(peers, { ...this.#options, silent, gone: this.#restarts?.emptied() ?? [] }, leaving)
   }
 

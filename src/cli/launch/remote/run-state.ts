@@ -28,6 +28,8 @@ const stateSchema = z.object({
   hosts: z.array(z.strictObject({ target: z.string(), name: z.string(), folder: z.string() })),
   /** By agent, if the plan has `rejoin`. */
   atStart: z.record(z.string(), atStartSchema).optional(),
+  /** The group has decided the end of the plan. A peer that still works was cut off, and hasn't heard of it. */
+  isOver: z.boolean().optional(),
 })
 
 export type RunState = z.output<typeof stateSchema>
@@ -59,6 +61,18 @@ export async function loadRun(run: string): Promise<RunState | null> {
   } catch {
     return null
   }
+}
+
+/** Whether a peer with one of these folders belongs to the saved run, and not to another one with its ID. */
+export function hasPeerIn({ hosts }: RunState, folders: readonly string[]): boolean {
+  return hosts.some(({ folder }) => folders.includes(folder))
+}
+
+/** Nobody needs the key after the end. */
+export async function noteEnd(run: string, folders: readonly string[]): Promise<void> {
+  const state = await loadRun(run)
+  if (state !== null && hasPeerIn(state, folders))
+    await saveRun({ ...state, secret: null, isOver: true }).catch(() => {})
 }
 
 /** Forgets the peers with these folders and those on the hosts that are `gone`, and with the last peer the run. */
