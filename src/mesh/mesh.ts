@@ -18,7 +18,7 @@ import { clientChannel, requestBudget } from './client.ts'
 import { atMost, now } from './clock.ts'
 import { CrowdWatch } from './crowd.ts'
 import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
-import { describeUnreached, type Unreached, whyUnreached } from './discovery/dial-errors.ts'
+import { describeUnreached, LARGE_PACKETS_LOST, type Unreached, whyUnreached } from './discovery/dial-errors.ts'
 import type { Acquaintance } from './discovery/introductions.ts'
 import { Joiner } from './discovery/join.ts'
 import { type Entry, Rendezvous, sealOf } from './discovery/rendezvous.ts'
@@ -179,6 +179,18 @@ class RunningMesh implements Mesh {
   unreached(): readonly FailedAddress[] {
     const unjoined = [...this.#unjoined].map(([address, { words }]) => ({ address, reason: words }))
     return [...unjoined, ...this.#peers.unreached()]
+  }
+
+  networkProblems(): readonly string[] {
+    const lossy = this.#peers.list().flatMap(({ name, addrs, connected }) => {
+      const address = connected ? addrs.find((one) => this.#book.losesLargePackets(one)) : undefined
+      return address === undefined ? [] : describeUnreached(address, LARGE_PACKETS_LOST, name)
+    })
+    // A refusal is the usual answer while a node starts.
+    const blocked = [...this.#unjoined].filter(([, { kind }]) => kind !== 'refused')
+    return [...lossy, ...blocked.map(([address, why]) => describeUnreached(address, why))].filter(
+      (text) => text !== undefined,
+    )
   }
 
   joinNow(): void {

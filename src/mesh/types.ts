@@ -157,6 +157,8 @@ export interface Mesh {
   peers(): readonly PeerInfo[]
   /** Addresses that can't be reached at present: those of `join`, and those of peers that only others have met. */
   unreached?(): readonly FailedAddress[]
+  /** What the network keeps this peer from reaching, as sentences with a cure. */
+  networkProblems?(): readonly string[]
   /** Dials the addresses of `join` that aren't connected, without waiting for their next turn. */
   joinNow?(): void
   /** Tries the paths to these peers, and connects to them. Throws MeshError with code `MESH_VALUE` for a wrong address. */

@@ -127,6 +127,20 @@ test('a node names a firewall that drops the packets for a peer of which it has 
   await cluster.until('h2 warns', () => cluster.of('node.warning', 'h2').some(({ message }) => isNamed(message)))
 })
 
+test('submit names the MTU while its plan is stuck', async () => {
+  await using network = HostNetwork.create({ hosts: 2 })
+  await using cluster = await Cluster.create()
+  network.loseLargePackets()
+  startAll(cluster, network)
+  await warningOf(cluster, 'h1', 'MESH_UNREACHED')
+
+  const plan = `${heldPlan(cluster, { policy: 'all_or_nothing' })}\n# ${'long '.repeat(1000)}\n`
+  const flags = ['--peer', `127.0.0.1:${PORT}`, '--agents', '2']
+  const client = await cluster.submit(plan, flags, { prefix: on(network.host(0)) })
+  await client.ended
+  expect(client.stdout + client.stderr).toMatch(/h1 reports: Cannot reach h2 .*MTU/)
+})
+
 test('nodes name a network that loses large packets, and move to the other one', async () => {
   await using network = HostNetwork.create({ hosts: 2 })
   await using cluster = await Cluster.create()

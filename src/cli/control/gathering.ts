@@ -12,24 +12,35 @@ export const gatheringSchema = z.object({
   missing: names,
   /** How many more the plan needs, if it only gives a number. */
   more: z.number().int().min(0),
+  /** The first problem that the peer has with the network. */
+  problem: z.string().max(2000).exactOptional(),
 })
 
 export type Gathering = z.infer<typeof gatheringSchema>
 
-export function gatheringOf({ wanted }: Pick<PlanSpec, 'wanted'>, mesh: Pick<Mesh, 'peers'>): Gathering {
+export function gatheringOf(
+  { wanted }: Pick<PlanSpec, 'wanted'>,
+  mesh: Pick<Mesh, 'peers' | 'networkProblems'>,
+): Gathering {
   const here = mesh.peers().filter(({ role, connected }) => role === 'agent' && connected)
   const present = here.map(({ name }) => name).sort()
   const missing = wanted.kind === 'names' ? wanted.names.filter((name) => !present.includes(name)) : []
-  return { present, missing, more: wanted.kind === 'count' ? Math.max(0, wanted.count - present.length) : 0 }
+  const more = wanted.kind === 'count' ? Math.max(0, wanted.count - present.length) : 0
+
+  const [problem] = mesh.networkProblems?.() ?? []
+  if (problem === undefined) return { present, missing, more }
+  const [self] = mesh.peers()
+  return { present, missing, more, problem: `${self?.name} reports: ${problem}` }
 }
 
-/** Null if nobody is missing: the plan is about to start. `started`: names of all agents, if they are known. */
+/** Null if nothing is in the way: the plan is about to start. `started`: names of all agents, if they are known. */
 export function describeGathering(
-  { present, missing, more }: Gathering,
+  { present, missing, more, problem }: Gathering,
   started: readonly string[] = [],
 ): string | null {
-  if (missing.length === 0 && more === 0) return null
+  if (missing.length === 0 && more === 0) return problem ?? null
   const names = missing.length > 0 ? missing : started.filter((name) => !present.includes(name))
   const wanted = names.length > 0 ? someOf(names) : `${more} more ${more === 1 ? 'agent' : 'agents'}`
-  return `waiting for ${wanted} (connected: ${someOf(present)})`
+  const waiting = `waiting for ${wanted} (connected: ${someOf(present)})`
+  return problem === undefined ? waiting : `${waiting}. ${problem}`
 }

@@ -41,7 +41,7 @@ export class Paths {
     this.#closing.abort()
   }
 
-  /** Tries the path of a connection with a large message, unless it has passed before. Never rejects. */
+  /** Tries the path of a connection with a large message, unless the result is known. Never rejects. */
   async check(record: PeerRecord, { direction, remoteAddr }: Connection): Promise<void> {
     const remote = remoteAddr.toString()
     if (record.near || isLoopback(remote)) return
@@ -91,7 +91,9 @@ export class Paths {
     if (path.looks % limits.echoAgainLooks !== 0) return
 
     for (const address of record.addrs) {
-      if (this.#parts.book.losesLargePackets(address)) void this.#echo(record, address)
+      if (!this.#parts.book.losesLargePackets(address)) continue
+      path.echoes.delete(withoutPeer(address))
+      void this.#echo(record, address)
     }
   }
 
@@ -152,7 +154,7 @@ export class Paths {
     const { book, secret } = this.#parts
     const echo = await tryEcho(address, echoToken(secret, record.peer), this.#closing.signal)
     if (echo === 'passed') book.triedLargePackets(address, 'passed')
-    else record.path.echoes.delete(address)
+    else if (echo !== LARGE_PACKETS_LOST) record.path.echoes.delete(address)
 
     if (echo === LARGE_PACKETS_LOST && !book.losesLargePackets(address)) {
       book.triedLargePackets(address, 'lost')

@@ -13,7 +13,7 @@ import { type Tended, Tending } from './upkeep.ts'
 
 /** What `Paths` remembers about a peer. */
 interface PathState {
-  /** Trials that are running or have passed, by address. */
+  /** Trials that are running, or have shown whether large packets arrive, by address. */
   readonly echoes: Map<string, Promise<Echo>>
   /** Connections that the link has left behind, until they are closed. */
   replaced: Set<Connection>
