@@ -3,7 +3,7 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { hasOwnCommands } from '../control/timed-commands.ts'
-import { localPeerNames, readPlanFile, skippedTypes, withAgents } from '../plan/mod.ts'
+import { localPeerNames, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../plan/mod.ts'
 import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
@@ -65,9 +65,9 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
       exitCode: 2,
     })
   }
-  // If all peers that are present take part, only the faults of a single agent are certain.
-  const agents = plan.wanted.kind === 'all' ? (command.agents ?? 1) : command.agents
-  tellNotices({ plan: withAgents(plan, localPeerNames(plan, agents)) }, command.agents)
+  const hasUnknownAgents = plan.wanted.kind === 'all' && command.agents === null
+  const checked = hasUnknownAgents ? withAnyAgents(plan) : withAgents(plan, localPeerNames(plan, command.agents))
+  tellNotices({ plan: checked }, command.agents)
   return { plan, agents: command.agents, attachedTo: null }
 }
 

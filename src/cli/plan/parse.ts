@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
-import { type ErrorLimitSpec, onlySilence, orElse, type RetrySpec, type SharingMode } from '../../io/mod.ts'
+import { type ErrorLimitSpec, effectsOf, onlySilence, orElse, type RetrySpec, type SharingMode } from '../../io/mod.ts'
 import { checkDevices, claimOf, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
@@ -110,6 +110,16 @@ export function withAgents(plan: Plan, names: readonly string[]): Plan {
   const named = withNames(plan, names)
   const notices = plan.objects?.report(named.objects?.faultsWith(names) ?? []) ?? []
   return notices.length === 0 ? named : { ...named, notices: [...named.notices, ...notices] }
+}
+
+/** The same if all peers that are present take part. More agents only delete more, unless they have work that a single one lacks. */
+export function withAnyAgents(plan: Plan): Plan {
+  const first = 'agent-1'
+  const needsOthers = plan.stages.some(
+    ({ agents = 1, workFor }) =>
+      agents > 1 || effectsOf(workFor(first)).loads?.ops.some((op) => op.agents !== undefined),
+  )
+  return needsOthers ? plan : withAgents(plan, [first])
 }
 
 /** The plan with a turn for each of these agents, if it needs their names. Iterations must be known before the agents start. */
