@@ -1,7 +1,8 @@
 /** Object storage answers the delete of a missing object with a success. So a cleanup lists the prepared objects that may be missing. */
 
-import { isMissing, type LaneContext } from '../../lanes/lane.ts'
+import type { LaneContext } from '../../lanes/lane.ts'
 import type { CollectionStores } from '../../lanes/load/parts.ts'
+import { codeOf } from '../../shared/errors.ts'
 import type { Section } from '../../shared/objects/sections.ts'
 import { has, type Selection } from '../../shared/objects/selection.ts'
 import type { Store } from '../../stores/types.ts'
@@ -21,7 +22,7 @@ export async function* unsureObjects(
   try {
     return yield* objectsOf(lane, stores[at] as Store, rangeOf(collection, at, section, unsure))
   } catch (error) {
-    if (isMissing(error)) return
+    if (codeOf(error) !== 'FORBIDDEN') throw error
   }
 
   for (const { first, step, count } of section.shares) {

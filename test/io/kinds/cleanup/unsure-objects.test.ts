@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest'
+import { unsureObjects } from '../../../../src/io/kinds/cleanup/unsure-objects.ts'
+import { IoError } from '../../../../src/io/shared/errors.ts'
+import { collectionOf } from '../../../../src/io/shared/objects/collections.ts'
+import { sectionsOf } from '../../../../src/io/shared/objects/sections.ts'
+import { allBelow } from '../../../../src/io/shared/objects/selection.ts'
+import { objectSet } from '../../helpers.ts'
+
+/** The names to delete if the listing fails with this code. */
+async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT') {
+  const base = 's3://bucket/data/'
+  const collection = collectionOf(objectSet(base, { count: 5 }))
+  const entries = () => {
+    throw new IoError(code, 'no listing')
+  }
+
+  const from = { collection, stores: [{ base, entries }] }
+  const batches = unsureObjects({} as never, from as never, 0, sectionsOf(collection)[0] as never, allBelow(3))
+  return (await Array.fromAsync(batches)).flat()
+}
+
+it('deletes all unsure objects only if it may not list them, because each delete counts', async () => {
+  expect(await namesAfter('FORBIDDEN')).toHaveLength(3)
+  await expect(namesAfter('TIMED_OUT')).rejects.toMatchObject({ code: 'TIMED_OUT' })
+})
