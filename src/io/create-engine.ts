@@ -2,6 +2,7 @@
 
 import { crewOf } from './engine/attendance.ts'
 import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
+import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Inventory } from './engine/inventory/inventory.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
@@ -168,7 +169,10 @@ class PlanEngine implements AgentEngine {
     }
     runtime.locks.inherit(context)
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
-    const armed = own.agentIndex < own.agents.length ? await runner.arm(work, own, runtime, inventory) : idle
+    const armed =
+      own.agentIndex < own.agents.length
+        ? await runner.arm(withCommonFolders(work, inventory), own, runtime, inventory)
+        : idle
     this.#armed = armed
     const usesObjects = (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
     const stage: ArmedStage = {
@@ -192,9 +196,11 @@ class PlanEngine implements AgentEngine {
         const isMountDead = result.code === 'LANE_LOST'
         const seesLocks =
           usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
+        const mayMeet = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
+        const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
         const complete = {
           ...result,
-          ...(seesLocks && { forInventory: { ...result.forInventory, seesLocks } }),
+          ...((seesLocks || sees.length > 0) && { forInventory: { ...result.forInventory, seesLocks, sees } }),
           ...runtime.devices.forResult(),
           storage: isMountDead ? [] : await describe(),
         }

@@ -179,3 +179,10 @@ export function yamlOf({ stages, ...keys }: Plan): string {
   const top = Object.entries(keys).map(([key, value]) => `${key}: ${inLine(value)}`)
   return [...top, 'stages:\n', ...stages.map((stage) => `  - ${inLine(stage)}`)].join('')
 }
+
+/** Whether agents with different mounts learn before any work that they have one storage. */
+export function hasMarkers({ stages, skip }: Plan): boolean {
+  const changes = ({ type, workload = [] }: Stage): boolean =>
+    (type === 'prepare' && skip === undefined) || workload.some(({ op }) => ['put', 'delete', 'mkdir'].includes(op))
+  return stages[0]?.type === 'validation' && stages.some(changes)
+}

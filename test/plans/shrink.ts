@@ -1,6 +1,6 @@
 /** Makes a wrong case smaller, as long as it stays sound and wrong. It works with any driver. */
 
-import { type Case, isIsolated, type Stage } from './case.ts'
+import { type Case, hasMarkers, isIsolated, type Stage } from './case.ts'
 import { isSound } from './generator/forecast.ts'
 
 /** Without one of these keys, a plan would be invalid, take long, or not fit its site. */
@@ -34,7 +34,8 @@ export async function shrink(wrong: Case, isWrong: (given: Case) => boolean | Pr
 }
 
 function fitsSite({ plan, loss, site, agents }: Case): boolean {
-  if (site === 'folder with a mount on each host' && plan.distributed.shared_filesystem !== true) return false
+  if (site === 'folder with a mount on each host' && plan.distributed.shared_filesystem !== true && !hasMarkers(plan))
+    return false
   if (plan.distributed.agents?.some((agent) => agent.multi_endpoint) && !plan.distributed.shared_filesystem)
     return false
   return (

@@ -227,10 +227,14 @@ function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string
   })
   const stays = all.some(({ writes, isCleaned }) => writes.length > 0 && !isCleaned)
   const why =
-    lastCleanup === 0 ? 'It has no cleanup stage, so they stay there.' : 'What it writes after its cleanup stays there.'
-  const written = writesText(all.flatMap(({ writes }) => writes))
-  const bound = preparesTwice(shares) && /^\d/.test(written) ? 'up to ' : ''
-  const first = written === '' ? [] : [`This plan writes ${bound}${written}.${stays ? ` ${why}` : ''}`]
+    lastCleanup === 0
+      ? 'It runs no cleanup stage, so they stay there.'
+      : 'What it writes after its cleanup stays there.'
+  const written = writesText(
+    all.flatMap(({ writes }) => writes),
+    preparesTwice(shares),
+  )
+  const first = written === '' ? [] : [`This plan writes ${written}.${stays ? ` ${why}` : ''}`]
   return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? [])), ...searches, ...commands]
 }
 
@@ -260,11 +264,11 @@ function searchText(name: string, { stopWhen }: PlanStage): string[] {
 }
 
 /** "600 objects (37.5 MiB) to A, and as much as it can in 5 s to B". */
-function writesText(writes: NonNullable<Effects['writes']>): string {
+function writesText(writes: NonNullable<Effects['writes']>, mayKeepSome: boolean): string {
   const known = writes.filter(({ amount }) => typeof amount !== 'string')
   const { objects, bytes } = sumOf(known.map(({ amount }) => amount))
   const sum = {
-    amount: `${plural(objects, 'object')} (${formatBytes(bytes)})`,
+    amount: `${mayKeepSome ? 'up to ' : ''}${plural(objects, 'object')} (${formatBytes(bytes)})`,
     places: known.flatMap(({ places }) => places),
   }
   return [...(known.length === 0 ? [] : [sum]), ...writes.filter(({ amount }) => typeof amount === 'string')]

@@ -53,7 +53,9 @@ function* faultsOf(
   const iterations = running.map((planned) => ({ planned, effects: effectsOf(planned.workFor(agent, members)) }))
   const entries = [
     ...new Map(
-      iterations.flatMap(({ effects }) => effects.loads?.ops ?? []).map((op) => [op.op + op.uris, op]),
+      iterations
+        .flatMap(({ effects }) => (effects.loads ?? effects.scripts)?.ops ?? [])
+        .map((op) => [op.op + op.uris, op]),
     ).values(),
   ]
 

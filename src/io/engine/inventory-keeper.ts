@@ -136,7 +136,9 @@ export class InventoryKeeper {
     const guessed = this.#guessed
     return this.#unfolded.some(
       ({ context: { sequence }, receipts, late }) =>
-        sequence !== guessed?.context.sequence || late.length > 0 || !isDeepStrictEqual(receipts, guessed.receipts),
+        sequence !== guessed?.context.sequence ||
+        late.length > 0 ||
+        !isDeepStrictEqual(forArming(receipts), forArming(guessed.receipts)),
     )
   }
 
@@ -179,6 +181,13 @@ export class InventoryKeeper {
       : await compute(this.#host, 'after', inventory, effects, outcome)
     return this.isAgreed ? next : { ...next, lots: next.lots.filter(({ state }) => state !== 'cleaned') }
   }
+}
+
+/** The numbers of puts differ after each timed stage. Only listings need them, and those wait for the reports. */
+function forArming(receipts: ReleasedStage['receipts']): Map<string, unknown> {
+  return new Map(
+    [...receipts].map(([agent, one]) => [agent, { ...one, forInventory: { ...one.forInventory, puts: null } }]),
+  )
 }
 
 function asIfAllAlike({ work, context, receipt }: Ended): ReleasedStage {

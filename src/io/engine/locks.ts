@@ -5,6 +5,7 @@
  * On file systems, each agent also writes a marker. An agent that finds no marker of any other agent has another storage.
  */
 
+import { urisOf } from '../lanes/lane-plan.ts'
 import { describeOpError, IoError } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { seatAmong } from '../shared/objects/shares.ts'
@@ -22,6 +23,8 @@ import { asFolder, levelsBelow } from '../shared/uri.ts'
 import type { StorageAccess } from '../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../stores/small-files.ts'
 import { now, sleep, within } from '../system/clock.ts'
+import { neighboursOf } from './inventory/common-folders.ts'
+import type { Mark } from './inventory/effects.ts'
 
 const LOCK = '.paceline-in-use'
 /** How often a run shows that it is alive. */
@@ -240,6 +243,33 @@ export class Locks {
     return found === folders.length
   }
 
+  /** Writes this agent's marker into these folders, and gives the neighbours whose markers are in all of them. An error proves nothing. */
+  async meet(marks: readonly Mark[], context: StageContext, access: StorageAccess): Promise<string[]> {
+    const wanted = marks.map(({ folder, store }) => ({
+      base: folder,
+      lock: null,
+      sharers: undefined,
+      needsOthers: false,
+      store,
+    }))
+    if (wanted.length === 0 || wanted.some(({ base }) => kindOf(base) === 'nothing' || this.#isKept(base))) return []
+    this.#run = context.run
+
+    const look = async (): Promise<string[]> => {
+      const folders = new Set<Folder>()
+      for (const one of wanted) folders.add(await this.#open(one, access))
+      const own = markerOf(context.agent)
+      for (const folder of folders) if (!folder.own.has(own)) await this.#write(folder, own)
+
+      const seen = new Set(neighboursOf(context))
+      for (const { files } of folders) {
+        for (const other of seen) if ((await files.read(markerOf(other)))?.text !== context.run) seen.delete(other)
+      }
+      return [...seen]
+    }
+    return await within(FOUND_MS, look()).catch(() => [])
+  }
+
   /** Call it for each stage. Takes over the files of lost agents. */
   inherit(context: StageContext): void {
     for (const folder of this.#folders.values()) {
@@ -261,6 +291,11 @@ export class Locks {
     access: StorageAccess,
   ): Promise<(signal: AbortSignal) => Promise<void>> {
     this.#run = context.run
+    for (const base of urisOf(work).map(asFolder)) {
+      const marked = this.#folders.get(keyOf({ base, lock: null }))
+      if (marked !== undefined) marked.levels = levelsBelow(base, context.targets ?? [])
+    }
+
     const contested: Folder[] = []
     const looks = this.#wantedBy([work], context).map(async (wanted) => {
       const isNew = !this.#folders.has(keyOf(wanted))
@@ -298,7 +333,7 @@ export class Locks {
 const ALL = '*'
 
 /** `file:` and `direct:` reach the same files. */
-function keyOf({ base, lock }: Wanted): string {
+function keyOf({ base, lock }: Pick<Wanted, 'base' | 'lock'>): string {
   return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
 }
 

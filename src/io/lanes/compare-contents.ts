@@ -4,6 +4,7 @@ import { type ContentKey, type ContentPool, type ContentPools, contentKey, formO
 import { LINE_BYTES } from '../shared/contents/variants.ts'
 import { IoError } from '../shared/errors.ts'
 import { PAGE_BYTES } from '../shared/limits.ts'
+import { isWithin } from '../shared/objects/sizes.ts'
 import { kindOf } from '../shared/schemes.ts'
 import type { DataSpec } from '../shared/types.ts'
 import type { Operation } from '../stores/operation.ts'
@@ -11,6 +12,14 @@ import type { Verify } from '../stores/types.ts'
 
 export function tooLong(found: number, written: number): IoError {
   return new IoError('CORRUPT', `has ${found} bytes, but ${written} were written`)
+}
+
+/** For a get that has succeeded. Undefined if the plan may have written an object of that size. */
+export function wrongSize({ possibleSizes, answer, verifies }: Operation): IoError | undefined {
+  if (possibleSizes === undefined || !verifies || isWithin(possibleSizes, answer)) return undefined
+
+  const written = possibleSizes.map((size) => (size.kind === 'fixed' ? size.bytes : `${size.min} to ${size.max}`))
+  return new IoError('CORRUPT', `has ${answer} bytes, but ${written.join(' or ')} were written`)
 }
 
 /** Right bytes at the start of a line that can't be chance: four of them may have any value, because they name the folder. */

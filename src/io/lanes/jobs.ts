@@ -12,6 +12,7 @@ import type {
   ExecuteWork,
   Failure,
   PrepareWork,
+  SizeSpec,
   StageContext,
 } from '../shared/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
@@ -29,6 +30,8 @@ export interface Expected {
   readonly forms: readonly DataSpec[]
   /** See shared/contents/variants.ts. */
   readonly variant: number
+  /** For objects whose exact size is unknown: it is within one of these. Default: any. */
+  readonly possibleSizes?: readonly SizeSpec[] | undefined
 }
 
 /** The objects of one set that an op may use. */
@@ -60,9 +63,8 @@ export interface Leftovers {
   /** Also those that are gone, whose old versions may be left. */
   readonly all: Selection
   readonly there: Selection
+  /** Also what it has made before a later prepare gave those objects to other agents. */
   readonly unsure: Selection
-  /** What it has made before a later prepare gave those objects to other agents. Null if no agent has any. */
-  readonly copies: Selection | null
 }
 
 /** Where an op takes its objects from. The inventory decides this for all lanes. */
@@ -74,7 +76,7 @@ export type Source =
       /** Parts of the files may never have been written, so that reads can't be verified. */
       readonly isHollow: boolean
     }
-  | { readonly kind: 'fresh'; readonly variant: number }
+  | ({ readonly kind: 'fresh' } & Omit<Expected, 'forms'>)
   | { readonly kind: 'folders' }
 
 /** Names that a listing found, in shared memory: their paths below a base, as UTF-8, one after another. */
@@ -94,6 +96,8 @@ export interface Listing {
   readonly isDealt?: boolean
   /** Somebody else may have written some of its objects, so any variant is right. Default: no. */
   readonly mayBeForeign?: boolean
+  /** See `Expected`. */
+  readonly possibleSizes?: readonly SizeSpec[]
 }
 
 /** The operations of a log in order of time, in shared memory. */
@@ -193,6 +197,10 @@ export interface Job {
   readonly clock: SharedArrayBuffer
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
   readonly cursors: SharedArrayBuffer
+  /** In shared memory, two for each op of a workload: its successful puts and their bytes, with those of the warm-up. */
+  readonly putTotals?: BigInt64Array
+  /** For each set of a prepare: see `creationShares`. */
+  readonly rotations?: readonly number[]
   readonly sources: readonly Source[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean

@@ -320,6 +320,17 @@ __attribute__((noinline, cold)) static bool is_watched(const Load *load, const R
   return GET_NOW(AT(_Atomic uint32_t, load, load->watched)[key % WATCHED]) == key;
 }
 
+/** As `isWithin` in shared/objects/sizes.ts. JavaScript makes the error. */
+__attribute__((noinline)) static bool has_possible_size(const Load *load, const Row *r) {
+  const Part *p = &AT(Part, load, load->parts)[r->part];
+  const Int *ranges = AT(Int, load, p->size_ranges);
+
+  for (Int at = 0; at < p->size_range_count; at++) {
+    if (ranges[2 * at] <= r->result && r->result <= ranges[2 * at + 1]) return true;
+  }
+  return p->size_range_count == 0;
+}
+
 /** Counts a success of the load. False if JavaScript must look at it. */
 static bool count_plain(Lane *l, const Row *r) {
   Marks *m = l->marks;
@@ -330,6 +341,7 @@ static bool count_plain(Lane *l, const Row *r) {
   // This one decides when the lane's measured time begins.
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
+  if (RARELY(r->size < 0) && kind == GET && !has_possible_size(l->load, r)) return false;
   int64_t bytes = moves_data(kind) ? (int64_t)r->result : 0;
   uint32_t key = (r->entry * l->load->endpoints + l->endpoint) * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
   int64_t ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;

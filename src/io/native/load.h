@@ -32,6 +32,9 @@ typedef struct {
   /** LISTED: see Listing in lanes/jobs.ts. */
   At text, offsets, base_of;
   Int size; At sizes;
+  /** If the size is unknown: pairs of the least and the most that a verified get may find. None: any. */
+  At size_ranges;
+  Int size_range_count;
   At forms; Int form_count, flags;
   /** With the flag EXACT: the variant that reads must find. */
   Int variant;

@@ -177,6 +177,8 @@ export interface ValidationWork extends TimeLimits, OnStores {
     readonly ranges?: readonly number[]
     readonly blocks?: readonly number[]
   }[]
+  /** If the agents have different targets: a folder below each of this one's, in which markers may show that they are one storage. */
+  readonly marked?: readonly string[]
   /** Maximum that the plan stores at any time, in bytes, for the check of free space. 0: unknown. */
   readonly bytesNeeded: number
   /** Where these bytes go: objects to prepare, which may exist already, and other data. If omitted, each writable target needs all. */

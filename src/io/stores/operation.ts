@@ -1,7 +1,7 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
 import { givenTimeoutMs, SILENCE_MS, type TimeLimits } from '../shared/progress.ts'
-import type { DataSpec, OpName, OpOptions } from '../shared/types.ts'
+import type { DataSpec, OpName, OpOptions, SizeSpec } from '../shared/types.ts'
 import type { RowQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
 
@@ -15,6 +15,8 @@ export interface Purpose {
   readonly op: number
   /** Its row in the results: see `rowsOf`. */
   readonly row: number
+  /** Its entry of the workload. Logs and scripts have none. */
+  readonly position?: number
   /** Told when the operation has ended; null if other lanes needn't know. */
   readonly gate: { leave(op: Operation): void } | null
 }
@@ -49,6 +51,8 @@ export class Operation {
   verifies = false
   /** The contents that a verified object may have. The first one is `data`. */
   forms: readonly DataSpec[] = []
+  /** A verified get of a whole object must find one of these. Undefined: any. */
+  possibleSizes: readonly SizeSpec[] | undefined
   /** Leaves an object that has the right size. */
   keeps = false
   partBytes: number | null = null

@@ -15,7 +15,7 @@ function effectsOf(stages: readonly string[], more = '', agents: number | null =
 
 it('counts the objects of all agents, and says if it does not know their number', () => {
   expect(effectsOf(['type: prepare'])).toBe(
-    `This plan writes 30 objects (30.0 KiB) to ${X}d/. It has no cleanup stage, so they stay there.`,
+    `This plan writes 30 objects (30.0 KiB) to ${X}d/. It runs no cleanup stage, so they stay there.`,
   )
   expect(effectsOf(['type: prepare'], '', null)).toMatch(/writes 10 objects .* These numbers are for one agent/)
 })

@@ -1,7 +1,7 @@
 /** `validate` refuses entries whose objects can't exist, and accepts those that may. */
 
 import { expect, it } from 'vitest'
-import { describePlan, PlanError, parsePlan, withAgents } from '../../../src/cli/plan/mod.ts'
+import { describePlan, PlanError, parsePlan, withAgents, withAnyAgents } from '../../../src/cli/plan/mod.ts'
 
 const prepare = (count = 12, more = '') =>
   `{ type: prepare, ensure_objects: [{ base_uri: data/, count: ${count}, size: 4KiB }], ${more} }`
@@ -56,6 +56,7 @@ it('counts the deletes of all agents', () => {
 
 it.each([
   ['timed deletes', [prepare(), TIMED_DELETE]],
+  ['deletes of all puts but one', [tasks('put', 5), tasks('delete')]],
   ['a second prepare', [prepare(), CLEANUP, prepare()]],
   ['puts into an emptied folder', [prepare(), epoch('delete'), tasks('put')]],
   ['a command that may restore what was deleted', [prepare(), epoch('delete'), COMMAND]],
@@ -69,6 +70,23 @@ it.each([
   ['the stage is optional', [tasks('get', 1, 'optional: true'), prepare()]],
 ])('only prints a note if %s', (_, stages) => {
   expect(validate(stages)).toMatchObject({ problems: [], notes: [{ message: expect.stringContaining(':3:') }] })
+})
+
+it.each([
+  ['counted deletes take all puts', [tasks('put'), tasks('delete')]],
+  ['a cleanup takes the parts of a checkpoint', ['{ type: checkpoint, size: 1MiB, path: data/ }', CLEANUP]],
+])('says that a read needs objects from before the run if %s', (_, stages) => {
+  expect(validate([...stages, tasks('get')]).notes).toMatchObject([{ message: expect.stringContaining(':5:') }])
+})
+
+it('refuses a plan for unknown agents only if no further agent could help', () => {
+  const bySecond = tasks('put').replace('op: put', 'op: put, agents: [2]')
+  const check =
+    (...stages: string[]) =>
+    () =>
+      withAnyAgents(parsePlan(yamlOf([prepare(), epoch('delete'), ...stages, tasks('get')])))
+  expect(check()).toThrow('remove all')
+  expect(check(bySecond)).not.toThrow()
 })
 
 it('announces the objects of a second prepare as a bound, and their data once', () => {

@@ -1,6 +1,6 @@
 /** What the plan itself may have changed is excused, and nothing else. */
 
-import { readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
@@ -11,13 +11,71 @@ import { context, countOf, execute, op, operations, runStage, startEngine, tempF
 const PREPARE = 'type: prepare, ensure_objects: [{ base_uri: data/, count: 60, size: 4KiB }]'
 const READ = 'type: execute, epochs: 1, workload: [{ op: get, path: data/ }]'
 
-/** Runs all stages but the last, then `damage`, and gives the gets of the last stage. */
-async function getsAfter(root: string, stages: readonly string[], damage: () => void) {
-  const next = startAgents(planOf(`file://${root}/`, [...stages, READ], 'verify: true'), ['a'])
+const TREE = `${PREPARE.replace('60', '0')}, directory_structure: { width: 1, depth: 1, files_per_dir: 5, dir_mask: d%d_%d, file_mask: f%d }`
+const tasks = (count: number, ...entries: string[]): string =>
+  `type: hybrid, expected_tasks: ${count}, workload: [${entries.map((entry) => `{ ${entry} }`)}]`
+const PUT = 'op: put, path: data/, size: 4KiB'
+const VARIED_PUT = 'op: put, path: data/, min_size: 5000, max_size: 9000'
+
+/** Runs these stages, then `damage`, and gives the gets of one more stage, with its doubts about the objects. */
+async function getsAfter(root: string, stages: readonly string[], damage: () => void, last = READ) {
+  const next = startAgents(planOf(`file://${root}/`, [...stages, last], 'verify: true'), ['a'])
   for (const _ of stages) expect((await next()).results).toMatchObject([{ status: 'ok' }])
   damage()
-  return countOf((await next()).results[0] as StageResult, 'get')
+
+  const result = (await next()).results[0] as StageResult
+  const doubts = result.diagnostics?.filter(({ code }) => ['OBJECTS_MISSING', 'SIZES_DIFFER'].includes(code)) ?? []
+  return { ...countOf(result, 'get'), doubts }
 }
+
+const firstIn = (root: string): string => `${root}/data/${readdirSync(`${root}/data`)[0]}`
+const ONE_MISSING = [{ code: 'OBJECTS_MISSING', values: { count: 1 } }]
+
+it.each([
+  ['one stage', [tasks(9, PUT)]],
+  [
+    'a timed stage with a warm-up',
+    [`type: execute, duration: 0.1, warmup_period: 0.1, io_rate: 200, workload: [{ ${PUT} }]`],
+  ],
+  ['a stage that also puts elsewhere', [tasks(60, PUT, PUT.replace('data/', 'other/'))]],
+  ['stages with deletes between them', [tasks(9, PUT), tasks(4, 'op: delete, path: data/'), tasks(2, PUT)]],
+])('notices a lost object of the puts of %s', async (_, stages) => {
+  const root = tempFolder()
+  expect((await getsAfter(tempFolder(), stages, () => {})).doubts).toEqual([])
+  expect((await getsAfter(root, stages, () => rmSync(firstIn(root)))).doubts).toMatchObject(ONE_MISSING)
+})
+
+it('does not expect all puts from a path that matches only some', async () => {
+  const gets = await getsAfter(tempFolder(), [tasks(40, PUT)], () => {}, READ.replace('data/', '"data/*0"'))
+  expect(gets.doubts).toEqual([])
+})
+
+it.each([
+  ['of one size, in a run whose ID may have been used before', [tasks(9, PUT)], 100, 1, []],
+  ['after writes of blocks', [tasks(9, PUT), tasks(9, 'op: write, path: data/, block_size: 8KiB')], 100, 1, []],
+  ['to less than the least size', [tasks(9, VARIED_PUT)], 0, 1, [{ code: 'SIZES_DIFFER' }]],
+])('notices a truncated put %s', async (_, stages, bytes, errors, doubts) => {
+  const root = tempFolder()
+  expect(await getsAfter(root, stages, () => truncateSync(firstIn(root), bytes))).toMatchObject({ errors, doubts })
+})
+
+it('notices a put that is truncated to another possible size', async () => {
+  const root = tempFolder()
+  const gets = await getsAfter(root, [tasks(9, VARIED_PUT)], () => {
+    for (const name of readdirSync(`${root}/data`)) truncateSync(`${root}/data/${name}`, 5000)
+  })
+  expect(gets).toMatchObject({ errors: 0, doubts: [{ code: 'SIZES_DIFFER', values: { found: 45_000 } }] })
+})
+
+it('accepts only the sizes of a tree and of the puts into it', async () => {
+  const root = tempFolder()
+  const stages = [TREE, tasks(1, PUT.replace('4KiB', '1KiB'))]
+  const gets = await getsAfter(root, stages, () => {
+    const prepared = readdirSync(`${root}/data/d1_1`).map((name) => `${root}/data/d1_1/${name}`)
+    truncateSync(prepared.find((file) => statSync(file).size === 4096) ?? '', 2048)
+  })
+  expect(gets).toMatchObject({ count: 4, errors: 1 })
+})
 
 it('expects the prepared objects that the log of a replay does not change', async () => {
   const root = tempFolder()
@@ -31,17 +89,16 @@ it('expects the prepared objects that the log of a replay does not change', asyn
 
   const gets = await getsAfter(root, [PREPARE, `type: replay, log: ${root}/log.csv`], () => {
     rmSync(fileOf(50))
+    // Its neighbours are deleted, and too many others for a report to name each.
+    rmSync(fileOf(1))
     truncateSync(fileOf(51), 100)
   })
-  expect(gets).toMatchObject({ count: 60 - 21 - 2, errors: 2 })
+  expect(gets).toMatchObject({ count: 60 - 21 - 3, errors: 2, doubts: ONE_MISSING })
 })
 
 it('expects the size of a tree after puts of that size', async () => {
   const root = tempFolder()
-  const tree = 'directory_structure: { width: 1, depth: 1, files_per_dir: 5, dir_mask: d%d_%d, file_mask: f%d }'
-  const puts = 'type: hybrid, expected_tasks: 9, workload: [{ op: put, path: data/, size: 4KiB }]'
-
-  const stages = [`${PREPARE.replace('60', '0')}, ${tree}`, puts]
+  const stages = [TREE, tasks(9, PUT)]
   expect(await getsAfter(root, stages, () => truncateSync(`${root}/data/d1_1/f2`))).toMatchObject({
     count: 4,
     errors: 1,

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { makersIn } from '../../../src/io/engine/inventory/preparing.ts'
+import { EMPTY_INVENTORY } from '../../../src/io/mod.ts'
 import { Automaton } from '../../../src/io/shared/objects/automaton.ts'
 import { agentFolder, FlatSet, fillMask, laneTag, putNames, Tree } from '../../../src/io/shared/objects/collections.ts'
 import { parsePattern, stepsOf } from '../../../src/io/shared/objects/glob.ts'
@@ -15,7 +17,7 @@ import { bucketOf, drawSize, sizeOf } from '../../../src/io/shared/objects/sizes
 import { deletionOf, Subtrees } from '../../../src/io/shared/objects/subtrees.ts'
 import { Random } from '../../../src/io/shared/random.ts'
 import { parseUri, splitName } from '../../../src/io/shared/uri.ts'
-import { agentOf, objectSet, tree } from '../helpers.ts'
+import { agentOf, objectSet, prepare, tree } from '../helpers.ts'
 
 function namesOf(collection: FlatSet | Tree): string[] {
   const place = { dir: '', name: '' }
@@ -187,10 +189,12 @@ describe('shares', () => {
       expect(numbersOf(both[name]('isolated', collections, agentOf(agents, 2)))).toHaveLength(all.length)
     }
     // Small sets aren't all assigned to the same agent.
+    const work = prepare(['a', 'b', 'c'].map((folder) => objectSet(`null://${folder}/`, { count: 1 })))
+    const rotations = makersIn(EMPTY_INVENTORY, work, agentOf(agents, 0)).map(({ rotation }) => rotation)
     const small = [1, 1, 1].map((count) => ({ count, sharers: undefined }))
-    expect(agents.map((_, i) => numbersOf(both[name]('concurrent', small, agentOf(agents, i))).length)).toEqual([
-      1, 1, 1,
-    ])
+    expect(
+      agents.map((_, i) => numbersOf(both[name]('concurrent', small, agentOf(agents, i), rotations)).length),
+    ).toEqual([1, 1, 1])
   })
 
   it('only count agents that see the same objects', () => {

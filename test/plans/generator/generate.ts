@@ -5,6 +5,7 @@ import {
   agentsOf,
   type Case,
   type Existing,
+  hasMarkers,
   isBucket,
   isIsolated,
   LISTED_FOLDER,
@@ -38,7 +39,19 @@ export function generate(seed: number): Case {
   if (given.agents === 3 && given.plan.barrier !== undefined && random.chance(0.8)) {
     given = firstSound(given, () => withLoss(random, given))
   }
-  return random.chance(0.6) ? withForeignObjects(given) : given
+  if (random.chance(0.6)) given = withForeignObjects(given)
+  return random.chance(0.6) ? withoutDeclaration(given) : given
+}
+
+/** The agents' markers must show that their mounts lead to one storage. */
+function withoutDeclaration(given: Case): Case {
+  const { site, plan } = given
+  if (site !== 'folder with a mount on each host') return given
+
+  const { shared_filesystem: _, ...distributed } = plan.distributed
+  const needsValidation = plan.stages[0]?.type !== 'validation' && plan.stages.length < STAGES_MAX
+  const checked = needsValidation ? withStage(given, { name: 'validation-0', type: 'validation' }, 0) : given
+  return hasMarkers(checked.plan) ? { ...checked, plan: { ...checked.plan, distributed } } : given
 }
 
 function firstSound(fallback: Case, draw: () => Case): Case {

@@ -33,6 +33,20 @@ describe.concurrent.each(['bucket', 'folder'] as const)('on a %s', (kind) => {
     expect(kinds).toContain('errors on healthy storage')
   })
 
+  it('a lost object of a put makes the run doubtful, also if only another agent reads', async () => {
+    const puts = tasksOf(5, { op: 'put', path: 'new/', size: 4096, agents: ['agent-1'] })
+    const gets = tasksOf(5, { op: 'get', path: 'new/*', agents: ['agent-2'] })
+    const run = await play(caseOf([puts, gets], kind), (site, sequence) => {
+      const object = site.snapshot().find(({ name }) => name.startsWith('new/obj_'))
+      if (sequence === 2 && object !== undefined) site.damage(object, 'lose')
+    })
+
+    expect(run).toMatchObject({
+      verdict: 'doubtful',
+      causes: expect.arrayContaining([expect.objectContaining({ code: 'OBJECTS_MISSING' })]),
+    })
+  })
+
   it.each(BETWEEN)('a missing object fails the run, also after %s', async (_, between) => {
     const { run, kinds } = await playWith('lose', between)
     expect(run.verdict).toMatch(/failed|data_lost/)

@@ -116,12 +116,9 @@ function judgeCleanupCount(scene: Scene): Finding[] {
       .filter((key) => !gone.has(key)),
   )
 
-  const objects = [...scene.before].filter(([key]) => !scene.after.has(key) && !isSwept(scene, key))
-  const removed = objects.length
-  // Agents that take their servers for one storage count a name once.
-  const least = given.site === 'bucket on each host' ? new Set(objects.map(([, { name }]) => name)).size : removed
+  const removed = [...scene.before.keys()].filter((key) => !scene.after.has(key) && !isSwept(scene, key)).length
   const counted = scene.counted('delete')
-  if (counted >= least && counted <= removed + unknown.size) return []
+  if (counted >= removed && counted <= removed + unknown.size) return []
   return [
     {
       kind: 'the cleanup miscounted',

@@ -8,6 +8,9 @@ import type { Scene } from './scene.ts'
 /** These judge the machine, which is busy and has its data in memory. */
 const MACHINE_CHECKS = ['reached_storage', 'client_had_room', 'rate_reached']
 
+/** Not even a lost agent excuses these. */
+const LOST_DATA = ['OBJECTS_MISSING', 'SIZES_DIFFER']
+
 export function judgeVerdict(
   given: Case,
   { verdict = 'passed', causes = [] }: Run,
@@ -16,7 +19,8 @@ export function judgeVerdict(
   const fair = fairDoubts(given, scenes)
   const unfair = causes.filter(({ check, code }) => !MACHINE_CHECKS.includes(check) && !fair.includes(code))
   if (verdict === 'passed') return []
-  if (verdict === 'doubtful' && (given.loss !== undefined || unfair.length === 0)) return []
+  if (verdict === 'doubtful' && unfair.every(({ code }) => given.loss !== undefined && !LOST_DATA.includes(code)))
+    return []
 
   const reasons = new Set(unfair.map(({ check, code }) => `${code} (${check})`))
   return [{ kind: `the verdict is ${verdict}`, detail: [...reasons].join(', ') }]

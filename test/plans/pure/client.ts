@@ -48,12 +48,12 @@ export class Client {
   }
 
   /** Like S3, a bucket answers the delete of a missing object with a success. */
-  perform(op: string, uri: string, more: Partial<Request> = {}, isCounted = true): void {
+  perform(op: string, uri: string, more: Partial<Request> = {}): void {
     if (this.#requestsLeft-- <= 0) return
 
     const found = this.#storage.perform({ ...this.#addressOf(uri), op: loggedOpOf(op), agent: this.agent, ...more })
     const hasSucceeded = op !== 'delete' || found !== undefined || isBucket(this.#given.site)
-    if (isCounted && hasSucceeded) this.#counts.set(op, this.countOf(op) + 1)
+    if (hasSucceeded) this.#counts.set(op, this.countOf(op) + 1)
   }
 
   get reader(): Reader {

@@ -1,6 +1,7 @@
 /** Plays a case against the pure parts: the planner, each agent's inventory, the shares of listings, and the choices of a lane. */
 
 import type { Plan, PlanStage } from '../../../src/cli/plan/mod.ts'
+import { withCommonFolders } from '../../../src/io/engine/inventory/common-folders.ts'
 import { after, crewOf, EMPTY_INVENTORY, effectsOf, IoError, type Receipt, receiptOf } from '../../../src/io/mod.ts'
 import { agentsOf, type Case, hasStorageOnEachHost } from '../case.ts'
 import type { Evidence, Iteration } from '../oracle/evidence.ts'
@@ -51,14 +52,21 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
         inventory: inventories.get(agent) ?? EMPTY_INVENTORY,
       }
     })
-    const armed = await Promise.all(seats.map((seat) => arm(seat.effects, seat)))
+    const armed = await Promise.all(
+      seats.map((seat) =>
+        arm(effectsOf(withCommonFolders(planned.workFor(seat.context.agent, members), seat.inventory)), seat),
+      ),
+    )
 
-    const seesLocks = planned.validates === true && !hasStorageOnEachHost(given.site)
+    const isOneStorage = !hasStorageOnEachHost(given.site)
     const receipts = new Map<string, Receipt>(
-      armed.map((work, at) => [
-        members[at] ?? '',
-        { ...receiptOf(work()), ...(seesLocks && { forInventory: { seesLocks } }) },
-      ]),
+      seats.map(({ context }, at) => {
+        const receipt = receiptOf((armed[at] as Armed)())
+        // An agent only finds the markers of those that were quicker.
+        const sees = members.slice(0, at).filter((agent) => agent !== lost?.agent)
+        const proof = isOneStorage && { seesLocks: planned.validates === true, sees }
+        return [context.agent, { ...receipt, forInventory: { ...receipt.forInventory, ...proof } }]
+      }),
     )
     receipts.delete(lost?.agent ?? '')
     for (const { context, effects, inventory } of seats) {

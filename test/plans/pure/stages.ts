@@ -1,13 +1,14 @@
 /** Does the work of one agent with the engine's own choices, on one lane, and without threads, clocks or sockets. */
 
 import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
-import { mustOverwrite } from '../../../src/io/engine/inventory/preparing.ts'
+import { makersIn, mustOverwrite } from '../../../src/io/engine/inventory/preparing.ts'
 import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
 import { listWith, queryOf } from '../../../src/io/engine/objects/op-listing.ts'
 import { preparedShareOf } from '../../../src/io/kinds/cleanup/prepared-share.ts'
 import { PutShare } from '../../../src/io/kinds/cleanup/put-share.ts'
 import { buildActions } from '../../../src/io/kinds/execute/op-actions.ts'
-import { checkSupply, withTaken } from '../../../src/io/kinds/execute/supply.ts'
+import { checkSupply, withCounts } from '../../../src/io/kinds/execute/supply.ts'
+import { countPuts, newPutTotals } from '../../../src/io/lanes/counters/put-totals.ts'
 import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
 import { Picker } from '../../../src/io/lanes/load/picker.ts'
@@ -25,7 +26,9 @@ import {
 import { collectionsIn } from '../../../src/io/shared/objects/collections.ts'
 import { has, numberAt } from '../../../src/io/shared/objects/selection.ts'
 import { creationShares, type Share } from '../../../src/io/shared/objects/shares.ts'
+import { isWithin } from '../../../src/io/shared/objects/sizes.ts'
 import { Random } from '../../../src/io/shared/random.ts'
+import { describeAgentCause } from '../../../src/io/shared/results/causes.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
 import { MKDIR_FOLDER } from '../case.ts'
 import { belowTarget } from '../names.ts'
@@ -50,7 +53,12 @@ const numbersIn = (share: Share): number[] =>
 
 export function armPrepare(work: PrepareWork, { client, context, inventory }: Seat): Armed {
   const collections = collectionsIn(work, context)
-  const shares = creationShares(work.sharing, collections, context)
+  const shares = creationShares(
+    work.sharing,
+    collections,
+    context,
+    makersIn(inventory, work, context).map(({ rotation }) => rotation),
+  )
   const overwrites = mustOverwrite(inventory, work)
 
   return () => {
@@ -72,19 +80,18 @@ export function armCleanup(work: CleanupWork, { client, context, inventory }: Se
   const { sections } = preparedShareOf(work, { context, leftovers })
 
   const prepared = collectionsIn(work, context).flatMap((collection, at) => {
-    const { there, unsure, copies } = leftovers[at] as Leftovers
+    const { there, unsure } = leftovers[at] as Leftovers
     return (sections[at] ?? [])
       .flatMap(({ shares }) => shares.flatMap(numbersIn))
       .flatMap((number) => {
         const uri = collection.bases[collection.baseOf(number)] + collection.pathOf(number)
-        const isCopy = copies !== null && has(copies, number)
-        const isListed = (isCopy || has(unsure, number)) && client.find(uri) !== undefined
-        return has(there, number) || isListed ? { uri, isCounted: !(isCopy && uri.startsWith('s3')) } : []
+        const isListed = has(unsure, number) && client.find(uri) !== undefined
+        return has(there, number) || isListed ? uri : []
       })
   })
 
   return () => {
-    for (const { uri, isCounted } of prepared) client.perform('delete', uri, {}, isCounted)
+    for (const uri of prepared) client.perform('delete', uri)
     for (const { puts, ranges } of new PutShare(work, context).places) {
       const op = belowTarget(puts.folder) === MKDIR_FOLDER ? 'rmdir' : 'delete'
       for (const { name } of client.list(puts.folder)) {
@@ -100,14 +107,31 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
   if (ops.length === 0) return () => NOTHING_DONE
 
   const resolved = resolve(inventory, work, context)
-  const listJob = { ...resolved, startsTogether: true, work, context, containment: ANYWHERE, remote: null }
+  const listJob = {
+    ...resolved,
+    written: inventory.written,
+    startsTogether: true,
+    work,
+    context,
+    containment: ANYWHERE,
+    remote: null,
+  }
   const queries = resolved.toList.map((wanted) => queryOf(wanted, work, listJob, ANYWHERE, ANYWHERE))
   const survey = { queries, later: [], spareBytes: 0, seed: context.seed }
   const listed = await listWith(client.reader, { job: listJob, survey, known: new Map() })
   checkSupply(work, context, resolved, listed)
+  client.errors.push(...listed.warnings.map(describeAgentCause))
 
   const cursors = new SharedArrayBuffer(8 * work.ops.length)
-  const job = { work, context, sources: resolved.sources, listings: listed.listings, lanes: 1, cursors }
+  const job = {
+    work,
+    context,
+    sources: resolved.sources,
+    listings: listed.listings,
+    lanes: 1,
+    cursors,
+    putTotals: newPutTotals(work.ops.length),
+  }
   const random = new Random(context.seed + 100 * context.sequence + context.agentIndex)
   const stores = new Map<string, object>()
   const lane = {
@@ -130,13 +154,14 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
       const op = new Operation()
       if (action.next(op)) {
         perform(op, action.name, client)
+        if (op.step === 'put') countPuts(job, action, 1, op.size)
         left--
       } else if (!action.refills) actions.splice(actions.indexOf(action), 1)
     }
     // The time may be up just after a lane has taken an object.
     if (isTimed && random.below(3) === 0) actions[0]?.next(new Operation())
 
-    return withTaken(
+    return withCounts(
       { ...NOTHING_DONE, objects: { ...NOTHING_DONE.objects, deleted: client.countOf('delete') } },
       work,
       job,
@@ -144,11 +169,18 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
   }
 }
 
-function perform({ at: { base }, ref, step, paths, size, copy }: Operation, name: string, client: Client): void {
+function perform(
+  { at: { base }, ref, step, paths, size, copy, possibleSizes }: Operation,
+  name: string,
+  client: Client,
+): void {
   const uri = base + ref.dir + ref.file
   const found = client.find(uri)
   if ((step === 'get' || step === 'write') && found !== undefined && ref.size >= 0 && ref.size !== found.size) {
     client.errors.push(`${uri} has ${found.size} bytes, and not ${ref.size}`)
+  }
+  if (found !== undefined && possibleSizes !== undefined && !isWithin(possibleSizes, found.size)) {
+    client.errors.push(`${uri} has ${found.size} bytes, which is none of the expected sizes`)
   }
 
   const more = { size, ...(copy && { copyName: belowTarget(copy.store.base) + copy.name }) }

@@ -9,8 +9,8 @@ import {
   type ValidationWork,
   type WorkloadOp,
 } from '../../../io/mod.ts'
-import type { AgentPlace } from '../../language/places.ts'
-import { expandOps, isBelow } from '../../language/storage.ts'
+import type { AgentPlace, Place } from '../../language/places.ts'
+import { asFolder, expandOps, isBelow } from '../../language/storage.ts'
 import { plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { timeoutSecs, uncounted } from '../keys.ts'
@@ -45,10 +45,12 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
   const timed = required.flatMap(({ timed }) => timed)
   const agents = [...new Set(timed.flatMap(({ on }) => on ?? []))]
   const own = timed.filter(({ on }) => on === place.name).map(({ command }) => command)
+  const marked = markedFolders(plan, whole, place)
   return {
     type: 'validation',
     ...ownedStoreOf({ plan, whole, place }),
     targets: targetsOf(plan, whole, place),
+    ...(marked.length === 0 ? {} : { marked }),
     bytesNeeded: Math.round(sum(bytes)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
@@ -58,6 +60,19 @@ function workOf({ plan, whole, place }: Scene): ValidationWork {
     logs: needs.slice(0, firstCommand < 0 ? undefined : firstCommand).flatMap(({ logs }) => logs ?? []),
     jobs: required.flatMap(({ jobs }) => jobs ?? []),
   }
+}
+
+/** Only folders that the plan changes anyway. */
+function markedFolders(plan: PlanContext, whole: Whole, place: AgentPlace): string[] {
+  const rootsAt = ({ endpoints, target }: Place): readonly string[] => endpoints ?? (target === null ? [] : [target])
+  if (plan.settings.sharing === 'isolated' || place.members.sharersOf(place, 'roots', rootsAt) === undefined) return []
+
+  const { objects, trees } = setsOf(whole.cleans ? whole.prepared : whole.prepares, place)
+  const changing = expandOps(whole.ops, place).filter(({ op }) => OPERATIONS[op].does !== 'read' && op !== 'write')
+  const folders = [...[...objects, ...trees].flatMap(({ baseUris }) => baseUris), ...changing.flatMap(placesOf)]
+  return rootsAt(place)
+    .flatMap((root) => folders.find((folder) => isBelow(folder, root)) ?? [])
+    .map(asFolder)
 }
 
 /** What one tenant does in one folder. */

@@ -75,7 +75,7 @@ const distributed = z.strictObject({
   shared_filesystem: flag()
     .optional()
     .describe(
-      'true: agents share all objects, even through different endpoints or mounts. false: each has its own. Default: as tree_creation_mode says, by URI.',
+      'true: agents share all objects, even through different endpoints or mounts. false: each has its own. Default: as tree_creation_mode says, by URI or by markers.',
     ),
   path_template: ignored(
     'in isolated mode each agent uses a folder with its name; use agents[].target_override for another one',

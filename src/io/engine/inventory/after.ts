@@ -1,32 +1,38 @@
 /** Makes the next inventory. Planning gives it ideal outcomes, and agents those of each decision. Pure. */
 
 import { placeOf } from '../../shared/uri.ts'
+import { afterMarkers, withCommonFolders } from './common-folders.ts'
 import type { Effects, Outcome } from './effects.ts'
 import { type Inventory, isGone, joined } from './inventory.ts'
 import { afterLoad } from './loading.ts'
 import { afterCleanup, afterPrepare } from './preparing.ts'
 import { refilled, withWritten } from './puts.ts'
+import { withTallies } from './tallies.ts'
 
 export function after(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { isUnknown, fills = [], loads } = effects
   const { crew, receipts, late } = outcome
 
-  const worked = afterWork(inventory, effects, outcome)
+  const worked = afterWork(afterMarkers(inventory, effects, outcome), effects, outcome)
   const next = refilled(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 
   return {
-    ...next,
-    // Prepared objects stay expected after a command: finding missing or wrong ones is the purpose of a failover test.
-    ...(isUnknown && { lots: joined(next.lots.map((lot) => ({ ...lot, mayRemain: isGone(lot) }))) }),
+    ...(isUnknown ? afterCommand(next) : next),
     seeingLocks: [...new Set([...inventory.seeingLocks, ...seeing])],
     late,
   }
 }
 
+/** Prepared objects stay expected: finding missing or wrong ones is the purpose of a failover test. */
+function afterCommand(inventory: Inventory): Inventory {
+  const lots = joined(inventory.lots.map((lot) => ({ ...lot, mayRemain: isGone(lot) })))
+  return withTallies({ ...inventory, lots }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
+}
+
 function afterWork(inventory: Inventory, { prepares, loads, scripts, cleans }: Effects, outcome: Outcome): Inventory {
-  if (prepares !== undefined) return afterPrepare(inventory, prepares, outcome)
-  if (loads !== undefined) return afterLoad(inventory, loads, outcome)
+  if (prepares !== undefined) return afterPrepare(inventory, withCommonFolders(prepares, inventory), outcome)
+  if (loads !== undefined) return afterLoad(inventory, withCommonFolders(loads, inventory), outcome)
   if (cleans !== undefined) return afterCleanup(inventory, cleans, outcome)
 
   const puts = scripts?.ops.filter(({ op }) => op === 'put') ?? []

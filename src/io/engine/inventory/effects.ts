@@ -4,9 +4,17 @@ import { z } from 'zod'
 import type { Claim } from '../../shared/objects/ownership.ts'
 import { resultSchema } from '../../shared/results/result-schema.ts'
 import type { Data } from '../../shared/results/result-values.ts'
-import type { CleanupWork, ExecuteWork, PrepareWork, StageResult } from '../../shared/types.ts'
+import type { CleanupWork, ExecuteWork, PrepareWork, StageResult, StoreOptions } from '../../shared/types.ts'
 import type { Changes } from '../objects/changes.ts'
 import type { Crew } from './inventory.ts'
+
+/** A folder in which the agents look for each other's markers: see common-folders.ts. */
+export interface Mark {
+  readonly folder: string
+  /** Each agent has it below a target of its own. If it is one folder, these are one place. */
+  readonly provesTarget: boolean
+  readonly store: StoreOptions | undefined
+}
 
 export interface Effects {
   /** The data that the stage makes the plan's own, so that other stages may destroy it without `--allow`. */
@@ -21,6 +29,7 @@ export interface Effects {
   /** It chooses no objects, and gives new names to those that it puts. */
   readonly scripts?: ExecuteWork
   readonly cleans?: CleanupWork
+  readonly marks?: readonly Mark[]
   /** A program that Paceline doesn't control may do anything. */
   readonly isUnknown?: true
 }

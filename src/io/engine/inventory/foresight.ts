@@ -12,6 +12,7 @@ import { type Crew, distinct, type Inventory, isGone } from './inventory.ts'
 import { needsNames, possibleSources } from './outlook.ts'
 import { alsoIn, areNear, foldersOfOp, foldersOfSet, performersAmong, sharedNames, sharersIn } from './places.ts'
 import { isFed, makersFor, mayFind } from './puts.ts'
+import { countIn, findsAll, mayReach } from './tallies.ts'
 
 /** No agent is lost, and no operation fails. How far a timed or mixed delete gets stays unsure. */
 export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
@@ -20,10 +21,15 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
 
     const { ops, opsMax, durationMs, isEpoch } = loads
     const own = ops.filter((op) => performersAmong([agent], op).length > 0)
+    const taken = ops.map(({ batch = 1 }) => batch * (opsMax ?? Number.POSITIVE_INFINITY))
+    const isCounted = durationMs === null && own.length === 1
+    // Too many puts and too few deletes never refuse a plan that works.
+    const puts = taken.map((count) => ({ count, bytes: 0 }))
+    const deleted = isCounted && opsMax !== null ? opsMax * (own[0]?.batch ?? 1) : 0
     return {
       isFinished: true,
-      taken: ops.map(({ batch = 1 }) => batch * (opsMax ?? Number.POSITIVE_INFINITY)),
-      forInventory: { hasDeletedAllTaken: isEpoch === true || (durationMs === null && own.length === 1) },
+      taken,
+      forInventory: { hasDeletedAllTaken: isEpoch === true || isCounted, puts, deleted },
     }
   }
   return {
@@ -116,6 +122,11 @@ function lackOf(
   const mayUseFolders = op.op !== 'rmdir' && makersFor(op, inventory, crew).some((one) => one.op.op === 'mkdir')
   if (!mayUseFolders && inventory.removals.some((one) => one.isEmptied && covers(one.op, op))) return deleted
 
+  if (choices.length === 0 && !mayHaveAnything && hasDeletedAllPuts(op, inventory, crew)) {
+    const why = 'earlier deletes remove as many as the plan has put there. Remove fewer, or create more before it'
+    return { text: `needs objects from before the run: ${why}`, isCertain: false }
+  }
+
   const makers = makersFor(op, inventory, crew).flatMap(({ agents }) => agents)
   if (work.sharing === 'isolated' ? makers.includes(crew.agent) : makers.length > 0) return null
   if (choices.length > 0) return deleted
@@ -145,6 +156,20 @@ function lackOf(
       : 'the plan has created nothing there at that time'
   if (op.op === 'rmdir') return certain(`${why}. Add a mkdir before it`)
   return { text: `needs objects from before the run: ${why}`, isCertain: false }
+}
+
+/** Whether counted deletes have taken as many objects as the only put for this op has made, and can't have taken others. */
+function hasDeletedAllPuts(op: WorkloadOp, inventory: Inventory, crew: Crew): boolean {
+  const [maker, ...others] = makersFor(op, inventory, crew)
+  if (maker === undefined || others.length > 0 || maker.thinnedBy !== 'makers') return false
+  if (maker.tally.deletedMax === 0 || maker.tally.deletedMax < countIn(maker.tally)) return false
+
+  const takesOnlyThose = (remover: WorkloadOp): boolean =>
+    remover.sharers === undefined &&
+    findsAll(remover, maker.op) &&
+    makersFor(remover, inventory, crew).length === 1 &&
+    !inventory.lots.some(({ set }) => areNear(foldersOfOp(remover), foldersOfSet(set)))
+  return inventory.removals.every((one) => !mayReach(one.op, maker.op, crew) || takesOnlyThose(one.op))
 }
 
 /** Whether a delete or rmdir surely matches all that another op does. */

@@ -5,6 +5,7 @@
 
 import type { PreparedSet } from '../../shared/objects/collections.ts'
 import { intersection, type Selection, union, without } from '../../shared/objects/selection.ts'
+import type { PutTotal } from '../../shared/results/result-schema.ts'
 import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 
 /** Prepared objects of one set, about which the same is known. No object is in two lots. */
@@ -14,6 +15,8 @@ export interface Lot {
   readonly numbers: Selection
   /** `deleted`: by a workload. After a cleanup, their paths are free for other objects. */
   readonly state: 'there' | 'unsure' | 'deleted' | 'cleaned'
+  /** Of unsure ones, the plan has removed at most this many. Null: any number. */
+  readonly missingMax: number | null
   /** They should be gone, but a cleanup didn't finish, or a command may have brought them back. */
   readonly mayRemain: boolean
   /** Agents that didn't finish writing them, so a file may be too short. */
@@ -48,8 +51,9 @@ export interface Written {
   readonly agents: readonly string[]
   /** Who has deleted there since: nobody, all of `agents` together, or others, who may have taken all that one agent had made. */
   readonly thinnedBy: 'nobody' | 'makers' | 'others'
-  /** By the sequence of a stage: the size of each object that it has created. Null if they differ, or some may be incomplete. */
+  /** By the sequence of a stage: the sizes of the objects that it has created. Null if they are unknown, or some may be incomplete. */
   readonly sizes: PutSizes
+  readonly tally: Tally
   /** It may have left files with a mix of contents, which no read can verify. */
   readonly mayMix: boolean
 }
@@ -63,7 +67,19 @@ export interface Removal {
   readonly isTimed: boolean
 }
 
-export type PutSizes = Readonly<Record<string, number | null>>
+export type PutSizes = Readonly<Record<string, readonly SizeSpec[] | null>>
+
+/** The objects that a listing of an entry's puts must find. */
+export interface Tally {
+  /** By agent: what it has reported since the last stage that may have removed any number. */
+  readonly made: ReadonlyMap<string, PutTotal>
+  /** Deletes have taken at most this many of them. */
+  readonly deletedMax: number
+  /** A command has run since. */
+  readonly hasMetCommand: boolean
+}
+
+export const NO_TALLY: Tally = { made: new Map(), deletedMax: 0, hasMetCommand: false }
 
 /** An epoch that has written each block of its region on a raw device. */
 export interface DeviceFill {
@@ -82,6 +98,8 @@ export interface Inventory {
   readonly devices: { readonly fills: readonly DeviceFill[]; readonly variant: number | null }
   /** Agents that have seen the run's lock files, which proves that they have one storage. */
   readonly seeingLocks: readonly string[]
+  /** Folders that all agents reach, as their markers have proved. */
+  readonly commonFolders: readonly string[]
   /** Members that were still working when the last barrier was released. */
   readonly late: readonly string[]
 }
@@ -93,6 +111,7 @@ export const EMPTY_INVENTORY: Inventory = {
   putsVariant: 0,
   devices: { fills: [], variant: null },
   seeingLocks: [],
+  commonFolders: [],
   late: [],
 }
 

@@ -8,6 +8,7 @@ import { Subtrees } from '../../shared/objects/subtrees.ts'
 import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { setsInUse } from './choices.ts'
+import { isCommon } from './common-folders.ts'
 import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
 import { alsoIn, sharersIn } from './places.ts'
 import { assuming, madeBy } from './preparing.ts'
@@ -29,14 +30,15 @@ export function leftoversOf(
     const isShared = isOneStorage(set, all, agents, inventory, work)
     const shares = isShared ? all : all.map((lot) => ({ ...lot, numbers: shareOfLot(lot, crew.agent, agents) }))
 
-    const copies = isShared ? null : copiesOf(all, crew.agent)
+    const there = numbersOf(shares.filter(({ state }) => state === 'there'))
+    const unsure = numbersOf(shares.filter((lot) => (isGone(lot) ? lot.mayRemain : lot.state === 'unsure')))
+    const copies = isShared ? NO_NUMBERS : copiesOf(all, crew.agent)
 
     return {
       isShared,
-      all: union(numbersOf(shares), copies ?? NO_NUMBERS),
-      copies: copies && without(copies, numbersOf(shares.filter((lot) => !isGone(lot) || lot.mayRemain))),
-      there: numbersOf(shares.filter(({ state }) => state === 'there')),
-      unsure: numbersOf(shares.filter((lot) => (isGone(lot) ? lot.mayRemain : lot.state === 'unsure'))),
+      all: union(numbersOf(shares), copies),
+      there,
+      unsure: union(unsure, without(copies, there)),
     }
   })
 
@@ -47,9 +49,9 @@ export function leftoversOf(
 
 const numbersOf = (lots: readonly Lot[]): Selection => lots.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
 
-function copiesOf(lots: readonly Lot[], agent: string): Selection | null {
+function copiesOf(lots: readonly Lot[], agent: string): Selection {
   const made = lots.flatMap((lot) => lot.formerMakers.map((makers) => madeBy(agent, { ...lot, makers })))
-  return made.length === 0 ? null : made.reduce(union)
+  return made.reduce(union, NO_NUMBERS)
 }
 
 /** A lot goes to a set with its own endpoints if there is one, because they may lead to different storage. */
@@ -74,16 +76,17 @@ function isOneStorage(
   set: PreparedSet,
   lots: readonly Lot[],
   agents: readonly string[],
-  { seeingLocks, late }: Inventory,
+  inventory: Inventory,
   work: CleanupWork,
 ): boolean {
+  const { seeingLocks, late } = inventory
   if (agents.length === 1 || lots.every(({ makers }) => makers.agents.length === 0)) return true
   // A late agent may create objects after the others have deleted them.
   if (late.length > 0 && lots.some(({ state }) => state === 'unsure')) return false
 
   const seeing = new Set(seeingLocks)
-  if (work.isShared === true || work.sharing === 'coordinator' || agents.every((agent) => seeing.has(agent)))
-    return true
+  if (work.isShared === true || work.sharing === 'coordinator') return true
+  if (isCommon(set, inventory) || agents.every((agent) => seeing.has(agent))) return true
 
   // Each agent would try all folders of a large tree. A guess at the makers isn't worth that.
   const isLargeTree = !set.baseUris.some(isRemote) && Subtrees.of(collectionOf(set), agents.length) !== null

@@ -5,7 +5,7 @@ import { PAGE_BYTES } from '../../shared/limits.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
 import { agentFolder, collectionOf, setsIn } from '../../shared/objects/collections.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
-import { allBelow, intersection, type Selection, slice } from '../../shared/objects/selection.ts'
+import { allBelow, intersection, NO_NUMBERS, type Selection, slice, union } from '../../shared/objects/selection.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import type { LoggedChange } from '../../shared/results/result-schema.ts'
 import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
@@ -13,11 +13,12 @@ import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
 import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choices.ts'
 import { countsOf, dealsOf, firstOf } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
-import { changed, distinct, type Inventory, isGone, joined, type Lot } from './inventory.ts'
+import { changed, distinct, type Inventory, isGone, joined, type Lot, NO_TALLY } from './inventory.ts'
 import { alsoIn, areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
+import { tallyAfter, withTallies } from './tallies.ts'
 
 /** Something that has happened to some objects of a lot. */
 interface Change {
@@ -35,7 +36,7 @@ interface Ended {
   readonly outcome: Outcome
 }
 
-const toUnsure = (lot: Lot): Partial<Lot> => (isGone(lot) ? {} : { state: 'unsure' })
+const toUnsure = (lot: Lot): Partial<Lot> => (isGone(lot) ? {} : { state: 'unsure', missingMax: null })
 const toDeleted = (): Partial<Lot> => ({ state: 'deleted', mayRemain: false, unfinished: [], variant: UNKNOWN_VARIANT })
 
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
@@ -63,7 +64,8 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
 
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
   const next: Inventory = { ...inventory, lots: joined(lots), putsVariant }
-  return entries.reduce((known, entry) => withEntry(known, entry, entries), next)
+  const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
+  return withTallies(noted, (one) => tallyAfter(one, work, choices, outcome))
 }
 
 function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
@@ -90,7 +92,10 @@ function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Ch
       yield { lot, numbers: deal.numbers, to: toDeleted }
       continue
     }
-    if (lot.state !== 'there') continue
+    if (lot.state !== 'there') {
+      yield { lot, numbers: deal.numbers, to: toUnsure }
+      continue
+    }
 
     const counts = countsOf(deal)
     const taken = performers.map((agent, seat) => {
@@ -168,9 +173,10 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
     return withWritten(inventory, op, [], mayTear(replacing.map((other) => other.op)))
   }
   if (OPERATIONS[op.op].does === 'create') {
-    const isWhole = op.op === 'put' && haveWrittenAll(performers, outcome)
-    const bytes = isWhole && op.size?.kind === 'fixed' ? op.size.bytes : null
-    return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: bytes })
+    // Object storage shows an object only when its put is complete.
+    const isWhole = op.op === 'put' && (op.uris.every(isRemote) || haveWrittenAll(performers, outcome))
+    const sizes = isWhole && op.size !== null ? [op.size] : null
+    return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: sizes })
   }
   if (OPERATIONS[op.op].maker === undefined || choices.some(({ lot }) => lot.state === 'there')) return inventory
 
@@ -180,30 +186,42 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
   return withRemoval(inventory, { op, isEmptied, isTimed: work.durationMs !== null }, performers)
 }
 
-const ANY_SIZE: SizeSpec = { kind: 'uniform', min: 0, max: Number.MAX_SAFE_INTEGER }
+const ANY_SIZE = { min: 0, max: Number.MAX_SAFE_INTEGER } as const
 const LOGGED_DATA = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
 
 /** Only the agents have read the log, so their reports say what it changes. */
-function afterReplay(inventory: Inventory, work: ExecuteWork, { receipts }: Outcome): Inventory {
+function afterReplay(inventory: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
+  const { receipts, crew } = outcome
   const told = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.log ?? [])
   const puts = told.length === 0 || told.some((log) => log.puts)
   const known = puts ? { ...withoutVariants(inventory), devices: inventory.devices } : inventory
   const changes = told.length === 0 ? anyChanges(work) : distinct(told.flatMap((log) => log.changes))
 
-  const toReplaced = (lot: Lot): Partial<Lot> => ({
-    forms: distinctForms([...lot.forms, LOGGED_DATA]),
-    otherSizes: [ANY_SIZE],
-    mayRemain: isGone(lot),
-  })
+  const isTroubled = troubledAmong(crew.agents, outcome).length > 0
 
   let { lots } = known
   for (const [at, set] of setsIn(work).entries()) {
-    for (const { op, first, end } of changes.filter((change) => change.set === at)) {
-      const named = (lot: Lot): Selection => intersection(alsoIn(set, lot), slice(allBelow(end), first))
-      lots = joined(lots.flatMap((lot) => changed(lot, named(lot), op === 'put' ? toReplaced : toUnsure)))
+    for (const change of changes.filter((one) => one.set === at)) {
+      const named = change.ranges.map(({ first, end }) => slice(allBelow(end), first)).reduce(union, NO_NUMBERS)
+      const to = (piece: Lot): Partial<Lot> => afterLogged(piece, isTroubled ? { ...change, ...ANY_SIZE } : change)
+      lots = joined(lots.flatMap((lot) => changed(lot, intersection(alsoIn(set, lot), named), to)))
     }
   }
-  return { ...known, lots }
+  // The log of an earlier run with the same ID may name the objects of puts.
+  return withTallies({ ...known, lots }, () => NO_TALLY)
+}
+
+function afterLogged(lot: Lot, { op, objects, min, max }: LoggedChange): Partial<Lot> {
+  if (op === 'put') {
+    return {
+      forms: distinctForms([...lot.forms, LOGGED_DATA]),
+      otherSizes: distinct([...lot.otherSizes, { kind: 'uniform', min, max }]),
+      mayRemain: isGone(lot),
+    }
+  }
+
+  const before = lot.state === 'there' ? 0 : lot.missingMax
+  return isGone(lot) ? {} : { state: 'unsure', missingMax: before === null ? null : before + objects }
 }
 
 /** An unknown log may name any object below its target. */
@@ -211,7 +229,10 @@ function anyChanges(work: ExecuteWork): LoggedChange[] {
   const target = work.replay?.target
   return setsIn(work).flatMap((one, set) => {
     if (target != null && !areNear([placeOf(asFolder(target))], foldersOfSet(one))) return []
-    return (['put', 'delete'] as const).map((op) => ({ op, set, first: 0, end: collectionOf(one).count }))
+
+    const { count } = collectionOf(one)
+    const all = { set, ranges: [{ first: 0, end: count }], objects: count, ...ANY_SIZE }
+    return (['put', 'delete'] as const).map((op) => ({ op, ...all }))
   })
 }
 

@@ -4,7 +4,7 @@ import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { mayMatch } from '../../shared/objects/amounts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { allBelow, intersection, NO_NUMBERS, type Selection, without } from '../../shared/objects/selection.ts'
-import { shareOf } from '../../shared/objects/shares.ts'
+import { modulo, shareOf } from '../../shared/objects/shares.ts'
 import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../../shared/types.ts'
 import { takesAway } from './choices.ts'
@@ -19,6 +19,7 @@ import {
   joined,
   type Lot,
   type Makers,
+  NO_TALLY,
 } from './inventory.ts'
 import { alsoIn, foldersOfSet, sharersIn } from './places.ts'
 
@@ -31,6 +32,7 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
     set,
     numbers: allBelow(collectionOf(set).count),
     state: 'there',
+    missingMax: null,
     mayRemain: false,
     unfinished: [],
     makers,
@@ -97,21 +99,29 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
 
   // Another set may be the same files, seen through another mount.
   let lots = inventory.lots.map((lot) => (overwrites || lot.variant !== 0 ? { ...lot, variant: UNKNOWN_VARIANT } : lot))
-  let before = 0
-  for (const set of setsIn(work)) {
-    const made = newLot(set, makersOf(set, work, outcome.crew, before))
-    lots = withMade(lots, made, overwrites, outcome)
-    before += made.numbers.count
+  const makers = makersIn(inventory, work, outcome.crew)
+  for (const [at, set] of setsIn(work).entries()) {
+    lots = withMade(lots, newLot(set, makers[at] as Makers), overwrites, outcome)
   }
   return { ...inventory, lots: joined(lots) }
 }
 
-/** As `creationShares` deals them. `before`: the objects of the stage's earlier sets. */
-function makersOf({ sharers }: PreparedSet, { sharing }: Preparation, crew: Crew, before: number): Makers {
-  const all = sharing === 'isolated' ? [crew.agent] : sharersIn(crew, sharing, sharers)
-  // If all agents of a place were away, the objects count as this one's unfinished work.
-  const agents = all.length === 0 ? [crew.agent] : all.slice(0, sharing === 'coordinator' ? 1 : undefined)
-  return { agents, rotation: (agents.length - (before % agents.length)) % agents.length, arePresumed: false }
+/** Who creates the objects of each set. An agent gets those that it has made before, because each host may have its own storage. */
+export function makersIn({ lots }: Inventory, work: Preparation, crew: Crew): Makers[] {
+  const { sharing } = work
+  let before = 0
+
+  return setsIn(work).map((set) => {
+    const all = sharing === 'isolated' ? [crew.agent] : sharersIn(crew, sharing, set.sharers)
+    // If all agents of a place were away, the objects count as this one's unfinished work.
+    const agents = all.length === 0 ? [crew.agent] : all.slice(0, sharing === 'coordinator' ? 1 : undefined)
+    const earlier = lots.find((lot) => alsoIn(set, lot).count > 0 && lot.makers.agents.join() === agents.join())
+
+    // A new set continues where the one before has ended. Otherwise the first agent would get all objects of many small ones.
+    const rotation = earlier?.makers.rotation ?? modulo(-before, agents.length)
+    before += collectionOf(set).count
+    return { agents, rotation, arePresumed: false }
+  })
 }
 
 function withMade(lots: readonly Lot[], made: Lot, overwrites: boolean, outcome: Outcome): Lot[] {
@@ -211,6 +221,6 @@ export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: O
   return {
     ...inventory,
     lots: joined(lots),
-    written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone })),
+    written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone, tally: NO_TALLY })),
   }
 }

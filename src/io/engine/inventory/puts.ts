@@ -7,9 +7,17 @@ import { pathsOf, patternsOf, stateIn } from '../../shared/objects/glob.ts'
 import { largestOf } from '../../shared/objects/sizes.ts'
 import { OPERATIONS, transferOf } from '../../shared/operations.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
-import type { DataSpec, ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import type { DataSpec, ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { placeOf } from '../../shared/uri.ts'
-import { type Crew, distinct, type Inventory, type PutSizes, type Removal, type Written } from './inventory.ts'
+import {
+  type Crew,
+  distinct,
+  type Inventory,
+  NO_TALLY,
+  type PutSizes,
+  type Removal,
+  type Written,
+} from './inventory.ts'
 import { areNear, foldersOfOp, foldersOfSet, onAllWays } from './places.ts'
 
 /** Whether the path of `op` may match what `maker` creates. */
@@ -27,7 +35,7 @@ export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
 }
 
 /** The earlier entries whose new objects or folders an op may find. */
-export function makersFor(op: WorkloadOp, { written }: Inventory, crew: Crew): Written[] {
+export function makersFor(op: WorkloadOp, { written }: Pick<Inventory, 'written'>, crew: Crew): Written[] {
   const anyWay = onAllWays(op, crew)
   return written.filter((one) => mayFind(anyWay, one.op))
 }
@@ -87,19 +95,18 @@ export function mayTear(puts: readonly WorkloadOp[]): boolean {
   return onFiles.some(dependsOnSize) || sizes.some((size) => largestOf(size) > CHUNK_BYTES)
 }
 
-/** The sizes that a verified get must find. A write of a block may lengthen a file. */
-export function putSizesFor(op: WorkloadOp, inventory: Inventory, work: ExecuteWork, crew: Crew): PutSizes {
-  const mayGrow = [...inventory.written.map((one) => one.op), ...work.ops].some((one) => one.op === 'write')
-  if (!work.verify || op.op !== 'get' || mayGrow) return {}
-  return joinedSizes(makersFor(op, inventory, crew).map(({ sizes }) => sizes))
-}
-
-function joinedSizes(all: readonly PutSizes[]): PutSizes {
-  const joined: Record<string, number | null> = {}
-  for (const [sequence, bytes] of all.flatMap((sizes) => Object.entries(sizes))) {
-    joined[sequence] = sequence in joined && joined[sequence] !== bytes ? null : bytes
+export function joinedSizes(all: readonly PutSizes[]): PutSizes {
+  const joined: Record<string, readonly SizeSpec[] | null> = {}
+  for (const [sequence, more] of all.flatMap((sizes) => Object.entries(sizes))) {
+    const { [sequence]: known = [] } = joined
+    joined[sequence] = known && more && distinct([...known, ...more])
   }
   return joined
+}
+
+/** The same for entries that the inventory keeps as one. */
+export function keyOf(op: WorkloadOp): string {
+  return JSON.stringify([op.op, op.uris, op.data, op.prefixShards, op.hasLaneFolders, op.credentials])
 }
 
 /** Steps and rounds repeat an entry, so it is kept once. */
@@ -110,14 +117,13 @@ export function withWritten(
   mayMix: boolean,
   sizes: PutSizes = {},
 ): Inventory {
-  const keyOf = (one: WorkloadOp): string =>
-    JSON.stringify([one.op, one.uris, one.data, one.prefixShards, one.hasLaneFolders])
   const known = inventory.written.find((one) => keyOf(one.op) === keyOf(op))
   const entry: Written = {
     op: known?.op ?? op,
     agents: [...new Set([...(known?.agents ?? []), ...agents])],
     thinnedBy: known?.thinnedBy ?? 'nobody',
     sizes: joinedSizes([known?.sizes ?? {}, sizes]),
+    tally: known?.tally ?? NO_TALLY,
     mayMix: mayMix || known?.mayMix === true,
   }
   const written =

@@ -11,11 +11,11 @@ import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { isRemote, waysTo } from '../../shared/uri.ts'
 import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { dealsOf, dealtTo } from './deals.ts'
-import { type Crew, hasSizesOfSet, type Inventory, type Lot, type PutSizes } from './inventory.ts'
+import { type Crew, distinct, hasSizesOfSet, type Inventory, isGone, type Lot } from './inventory.ts'
 import { needsNames } from './outlook.ts'
 import { performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
-import { distinctForms, listedForms, makersFor, mayBeUsedUp, putForms, putSizesFor } from './puts.ts'
+import { distinctForms, listedForms, makersFor, mayBeUsedUp, putForms } from './puts.ts'
 import { type Rewritten, rewrittenBy } from './rewrites.ts'
 
 /** The listing of an entry's path. */
@@ -27,7 +27,6 @@ export interface PathToList {
   readonly hasEachMade: boolean
   /** Deletes have taken some of them. */
   readonly isThinned: boolean
-  readonly putSizes: PutSizes
 }
 
 /** The listing of prepared objects that may be missing, or whose sizes are needed and unknown. */
@@ -37,6 +36,8 @@ export interface LotToList {
   /** The whole lot, so that entries and stages share the listing, and what this entry may use of it. */
   readonly all: Selection
   readonly numbers: Selection
+  /** The plan has removed at most this many of `all`. Null: any number. */
+  readonly missingMax: number | null
   /** A file is incomplete unless it has the size of its set, or one of these. Null: sizes needn't be checked. */
   readonly otherSizes: readonly SizeSpec[] | null
 }
@@ -104,7 +105,7 @@ class Resolver {
   #sourceOf(op: WorkloadOp, choices: readonly Choice[]): Source {
     if (op.op === 'list' || op.op === 'versions') return { kind: 'folders' }
     if (choices.length === 0) {
-      if (!needsNames(op, this.#work)) return { kind: 'fresh', variant: this.#putsVariant }
+      if (!needsNames(op, this.#work)) return this.#newNames(op)
       return { kind: 'objects', prepared: [], listed: [this.#listedPath(op, false)], isHollow: false }
     }
 
@@ -120,6 +121,12 @@ class Resolver {
     if (mayBeEmpty && hasPuts()) listed.push(this.#listedPath(op, true))
 
     return { kind: 'objects', prepared, listed, isHollow: own.some(({ lot }) => lot.filling !== 'whole') }
+  }
+
+  /** A lane may read its own puts. A put that has failed may have left a part of a file. */
+  #newNames({ size, uris }: WorkloadOp): Source {
+    const knowsSizes = this.#work.verify && size !== null && uris.every(isRemote)
+    return { kind: 'fresh', variant: this.#putsVariant, ...(knowsSizes && { possibleSizes: [size] }) }
   }
 
   /** Lanes divide the objects of other entries by their positions. */
@@ -149,7 +156,16 @@ class Resolver {
     if (op === 'put') return { forms: [data], variant }
     // Blocks get the contents that their file was prepared with, so that any read can be verified.
     if (op === 'write') return { forms: lot.forms.slice(0, 1), variant }
-    return { forms: distinctForms([...lot.forms, ...this.#putsInto(choice).map((put) => put.data)]), variant }
+
+    const puts = this.#putsInto(choice)
+    const sizes = distinct([lot.set.size, ...lot.otherSizes, ...puts.flatMap(({ size }) => size ?? [])])
+    // An earlier run may have done the puts of later stages.
+    const knowsSizes = this.#work.verify && !lot.makers.arePresumed && lot.unfinished.length === 0
+    return {
+      forms: distinctForms([...lot.forms, ...puts.map((put) => put.data)]),
+      variant,
+      ...(knowsSizes && { possibleSizes: sizes }),
+    }
   }
 
   #preparedPart(op: WorkloadOp, choice: Choice): PreparedPart {
@@ -179,10 +195,13 @@ class Resolver {
 
   #listedLot(op: WorkloadOp, choice: Choice): ListedPart {
     const { lot, set, numbers } = choice
-    const mayBeShort = lot.state === 'unsure' && (lot.unfinished.length > 0 || lot.otherSizes.length > 0)
+    const mayBeShort =
+      lot.state === 'unsure' && lot.missingMax === null && (lot.unfinished.length > 0 || lot.otherSizes.length > 0)
     const otherSizes = mayBeShort && op.op !== 'delete' && !op.uris.every(isRemote) ? lot.otherSizes : null
+    const missingMax = lot.state === 'there' ? 0 : isGone(lot) ? null : lot.missingMax
 
-    const listing = this.#toList.push({ op, set: byWayOf(op, set), all: lot.numbers, numbers, otherSizes }) - 1
+    const listing =
+      this.#toList.push({ op, set: byWayOf(op, set), all: lot.numbers, numbers, missingMax, otherSizes }) - 1
     return { ...this.#expectedOf(op, choice), listing, sharers: set.sharers }
   }
 
@@ -197,8 +216,7 @@ class Resolver {
     const hasEachMade = performersAmong(sharersIn(crew, work.sharing, op.sharers), op).every((agent) =>
       makers.has(agent),
     )
-    const putSizes = putSizesFor(op, inventory, work, crew)
-    const listing = this.#toList.push({ op, onlyPuts, hasEachMade, isThinned, putSizes }) - 1
+    const listing = this.#toList.push({ op, onlyPuts, hasEachMade, isThinned }) - 1
 
     const [ofBlocks = op.data] = work.verify ? putForms(op, inventory, crew) : []
     const forms = op.op === 'write' ? [ofBlocks] : listedForms(op, inventory, work, crew)

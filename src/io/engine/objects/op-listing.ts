@@ -12,29 +12,27 @@ import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { commonStart, numbersByPath } from '../../shared/objects/sections.ts'
 import { has, numberAt } from '../../shared/objects/selection.ts'
-import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
+import { isWithin } from '../../shared/objects/sizes.ts'
 import { movesData, OPERATIONS } from '../../shared/operations.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { signedBy } from '../../shared/store-options.ts'
 import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
-import type { HttpStore } from '../../stores/http/store.ts'
 import type { RemoteSettings } from '../../stores/remote.ts'
-import { ObjectRef } from '../../stores/types.ts'
 import { takesAway } from '../inventory/choices.ts'
+import type { Inventory } from '../inventory/inventory.ts'
 import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../inventory/listed-shares.ts'
 import { performersAmong } from '../inventory/places.ts'
 import type { LotToList, PathToList, Resolved, ToList } from '../inventory/resolve.ts'
+import { findSizes } from './find-sizes.ts'
 import { outerFolders, sideOf } from './folder-shares.ts'
+import { ListedPuts, verifiesSizes } from './listed-puts.ts'
 import { type ListAccess, openReader, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
 
-/** Sizes that are asked for at the same time. */
-const SIZES_AT_ONCE = 64
-
-export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'> {
+export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'>, Pick<Inventory, 'written'> {
   /** No agent begins its load before all have listed. */
   readonly startsTogether: boolean
   readonly work: ExecuteWork
@@ -121,7 +119,7 @@ export function queryOf(
     key: listingKey(asked, work),
     profile: profileOf(op, work),
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
-    wantsSizes: wantsSizes(op, work),
+    wantsSizes: wantsSizes(op, work) || (verifiesSizes(op, work) && op.uris.some(isRemote)),
   }
   if ('set' in asked) {
     const collection = collectionOf(asked.set, agentFolder(work.sharing, context.agent))
@@ -182,9 +180,33 @@ export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): 
   for (const wanted of task.job.toList) {
     const all = matchesFor(wanted, lister)
     listed.haveMatches.push(all.listing.count > 0)
-    listed.listings.push(all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister))
+
+    const share = all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister)
+    listed.listings.push(isOwnOp(wanted.op, task.job.context) ? await checked(share, wanted, lister) : share)
   }
   return listed
+}
+
+/** Warns if the listing lacks what the plan has written, and adds what `verify` knows to this agent's share. */
+async function checked(share: Listing, wanted: ToList, lister: Lister): Promise<Listing> {
+  const { work, objects, warnings, startsTogether } = lister
+  const { op } = wanted
+  const all = objects.get(listingKey(wanted, work))
+  if (all === undefined || op.op === 'rmdir' || foldersFor(wanted, work, objects) !== undefined) return share
+
+  // Unless they start together, other agents may be deleting already.
+  const noteMissing = (count: number): void => {
+    if (count > 0 && startsTogether) warnings.push(causeOf('OBJECTS_MISSING', { uri: op.uris.join(', '), count }))
+  }
+  if ('set' in wanted) {
+    if (wanted.missingMax !== null) noteMissing(wanted.all.count - wanted.missingMax - all.found)
+    return share
+  }
+
+  const puts = new ListedPuts(op, all, { ...lister, reader: withProfile(lister.reader, profileOf(op, work)) })
+  noteMissing(puts.countMissing())
+  if (startsTogether) warnings.push(...(await puts.checkBytes()))
+  return work.verify ? puts.withExpected(share) : share
 }
 
 function matchesFor(wanted: ToList, lister: Lister): Matches {
@@ -218,8 +240,7 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
   if (needsSizes) await findSizes(listing, numbers, reader)
 
   const { sizes, ...own } = numbers === null ? listing : partOf(listing, numbers, reader)
-  const share = { ...own, ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}), isDealt }
-  return work.verify && !('set' in wanted) ? withOwnPuts(share, wanted, lister) : share
+  return { ...own, ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}), isDealt }
 }
 
 /** The entry's part of the prepared objects that were found, without files that an agent has only begun. */
@@ -242,10 +263,7 @@ async function shareOfLot(
   await findSizes(listing, own, reader)
   return own.filter((at) => {
     const size = names.sizeOf(at)
-    return (
-      size === collection.sizeOf(preparedAt(at)) ||
-      otherSizes.some((one) => smallestOf(one) <= size && size <= largestOf(one))
-    )
+    return size === collection.sizeOf(preparedAt(at)) || isWithin(otherSizes, size)
   })
 }
 
@@ -315,28 +333,6 @@ function partOf(listing: Listing, numbers: readonly number[], { beat }: Reader):
   return part.finish(listing.bases, false, beat)
 }
 
-/**
- * Adds what `verify` knows about this plan's puts. Their names end with the numbers of the plan, a stage, a lane and a put. An earlier
- * run with the same ID had these names too.
- */
-function withOwnPuts(listing: Listing, { putSizes }: PathToList, { context, reader }: Lister): Listing {
-  if (context.isNewRun !== true) return { ...listing, mayBeForeign: true }
-
-  const { runTag } = putNames(context, context.agent)
-  const own = new RegExp(`${runTag}[0-9a-f]+_${context.plan}_(\\d+)(_r\\d+)?(_\\d+){2}$`)
-  const names = new ListedNames(listing)
-  const sizes = new Float64Array(new SharedArrayBuffer(8 * listing.count))
-
-  let mayBeForeign = false
-  for (let number = 0; number < listing.count; number++) {
-    const [, sequence = ''] = own.exec(names.pathOf(number)) ?? []
-    mayBeForeign ||= sequence === ''
-    sizes[number] = putSizes[sequence] ?? names.sizeOf(number)
-    reader.beat()
-  }
-  return { ...listing, mayBeForeign, ...(Object.keys(putSizes).length > 0 && { sizes: sizes.buffer }) }
-}
-
 /** The folders that a mkdir of this run has made. An isolated agent only uses its own. */
 function madeFolders(op: WorkloadOp, { work, context, reader }: Lister): Matches {
   const { runTag, agentTag } = putNames(context, context.agent)
@@ -357,26 +353,4 @@ function madeFolders(op: WorkloadOp, { work, context, reader }: Lister): Matches
 
   const bases = places.map(({ folder }) => folder)
   return { listing: sample.finish(bases, true, reader.beat), found: sample.found }
-}
-
-/** Fills in the sizes that the listing lacks, so later stages have them too. `numbers` null: of all objects. */
-async function findSizes(listing: ListedObjects['listing'], numbers: number[] | null, reader: Reader): Promise<void> {
-  const sizes = new Float64Array(listing.sizes)
-  const names = new ListedNames(listing)
-  const left = numbers?.values() ?? sizes.keys()
-
-  const askInTurn = async (): Promise<void> => {
-    const ref = new ObjectRef()
-    const place = { dir: '', name: '' }
-    for (const number of left) {
-      if (names.sizeOf(number) >= 0) continue
-      const store = reader.open(listing.bases[names.baseOf(number)] ?? '')
-      // By its name, because a store remembers the sizes of numbered objects, and two listings have the same numbers.
-      names.locate(number, place)
-      ref.name(place.dir, place.name)
-      sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as HttpStore).findSize(ref)
-      reader.beat()
-    }
-  }
-  await Promise.all(Array.from({ length: SIZES_AT_ONCE }, askInTurn))
 }

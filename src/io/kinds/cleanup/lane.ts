@@ -63,8 +63,8 @@ export function describeCleanup(job: Job, work: CleanupWork): LoadEntry[] {
     const share = sections[index]?.[0]?.shares[0]
     if (share === undefined || collection.bases.some(isRemote)) return []
 
-    const { there, unsure, copies } = job.leftovers[index] as Leftovers
-    const numbers = intersection({ ...share, table: null }, [there, unsure, copies ?? NO_NUMBERS].reduce(union))
+    const { there, unsure } = job.leftovers[index] as Leftovers
+    const numbers = intersection({ ...share, table: null }, union(there, unsure))
     const naming = { kind: 'numbered', collection, index, isSized: false } as const
     return numbers.count === 0 ? [] : newPart(naming, [collection.data], allBelow(numbers.count), { numbers })
   })
@@ -112,7 +112,6 @@ export class CleanupLane implements Script {
   readonly #left: string[] = []
   #leftCount = 0
   #skipped = 0
-  #isCounting = true
   /** Time spent removing folders, ms. */
   #foldersMs = 0
   readonly resumeAt = 0
@@ -152,7 +151,7 @@ export class CleanupLane implements Script {
   *#plan(): Generator<Next> {
     yield* this.#removePrepared()
     yield* this.#removeTrees()
-    yield* this.#removeIfListed('unsure')
+    yield* this.#removeUnsure()
 
     const { job, seat } = this.#lane
     for (const { puts, ranges } of this.#deletes.places) {
@@ -162,14 +161,6 @@ export class CleanupLane implements Script {
       }
       if (this.#deletes.places.length > 1) yield* this.#meetOthers(puts.folder + puts.prefix)
     }
-    if (job.leftovers.some(({ copies }) => copies !== null)) yield* this.#removeCopies()
-  }
-
-  /** If the agents have one storage after all, another agent deletes and counts the same objects. */
-  *#removeCopies(): Generator<Next> {
-    while (!this.#isAlone) yield 'later'
-    this.#isCounting = false
-    yield* this.#removeIfListed('copies')
   }
 
   /** Deletes the object that `#op` points to, at once or with others. */
@@ -220,9 +211,8 @@ export class CleanupLane implements Script {
     const store = from?.stores[from.collection.baseOf(number)]
     if (from === undefined || store === undefined) return
 
-    const { there, unsure, copies } = this.#lane.job.leftovers[collection] as Leftovers
-    const isUnsure = has(unsure, number) || (copies !== null && has(copies, number))
-    if (has(there, number) || (isUnsure && !isRemote(store.base))) {
+    const { there, unsure } = this.#lane.job.leftovers[collection] as Leftovers
+    if (has(there, number) || (has(unsure, number) && !isRemote(store.base))) {
       this.#op.ref.point(from.collection, from.index, number)
       this.#op.store = store
       yield* this.#remove()
@@ -233,17 +223,17 @@ export class CleanupLane implements Script {
   }
 
   /** Threads take different sections. */
-  *#removeIfListed(which: 'unsure' | 'copies'): Generator<Next> {
+  *#removeUnsure(): Generator<Next> {
     const { job, seat } = this.#lane
     for (const from of this.#stores) {
-      const unsure = job.leftovers[from.index]?.[which] ?? NO_NUMBERS
+      const unsure = job.leftovers[from.index]?.unsure ?? NO_NUMBERS
       const sections = unsure.count === 0 ? [] : (this.#deletes.sections[from.index] ?? [])
       const own = sections.filter((_, at) => at % job.threads === seat.index % job.threads)
 
       for (const section of this.#fromOwnStart(own)) {
         for (const [at, store] of from.stores.entries()) {
           const list = () => unsureObjects(this.#lane, from, at, section, unsure)
-          if (isRemote(store.base)) yield* this.#removeListed(store, [which, from.index, at, section.start], list)
+          if (isRemote(store.base)) yield* this.#removeListed(store, [from.index, at, section.start], list)
         }
       }
     }
@@ -373,11 +363,6 @@ export class CleanupLane implements Script {
   #endOne(op: Operation): void {
     const { recorder } = this.#lane
     const { begunAt, endedAt, error } = op
-    if (!this.#isCounting && error === undefined) {
-      beat(this.#lane)
-      return
-    }
-
     logOperation(this.#lane, op, 'delete', begunAt, false)
     if (error === undefined) {
       recorder.success(DELETE, 0, (endedAt - begunAt) * 1e6)
@@ -390,7 +375,7 @@ export class CleanupLane implements Script {
 
   #mayBeMissing({ ref: { collection, collectionIndex, number } }: Operation): boolean {
     const known = collection === null ? undefined : this.#lane.job.leftovers[collectionIndex]
-    return known !== undefined && (known.copies !== null || has(known.unsure, number))
+    return known !== undefined && has(known.unsure, number)
   }
 
   #report(name: 'delete' | 'list', op: Operation): void {

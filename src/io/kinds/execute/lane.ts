@@ -1,6 +1,8 @@
 /** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
 
+import { wrongSize } from '../../lanes/compare-contents.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import { countPuts } from '../../lanes/counters/put-totals.ts'
 import {
   beat,
   endLane,
@@ -277,6 +279,7 @@ export class ExecuteLane implements Script {
     if (op.step === 'close') return this.#endClose(op, action)
     if (op.attempt > 1 && !op.isCalledOff) recorder.add(HEAD.REPEATED, 1)
     const from = this.#pace === null ? begunAt : op.startAt
+    op.error ??= wrongSize(op)
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
     if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
@@ -316,6 +319,7 @@ export class ExecuteLane implements Script {
         this.#delayMeasuring(op)
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
+      if (op.step === 'put') countPuts(this.#lane.job, action, 1, bytes)
     }
     this.#replay?.noteEnd(op)
     logOperation(this.#lane, op, action.name, from, isWarm)

@@ -29,7 +29,7 @@ class Action implements LaneAction {
   readonly gate: Gate | null
   readonly refills: boolean
   readonly #spec: WorkloadOp
-  readonly #position: number
+  readonly position: number
   readonly #picker: Picker
   readonly #choose: Choose
   readonly #lane: LaneContext
@@ -50,7 +50,7 @@ class Action implements LaneAction {
     this.gate = entry.limit > 0 ? new Gate(lane.cursors, work.ops.length + position, entry.limit) : null
     this.refills = picker.refills(position)
     this.#spec = spec
-    this.#position = position
+    this.position = position
     this.#picker = picker
     const chooser: Chooser = { refills: this.refills, next: (ref) => picker.next(position, ref) }
     this.#choose = specialChoice(spec, chooser, lane, picker.laneNumber(position)) ?? (({ ref }) => chooser.next(ref))
@@ -65,7 +65,7 @@ class Action implements LaneAction {
     const { random } = this.#lane
     const { size, batch } = this.#spec
     op.store = this.#balance === null ? store : this.#balance.choose(store)
-    this.#picker.complete(this.#position, op)
+    this.#picker.complete(this.position, op)
     op.action = this
     if (batch !== undefined) op.step = 'bulk'
     if (size !== null)

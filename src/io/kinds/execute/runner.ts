@@ -27,6 +27,7 @@ import { skewFault } from '../../engine/objects/skew-fault.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import { newPutTotals } from '../../lanes/counters/put-totals.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
@@ -50,7 +51,7 @@ import { claimsOfWorkload } from './effects.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
-import { checkSupply, withTaken } from './supply.ts'
+import { checkSupply, withCounts } from './supply.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
 const START_AHEAD_MS = 50
@@ -188,7 +189,9 @@ class Workload {
     const work = this.#work
     const startsTogether =
       context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
-    const job = { toList, putShards, startsTogether, work, context, containment, remote }
+    // Only the reports say how much the other agents have put.
+    const { written } = await runtime.inventory.before(context)
+    const job = { toList, putShards, startsTogether, written, work, context, containment, remote }
     const listed = await runtime.listings.list(job, options)
     options.onAllListed?.()
     warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
@@ -269,6 +272,7 @@ class Workload {
     const launched = await stage.launch(work, (lanes) => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
+      putTotals: newPutTotals(work.ops.length),
       sources,
       readsMixedFiles: this.#resolved?.readsMixedFiles === true,
       listings,
@@ -338,7 +342,7 @@ class Workload {
     } else if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     if (lost?.aborted === true) result = failResult({ ...result, status: 'ok' }, lost.reason)
     result = withAccelerators(this.#measure(result), work, job)
-    if (this.#resolved !== null) result = withTaken(result, work, job)
+    if (this.#resolved !== null) result = withCounts(result, work, job)
     if (work.replay != null) {
       // A trace only uses names of its own.
       const puts = this.#script === null && work.ops.some(({ op }) => op === 'put')

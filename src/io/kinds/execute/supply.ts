@@ -1,8 +1,9 @@
-/** Whether the entries of a workload have objects, and how many its deletes have taken. Pure. */
+/** Whether the entries of a workload have objects, and how many they have made and taken. Pure. */
 
 import { isFed } from '../../engine/inventory/puts.ts'
 import type { Resolved } from '../../engine/inventory/resolve.ts'
 import type { Listed } from '../../engine/objects/op-listing.ts'
+import { putTotalOf } from '../../lanes/counters/put-totals.ts'
 import type { Job, Source } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -41,12 +42,17 @@ function noObjects(op: WorkloadOp, causes: readonly AgentCause[]): IoError {
   return new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
 }
 
-/** Adds what the other agents need to know which objects are gone. */
-export function withTaken(
-  result: StageResult,
-  work: ExecuteWork,
-  job: Pick<Job, 'cursors' | 'sources' | 'listings'>,
-): StageResult {
+type Counted = Pick<Job, 'cursors' | 'putTotals' | 'sources' | 'listings'>
+
+/** Adds what the other agents need to know which objects are new, and which are gone. */
+export function withCounts(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
+  const told = withTaken(result, work, job)
+  if (!work.ops.some(({ op }) => op === 'put')) return told
+
+  return { ...told, forInventory: { ...told.forInventory, puts: work.ops.map((_, at) => putTotalOf(job, at)) } }
+}
+
+function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
   if (!work.ops.some(({ op }) => op === 'delete')) return result
 
   const cursors = new Int32Array(job.cursors)
@@ -62,7 +68,7 @@ export function withTaken(
   const taken = entries.map((entry) => entry.taken)
   const hasDeletedAllTaken =
     entries.every(({ tookPuts }) => !tookPuts) && result.objects.deleted === taken.reduce((sum, count) => sum + count)
-  return { ...result, taken, forInventory: { hasDeletedAllTaken } }
+  return { ...result, taken, forInventory: { hasDeletedAllTaken, deleted: result.objects.deleted } }
 }
 
 function objectsIn(source: Source | undefined, listings: Job['listings']): number {

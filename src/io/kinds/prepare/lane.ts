@@ -59,7 +59,7 @@ const PUT = OPS.indexOf('put')
 /** The shares that lanes take whole objects from, and those whose files all lanes write together. */
 function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: Share[]; large: Share[] } {
   const collections = collectionsIn(work, job.context)
-  const shares = creationShares(work.sharing, collections, job.context)
+  const shares = creationShares(work.sharing, collections, job.context, job.rotations)
   const isSplit = (share: Share, index: number): boolean => {
     const collection = collections[index]
     const writesFiles = job.remote === null && (work.forceOverwrite || !work.skipVerification)

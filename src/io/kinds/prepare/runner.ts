@@ -2,7 +2,7 @@
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { amending } from '../../engine/editor.ts'
-import { mustOverwrite } from '../../engine/inventory/preparing.ts'
+import { makersIn, mustOverwrite } from '../../engine/inventory/preparing.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { Runner } from '../../engine/runtime.ts'
@@ -41,9 +41,10 @@ export const prepare: Runner<PrepareWork> = {
     return stage.arm(async () => {
       await stage.connect(work, { createsBuckets: true })
       const variant = work.forceOverwrite ? runtime.inventory.variantFor(context) : 0
-      const count = objectsIn(creationShares(work.sharing, collectionsIn(work, context), context))
+      const rotations = makersIn(inventory, work, context).map(({ rotation }) => rotation)
+      const count = objectsIn(creationShares(work.sharing, collectionsIn(work, context), context, rotations))
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
-      const launched = await stage.launch(work, () => ({ variant, cursors }))
+      const launched = await stage.launch(work, () => ({ variant, cursors, rotations }))
       return async (options) => {
         const inner = amending(options, (soFar) => judged(work, soFar))
         const watched = await stage.watch(launched, inner, { done: () => objectsDone(launched.boards, count) })

@@ -18,13 +18,29 @@ interface Range {
   end: number
 }
 
+/** What one op does to one set. `isNamed`: by the number of a name in the log. */
+interface Found extends Pick<LoggedChange, 'op'> {
+  readonly ranges: Range[]
+  isNamed?: Uint8Array
+  objects: number
+  min: number
+  max: number
+}
+
+const nothingFound = (op: Found['op']): Found => ({ op, ranges: [], objects: 0, min: Number.MAX_SAFE_INTEGER, max: 0 })
+
 export async function loggedChanges(log: ReplayLog, work: ExecuteWork): Promise<LoggedChange[]> {
-  const sets = setsIn(work).map((set) => ({ numberOf: numbersIn(set), put: [] as Range[], delete: [] as Range[] }))
+  const sets = setsIn(work).map((set) => ({
+    numberOf: numbersIn(set),
+    put: nothingFound('put'),
+    delete: nothingFound('delete'),
+  }))
   if (sets.length === 0) return []
 
   const names = new ListedNames(log.names)
   const bases = log.names.bases.map(placeOf)
   const ops = new Uint8Array(log.ops)
+  const sizes = new Float64Array(log.bytes)
   await inTurns(new Uint32Array(log.nameOf), (name, at) => {
     const op = OPS[ops[at] ?? 0]
     if (op !== 'put' && op !== 'delete') return
@@ -32,12 +48,21 @@ export async function loggedChanges(log: ReplayLog, work: ExecuteWork): Promise<
     const place = bases[names.baseOf(name)] + names.pathOf(name)
     for (const set of sets) {
       const number = set.numberOf(place)
-      if (number !== null) include(set[op], number)
+      if (number === null) continue
+
+      const found = set[op]
+      include(found.ranges, number)
+      found.min = Math.min(found.min, sizes[at] ?? 0)
+      found.max = Math.max(found.max, sizes[at] ?? 0)
+
+      found.isNamed ??= new Uint8Array(log.names.count)
+      if (found.isNamed[name] === 0) found.objects++
+      found.isNamed[name] = 1
     }
   })
 
-  return sets.flatMap((ranges, set) =>
-    (['put', 'delete'] as const).flatMap((op) => ranges[op].map((range) => ({ op, set, ...range }))),
+  return sets.flatMap((all, set) =>
+    [all.put, all.delete].filter(({ objects }) => objects > 0).map(({ isNamed: _, ...found }) => ({ ...found, set })),
   )
 }
 

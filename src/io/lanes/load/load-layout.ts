@@ -7,7 +7,8 @@ export const LAYOUT = {
   Base: words('path uri prefix flags endpoint'),
   Part: [
     ...words('naming bases base_count suffix digits padding per_folder width depth top_level folder_count dirs'),
-    ...words('maker has_lane_folders text offsets base_of size sizes forms form_count flags variant origin key'),
+    ...words('maker has_lane_folders text offsets base_of size sizes size_ranges size_range_count'),
+    ...words('forms form_count flags variant origin key'),
     ...words('turns first step count low end run foreign shuffle all blocks starts'),
     ...words('number_first number_step pages page_before page_stored page_words'),
   ],

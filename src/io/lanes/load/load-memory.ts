@@ -3,7 +3,7 @@
 import { formOf } from '../../shared/contents/content.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { flatLayout, renameTag, stageTag } from '../../shared/objects/collections.ts'
-import { drawSize } from '../../shared/objects/sizes.ts'
+import { drawSize, largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import type { Skew } from '../../shared/objects/skew.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { Random } from '../../shared/random.ts'
@@ -186,6 +186,7 @@ export class LoadMemory {
     const forms = part.forms.slice(0, FORMS_MAX).map(formOf)
     const bases = basesOf(naming).map((uri, at) => this.#base(uri, prefixOf(naming, at, this.#job)))
     const region = regionOf(naming)
+    const { possibleSizes = [] } = part
     const isExact = part.variant !== UNKNOWN_VARIANT
     return {
       naming: NAMINGS.indexOf(naming.kind),
@@ -193,6 +194,8 @@ export class LoadMemory {
       base_count: bases.length,
       size: -1,
       ...this.#names(naming),
+      size_ranges: writer.integers(possibleSizes.flatMap((size) => [smallestOf(size), largestOf(size)])),
+      size_range_count: possibleSizes.length,
       forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** 16)),
       form_count: forms.length,
       flags: (part.isHollow ? FLAG.HOLLOW : 0) | (region === null ? 0 : FLAG.DEVICE) | (isExact ? FLAG.EXACT : 0),

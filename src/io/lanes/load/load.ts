@@ -15,7 +15,7 @@ import type { Pattern } from '../../shared/objects/glob.ts'
 import type { Selection } from '../../shared/objects/selection.ts'
 import type { Partition, Share } from '../../shared/objects/shares.ts'
 import type { Skew } from '../../shared/objects/skew.ts'
-import type { DataSpec, WorkloadOp } from '../../shared/types.ts'
+import type { DataSpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
 import type { Listing } from '../jobs.ts'
 
@@ -41,6 +41,8 @@ export interface LoadPart extends Partition {
   readonly forms: readonly DataSpec[]
   /** The variant that reads must find. */
   readonly variant: number
+  /** See `Expected`. */
+  readonly possibleSizes?: readonly SizeSpec[] | undefined
   /** Puts give the files their size without writing them. */
   readonly isHollow: boolean
   readonly turns: number

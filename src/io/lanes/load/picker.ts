@@ -223,6 +223,7 @@ export class Picker {
     op.region = regionOf(this.#part?.naming)
     op.verifies = entry.verifies
     op.forms = this.#part?.forms ?? []
+    op.possibleSizes = entry.verifies && entry.block === 0 ? this.#part?.possibleSizes : undefined
     op.data = op.forms[0] ?? null
     op.variant = entry.verifies ? (this.#part?.variant ?? UNKNOWN_VARIANT) : variantAt(own.rewrites, own.written++)
     op.keeps = entry.keeps

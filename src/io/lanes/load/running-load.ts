@@ -8,6 +8,7 @@ import type { Native } from '../../system/native.ts'
 import type { RowQueue } from '../../system/queue.ts'
 import { FLAG, MARK_TIME, ROW, ROW_WORD, UPPER_HALF } from '../../system/rows.ts'
 import { HEAD } from '../counters/board.ts'
+import { countPuts } from '../counters/put-totals.ts'
 import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
 import type { LoadMemory } from './load-memory.ts'
@@ -46,7 +47,7 @@ export class RunningLoad {
   }
 
   /** Adds the successes of a lane since the last call to its board. */
-  collectSums({ seat, recorder, endpoints }: LaneContext): void {
+  collectSums({ job, seat, recorder, endpoints }: LaneContext): void {
     const news = this.#news
     const length = this.#library.sums(seat.index, news)
     for (let at = 0; at < length; at += SUMS) {
@@ -57,6 +58,7 @@ export class RunningLoad {
       recorder.addCounted(entry.row, bucket, counted)
       if (entry.step === 'delete') recorder.add(HEAD.DELETED, counted.count)
       if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
+      if (entry.step === 'put') countPuts(job, entry, counted.count, counted.bytes)
       if (bucket === null) continue
       if (entry.verifies) recorder.verified(counted.count, counted.bytes)
       endpoints?.addCounted(endpoint, counted)

@@ -61,6 +61,7 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       row: rows.findIndex((row) => row.op === op && row.name === spec.name),
       step: spec.op === 'read' ? 'get' : (OPS[op] ?? spec.op),
       spec,
+      position,
       block,
       isEpoch: work.isEpoch === true,
       limit: spec.concurrency !== null && spec.concurrency < lanesFor(position) ? spec.concurrency : 0,
@@ -135,7 +136,10 @@ class Describer {
   describe(source: Source): Choice {
     const { op, skew } = this.#spec
     if (source.kind === 'folders') return { order: 'fresh', parts: [this.#freshPart()] }
-    if (source.kind === 'fresh') return { order: 'fresh', parts: [{ ...this.#freshPart(), variant: source.variant }] }
+    if (source.kind === 'fresh') {
+      const { variant, possibleSizes } = source
+      return { order: 'fresh', parts: [{ ...this.#freshPart(), variant, possibleSizes }] }
+    }
 
     // The inventory counts on a delete taking its prepared objects first.
     const groups = [
@@ -164,7 +168,7 @@ class Describer {
     return { ...part, naming, seat: this.#seatAmong(set.sharers), count: part.numbers.count }
   }
 
-  #listedGroup({ listing: index, sharers, forms, variant }: ListedPart): Group {
+  #listedGroup({ listing: index, sharers, forms, variant, possibleSizes }: ListedPart): Group {
     const listing = this.#job.listings[index]
     if (listing === undefined) throw new RangeError(`Listing ${index} is missing`)
 
@@ -172,6 +176,7 @@ class Describer {
       naming: { kind: 'listed', listing, index },
       forms,
       variant: listing.mayBeForeign === true ? UNKNOWN_VARIANT : variant,
+      possibleSizes: listing.possibleSizes ?? possibleSizes,
       seat: listing.isDealt === true ? ALONE : this.#seatAmong(sharers),
       count: listing.count,
       rotation: 0,
@@ -195,8 +200,12 @@ class Describer {
     return { ...seat, weights: present.map((agent) => accelerators.get(agent) ?? usual) }
   }
 
-  #partOf({ naming, forms, variant, numbers }: Group, share: Share, more: Partial<LoadPart> = {}): LoadPart {
-    return newPart(naming, forms, share, { numbers, variant, ...more })
+  #partOf(
+    { naming, forms, variant, possibleSizes, numbers }: Group,
+    share: Share,
+    more: Partial<LoadPart> = {},
+  ): LoadPart {
+    return newPart(naming, forms, share, { numbers, variant, possibleSizes, ...more })
   }
 
   /** What the agent of the group's seat has created in the prepare. */

@@ -32,12 +32,20 @@ export function seatAmong(sharers: readonly string[] | undefined, context: Membe
 
 type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
 
-/** The objects of each collection that this agent creates. Together, the agents that share a collection create each object once. */
-export function creationShares(sharing: SharingMode, collections: readonly Shared[], context: Members): Share[] {
-  if (sharing !== 'coordinator') return deletionShares(sharing, collections, context)
-  return collections.map(({ count, sharers }) => {
-    const isFirst = seatAmong(sharers, context).agentIndex === 0
-    return { first: 0, step: 1, count: isFirst ? count : 0 }
+/**
+ * The objects of each collection that this agent creates. Together, the agents that share a collection create each object once.
+ * `rotations`: for each collection, a number that the first agent creates. Default: 0.
+ */
+export function creationShares(
+  sharing: SharingMode,
+  collections: readonly Shared[],
+  context: Members,
+  rotations: readonly number[] = [],
+): Share[] {
+  return collections.map(({ count, sharers }, at) => {
+    const seat = seatAmong(sharers, context)
+    if (sharing === 'concurrent') return shareOf(seat, rotations[at] ?? 0, 0, count)
+    return { first: 0, step: 1, count: sharing === 'isolated' || seat.agentIndex === 0 ? count : 0 }
   })
 }
 

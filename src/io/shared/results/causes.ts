@@ -61,6 +61,17 @@ export const IO_CAUSES = {
     text: '{op} ran out of objects before the stage ended',
     advice: 'Prepare more, or reduce the weight, warm-up or duration of the deletes in this and earlier stages',
   },
+  OBJECTS_MISSING: {
+    ...missing,
+    merge: { worstBy: 'count' },
+    text: 'The listing of {uri} lacks at least {count} of the objects that this plan has written and not deleted',
+    advice: 'Unless another program has removed them, the storage has lost them, or lists them late',
+  },
+  SIZES_DIFFER: {
+    ...missing,
+    text: 'The objects that {agent} has put into {uri} have {found} bytes in all, but {written} were written',
+    advice: 'Unless another program has changed them, the storage has. An integrity stage names such objects',
+  },
   ENTRY_WITHOUT_AGENTS: {
     ...missing,
     text: 'Nobody performed {entry}: none of its agents ({named}) takes part in this stage',

@@ -134,8 +134,23 @@ const diagnostic = z.object({
   values: z.record(text(64), z.unknown()).transform(knownValues).pipe(values),
 })
 
-/** Prepared objects that a log may put or delete: the numbers from `first` to before `end`. `set`: a position in `setsIn`. */
-const loggedChange = z.object({ op: z.enum(['put', 'delete']), set: count, first: count, end: count })
+/** The prepared objects of one set that a log may put or delete. */
+const loggedChange = z.object({
+  op: z.enum(['put', 'delete']),
+  /** A position in `setsIn`. */
+  set: count,
+  /** The numbers from `first` to before `end`. They may take in objects that the log doesn't name. */
+  ranges: z.array(z.object({ first: count, end: count })),
+  /** How many the log names. */
+  objects: count,
+  /** The sizes of its puts. */
+  min: amount,
+  max: amount,
+})
+
+const putTotal = z.object({ count, bytes: amount })
+
+export interface PutTotal extends Data<typeof putTotal> {}
 
 export interface LoggedChange extends Data<typeof loggedChange> {}
 
@@ -145,6 +160,12 @@ const forInventory = z.object({
   hasDeletedAllTaken: z.boolean().exactOptional(),
   /** It has read the lock files that the first agent has written. */
   seesLocks: z.boolean().exactOptional(),
+  /** The agents whose markers it has found. */
+  sees: z.array(text(1000)).exactOptional(),
+  /** For each entry of a workload with puts. */
+  puts: z.array(putTotal).max(STATS_MAX).exactOptional(),
+  /** By all entries of a workload with deletes. */
+  deleted: count.exactOptional(),
   /** Of a replay. `puts`: it may rewrite any object, through another mount. */
   log: z.object({ puts: z.boolean(), changes: z.array(loggedChange) }).exactOptional(),
 })
