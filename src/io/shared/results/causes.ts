@@ -70,7 +70,7 @@ export const IO_CAUSES = {
   SIZES_DIFFER: {
     ...missing,
     text: 'The objects that {agent} has put into {uri} have {found} bytes in all, but {written} were written',
-    advice: 'Unless another program has changed them, the storage has. An integrity stage names such objects',
+    advice: 'Unless another program has changed them, the storage has truncated or lengthened some',
   },
   ENTRY_WITHOUT_AGENTS: {
     ...missing,
