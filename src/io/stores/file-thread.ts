@@ -136,7 +136,7 @@ export function inFolder<T>(folders: Folders, folder: string, action: (held: Hel
 
 /** Follows no link, and doesn't wait for the other end of a pipe. */
 export function openFile(file: string, flags: number): number {
-  return openSync(file, flags | constants.O_NOFOLLOW | constants.O_NONBLOCK, 0o644)
+  return openSync(file, flags | constants.O_NOFOLLOW | constants.O_NONBLOCK, 0o666)
 }
 
 export function withFile<T>(file: string, flags: number, action: (fd: number) => T): T {
