@@ -59,7 +59,9 @@ host_bashrc() { # a line for ann's .bashrc, as in "bashrc=ulimit -u 100"
   echo "$2" | add "$1" /home/ann/.bashrc
 }
 host_shell() { # ann's login shell, as in shell=tcsh
-  on "$1" sed -i "/^ann:/s|/bin/bash|$(command -v "$2")|" /etc/passwd
+  local shell
+  shell=$(PATH=$SYSTEM_PATH command -v "$2") || { echo "site.sh: install $2" >&2; return 1; }
+  on "$1" sed -i "/^ann:/s|/bin/bash|$shell|" /etc/passwd
 }
 host_uid() { # ann's user and group have the number VALUE
   on "$1" sh -ec "sed -i '/^ann:/s/41000/$2/g' /etc/passwd /etc/group; chown -R ann: /home/ann"

@@ -30,6 +30,7 @@ is_listening() { grep -qs ":$(printf %04X "$1") [0:]* 0A " /proc/net/tcp /proc/n
 const SCRIPT = `
 ${IS_LISTENING}
 port=$1; shift
+read -r line; echo "input $line"
 echo "system $(uname -s) $(uname -m)"
 echo "libc $(getconf GNU_LIBC_VERSION || ldd --version 2>&1 | head -n 1)"
 echo "uid $(grep ^Uid: /proc/self/status | cut -f 3)"
@@ -43,6 +44,9 @@ for folder; do [ -e "$folder" ] && echo "folder $folder"; done
 exit 0
 `
 
+/** The program and the key will come the same way. It is a comment, in case another shell reads it. */
+const INPUT = '# paceline'
+
 const PLATFORMS: Readonly<Record<string, string>> = {
   'Linux x86_64': 'linux-x64',
   'Linux amd64': 'linux-x64',
@@ -54,8 +58,13 @@ const PLATFORMS: Readonly<Record<string, string>> = {
 export type Answers = (name: string) => string[]
 
 /** Runs a script that prints at least one `name value` line. Throws a PacelineError `HOST_UNUSABLE` if it doesn't. */
-export async function askHost(host: Host, script: string, args: readonly string[]): Promise<Answers> {
-  const output = await host.run(script, args)
+export async function askHost(
+  host: Host,
+  script: string,
+  args: readonly string[],
+  input: readonly Buffer[] = [],
+): Promise<Answers> {
+  const output = await host.run(script, args, input)
   if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
 
   const what =
@@ -70,7 +79,11 @@ function answersIn(text: string): Answers {
 
 /** Throws a PacelineError `HOST_UNUSABLE` if the host can't run Paceline's scripts. */
 export async function surveyHost(host: Host, port: number, folders: readonly string[]): Promise<HostFacts> {
-  const all = await askHost(host, SCRIPT, [String(port), ...folders])
+  const all = await askHost(host, SCRIPT, [String(port), ...folders], [Buffer.from(`${INPUT}\n`)])
+  if (all('input')[0] !== INPUT) {
+    const text = `${host.target}: its login shell takes the input of commands; let files such as ~/.bashrc read only from a terminal`
+    throw new PacelineError('HOST_UNUSABLE', text)
+  }
   if (all('lacks').length > 0) {
     const text = `${host.target}: its shell doesn't find ${all('lacks').join(', ')}; install what is missing, or correct PATH there`
     throw new PacelineError('HOST_UNUSABLE', text)

@@ -20,6 +20,7 @@ export const BRIDGE = `
 ${HOMES}
 port=$1 libraries=$LD_LIBRARY_PATH
 bridge() {
+  is_own "$1" || return
   for start in "$1"/*/start.cjs; do
     unpacked=\${start%/*}
     export LD_LIBRARY_PATH="$unpacked/missing\${libraries:+:$libraries}"

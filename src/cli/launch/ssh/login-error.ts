@@ -10,15 +10,25 @@ interface Cause {
   readonly line: RegExp
   readonly outcome: Outcome
   readonly cure: string
+  /** PAM says why, and sshd then hangs up. So that is no sign of a failed jump host. */
+  readonly endsWithClose?: boolean
 }
 
 const KEEP_OPEN = 'log in once with ControlMaster, ControlPath and ControlPersist in ~/.ssh/config'
 const HUNG_UP = /exchange_identification|banner exchange: .*(reset|broken pipe)/i
+const WANTS_PASSWORD = /Permission denied \(.*(password|keyboard-interactive)/
+const NOT_CONNECTED = /^ssh: (connect to host|Could not resolve)/m
 
-/** The first match counts: after any failure of a jump host, ssh also says that the server hung up. */
+const DROPPED: Cause = {
+  line: HUNG_UP,
+  outcome: 'dropped',
+  cure: 'the server or its jump host drops logins: try again later, or check MaxStartups in its sshd_config',
+}
+
+/** The first match counts: after any failure of a jump host, ssh also says that the server hung up. A site's banner must match none. */
 const CAUSES: readonly Cause[] = [
   {
-    line: /Permission denied \(.*(password|keyboard-interactive)/,
+    line: WANTS_PASSWORD,
     outcome: 'refused',
     cure: `add your key there ("ssh-copy-id HOST") or, if it needs a password or a second factor, ${KEEP_OPEN}`,
   },
@@ -39,16 +49,24 @@ const CAUSES: readonly Cause[] = [
   },
   { line: /Could not resolve|open failed: .*name/i, outcome: 'failed', cure: 'check the name' },
   {
-    line: /timed out|no route|is unreachable/i,
+    line: /(Connection|Operation|port \d+) timed out|No route to host|Network is unreachable/,
     outcome: 'failed',
     cure: 'check that the host is up, and the firewall',
   },
   { line: /Connection refused/, outcome: 'failed', cure: 'start an SSH server there, or check the port' },
   { line: /open failed: /, outcome: 'failed', cure: 'check that the jump host may forward to this host' },
+  DROPPED,
   {
-    line: HUNG_UP,
-    outcome: 'dropped',
-    cure: 'the server or its jump host drops logins: try again later, or check MaxStartups in its sshd_config',
+    line: /Access denied|account has expired/,
+    outcome: 'refused',
+    cure: 'ask for access to this host, or get a job on it',
+    endsWithClose: true,
+  },
+  {
+    line: /System is (booting up|going down)/,
+    outcome: 'failed',
+    cure: 'wait until the host is up',
+    endsWithClose: true,
   },
 ]
 
@@ -59,6 +77,8 @@ export class LoginError extends PacelineError {
   readonly outcome: Outcome
   /** The connection ended before the host itself answered, so all hosts behind its gateway would fail alike. */
   readonly isAtGateway: boolean
+  readonly isGatewayDown: boolean
+  readonly wantsPassword: boolean
   readonly said: string
 
   /** `said`: what ssh has printed to standard error. */
@@ -66,7 +86,7 @@ export class LoginError extends PacelineError {
     const lines = said.split(/\s*\n/).filter((line) => line !== '' && !line.startsWith('Warning: Permanently added'))
     const known = CAUSES.find(({ line }) => line.test(said))
     const isClosed = CLOSED.test(lines.at(-1) ?? '')
-    const cause = known ?? (isClosed ? CAUSES.at(-1) : undefined)
+    const cause = known ?? (isClosed ? DROPPED : undefined)
     const what = lines.findLast((line) => cause?.line.test(line)) ?? lines.at(-1) ?? 'ssh ended without a message'
     const cure = cause?.cure ?? `check what "ssh ${target} true" prints`
 
@@ -75,7 +95,9 @@ export class LoginError extends PacelineError {
       `${target}: ${what.replace(/\.$/, '')}; ${cure}`,
     )
     this.outcome = cause?.outcome ?? 'failed'
-    this.isAtGateway = gateway !== null && (isClosed || HUNG_UP.test(said))
+    this.isAtGateway = gateway !== null && (HUNG_UP.test(said) || (isClosed && cause?.endsWithClose !== true))
+    this.isGatewayDown = gateway !== null && NOT_CONNECTED.test(said)
+    this.wantsPassword = WANTS_PASSWORD.test(said)
     this.said = said
   }
 }

@@ -8,20 +8,33 @@ import { type Route, usesAskpass } from './route.ts'
 const THROUGH_GATEWAY = 8
 /** Hosts without a gateway still share this machine, and often a directory server. */
 const DIRECT = 64
+/** After a drop, four logins must end before one more may be under way. */
+const WIDER_BY = 1 / 4
 /** Before each further try. Each pause is up to half longer, so that the tries of many hosts spread. */
 const PAUSES_MS = [200, 400, 800, 1600, 3000, 4000]
 
 /** The logins through one gateway, or all direct ones. */
 class Queue {
-  /** How many may be under way. */
-  width: number
   /** It holds for all hosts of the queue. */
   refusal: LoginError | null = null
+  /** The last time that the gateway couldn't be reached. */
+  outage: LoginError | null = null
+  readonly #widthMax: number
+  /** How many may be under way. */
+  #width: number
+  #hasDropped = false
   #underWay = 0
   readonly #waiting: (() => void)[] = []
 
-  constructor(width: number) {
-    this.width = width
+  constructor(gateway: string | null) {
+    this.#widthMax = gateway === null ? DIRECT : THROUGH_GATEWAY
+    // The first login goes alone if all would offer the same key to one server, or the same password.
+    this.#width = gateway !== null || usesAskpass() ? 1 : this.#widthMax
+  }
+
+  slowDown(): void {
+    this.#hasDropped = true
+    this.#width = Math.max(1, this.#width / 2)
   }
 
   async enter(): Promise<void> {
@@ -33,11 +46,12 @@ class Queue {
 
   leave(): void {
     this.#underWay -= 1
+    this.#width = this.#hasDropped ? Math.min(this.#widthMax, this.#width + WIDER_BY) : this.#widthMax
     this.#admit()
   }
 
   #admit(): void {
-    while (this.#underWay < this.width && this.#waiting.length > 0) {
+    while (this.#underWay < Math.floor(this.#width) && this.#waiting.length > 0) {
       this.#underWay += 1
       this.#waiting.shift()?.()
     }
@@ -56,16 +70,16 @@ export class Logins {
 
   /** Calls `logIn` when it is this host's turn. Throws its last LoginError, or an earlier refusal without calling it. */
   async pace<T>(route: Route, logIn: () => Promise<T>): Promise<T> {
-    const isShared = route.gateway !== null || usesAskpass()
-    // The first login goes alone if all would offer the same key to one server, or the same password.
-    const queue = this.#queues.get(route.gateway) ?? new Queue(isShared ? 1 : DIRECT)
+    const queue = this.#queues.get(route.gateway) ?? new Queue(route.gateway)
     this.#queues.set(route.gateway, queue)
 
+    const earlierOutage = queue.outage
     await queue.enter()
     try {
+      // Otherwise all hosts in the queue would wait for the same time-out, a few at a time.
+      if (queue.outage !== null && queue.outage !== earlierOutage) throw new LoginError(route, queue.outage.said)
       return await this.#repeat(route, queue, logIn)
     } finally {
-      queue.width = Math.min(queue.width + 1, route.gateway === null ? DIRECT : THROUGH_GATEWAY)
       queue.leave()
     }
   }
@@ -81,12 +95,13 @@ export class Logins {
         if (!(error instanceof LoginError)) throw error
         if (error.outcome === 'refused') {
           this.#refusals.set(route.target, error)
-          if (error.isAtGateway || usesAskpass()) queue.refusal = error
+          if (error.isAtGateway || (error.wantsPassword && usesAskpass())) queue.refusal = error
         }
+        if (error.isGatewayDown) queue.outage = error
 
         const pauseMs = this.#pausesMs[tries]
         if (error.outcome !== 'dropped' || pauseMs === undefined) throw error
-        if (error.isAtGateway) queue.width = Math.ceil(queue.width / 2)
+        if (error.isAtGateway) queue.slowDown()
         await sleep(pauseMs * (1 + Math.random() / 2))
       }
     }

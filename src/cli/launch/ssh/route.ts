@@ -35,6 +35,8 @@ const FOR_SCRIPTS = {
 /** Notices a dead connection within half a minute. */
 const KEEP_ALIVE = { ServerAliveInterval: '10', ServerAliveCountMax: '3' }
 const CONNECT_SECONDS = 10
+/** A host behind a jump host gets this much longer, so that a jump host that is down is named as the cause. */
+const JUMP_SECONDS = 2
 
 /** Asks ssh for its configuration, without a connection. If that is faulty, the login will say so. */
 export async function routeTo(target: string, settings: SshSettings): Promise<Route> {
@@ -48,6 +50,8 @@ export async function routeTo(target: string, settings: SshSettings): Promise<Ro
   const seconds = Math.max(CONNECT_SECONDS, Number(configured.get('connecttimeout')) || 0)
   const unattended = options({
     ...(usesAskpass() ? { NumberOfPasswordPrompts: '1' } : { BatchMode: 'yes' }),
+    // A program that only knows a password would be asked about a new host key for ever.
+    ...(usesAskpass() && configured.get('stricthostkeychecking') === 'ask' && { StrictHostKeyChecking: 'yes' }),
     ...KEEP_ALIVE,
     ConnectTimeout: String(seconds),
     ControlMaster: 'no',
@@ -56,10 +60,16 @@ export async function routeTo(target: string, settings: SshSettings): Promise<Ro
   })
 
   const jumps = configured.get('proxyjump')
-  const proxy = jumps === undefined ? [] : options({ ProxyCommand: jumpCommand(jumps.split(','), unattended) })
+  const proxy =
+    jumps === undefined
+      ? []
+      : options({
+          ProxyCommand: jumpCommand(jumps.split(','), unattended),
+          ConnectTimeout: String(seconds + JUMP_SECONDS),
+        })
   return {
     target,
-    flags: [...ofPlan, ...unattended, ...options(Object.fromEntries(undone)), ...proxy],
+    flags: [...ofPlan, ...proxy, ...unattended, ...options(Object.fromEntries(undone))],
     gateway: jumps ?? configured.get('proxycommand') ?? null,
     controlPath: configured.get('controlpath') ?? null,
   }

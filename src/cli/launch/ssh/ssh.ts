@@ -1,6 +1,7 @@
 /** One host reached by the system's `ssh`, with the user's own configuration. After a broken connection, it logs in again. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { say } from '../../terminal/say.ts'
 import { Host, printedBy, type Script } from '../remote/host.ts'
 import type { Launcher } from '../remote/launcher.ts'
 import { BRIDGE, LISTENS } from './bridge.ts'
@@ -19,6 +20,7 @@ const CONNECTIONS_MAX = 4
 /** If all connections are full, a script waits for a free session: this often, and this long each time. */
 const FULL_TRIES = 20
 const FULL_PAUSE_MS = 250
+const NO_SESSION = 'sshd opens no further session; close other sessions, or raise MaxSessions in its sshd_config'
 
 /** `targets`: names, addresses or aliases of the SSH configuration, as the user wrote them. */
 export function sshLauncher(targets: readonly string[], settings: SshSettings): Launcher {
@@ -47,6 +49,7 @@ class SshHost extends Host {
   #nextLoginAt = 0
   /** The user's master has been silent, so a login of our own comes first. */
   #hasStalled = false
+  #wasFull = false
   #forwarding: 'unknown' | 'suspect' | 'allowed' | 'forbidden' = 'unknown'
 
   private constructor(route: Route, logins: Logins) {
@@ -142,7 +145,11 @@ class SshHost extends Host {
       if (tried.outcome === 'denied') full.add(connection)
       else connection.end()
     }
-    throw new Error('sshd opens no further session; close other sessions, or raise MaxSessions in its sshd_config')
+
+    // A tunnel has no other way to tell why it fails.
+    if (!this.#wasFull) say(`warning: ${this.target}: ${NO_SESSION}`)
+    this.#wasFull = true
+    throw new Error(NO_SESSION)
   }
 
   isDisconnect(code: number): boolean {
