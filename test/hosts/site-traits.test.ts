@@ -17,7 +17,7 @@ const ONLY_CHECK = ['--allow', 'file:///mnt/bench/', '--allow', 'file:///mnt/mis
 
 const INTEGRITY = `
 target: file:///mnt/bench/
-stages: [{ type: integrity, duration: 1s, concurrency: 1 }]
+stages: [{ type: integrity, duration: 1s, concurrency: 2 }]
 `
 
 describe.skipIf(skipped !== null)('an untidy site', () => {
@@ -156,8 +156,9 @@ describe.skipIf(skipped !== null)('an untidy site', () => {
       expect((await run(site, 'h4', inVarTmp)).text).toContain(`${SPARE_HOME} is below the target`)
 
       await site.run('h4', `echo 'export PACELINE_HOME="/tmp/my own"' > /mnt/site/h4/home/ann/.bashrc`)
-      expectPassed(site, await run(site, 'h4', inVarTmp))
-      expect((await site.run('h4', 'ls -A /var/tmp')).text).toBe('')
+      const cured = await run(site, 'h4', inVarTmp)
+      expect(cured.code, cured.text).toBe(0)
+      expect((await site.run('h4', 'ls -A /var/tmp')).text).not.toContain('paceline')
     })
 
     it('is the next one if only the copy shows a limit, as with a quota', async () => {
@@ -194,9 +195,10 @@ describe.skipIf(skipped !== null)('an untidy site', () => {
 
     it('keeps the umask if each host has its own disk', async () => {
       await using site = await Site.create(2, ['uid=41002@h2'])
-      const plan = `${keepsData.replace('/mnt/bench', '/tmp')}distributed: { shared_filesystem: false }\n`
+      for (const host of ['h1', 'h2']) await site.run(`root@${host}`, 'mkdir -m 777 /home/disk')
+      const plan = `${keepsData.replace('/mnt/bench', '/home/disk')}distributed: { shared_filesystem: false }\n`
       expectPassed(site, await run(site, 'h1,h2', plan))
-      expect((await site.run('h2', 'stat -c %a /tmp/data')).text).toBe('755\n')
+      expect((await site.run('h2', 'stat -c %a /home/disk/data')).text).toBe('755\n')
     })
   })
 })

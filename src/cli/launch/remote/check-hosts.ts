@@ -5,7 +5,7 @@ import { describeFailure } from '../../shared/failure.ts'
 import { renderColumns } from '../../shared/format.ts'
 import { say } from '../../terminal/say.ts'
 import { chooseHome, type Home } from './home.ts'
-import type { Host } from './host.ts'
+import type { Host, Problem } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
 import type { Launcher } from './launcher.ts'
 import { GLIBC_MIN, type Program, programFor } from './program.ts'
@@ -75,9 +75,6 @@ export async function checkHosts(
 export function problemIn(error: unknown, target: string): string {
   return describeFailure(error).message.replace(`${target}: `, '')
 }
-
-/** A line of the table: what is wrong with a host, then a semicolon and the cure. */
-export type Problem = readonly [target: string, problem: string]
 
 /** The one table of all that keeps a run from starting. */
 export function hostsNotReady(rows: readonly Problem[], hostCount: number): PacelineError {

@@ -37,6 +37,9 @@ export interface Output {
   readonly stderr: string
 }
 
+/** A line of the table of problems: what is wrong with a host, then a semicolon and the cure. */
+export type Problem = readonly [target: string, problem: string]
+
 export abstract class Host {
   /** The name that people know: a host name, an SSH alias, a Slurm node or a pod. */
   readonly target: string

@@ -1,8 +1,9 @@
 /** Gets the program onto checked hosts, and says how it is called there. */
 
 import { say } from '../../terminal/say.ts'
-import { hostsNotReady, type Problem, problemIn, type ReadyHost } from './check-hosts.ts'
+import { hostsNotReady, problemIn, type ReadyHost } from './check-hosts.ts'
 import { chooseHome } from './home.ts'
+import type { Problem } from './host.ts'
 import { installProgram } from './program.ts'
 
 /** `shareHome`: the others probably find the first one's copy, as on a Slurm cluster. Throws a PacelineError `HOSTS_NOT_READY`. */

@@ -4,9 +4,9 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import type { Problem, ReadyHost } from './check-hosts.ts'
-import { printedBy } from './host.ts'
-import { askHost } from './survey.ts'
+import { type Host, type Problem, printedBy } from './host.ts'
+import type { PlannedHost } from './host-list.ts'
+import { askHost, type HostFacts } from './survey.ts'
 
 /** What agents may add to the user's umask, the least first. The owner has these rights already. */
 const GRANTS = ['u+rwx', 'g+rwx', 'a+rwx'] as const
@@ -67,8 +67,13 @@ export interface Rights {
   readonly problems: readonly Problem[]
 }
 
+interface SurveyedHost extends PlannedHost {
+  readonly host: Host
+  readonly facts: HostFacts
+}
+
 interface Writer {
-  readonly ready: ReadyHost
+  readonly ready: SurveyedHost
   readonly places: readonly string[]
   /** Name of its trial folder. */
   readonly trial: string
@@ -76,7 +81,7 @@ interface Writer {
 
 /** `writtenBy`: the local places to which an agent writes. Throws a PacelineError `HOST_UNUSABLE` if a host stops answering. */
 export async function tryRights(
-  hosts: readonly ReadyHost[],
+  hosts: readonly SurveyedHost[],
   writtenBy: (agent: string) => readonly string[],
 ): Promise<Rights> {
   if (new Set(hosts.map(({ facts }) => facts.uid)).size < 2) return { grant: null, problems: [] }
@@ -98,7 +103,7 @@ export async function tryRights(
   }
 }
 
-export function describeGrant(grant: Grant, hosts: readonly ReadyHost[]): string {
+export function describeGrant(grant: Grant, hosts: readonly SurveyedHost[]): string {
   const uids = [...new Set(hosts.map(({ facts }) => facts.uid))].join(', ')
   const who = grant === 'g+rwx' ? 'the group' : 'all users'
   return `the agents have different uids (${uids}), so ${who} may write to the files that they create, as to the folder above them`
@@ -128,7 +133,7 @@ async function tryOthers(
   const all = await askHost(ready.host, TRY, [trial, others.map((other) => other.trial).join(' '), ...places])
 
   // One other host is enough to show the cause.
-  const makers = new Map<string, ReadyHost>()
+  const makers = new Map<string, SurveyedHost>()
   for (const line of all('denied')) {
     const maker = others.find((other) => line.startsWith(other.trial))
     if (maker !== undefined) makers.set(line.slice(maker.trial.length + 1), maker.ready)
