@@ -34,6 +34,8 @@ const MISSED_AFTER_MS = 15_000
 /** A connection may break again while the results are fetched. */
 const FETCHES_MAX = 3
 
+const FETCHED_ELSEWHERE = 'The hosts no longer have its files: another "paceline run --attach" may have fetched them'
+
 /** The end for a command that has heard no agent. */
 export const UNHEARD: SessionEnd = {
   ...QUIT_BY_HAND,
@@ -201,7 +203,8 @@ export class HostedRun {
     // Inside a batch job, the time limit and scancel arrive as SIGTERM, so an aborted plan needs the cause too.
     if (hasAll || end.status === 'interrupted') return end
 
-    const why = await whyEnded(this.#options)
+    const isEmptied = this.#peers.every(({ state }) => state === 'gone')
+    const why = (await whyEnded(this.#options)) ?? (isEmptied ? FETCHED_ELSEWHERE : null)
     if (why === null) return end
     if (!isCompleted) return { ...end, reason: `${end.reason}. ${why}`, launcherCause: why }
     say(`note: ${why}`)
