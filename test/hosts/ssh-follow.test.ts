@@ -4,7 +4,9 @@ import { existsSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync 
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { planIdOn, stateOf } from '../../src/cli/launch/remote/remote-peer.ts'
 import type { RunSummary } from '../../src/cli/results/mod.ts'
+import { FakeHost } from '../cli/launch/fake-launcher.ts'
 import { buildExecutable } from '../e2e/executable.ts'
 import { Site } from './site.ts'
 import { type Running, whyNoSsh } from './ssh-hosts.ts'
@@ -133,6 +135,12 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await goOffline()
     open('one')
     await agentsEnd()
+
+    // These scripts read the events of a real agent.
+    const [folder = ''] = globSync(here('site/h1/home/ann/.cache/paceline/runs/*'))
+    const peer = { host: new FakeHost('h1', '', () => null, { every_host: 'yes' }), name: 'h1', folder }
+    expect([await stateOf(peer), await planIdOn(peer)]).toEqual(['decided', expect.any(String)])
+
     await site.heal()
     await expectPassed(run)
     expect(readdirSync(here('results'))).toHaveLength(1)
@@ -208,6 +216,16 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     expect(aborted).toEqual({ code: 0, text: 'run nap: plan 1 aborted: aborted by hand\n' })
     const fetched = await paceline(...printed(text, 'run')).ended
     expect(summaryOf(fetched.text).status).toBe('aborted')
+  })
+
+  it('Ctrl-C of --attach on another machine leaves the run alone', async () => {
+    const run = await start(load('first', '2s'), gate('one'))
+    const other = site.start(['env', `XDG_CACHE_HOME=${here('other')}`, executable, 'run', '--attach', 'nap', ...HOSTS])
+    await says(other, 'waiting for its end')
+    await site.signal('INT')
+    expect((await other.ended).code, other.text()).toBe(130)
+    open('one')
+    await expectPassed(run)
   })
 
   it('ends with exit code 6 after a refused login, and its --attach follows the plan on', async () => {

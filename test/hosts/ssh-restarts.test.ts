@@ -149,6 +149,7 @@ describe.skipIf(whyNoSsh() !== null)('hosts that come back over SSH', { timeout:
     await set.boot(h2)
     expect([code, summaryOf(text).status], text).toEqual([130, 'aborted'])
     expect(text).toContain('--hosts h2" fetches what is still on h2')
+    expect(text).toContain('The agents on h2 may go on with the plan')
   })
 
   it('verify --hosts reads the disk of each agent on its host', async () => {

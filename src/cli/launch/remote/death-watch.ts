@@ -1,7 +1,7 @@
 /** A process beside the command that stops the peers if the command is killed. The peers can't tell that from a broken connection. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { shellWord } from '../../shared/width.ts'
+import { quoted } from '../ssh/route.ts'
 import { escapedLine } from './host.ts'
 import { type PeerFolder, stopCommand } from './remote-peer.ts'
 
@@ -41,7 +41,7 @@ export class DeathWatch {
     this.#watcher.stdin?.on('error', () => {})
 
     for (const words of peers.map(stopCommand)) {
-      if (words !== null) this.#watcher.stdin?.write(`${escapedLine(words.map(shellWord).join(' '))}\n`)
+      if (words !== null) this.#watcher.stdin?.write(`${escapedLine(words.map(quoted).join(' '))}\n`)
     }
   }
 

@@ -11,14 +11,13 @@ import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../sessio
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
-import { shellWord } from '../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
 import { collectResults } from './collect-results.ts'
 import type { Host } from './host.ts'
 import { HostedPeer } from './hosted-peer.ts'
-import { attachCommand } from './launcher.ts'
+import { abortCommand, attachCommand } from './launcher.ts'
 import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
 import { GIVE_UP_MS, Lookout, type Outcome } from './lookout.ts'
 import type { RemotePeer } from './remote-peer.ts'
@@ -240,11 +239,6 @@ export async function whyEnded({
 }: Pick<HostedRunOptions, 'launcher' | 'targets'>): Promise<string | null> {
   const why = await atMost(WHY_ENDED_MS, launcher.whyEnded(targets)).catch(() => null)
   return why === 'late' ? null : why
-}
-
-/** Works on the machine that has started the run. */
-export function abortCommand(runId: string): string {
-  return `paceline abort --run-id ${shellWord(runId)}`
 }
 
 /** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */

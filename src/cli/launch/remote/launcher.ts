@@ -84,6 +84,11 @@ export function attachCommand(runId: string, flags: HostFlags, out: string = OUT
   return ['paceline', 'run', ...words].map(shellWord).join(' ')
 }
 
+/** Works on the machine that has started the run. */
+export function abortCommand(runId: string): string {
+  return `paceline abort --run-id ${shellWord(runId)}`
+}
+
 /** kubectl waits forever for a server that has accepted its connection. It prints each pod that it has created, so only silence counts. */
 const CLIENT_MS = 300_000
 

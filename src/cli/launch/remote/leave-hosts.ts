@@ -2,11 +2,12 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
+import { isDecided } from '../../control/follow.ts'
 import { agentFolder } from '../../results/mod.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { say } from '../../terminal/say.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
-import { attachCommand, type Launcher } from './launcher.ts'
+import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './remote-peer.ts'
 import { forgetPeers } from './run-state.ts'
 import { removalCommand } from './started.ts'
@@ -35,6 +36,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const { runId, launcher, ownFolders } = run
   const peers = all.filter(({ at }) => !run.gone.includes(at.host.target))
   const silent = run.silent.filter((target) => !run.gone.includes(target))
+  const stopped = new Set<string>()
   const cleared = new Set<string>()
   // One after the other, because they may be one folder on two mounts.
   const removeOwn = async (host: PeerFolder['host']): Promise<void> => {
@@ -50,6 +52,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
       async stop() {
         if (!(await peer.stop()))
           throw new Error(`${host.target} does not answer, or could not stop its peer: see ${folder}/pid`)
+        stopped.add(host.target)
         if (ownFolders.length === 0) return
         // The results don't depend on this.
         await removeOwn(host).then(
@@ -75,6 +78,12 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   if (kept.length > 0) {
     say(`"${attachCommand(runId, launcher.flagsFor(kept), run.out)}" fetches what is still on ${kept.join(', ')}`)
   }
+  tellUnstopped(
+    kept.filter((target) => !stopped.has(target)),
+    runId,
+    leaving,
+  )
+
   // A pod that is gone had the same volume as the others, or took its own with it.
   const isCleared = (target: string) => cleared.has(target) || (gone.includes(target) && cleared.size > 0)
   const uncleared = [...targets, ...silent].filter((target) => !isCleared(target))
@@ -83,6 +92,13 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
       `The storage of ${uncleared.join(', ')} may still have this run's folder. Run "${removalCommand(ownFolders)}" there`,
     )
   }
+}
+
+/** Follows the line with the `--attach` for these hosts. No word has reached them, so a plan that was cut short may go on there. */
+function tellUnstopped(targets: readonly string[], runId: string, { end }: Leaving): void {
+  if (targets.length === 0 || end?.status === 'completed') return
+  const how = end !== null && isDecided(end) ? 'that command' : `"${abortCommand(runId)}"`
+  say(`The agents on ${targets.join(', ')} may go on with the plan. Once you can reach them, ${how} stops them`)
 }
 
 /** If a connection breaks, the second attempt gets a new one. */

@@ -16,7 +16,7 @@ import { checkHosts, type ReadyHost } from './check-hosts.ts'
 import { DeathWatch } from './death-watch.ts'
 import { planHosts } from './host-list.ts'
 import { HostedPeer } from './hosted-peer.ts'
-import { abortCommand, HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
+import { HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
 import { installOnAll } from './install.ts'
 import { attachCommand, type Launcher, type NewRun } from './launcher.ts'
 import { logsIn } from './leave-hosts.ts'
@@ -184,9 +184,7 @@ export class HostPeers implements PeerSet {
 
     // After a second Ctrl-C, the command doesn't wait until the peers have heard it. So the watcher tells them too.
     const isHurried = leaving.started === 'yes' && leaving.end?.status === 'interrupted'
-    if (isHurried)
-      say(`Agents that can't be reached now go on with the plan. "${abortCommand(this.#runId)}" stops them`)
-    else this.#deathWatch?.dismiss()
+    if (!isHurried) this.#deathWatch?.dismiss()
   }
 }
 
