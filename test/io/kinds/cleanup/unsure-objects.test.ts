@@ -16,7 +16,9 @@ async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT') {
 
   const from = { collection, stores: [{ base, entries }] }
   const batches = unsureObjects({} as never, from as never, 0, sectionsOf(collection)[0] as never, allBelow(3))
-  return (await Array.fromAsync(batches)).flat()
+  const names: string[] = []
+  for await (const batch of batches) names.push(...batch)
+  return names
 }
 
 it('deletes all unsure objects only if it may not list them, because each delete counts', async () => {
