@@ -124,7 +124,11 @@ test('a node names a firewall that drops the packets for a peer of which it has 
   startAll(cluster, network)
 
   const isNamed = (message: unknown) => /10\.77\.0\.3:4001.*firewall drops/.test(String(message))
-  await cluster.until('h2 warns', () => cluster.of('node.warning', 'h2').some(({ message }) => isNamed(message)))
+  await cluster.until(
+    'h2 warns',
+    () => cluster.of('node.warning', 'h2').some(({ message }) => isNamed(message)),
+    WAIT_MS,
+  )
 })
 
 test('submit names the MTU while its plan is stuck', async () => {
