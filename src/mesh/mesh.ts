@@ -386,7 +386,7 @@ class RunningMesh implements Mesh {
 
   #join(): void {
     const events = {
-      dial: (address: string) => this.#peers.join(address),
+      dial: (address: string, onSlow: (error: Error) => void) => this.#peers.join(address, onSlow),
       isConnected: (peer: string) => this.#peers.isHere(peer),
       isOwn: (address: string) => this.#peers.where.isOwn(address),
       onNamed: (address: string) => this.#book.named.add(address),

@@ -62,7 +62,7 @@ for (const [whose, device] of [
     const plan = heldPlan(cluster, { policy: 'all_or_nothing' })
     const flags = ['--peer', `127.0.0.1:${PORT}`, '--agents', '3']
     const client = await cluster.submit(plan, flags, { prefix: on(network.host(0)) })
-    await untilWaiting(cluster, ['h2', 'h3'], HELD)
+    await untilWaiting(cluster, ['h2', 'h3'], HELD, WAIT_MS)
 
     const leader = cluster.of('leader.elected', 'h1').at(-1)?.leader
     const victim = network.host(network.hosts.findIndex(({ name }) => (name === leader) === (whose === 'the leader')))

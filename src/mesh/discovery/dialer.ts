@@ -8,7 +8,7 @@ import type { PeerRecord } from '../links/peer-records.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
 import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
-import { isRefusal, type Unreached, whyUnreached } from './dial-errors.ts'
+import { isRefusal, NO_HANDSHAKE, type Unreached, whyUnreached } from './dial-errors.ts'
 import { firstOpen, knock } from './knock.ts'
 import { isAlive } from './rendezvous.ts'
 
@@ -93,9 +93,13 @@ export class Dialer {
     }
   }
 
-  /** Dials an address given by a person. Throws if nobody answers there. */
-  async join(address: string): Promise<string> {
-    const signal = AbortSignal.timeout(limits.dialMs)
+  /** Dials an address given by a person. Throws if nobody answers there. `onSlow`: the dial goes on beyond the usual time. */
+  async join(address: string, onSlow?: (error: Error) => void): Promise<string> {
+    // A client's loopback address may be a tunnel, which must first start an ssh, and perhaps log in.
+    const isPatient = this.#isEager && isLoopback(address)
+    const signal = AbortSignal.timeout(isPatient ? limits.patientDialMs : limits.dialMs)
+    const slow = isPatient ? setTimeout(() => onSlow?.(new Error(NO_HANDSHAKE)), limits.dialMs).unref() : undefined
+
     try {
       const connection = await this.#node.dial(multiaddr(address), { signal })
       return connection.remotePeer.toString()
@@ -103,6 +107,8 @@ export class Dialer {
       // The time is over; the book knows how far the dial has come.
       const [failure] = signal.aborted ? this.#book.failures([address]) : []
       throw failure === undefined ? error : new Error(failure.reason, { cause: error })
+    } finally {
+      clearTimeout(slow)
     }
   }
 
@@ -228,30 +234,31 @@ export class Dialer {
   }
 
   async #dial(record: PeerRecord): Promise<void> {
+    const signal = patience(record, record.near ? limits.patientDialMs : limits.dialMs)
     try {
       if (this.#closed || this.isConnected(record)) return
       if (hasEnded(record)) return this.#acts.onGone(record)
-      const dialMs = record.near ? limits.patientDialMs : limits.dialMs
-      await this.#open(record, { signal: patience(record, dialMs) })
+      await this.#open(record, { signal })
     } catch (error) {
-      if (isRefusal(error)) this.#acts.onGone(record)
+      if (isRefusal(error)) return this.#acts.onGone(record)
       // A process of this host that is only too busy to answer is still there.
-      else if (!record.present) this.#seek(record, error)
+      if (record.present) return
+
+      // Only a slow handshake uses up the whole time, and the network isn't its cause.
+      if (!signal.aborted) this.#tellUnreached(record, error)
+      record.tending.seek()
     } finally {
       record.dialing = false
     }
   }
 
-  #seek(record: PeerRecord, error: unknown): void {
+  #tellUnreached(record: PeerRecord, error: unknown): void {
     const isFirstFailure = record.info === undefined && record.tending.search === undefined
-    record.tending.seek()
     if (!isFirstFailure || this.#closed || record.near || this.isConnected(record)) return
 
     const [best] = this.targets(record)
     const why = whyUnreached(error instanceof AggregateError ? error.errors[0] : error)
-    // A dial also times out if the peer is too busy for its handshake. The book then has that reason.
-    const isNetwork = best !== undefined && this.#book.failures([best])[0]?.reason === why.words
-    if (isNetwork) this.#acts.onUnreached(record, best, why)
+    if (best !== undefined) this.#acts.onUnreached(record, best, why)
   }
 }
 

@@ -4,8 +4,8 @@ import { limits } from '../limits.ts'
 import { resolveAddress } from './addresses.ts'
 
 export interface JoinEvents {
-  /** The peer that answers there; rejects if there is none. */
-  dial(address: string): Promise<string>
+  /** The peer that answers there; rejects if there is none. `onSlow` gets the likely cause while a long dial goes on. */
+  dial(address: string, onSlow: (error: Error) => void): Promise<string>
   isConnected(peer: string): boolean
   /** This peer listens at that address. */
   isOwn(address: string): boolean
@@ -41,6 +41,10 @@ export class Joiner {
     let waitMs: number = limits.joinRetryMs
     let reported = false
     let peer: string | undefined
+    const report = (error: unknown): void => {
+      if (!reported && !this.#signal.aborted) events.onFailure(address, error)
+      reported = true
+    }
 
     while (!this.#signal.aborted) {
       if (peer !== undefined && events.isConnected(peer)) {
@@ -53,11 +57,10 @@ export class Joiner {
         if (resolved.some((one) => events.isOwn(one))) return events.onReached(address)
 
         try {
-          peer = await events.dial(address)
+          peer = await events.dial(address, report)
           events.onReached(address)
         } catch (error) {
-          if (!reported && !this.#signal.aborted) events.onFailure(address, error)
-          reported = true
+          report(error)
         }
         waitMs = Math.min(this.#waitMsMax, waitMs * 2)
       }

@@ -289,8 +289,8 @@ export class Peers {
   }
 
   /** Dials an address given by a person. Throws if nobody answers there. */
-  async join(address: string): Promise<string> {
-    return await this.#dialer.join(address)
+  async join(address: string, onSlow?: (error: Error) => void): Promise<string> {
+    return await this.#dialer.join(address, onSlow)
   }
 
   /** A stream for one request to a peer of the run. Throws if nobody answers at its addresses. */

@@ -31,14 +31,15 @@ export async function resolveListen(given: readonly string[]): Promise<Listening
 
 async function ownAddressesOf(address: string): Promise<string[]> {
   const name = hostOf(address) ?? address
-  const cure = 'Use an IP address of this host, or 0.0.0.0:PORT to listen on all interfaces'
+  const own = outsideIps()
+  const choice = own.length === 0 ? '127.0.0.1' : own.join(', ')
+  const cure = `Use an IP address of this host (${choice}), or 0.0.0.0:PORT to listen on all interfaces`
   const refusal = (why: string) => new MeshError('MESH_LISTEN', `Cannot listen on ${name}: ${why}. ${cure}`)
 
   const found = await resolveAddress(address)
   if (found.length === 0) throw refusal('neither DNS nor /etc/hosts has that name')
   if (/\b(localhost|loopback)/.test(name) && found.every(isLoopback)) return found
 
-  const own = outsideIps()
   const usable = found.filter((one) => own.includes(ipOf(one) ?? ''))
   if (usable.length > 0) return usable
 

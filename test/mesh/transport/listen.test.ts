@@ -24,7 +24,7 @@ it.each([
 })
 
 it.each([
-  ['debian', /127\.0\.1\.1.*loopback/],
+  ['debian', /127\.0\.1\.1.*loopback.*this host \(192\.0\.2\.1\)/],
   ['other', /192\.0\.2\.2, and this host does not have/],
   ['unknown', /neither DNS/],
 ])('the name %s is refused with its cause', async (name, cause) => {
