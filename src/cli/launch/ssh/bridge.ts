@@ -3,8 +3,19 @@
 import { HOMES } from '../remote/home.ts'
 import { IS_LISTENING } from '../remote/survey.ts'
 
-/** `$1`: port. Succeeds if a program listens there. */
-export const LISTENS = `${IS_LISTENING}\nis_listening "$1"`
+/**
+ * `$1`: port. Succeeds once a program listens there, and fails after about 20 s. That costs much less than a new ssh for each look. It
+ * prints, so that it ends with its session.
+ */
+export const UNTIL_LISTENING = `
+${IS_LISTENING}
+looks=0
+until is_listening "$1"; do
+  looks=$((looks + 1))
+  [ $looks -lt 50 ] && echo || exit 1
+  if [ $looks -lt 10 ]; then sleep 0.1; else sleep 0.5; fi
+done
+`
 
 const COPY_BOTH_WAYS = `
 const socket = require("node:net").connect({ host: "127.0.0.1", port: Number(process.argv[1]), noDelay: true })

@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { say } from '../../terminal/say.ts'
-import { Host, printedBy, type Script } from '../remote/host.ts'
+import { Host, type Output, printedBy, type Script } from '../remote/host.ts'
 import type { Launcher } from '../remote/launcher.ts'
-import { BRIDGE, LISTENS } from './bridge.ts'
+import { BRIDGE, UNTIL_LISTENING } from './bridge.ts'
 import { Connection, ONLY_A_SESSION } from './connection.ts'
 import { LoginError } from './login-error.ts'
 import { Logins } from './logins.ts'
@@ -15,6 +15,8 @@ export const USUAL_SSH: SshSettings = { user: null, keyFile: null, knownHosts: n
 
 /** After a failed login, the next one waits this long. */
 const LOGIN_PAUSE_MS = 1000
+/** After the user's master has been silent, this many logins of our own come before the next try of it. */
+const LOGINS_AFTER_STALL = 6
 /** With `MaxSessions 1`, that is enough for the agent, a tunnel and two scripts. */
 const CONNECTIONS_MAX = 4
 /** If all connections are full, a script waits for a free session: this often, and this long each time. */
@@ -47,8 +49,8 @@ class SshHost extends Host {
   /** All who need a connection meanwhile wait for this one. */
   #adding: Promise<Connection> | null = null
   #nextLoginAt = 0
-  /** The user's master has been silent, so a login of our own comes first. */
-  #hasStalled = false
+  #loginsBeforeMaster = 0
+  #listening: Promise<Output> | null = null
   #wasFull = false
   #forwarding: 'unknown' | 'suspect' | 'allowed' | 'forbidden' = 'unknown'
 
@@ -86,15 +88,16 @@ class SshHost extends Host {
     this.#connections.add(connection)
     connection.ended.addEventListener('abort', () => {
       this.#connections.delete(connection)
-      this.#hasStalled ||= connection.hasStalled
+      if (connection.hasStalled) this.#loginsBeforeMaster = LOGINS_AFTER_STALL
     })
     return connection
   }
 
   async #borrowOrLogIn(): Promise<Connection> {
     const borrowed = await Connection.borrow(this.#route)
-    if (borrowed !== null && !this.#hasStalled) return borrowed
+    if (borrowed !== null && this.#loginsBeforeMaster <= 0) return borrowed
 
+    this.#loginsBeforeMaster -= 1
     try {
       return await this.#logIn()
     } catch (error) {
@@ -180,10 +183,18 @@ class SshHost extends Host {
       if (tried.outcome !== 'denied' || before === 'allowed') return tried
 
       if (before === 'suspect') this.#forwarding = 'forbidden'
-      else if ((await this.run(LISTENS, [String(port)])).code === 0) this.#forwarding = 'suspect'
+      else if (await this.#untilListening(port)) this.#forwarding = 'suspect'
       else return tried
     }
     return await this.#execute(session, { ...requestFor(this.words(BRIDGE, [String(port)])), printed: printedBy })
+  }
+
+  /** Dials that overlap share one script. */
+  async #untilListening(port: number): Promise<boolean> {
+    this.#listening ??= this.run(UNTIL_LISTENING, [String(port)]).finally(() => {
+      this.#listening = null
+    })
+    return (await this.#listening).code === 0
   }
 
   override hangUp(): void {
