@@ -241,6 +241,9 @@ export async function whyEnded({
   return why === 'late' ? null : why
 }
 
+/** Each host adds a tunnel and a handshake, here and on each other host. */
+const FIND_EACH_MS = 2000
+
 /** Joins a run as a client. Connections go through the launcher, because this machine may not reach the peers. */
 export async function joinOnHosts(
   hosts: readonly { readonly host: Host }[],
@@ -249,6 +252,6 @@ export async function joinOnHosts(
 ): Promise<Mesh> {
   const { normalizeSecret } = await import('../../../mesh/mod.ts')
   const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
-  const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS }
+  const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS + hosts.length * FIND_EACH_MS }
   return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
 }
