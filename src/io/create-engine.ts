@@ -198,9 +198,10 @@ class PlanEngine implements AgentEngine {
           usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
         const mayMeet = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
         const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
+        const proof = { ...(seesLocks && { seesLocks }), ...(sees.length > 0 && { sees }) }
         const complete = {
           ...result,
-          ...((seesLocks || sees.length > 0) && { forInventory: { ...result.forInventory, seesLocks, sees } }),
+          ...((seesLocks || sees.length > 0) && { forInventory: { ...result.forInventory, ...proof } }),
           ...runtime.devices.forResult(),
           storage: isMountDead ? [] : await describe(),
         }

@@ -190,8 +190,11 @@ function forArming(receipts: ReleasedStage['receipts']): Map<string, unknown> {
   )
 }
 
+/** What this agent has seen proves nothing about the storage of the others. */
 function asIfAllAlike({ work, context, receipt }: Ended): ReleasedStage {
-  return { work, context, receipts: new Map(context.agents.map((agent) => [agent, receipt])), late: [] }
+  const { sees: _, ...forInventory } = receipt.forInventory ?? {}
+  const guess = { ...receipt, forInventory }
+  return { work, context, receipts: new Map(context.agents.map((agent) => [agent, guess])), late: [] }
 }
 
 /** Agents that share objects must all know the same. So only the next stage's context says who has finished a prepare, even this agent. */
