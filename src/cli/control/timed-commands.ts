@@ -120,7 +120,8 @@ export class TimedCommands {
         begunAt = now()
         note({ name: own.name, atMs: own.atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
       }
-      const done = this.#untilDue(stage, own.atMs).then(() =>
+      const mayEndFault = planned.during?.some(({ atMs }) => atMs < own.atMs) === true
+      const done = this.#untilDue(stage, own.atMs, mayEndFault).then(() =>
         runAction(own, { ...options, ...timingNow(stage), onBegun }),
       )
       this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
@@ -141,10 +142,10 @@ export class TimedCommands {
   }
 
   /**
-   * Waits until a command is due and its iteration is known to be running, or until that has ended. If no agent answers, the
-   * iteration's duration decides: the command may be the one that brings the agents back.
+   * Waits until a command is due and its iteration is known to be running, or until that has ended. `mayEndFault`: an earlier
+   * command may have silenced the agents, and this one may bring them back. If none answers, the iteration's duration then decides.
    */
-  async #untilDue(stage: Stage, atMs: number): Promise<void> {
+  async #untilDue(stage: Stage, atMs: number, mayEndFault: boolean): Promise<void> {
     const { signal } = stage.ended
     const leftMs = (): number => stage.start.at + atMs - now()
     while (!signal.aborted && leftMs() > 0) {
@@ -156,7 +157,7 @@ export class TimedCommands {
       const isRunning = await this.#contact.confirm(stage.sequence)
       if (isRunning === 'yes') return
       if (isRunning === 'no') stage.lastsUntil = 0
-      if (Date.now() < stage.lastsUntil) return
+      if (mayEndFault && Date.now() < stage.lastsUntil) return
       await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
     }
   }

@@ -15,8 +15,8 @@ function contactThatSays(answer: Answer, isCurrent = true) {
 }
 
 /** The commands of a stage that begins now. */
-function begun(at: string, command = "'true'", contact = contactThatSays('yes')) {
-  const yaml = planOf(`type: execute, during: [{ at: ${at}, name: fault, command: ${command} }]`)
+function begun(at: string, command = "'true'", contact = contactThatSays('yes'), earlier = '') {
+  const yaml = planOf(`type: execute, during: [${earlier}{ at: ${at}, name: fault, command: ${command} }]`)
   const commands = new TimedCommands(parsePlan(yaml), 'run', contact)
   onTestFinished(() => commands.cancel())
   const news: CommandNews[] = []
@@ -73,12 +73,15 @@ it.each([
   expect(await outcome()).toMatchObject({ exitCode })
 })
 
+const POWER_OFF = '{ at: 0s, name: off, on: a, command: poweroff }, '
+
 it.each([
-  ['runs within the duration of its stage', 0, 0],
-  ['never runs after a sleep of a day', 86_400_000, null],
-])('while no agent answers, a command %s', async (_, sleptMs, exitCode) => {
+  ['that may end a fault runs within the duration of its stage', POWER_OFF, 0, 0],
+  ['never runs after a sleep of a day', POWER_OFF, 86_400_000, null],
+  ['never begins a fault, because the plan may have been aborted', '', 0, null],
+])('while no agent answers, a command %s', async (_, earlier, sleptMs, exitCode) => {
   const contact = contactThatSays('unknown')
-  const { commands, outcome } = begun('0s', "'true'", contact)
+  const { commands, outcome } = begun('100ms', "'true'", contact, earlier)
   commands.progressed(1, { seconds: 0.2 })
   contact.isCurrent = false
   vi.setSystemTime(Date.now() + sleptMs)
