@@ -11,8 +11,11 @@ import { say } from '../../terminal/say.ts'
 import { hostsNotReady } from './check-hosts.ts'
 import type { PlannedHost } from './host-list.ts'
 
-/** If no further agent appears for this long, the trial goes on without the rest. The plan has its own limit for them. */
-const NEXT_AGENT_MS = 10_000
+/**
+ * If no further agent appears for this long, the trial goes on without the rest. It is as long as a plan waits for them by default:
+ * if the named network is closed, only the trial tells an agent the other addresses.
+ */
+const NEXT_AGENT_MS = 30_000
 const LOOK_MS = 50
 /** Between two dials to an agent that doesn't listen yet, for each such agent: a dial starts an ssh or a kubectl. */
 const REDIAL_EACH_MS = 200
