@@ -44,13 +44,11 @@ export async function logged(site: Site, machine: string, text: string): Promise
   return Number((await site.run(`root@${machine}`, `grep -c '${text}' /run/sshd.log`)).text)
 }
 
-/** The run has passed, and has left no file on the storage. */
-export function expectPassed(site: Site, { code, text }: Ended): void {
+/** The run has passed, and has left nothing on the storage. `hasOtherUids`: under a sticky bit, only its creator can remove `data`. */
+export function expectPassed(site: Site, { code, text }: Ended, hasOtherUids = false): void {
   expect(code, text).toBe(0)
   expect(text).toMatch(/^PASSED/m)
-  // In a folder with the sticky bit, only its creator can remove the empty data folder.
-  expect(
-    readdirSync(site.bench, { recursive: true }).filter((name) => name !== 'data'),
-    text,
-  ).toEqual([])
+
+  const left = readdirSync(site.bench, { recursive: true }).filter((name) => !hasOtherUids || name !== 'data')
+  expect(left, text).toEqual([])
 }

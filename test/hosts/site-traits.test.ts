@@ -49,7 +49,7 @@ describe.skipIf(skipped !== null)('an untidy site', () => {
 
   it.for(['jump', 'home=shared', 'clone', 'uid=41002@h2'])('passes on two hosts with %s', async (trait) => {
     await using site = await Site.create(2, [trait])
-    expectPassed(site, await run(site, 'h1,h2'))
+    expectPassed(site, await run(site, 'h1,h2'), trait.startsWith('uid'))
   })
 
   it('has one table for all problems, with a cure in each line', async () => {
@@ -96,6 +96,16 @@ describe.skipIf(skipped !== null)('an untidy site', () => {
 
       await logInByHand(site, 'jump')
       expect(reachedIn(await check(site, 'h[1-3]'))).toBe(3)
+    })
+
+    it('go through two jump hosts, and send no password to the first', async () => {
+      await using site = await Site.create(3, ['password@h1', ...KEEPS_CONNECTIONS])
+      await site.run('laptop', "sed -i '1i Host h3\\nProxyJump h1,h2\\nHost *' ~/.ssh/config")
+      expect((await check(site, 'h3')).text).toContain('ann@h1: Permission denied')
+      expect(await logged(site, 'h1', 'Failed')).toBe(0)
+
+      await logInByHand(site, 'h1')
+      expect(reachedIn(await check(site, 'h3'))).toBe(1)
     })
 
     it("use the user's open connection, and leave it open", async () => {

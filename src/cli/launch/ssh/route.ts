@@ -86,7 +86,9 @@ export function usesAskpass(): boolean {
  */
 function jumpCommand(hops: readonly string[], flags: readonly string[]): string {
   const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(hops.at(-1) ?? '') ?? []
-  const earlier = hops.length > 1 ? ['-J', hops.slice(0, -1).join(',')] : []
+  // Each ssh fills in the tokens of its ProxyCommand, so those of an inner one are escaped.
+  const earlier =
+    hops.length > 1 ? options({ ProxyCommand: jumpCommand(hops.slice(0, -1), flags).replaceAll('%', '%%') }) : []
   const destination = [...(port === undefined ? [] : ['-p', port]), '--', host.replace(/[[\]]/g, '')]
   return ['ssh', ...flags, ...earlier, '-W', '[%h]:%p', ...destination].map(quoted).join(' ')
 }
