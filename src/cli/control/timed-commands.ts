@@ -148,9 +148,9 @@ export class TimedCommands {
   async #untilDue(stage: Stage, atMs: number, mayEndFault: boolean): Promise<void> {
     const { signal } = stage.ended
     const leftMs = (): number => stage.start.at + atMs - now()
-    while (!signal.aborted && leftMs() > 0) {
+    for (let ms = leftMs(); !signal.aborted && ms > 0; ms = leftMs()) {
       const woken = AbortSignal.any([signal, stage.start.moved])
-      await sleep(Math.min(leftMs(), TIMER_MAX_MS), null, { signal: woken }).catch(() => {})
+      await sleep(Math.min(ms, TIMER_MAX_MS), null, { signal: woken }).catch(() => {})
     }
 
     while (!signal.aborted && !this.#contact.isCurrent) {

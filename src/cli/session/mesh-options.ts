@@ -11,7 +11,7 @@ import { PacelineError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { ownVersion } from '../shared/version.ts'
 import { say } from '../terminal/say.ts'
-import { noPeerError } from './no-peer.ts'
+import { noPeerError, type Search } from './no-peer.ts'
 
 /** One folder per user: peers on one host find each other, but not those of other users. */
 export function rendezvousDir(): string {
@@ -51,7 +51,7 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
  * `busyPeerMs`: further time for a peer of this host that is running but hasn't answered yet.
  */
 export async function joinAsClient(
-  flags: ClientFlags & { readonly busyPeerMs?: number },
+  flags: ClientFlags & Pick<Search, 'hosts'> & { readonly busyPeerMs?: number },
   secret?: Uint8Array | null,
   stop?: Promise<unknown>,
 ): Promise<Mesh> {

@@ -1,5 +1,6 @@
 /** Explains why a command found no peer of its run: each address fails for a reason of its own, which needs its own remedy. */
 
+import { someOf } from '../../barrier/mod.ts'
 import { shortAddress } from '../../mesh/host-port.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import type { ClientFlags } from '../arguments/command-table.ts'
@@ -10,6 +11,8 @@ type Problem = NonNullable<Refused['problem']>
 
 export interface Search extends Omit<ClientFlags, 'secretFile'> {
   readonly hasSecret: boolean
+  /** If the addresses are tunnels: their hosts. The command has given these peers their secret itself. */
+  readonly hosts?: readonly string[]
   /** What the mesh refused during the search. */
   readonly refused: readonly Refused[]
 }
@@ -29,6 +32,9 @@ export function describeSearch(search: Search): string {
   const otherRun = refused.find(({ reason, expected }) => reason === 'hello' && expected === `run ${runId}`)
   if (otherRun !== undefined) {
     return `No peer of run "${runId}" found ${within}, but one of ${otherRun.got.replace(/^run (.*)$/, 'run "$1"')}: check --run-id`
+  }
+  if (search.hosts !== undefined) {
+    return `No agent on ${someOf(search.hosts)} has answered ${within}. Check the connection, and whether this machine or the hosts are overloaded`
   }
   if (peers.length === 0) {
     const where = noMdns ? 'on this host' : 'on this host or by multicast DNS'

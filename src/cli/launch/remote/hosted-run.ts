@@ -252,6 +252,7 @@ export async function joinOnHosts(
 ): Promise<Mesh> {
   const { normalizeSecret } = await import('../../../mesh/mod.ts')
   const peer = await Promise.all(hosts.map(({ host }) => host.reach(port)))
-  const flags = { runId, secretFile: null, noMdns: true, peer, wait: FIND_PEER_MS + hosts.length * FIND_EACH_MS }
+  const wait = FIND_PEER_MS + hosts.length * FIND_EACH_MS
+  const flags = { runId, secretFile: null, noMdns: true, peer, wait, hosts: hosts.map(({ host }) => host.target) }
   return await joinAsClient(flags, normalizeSecret(Buffer.from(secret)), stop)
 }
