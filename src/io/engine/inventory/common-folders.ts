@@ -53,18 +53,18 @@ export function afterMarkers(inventory: Inventory, effects: Effects, outcome: Ou
   return { ...inventory, commonFolders: [...new Set([...inventory.commonFolders, ...proven])] }
 }
 
-/** An agent without a report is lost or late. Its storage is taken to be the one that all others have. */
-function areAllLinked({ crew, receipts }: Outcome): boolean {
-  const reporting = crew.agents.filter((agent) => receipts.has(agent))
+/** A lost agent doesn't count. A late one has no report either, but will work again. */
+function areAllLinked({ crew, receipts, late }: Outcome): boolean {
+  const remaining = crew.agents.filter((agent) => receipts.has(agent) || late.includes(agent))
   const sees = (agent: string, other: string): boolean =>
     receipts.get(agent)?.forInventory?.sees?.includes(other) === true
 
-  const linked = new Set(reporting.slice(0, 1))
+  const linked = new Set(remaining.slice(0, 1))
   for (const agent of linked) {
     for (const other of neighboursOf({ ...crew, agent }))
       if (sees(agent, other) || sees(other, agent)) linked.add(other)
   }
-  return linked.size > 1 && reporting.every((agent) => linked.has(agent))
+  return linked.size > 1 && remaining.every((agent) => linked.has(agent))
 }
 
 /** The work in which all agents share what is in common folders, as with `shared_filesystem: true`. */
