@@ -224,6 +224,7 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await says(other, 'waiting for its end')
     await site.signal('INT')
     expect((await other.ended).code, other.text()).toBe(130)
+    expect(other.text()).toContain('The run stays on its hosts')
     open('one')
     await expectPassed(run)
   })

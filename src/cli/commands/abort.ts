@@ -105,7 +105,7 @@ function describe(runId: string, outcome: AbortOutcome): string {
   if (outcome.kind === 'unknown') {
     const { silent } = outcome
     const what = silent.length === 0 ? `within ${ABORT_TIMEOUT_MS / 1000} s` : `from ${silent.join(', ')}`
-    return `run ${runId}: no answer ${what}; see "paceline status"`
+    return `run ${runId}: no answer ${what}, so the plan may go on. Check the connection, and try again`
   }
   return `run ${runId}: plan ${outcome.plan} ${outcome.status}${outcome.reason === '' ? '' : `: ${outcome.reason}`}`
 }

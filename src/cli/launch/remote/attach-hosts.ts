@@ -16,7 +16,7 @@ import { launcherOfRun } from '../launchers.ts'
 import { nothingLeft } from './collect-results.ts'
 import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
-import { attachCommand, type Launcher } from './launcher.ts'
+import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { shellVariables } from './remote-peer.ts'
 import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
 import { type HowStarted, startedText } from './started.ts'
@@ -71,7 +71,8 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
 
 async function followToEnd(launcher: Launcher, attached: Attached): Promise<number> {
   const { runId, found, run, signals } = attached
-  const end = await run.conclude(await listen(attached), signals.first)
+  const concluded = await run.conclude(await listen(attached), signals.first)
+  const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
   tell(end, launcher, attached)
 
   // A user who stops watching leaves the run alone.
@@ -79,6 +80,17 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   await forgetGone(runId, found)
   await run.leave({ started: 'yes', end, quit: signals.next() })
   return end.exit
+}
+
+/** Ctrl-C only ends the watching, so the last lines must not offer a cleanup. */
+function leftAlone(end: SessionEnd, launcher: Launcher, { runId, command, state, found }: Attached): SessionEnd {
+  const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
+  const stop = state?.secret == null ? '' : `, and "${abortCommand(runId)}" stops it`
+  return {
+    ...end,
+    mayGoOn: true,
+    reason: `${end.reason}. The run stays on its hosts: "${again}" follows it again${stop}`,
+  }
 }
 
 /** Shows the plan while it runs. Only the machine that has started it has the key for that; others wait for the files. */
