@@ -3,7 +3,7 @@
 import { beforeAll, expect, it } from 'vitest'
 import { type Case, ROOT, type SiteKind, type Stage } from '../case.ts'
 import { judge } from '../oracle/judge.ts'
-import { caseOf, epochOf, PREPARE } from '../samples.ts'
+import { caseOf, epochOf, PREPARE, tasksOf } from '../samples.ts'
 import { play } from './play.ts'
 import { useProfiles } from './profiles.ts'
 
@@ -28,6 +28,16 @@ it.each(['folder with a mount on each host', 'folder on each host'] as const)(
     expect(await findingsOf(withOwnMounts(site, stages))).toEqual([])
   },
 )
+
+it("does not take one agent's deletes for the cause of a loss on another storage", async () => {
+  const puts = tasksOf(10, { op: 'put', path: 'new/', size: 4096 })
+  const stages = [puts, tasksOf(3, { op: 'delete', path: 'new/*' }), tasksOf(1, { op: 'get', path: 'new/*' })]
+  const run = await play(withOwnMounts('folder on each host', stages), (site, sequence) => {
+    const object = site.snapshot().find(({ name }) => name.startsWith('new/obj_'))
+    if (sequence === 3 && object !== undefined) site.damage(object, 'lose')
+  })
+  expect(run).toMatchObject({ causes: expect.arrayContaining([expect.objectContaining({ code: 'OBJECTS_MISSING' })]) })
+})
 
 it('learns in the first prepare of a plan without a validation that the mounts are one storage', async () => {
   const given = withOwnMounts('folder with a mount on each host', [PREPARE, epochOf('get'), epochOf('delete'), CLEANUP])

@@ -4,26 +4,28 @@
  */
 
 import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
-import type { StageWork, WorkloadOp } from '../../shared/types.ts'
+import type { StageWork } from '../../shared/types.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
 import type { Effects, Mark, Outcome } from './effects.ts'
 import type { Crew, Inventory } from './inventory.ts'
 import { alsoIn, foldersOfSet } from './places.ts'
 
-/** On each side. With two, one lost agent doesn't break the chain. */
-const NEIGHBOURS = 2
+/** On each side. So the agents of up to 16 storages may take turns in the list. */
+const NEIGHBOURS = 16
 
 export function neighboursOf({ agent, agents }: Crew): string[] {
   const seat = agents.indexOf(agent)
   return agents.slice(Math.max(0, seat - NEIGHBOURS), seat + NEIGHBOURS + 1).filter((other) => other !== agent)
 }
 
-function isInside(place: string, { commonFolders }: Inventory): boolean {
-  return commonFolders.some((common) => place.startsWith(common))
+/** The agents that are proven to reach a place. None without a proof. */
+function agentsAt(uri: string, { commonFolders }: Inventory): readonly string[] {
+  return commonFolders.find(({ place }) => placeOf(uri).startsWith(place))?.agents ?? []
 }
 
-export function isCommon(set: PreparedSet, inventory: Inventory): boolean {
-  return foldersOfSet(set).some((folder) => isInside(folder, inventory))
+export function isCommon(set: PreparedSet, agents: readonly string[], inventory: Inventory): boolean {
+  const proven = new Set(foldersOfSet(set).flatMap((folder) => agentsAt(folder, inventory)))
+  return agents.every((agent) => proven.has(agent))
 }
 
 /** A prepare needs the proof if the agents have different ways to a set, or if it deals anew what a lost agent has helped to make. */
@@ -37,52 +39,54 @@ export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects,
     .flatMap(({ baseUris, sharers }) =>
       baseUris.map((base) => ({ folder: asFolder(base), provesTarget: sharers !== undefined, store: prepares?.store })),
     )
-  return [...marks, ...ofSets].filter(({ folder }) => agents.length > 1 && !isInside(placeOf(folder), inventory))
+  return [...marks, ...ofSets].filter(({ folder }) => agents.length > 1 && agentsAt(folder, inventory).length === 0)
 }
 
 export function afterMarkers(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { crew } = outcome
   const marks = marksOf(inventory, effects, crew)
-  if (marks.length === 0 || !areAllLinked(outcome)) return inventory
+  const agents = marks.length === 0 ? [] : linkedIn(outcome)
+  if (agents.length < 2) return inventory
 
   const targets = (crew.targets ?? []).map((uri) => placeOf(asFolder(uri)))
   const proven = marks.map(({ folder, provesTarget }) => {
     const place = placeOf(folder)
     return targets.find((target) => provesTarget && place.startsWith(target)) ?? place
   })
-  return { ...inventory, commonFolders: [...new Set([...inventory.commonFolders, ...proven])] }
+  const added = [...new Set(proven)].map((place) => ({ place, agents }))
+  return { ...inventory, commonFolders: [...inventory.commonFolders, ...added] }
 }
 
-/** A lost agent doesn't count. A late one has no report either, but will work again. */
-function areAllLinked({ crew, receipts, late }: Outcome): boolean {
-  const remaining = crew.agents.filter((agent) => receipts.has(agent) || late.includes(agent))
+/** This agent, and all to which a chain of markers leads. */
+function linkedIn({ crew, receipts }: Outcome): string[] {
   const sees = (agent: string, other: string): boolean =>
     receipts.get(agent)?.forInventory?.sees?.includes(other) === true
 
-  const linked = new Set(remaining.slice(0, 1))
+  const linked = new Set([crew.agent])
   for (const agent of linked) {
     for (const other of neighboursOf({ ...crew, agent }))
       if (sees(agent, other) || sees(other, agent)) linked.add(other)
   }
-  return linked.size > 1 && remaining.every((agent) => linked.has(agent))
+  return crew.agents.filter((agent) => linked.has(agent))
 }
 
-/** The work in which all agents share what is in common folders, as with `shared_filesystem: true`. */
+/** The work in which the agents of one storage share its objects, as if they had the same target. */
 export function withCommonFolders<Work extends StageWork>(work: Work, inventory: Inventory): Work {
   if (inventory.commonFolders.length === 0) return work
 
-  const forAll = ({ sharers: _, ...rest }: PreparedSet | WorkloadOp): object => rest
-  const setOf = (set: PreparedSet): object => (isCommon(set, inventory) ? forAll(set) : set)
-  const isShared = (uri: string): boolean => isInside(placeOf(uri), inventory)
+  const widened = (sharers: readonly string[] | undefined, uris: readonly string[]): string[] | undefined =>
+    sharers && [...new Set([...uris.flatMap((uri) => agentsAt(uri, inventory)), ...sharers])]
+  const setOf = (set: PreparedSet): object => ({ ...set, sharers: widened(set.sharers, foldersOfSet(set)) })
+  const isProven = (uri: string): boolean => agentsAt(uri, inventory).length > 0
 
   return {
     ...work,
     ...('trees' in work && { trees: work.trees.map(setOf) }),
     ...('trees' in work && 'objects' in work && { objects: work.objects.map(setOf) }),
-    ...('putSharers' in work && work.putUris.every(isShared) && { putSharers: undefined }),
+    ...('putSharers' in work && work.putUris.every(isProven) && { putSharers: widened(work.putSharers, work.putUris) }),
     ...('prepared' in work && {
       prepared: work.prepared.map(setOf),
-      ops: work.ops.map((op) => (op.uris.some(isShared) ? forAll(op) : op)),
+      ops: work.ops.map((op) => ({ ...op, sharers: widened(op.sharers, op.uris) })),
     }),
   }
 }

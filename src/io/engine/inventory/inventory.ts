@@ -75,17 +75,25 @@ export interface Tally {
   readonly made: ReadonlyMap<string, PutTotal>
   /** Deletes have taken at most this many of them. */
   readonly deletedMax: number
+  /** By agent: all of its deletes that may have taken some. */
+  readonly deleted: ReadonlyMap<string, number>
   /** A command has run since. */
   readonly hasMetCommand: boolean
 }
 
-export const NO_TALLY: Tally = { made: new Map(), deletedMax: 0, hasMetCommand: false }
+export const NO_TALLY: Tally = { made: new Map(), deletedMax: 0, deleted: new Map(), hasMetCommand: false }
 
 /** An epoch that has written each block of its region on a raw device. */
 export interface DeviceFill {
   readonly op: WorkloadOp
   /** After a restart, the same name may be another device. */
   readonly incarnation: number
+}
+
+/** Markers have proved that these agents reach this folder. */
+export interface CommonFolder {
+  readonly place: string
+  readonly agents: readonly string[]
 }
 
 export interface Inventory {
@@ -98,8 +106,7 @@ export interface Inventory {
   readonly devices: { readonly fills: readonly DeviceFill[]; readonly variant: number | null }
   /** Agents that have seen the run's lock files, which proves that they have one storage. */
   readonly seeingLocks: readonly string[]
-  /** Folders that all agents reach, as their markers have proved. */
-  readonly commonFolders: readonly string[]
+  readonly commonFolders: readonly CommonFolder[]
   /** Members that were still working when the last barrier was released. */
   readonly late: readonly string[]
 }

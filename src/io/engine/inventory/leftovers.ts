@@ -86,7 +86,7 @@ function isOneStorage(
 
   const seeing = new Set(seeingLocks)
   if (work.isShared === true || work.sharing === 'coordinator') return true
-  if (isCommon(set, inventory) || agents.every((agent) => seeing.has(agent))) return true
+  if (isCommon(set, agents, inventory) || agents.every((agent) => seeing.has(agent))) return true
 
   // Each agent would try all folders of a large tree. A guess at the makers isn't worth that.
   const isLargeTree = !set.baseUris.some(isRemote) && Subtrees.of(collectionOf(set), agents.length) !== null

@@ -48,11 +48,19 @@ export function tallyAfter(
   ]
   if (troubledAmong(performersOf(takers), outcome).length > 0) return NO_TALLY
 
-  const deleted = performersOf(takers.filter(({ op }) => op === 'delete')).reduce(
-    (sum, agent) => sum + (receipts.get(agent)?.forInventory?.deleted ?? Number.POSITIVE_INFINITY),
-    tally.deletedMax,
+  const deletes = performersOf(takers.filter(({ op }) => op === 'delete')).map(
+    (agent) => [agent, receipts.get(agent)?.forInventory?.deleted ?? Number.POSITIVE_INFINITY] as const,
   )
-  return Number.isFinite(deleted) ? { ...grown, deletedMax: Math.min(deleted, countIn(grown)) } : NO_TALLY
+  const inAll = deletes.reduce((sum, [, count]) => sum + count, tally.deletedMax)
+  if (!Number.isFinite(inAll)) return NO_TALLY
+
+  return { ...grown, deletedMax: Math.min(inAll, countIn(grown)), deleted: byAgent([...tally.deleted, ...deletes]) }
+}
+
+function byAgent(counts: readonly (readonly [agent: string, count: number])[]): Map<string, number> {
+  const sums = new Map<string, number>()
+  for (const [agent, count] of counts) sums.set(agent, (sums.get(agent) ?? 0) + count)
+  return sums
 }
 
 type Made = readonly [agent: string, total: PutTotal]
@@ -78,6 +86,7 @@ export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }
   return {
     made: summed(all.flatMap(({ tally }) => [...tally.made])),
     deletedMax: all.reduce((sum, { tally }) => sum + tally.deletedMax, 0),
+    deleted: byAgent(all.flatMap(({ tally }) => [...tally.deleted])),
     hasMetCommand: all.some(({ tally }) => tally.hasMetCommand),
   }
 }

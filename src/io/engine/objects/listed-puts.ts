@@ -86,7 +86,18 @@ export class ListedPuts {
     const { found, listing } = this.#all
     const makers = [...this.#makers.values()].filter((maker) => this.#isOnThisStorage(maker))
     const unlisted = makers.reduce((sum, { count, listed }) => sum + Math.max(0, count - listed.length), 0)
-    return unlisted - this.#tally.deletedMax - (found - listing.count)
+    return unlisted - this.#deletedHere() - (found - listing.count)
+  }
+
+  /**
+   * The most that deletes explain. If another agent has put 20 and deleted 5, and none is to be seen, those 5 explain nothing here: it
+   * has another storage, or its own objects have used up 20 deletes.
+   */
+  #deletedHere(): number {
+    const { deleted, deletedMax } = this.#tally
+    const unseen = this.#makers.values().filter((maker) => maker.listed.length === 0 && !this.#isOnThisStorage(maker))
+    const elsewhere = unseen.reduce((sum, { agent, count }) => sum + Math.min(count, deleted.get(agent) ?? 0), 0)
+    return Math.min(deletedMax, deleted.values().reduce((sum, count) => sum + count, 0) - elsewhere)
   }
 
   /** Whether its names are exactly those of its reports. Otherwise some may be from an earlier run with the same ID. */
