@@ -44,11 +44,11 @@ export async function logged(site: Site, machine: string, text: string): Promise
   return Number((await site.run(`root@${machine}`, `grep -c '${text}' /run/sshd.log`)).text)
 }
 
-/** The run has passed, and has left nothing on the storage. `hasOtherUids`: under a sticky bit, only its creator can remove `data`. */
-export function expectPassed(site: Site, { code, text }: Ended, hasOtherUids = false): void {
+/** The run has passed, and has left nothing on the storage but the folder that the plan names. */
+export function expectPassed(site: Site, { code, text }: Ended): void {
   expect(code, text).toBe(0)
   expect(text).toMatch(/^PASSED/m)
 
-  const left = readdirSync(site.bench, { recursive: true }).filter((name) => !hasOtherUids || name !== 'data')
+  const left = readdirSync(site.bench, { recursive: true }).filter((name) => name !== 'data')
   expect(left, text).toEqual([])
 }

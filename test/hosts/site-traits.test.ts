@@ -49,7 +49,7 @@ describe.skipIf(skipped !== null)('an untidy site', () => {
 
   it.for(['jump', 'home=shared', 'clone', 'uid=41002@h2'])('passes on two hosts with %s', async (trait) => {
     await using site = await Site.create(2, [trait])
-    expectPassed(site, await run(site, 'h1,h2'), trait.startsWith('uid'))
+    expectPassed(site, await run(site, 'h1,h2'))
   })
 
   it('has one table for all problems, with a cure in each line', async () => {

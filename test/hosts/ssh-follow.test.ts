@@ -164,7 +164,9 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     const run = paceline('profile', '/mnt/bench', ...HOSTS, '--size', '8MiB', '--time', '8s')
     await says(run, 'has accepted')
     await goOffline()
-    await site.run('laptop', `pids=$(${OF_COMMAND}); kill -s STOP $pids; kill -s KILL $pids`)
+    // All stop before the first one dies, or the watcher would act. The shell of STOPPABLE must not stop.
+    const stopAll = `for pid in $pids; do grep -qs /run/started /proc/$pid/cmdline || kill -s STOP $pid; done`
+    await site.run('laptop', `pids=$(${OF_COMMAND}); ${stopAll}; kill -s KILL $pids`)
     await site.run('laptop', 'rm ~/.cache/paceline/detached/*')
 
     await agentsEnd()

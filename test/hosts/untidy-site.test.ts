@@ -24,7 +24,7 @@ it.skipIf(skipped !== null)('runs a plan wherever "ssh host" works', { timeout: 
 
   const ended = await site.start([executable, ...runWords(site, 'h[1-3]')]).ended
 
-  expectPassed(site, ended, true)
+  expectPassed(site, ended)
   expect(ended.text).toContain('total of 3 agents')
   expect(ended.text).toMatch(/on h1, .* \/var\/tmp\/paceline-41000, because .*noexec/)
   expect(ended.text).toContain('different uids (41000, 41002)')

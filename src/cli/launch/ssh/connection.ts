@@ -52,7 +52,7 @@ export class Connection {
     cancelled.throwIfAborted()
     const folder = await mkdtemp(path.join(FIT_FOR_SOCKETS.test(tmpdir()) ? tmpdir() : '/tmp', 'pl-ssh-'))
     const connection = new Connection(route, path.join(folder, 'c'), false)
-    const master = options({ ControlMaster: 'yes', ControlPersist: 'no' })
+    const master = options({ ControlMaster: 'yes' })
     const tell = options({ PermitLocalCommand: 'yes', LocalCommand: 'echo connected' })
     const words = sshWords(route, ['-S', connection.#socket, '-N', ...master, ...tell])
     const child = spawn('sh', ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'ssh', ...words], { stdio: 'pipe', detached: true })

@@ -41,7 +41,8 @@ const JUMP_SECONDS = 2
 /** Asks ssh for its configuration, without a connection. If that is faulty, the login will say so. */
 export async function routeTo(target: string, settings: SshSettings): Promise<Route> {
   const ofPlan = flagsOf(settings)
-  const { stdout } = await runClient('ssh', ['-G', ...ofPlan, '--', target])
+  // Without -N or a command, ssh fails on ForkAfterAuthentication.
+  const { stdout } = await runClient('ssh', ['-G', '-N', ...ofPlan, '--', target])
   const lines = stdout.toString('utf8').matchAll(/^(\S+) (.*)$/gm)
   const configured = new Map([...lines].map(([, name = '', value = '']) => [name, value]))
 
@@ -55,6 +56,8 @@ export async function routeTo(target: string, settings: SshSettings): Promise<Ro
     ...KEEP_ALIVE,
     ConnectTimeout: String(seconds),
     ControlMaster: 'no',
+    // Otherwise ssh hides the messages of its ProxyCommand, such as a refusal.
+    ControlPersist: 'no',
     // With less, a refused login looks like a dropped one.
     LogLevel: 'INFO',
   })
