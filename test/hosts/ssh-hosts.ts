@@ -38,13 +38,14 @@ export interface HostOptions {
 
 /**
  * `$1`: home, `$2`: temp folder, `$3`: room in the home or "", `$4`: host name. Only this host sees these mounts, and they end with
- * it. /var/tmp is on the disk of the home.
+ * it. A host with little room has /var/tmp on the disk of its home; the others share this machine's.
  */
 const START_SERVER = `
 home=$1
 hostname "$4" || exit 1
 if [ -n "$3" ]; then home=/mnt && mount -t tmpfs -o "size=$3m" home /mnt && cp -r "$1/." /mnt || exit 1; fi
-mount --bind "$home" /root && mount --bind "$home/.server/var" /var/tmp && mount --bind "$2" /tmp && exec ${SSHD} -D -e -f /root/.server/config
+if [ -n "$3" ]; then mount --bind "$home/.server/var" /var/tmp || exit 1; fi
+mount --bind "$home" /root && mount --bind "$2" /tmp && exec ${SSHD} -D -e -f /root/.server/config
 `
 
 const SERVER_CONFIG = `
