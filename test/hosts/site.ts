@@ -4,9 +4,10 @@ import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { type Ended, type Running, watch } from './ssh-hosts.ts'
 
-const SCRIPT = path.join(import.meta.dirname, 'site.sh')
+const SCRIPT = fileURLToPath(new URL('site.sh', import.meta.url))
 
 export class Site implements AsyncDisposable {
   /** The current folder of commands on the laptop. */
