@@ -34,6 +34,8 @@ export const GATE_SUITES = {
     // Released interfaces, and the installed package.
     'e2e/package',
     'released/exports.long',
+    // The committed binaries come from their sources.
+    'ci/binaries.long',
     // Sanitizers, a browser, MinIO and Azurite.
     'io/native/native-lanes.long',
     'io/native/schedule.long',

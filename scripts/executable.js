@@ -93,7 +93,7 @@ function fetchNode(platform) {
 }
 
 /** Gets packages from the registry, once per version. Returns their folder. */
-function fetchPackages(wanted, options = []) {
+export function fetchPackages(wanted, options = []) {
   const folder = path.join(cacheFolder(), 'platforms', hashOf(wanted).slice(0, 16))
   if (!existsSync(folder)) {
     const draft = `${folder}.${process.pid}`

@@ -1,10 +1,13 @@
-// npm run build:native [-- linux-x64|linux-arm64 ...]: compiles the C sources that have changed. The results are in the repository, so
-// nobody else needs a compiler.
+// npm run build:native [-- PLATFORM|FOLDER ...]: compiles the C sources that have changed. The results are in the repository, so
+// nobody else needs a compiler. With --check, it compiles all of them into a temp folder, and compares the bytes.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { root, run } from './runtime.js'
+import { compilerEnvironment, fetchMusl, MUSL_FOLDER, toolchainProblem } from './toolchain.js'
 
 /** `own` and `cross`: the compiler on the platform itself, and elsewhere. */
 const PLATFORMS = {
@@ -28,7 +31,7 @@ const PARTS = {
     ending: '',
     // With musl it has a tenth of the size.
     words: (sources, cpu) =>
-      `${ALWAYS} -Os -static -fno-pie -no-pie -nostdinc -nostdlib -isystem /usr/include/${cpu}-linux-musl ${sources} ` +
+      `${ALWAYS} -Os -static -fno-pie -no-pie -nostdinc -nostdlib -isystem ${MUSL_FOLDER}/usr/include/${cpu}-linux-musl ${sources} ` +
       `${muslOf(cpu)}/crt1.o ${muslOf(cpu)}/libc.a -lgcc ${muslOf(cpu)}/libc.a`,
   },
   'scripts/libatomic': {
@@ -39,7 +42,7 @@ const PARTS = {
 }
 export const parts = Object.keys(PARTS)
 
-const muslOf = (cpu) => `/usr/lib/${cpu}-linux-musl`
+const muslOf = (cpu) => `${MUSL_FOLDER}/usr/lib/${cpu}-linux-musl`
 
 /** The file made from a part. */
 export const made = (part, platform) => path.join(root, part, platform + PARTS[part].ending)
@@ -64,31 +67,84 @@ function wordsFor(part, platform) {
   return PARTS[part].words(sources.join(' '), PLATFORMS[platform].cpu).split(' ')
 }
 
-function build(part, platform) {
+function compile(part, platform, output) {
   const { cpu, own, cross, debian } = PLATFORMS[platform]
   const compiler = platform === `linux-${process.arch}` ? own : cross
-  if (spawnSync(compiler, ['--version'], { stdio: 'ignore' }).status !== 0) {
+  const env = compilerEnvironment()
+  if (spawnSync(compiler, ['--version'], { env, stdio: 'ignore' }).status !== 0) {
     const packages =
       compiler === own ? 'gcc libc6-dev' : `gcc-${cpu.replace('_', '-')}-linux-gnu libc6-dev-${debian}-cross`
     throw new Error(`${compiler} is not installed (Debian: apt-get install ${packages})`)
   }
-  if (part === 'scripts/launcher' && !existsSync(muslOf(cpu))) {
-    const advice = `dpkg --add-architecture ${debian} && apt-get update && apt-get install musl-dev:${debian}`
-    throw new Error(`musl for ${platform} is not installed (Debian: ${advice})`)
-  }
-  const output = made(part, platform)
-  run(compiler, [`-Wl,--build-id=0x${digestOf(part, platform)}`, '-o', output, ...wordsFor(part, platform)])
-  process.stdout.write(`${path.relative(root, output)}\n`)
+
+  if (part === 'scripts/launcher') fetchMusl()
+  run(compiler, [`-Wl,--build-id=0x${digestOf(part, platform)}`, '-o', output, ...wordsFor(part, platform)], { env })
 }
 
-if (process.argv[1] === import.meta.filename) {
-  const named = process.argv.slice(2)
-  const unknown = named.find((platform) => !platforms.includes(platform))
+function build(binaries) {
+  const outdated = binaries.filter(({ part, platform }) => !isCurrent(part, platform))
+  if (outdated.length === 0) return
+
+  const problem = toolchainProblem()
+  if (problem !== null) process.stderr.write(`${problem}\nYou can test these binaries, but don't commit them.\n`)
+
+  for (const { part, platform, file } of outdated) {
+    compile(part, platform, file)
+    process.stdout.write(`${path.relative(root, file)}\n`)
+  }
+}
+
+/** The build ID only says which sources a file claims to come from. This proves it. */
+function check(binaries) {
+  const problem = toolchainProblem()
+  if (problem !== null) throw new Error(problem)
+
+  const wrong = []
+  for (const { part, platform, file } of binaries) {
+    const name = path.relative(root, file)
+    const isSame = existsSync(file) && readFileSync(file).equals(rebuilt(part, platform))
+    process.stdout.write(`${name}: ${isSame ? 'identical' : 'DIFFERS'}\n`)
+    if (!isSame) wrong.push(name)
+  }
+
+  if (wrong.length > 0) {
+    const repair = `rm -f ${wrong.join(' ')} && npm run build:native`
+    throw new Error(`Not every binary is what its sources compile to. To build them again: ${repair}`)
+  }
+}
+
+function rebuilt(part, platform) {
+  const folder = mkdtempSync(path.join(tmpdir(), 'paceline-native-'))
   try {
-    if (unknown !== undefined) throw new Error(`Cannot build for ${unknown}: choose ${platforms.join(' or ')}`)
-    for (const platform of named.length === 0 ? platforms : named) {
-      for (const part of parts.filter((one) => !isCurrent(one, platform))) build(part, platform)
-    }
+    const output = path.join(folder, path.basename(made(part, platform)))
+    compile(part, platform, output)
+    return readFileSync(output)
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+/** `names`: platforms and parts. Naming none of a kind chooses all of it. */
+function chooseBinaries(names) {
+  const known = [...platforms, ...parts]
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new Error(`Cannot build ${unknown}: choose from ${known.join(', ')}`)
+
+  const chosen = (all) => {
+    const named = all.filter((name) => names.includes(name))
+    return named.length === 0 ? all : named
+  }
+  return chosen(platforms).flatMap((platform) =>
+    chosen(parts).map((part) => ({ part, platform, file: made(part, platform) })),
+  )
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const words = process.argv.slice(2)
+  try {
+    const binaries = chooseBinaries(words.filter((word) => word !== '--check'))
+    if (words.includes('--check')) check(binaries)
+    else build(binaries)
   } catch (error) {
     process.stderr.write(`${error.message}\n`)
     process.exitCode = 1

@@ -68,8 +68,8 @@ export function setUp() {
 }
 
 /** Runs a command and shows its output. Throws if it fails. */
-export function run(command, args, { cwd = root } = {}) {
-  const result = spawnSync(command, args, { cwd, stdio: 'inherit' })
+export function run(command, args, { cwd = root, env = process.env } = {}) {
+  const result = spawnSync(command, args, { cwd, env, stdio: 'inherit' })
   if (result.error !== undefined) throw result.error
   if (result.status !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${result.status ?? result.signal}`)
 }
