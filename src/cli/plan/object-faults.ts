@@ -7,7 +7,9 @@ import {
   effectsOf,
   entryFaults,
   folderRenameFault,
+  hasOwnWays,
   idealOutcome,
+  marksOf,
   prepareFault,
   treeFiles,
 } from '../../io/mod.ts'
@@ -21,6 +23,9 @@ import type { Notice, ObjectFault, Plan } from './types.ts'
 const VIEWS_MAX = 16
 /** Dividing the objects of a larger set may take minutes, so the agents find its faults. */
 const OBJECTS_MAX = 1_000_000_000
+
+const OWN_WAYS =
+  'each target counts as a storage of its own, with all objects. If they lead to one storage, set distributed.shared_filesystem: true'
 
 export function objectFaults(
   plan: Plan,
@@ -61,6 +66,7 @@ function* faultsOf(
 
   let inventory = schedule.preparedSets.beforeRun(schedule.placeOf(agent, members))
   let mayHaveAnything = false
+  let hasMarkers = false
   for (const { planned, effects } of iterations) {
     const { position, name, agents: working = members.length, turn, during = [], stopWhen } = planned
     const { prepares, loads } = effects
@@ -81,6 +87,11 @@ function* faultsOf(
       const path = placeOfKey(prepares === undefined ? 'workload' : 'ensure_objects', stage, source)
       yield { path, message: `: stage "${name}" ${ofStage}`, isCertain: true }
     }
+
+    if (!hasMarkers && hasOwnWays(effects)) {
+      yield { path: ['distributed', 'agents'], message: `: in stage "${name}", ${OWN_WAYS}`, isCertain: false }
+    }
+    hasMarkers ||= marksOf(inventory, effects, crew).length > 0
 
     // Whether a rule ends the steps in time depends on the storage.
     const isChecked = loads !== undefined && !mayBeLeftOut

@@ -97,3 +97,17 @@ it('announces the objects of a second prepare as a bound, and their data once', 
   expect(refilled.notices.join()).toContain('data to read (48.0 KiB)')
   expect(describe(prepare(), CLEANUP, prepare()).effects[0]).toContain('writes 24 objects')
 })
+
+it.each([
+  ['a plan that only reads', ['{ type: validation }', epoch('get'), epoch('get')], '', ['s2']],
+  ['a prepare without a validation', [prepare(), epoch('get')], '', ['s1']],
+  ['a plan whose validation writes markers', ['{ type: validation }', prepare(), epoch('get')], '', []],
+  ['a plan that declares one storage', [epoch('get')], 'shared_filesystem: true', []],
+  ['a plan that only puts', [tasks('put')], '', []],
+])('says whether two targets count as two storages in %s', (_, stages, declared, named) => {
+  const agents = 'agents: [{ id: a, target_override: "file:///a/" }, { id: b, target_override: "file:///b/" }]'
+  const { notices } = withAgents(parsePlan(`${yamlOf(stages)}\ndistributed: { ${agents}, ${declared} }`), ['a', 'b'])
+
+  const told = notices.filter(({ message }) => message.includes('a storage of its own'))
+  expect(told.map(({ message }) => /stage "(s\d)/.exec(message)?.[1])).toEqual(named)
+})

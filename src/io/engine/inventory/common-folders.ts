@@ -8,6 +8,7 @@ import type { StageWork } from '../../shared/types.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
 import type { Effects, Mark, Outcome } from './effects.ts'
 import type { Crew, Inventory } from './inventory.ts'
+import { needsNames } from './outlook.ts'
 import { alsoIn, foldersOfSet } from './places.ts'
 
 /** On each side. So the agents of up to 16 storages may take turns in the list. */
@@ -19,13 +20,21 @@ export function neighboursOf({ agent, agents }: Crew): string[] {
 }
 
 /** The agents that are proven to reach a place. None without a proof. */
-function agentsAt(uri: string, { commonFolders }: Inventory): readonly string[] {
+export function agentsAt(uri: string, { commonFolders }: Pick<Inventory, 'commonFolders'>): readonly string[] {
   return commonFolders.find(({ place }) => placeOf(uri).startsWith(place))?.agents ?? []
 }
 
 export function isCommon(set: PreparedSet, agents: readonly string[], inventory: Inventory): boolean {
   const proven = new Set(foldersOfSet(set).flatMap((folder) => agentsAt(folder, inventory)))
   return agents.every((agent) => proven.has(agent))
+}
+
+/** Whether agents with different targets would divide some objects of the stage, if they knew that they have one storage. */
+export function hasOwnWays({ prepares, loads }: Effects): boolean {
+  if ((prepares ?? loads)?.sharing === 'isolated') return false
+
+  const users = prepares === undefined ? (loads?.ops.filter((op) => needsNames(op, loads)) ?? []) : setsIn(prepares)
+  return users.some(({ sharers }) => sharers !== undefined)
 }
 
 /** A prepare needs the proof if the agents have different ways to a set, or if it deals anew what a lost agent has helped to make. */
