@@ -2,7 +2,7 @@
 
 import { joinFindings } from '../../src/cli/model/mod.ts'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { decodeResult, encodeResult, now, resolveContainment } from '../../src/io/mod.ts'
+import { decodeResult, encodeResult, now, resolveContainment, type StageContext } from '../../src/io/mod.ts'
 import { agentOf, startEngine } from '../io/helpers.ts'
 
 /** `stages`: the keys of each. `more`: other keys of the plan. */
@@ -12,7 +12,7 @@ export function planOf(target: string, stages: readonly string[], more = '', dis
 }
 
 /** Each call of the result runs the next stage, on these members. */
-export function startAgents(yaml: string, names: readonly string[]) {
+export function startAgents(yaml: string, names: readonly string[], more: Partial<StageContext> = {}) {
   const plan = parsePlan(yaml)
   const allowed = resolveContainment(
     plan.placesFor('').map(({ uri }) => uri),
@@ -30,7 +30,7 @@ export function startAgents(yaml: string, names: readonly string[]) {
           agent,
           own: await engine.arm(
             stage.workFor(agent, members),
-            agentOf(members, at, { sequence, working: stage.agents ?? members.length }),
+            agentOf(members, at, { sequence, working: stage.agents ?? members.length, ...more }),
           ),
         })),
     )

@@ -138,6 +138,7 @@ export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: n
     warmupMs: 0,
     opsMax: null,
     ...on.plan.settings,
+    ...(on.plan.endpointsShared && { isShared: true }),
     ...ownedStoreOf(on),
     rate: { opsPerSecond: null, arrivals: 'fixed' },
     prepared: objects,

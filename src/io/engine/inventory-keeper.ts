@@ -183,10 +183,10 @@ export class InventoryKeeper {
   }
 }
 
-/** The numbers of puts differ after each timed stage. Only listings need them, and those wait for the reports. */
+/** The totals differ after each timed stage. Only listings need them, and those wait for the reports. */
 function forArming(receipts: ReleasedStage['receipts']): Map<string, unknown> {
   return new Map(
-    [...receipts].map(([agent, one]) => [agent, { ...one, forInventory: { ...one.forInventory, puts: null } }]),
+    [...receipts].map(([agent, one]) => [agent, { ...one, forInventory: { ...one.forInventory, totals: null } }]),
   )
 }
 

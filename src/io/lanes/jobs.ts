@@ -96,8 +96,6 @@ export interface Listing {
   readonly isDealt?: boolean
   /** Somebody else may have written some of its objects, so any variant is right. Default: no. */
   readonly mayBeForeign?: boolean
-  /** See `Expected`. */
-  readonly possibleSizes?: readonly SizeSpec[]
 }
 
 /** The operations of a log in order of time, in shared memory. */
@@ -197,8 +195,8 @@ export interface Job {
   readonly clock: SharedArrayBuffer
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
   readonly cursors: SharedArrayBuffer
-  /** In shared memory, two for each op of a workload: its successful puts and their bytes, with those of the warm-up. */
-  readonly putTotals?: BigInt64Array
+  /** In shared memory, for each op of a workload: the objects that it has put or deleted, with those of the warm-up. */
+  readonly entryTotals?: BigInt64Array
   /** For each set of a prepare: see `creationShares`. */
   readonly rotations?: readonly number[]
   readonly sources: readonly Source[]

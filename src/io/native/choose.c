@@ -207,10 +207,17 @@ static bool refills(const Chooser *c, const Entry *e) {
 /** Whether the turn has chosen the offset too. */
 static bool has_blocks_as_turns(const Part *p) { return p->blocks > 0 || p->starts != 0; }
 
+/** As `putSizeOf` in shared/objects/put-sizes.ts. A put that replaces a file draws a new size each time. */
+static Int put_size(Chooser *c, const Entry *e, const Row *r) {
+  uint32_t number = e->order == FRESH ? (uint64_t)r->number : random_bits(&c->random);
+  uint32_t bits = mix(c->progress[r->entry].size_seed ^ mix(number));
+
+  if (e->sizes) return AT(double, c->load, e->sizes)[bits % e->size_count];
+  return e->least + (Int)(bits / 0x1p32 * (e->most - e->least + 1));
+}
+
 static void choose_bytes(Chooser *c, const Entry *e, Row *r) {
-  if (RARELY(e->kind == PUT && e->least >= 0)) {
-    r->size = e->sizes ? AT(double, c->load, e->sizes)[below(c, e->size_count)] : e->least + below(c, e->most - e->least + 1);
-  }
+  if (RARELY(e->kind == PUT && e->least >= 0)) r->size = put_size(c, e, r);
   if (RARELY(e->block == 0)) return;
   if (RARELY(e->order != RANDOM) && has_blocks_as_turns(part_at(c, r->part))) return;
   if (RARELY(r->size < 0)) r->pick = fraction(c);

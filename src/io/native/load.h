@@ -76,9 +76,9 @@ typedef struct {
 
 /**
  * One entry in one lane. `first`, `step`, `count`: its stretch, or the turns that it has taken of a cursor. `seed`, `period`: see
- * lanes/load/rewrites.ts.
+ * lanes/load/rewrites.ts. `size_seed`: see shared/objects/put-sizes.ts.
  */
-typedef struct { Int weight, first, step, count, made, removed, ran_out, seed, period, written; } Progress;
+typedef struct { Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed; } Progress;
 
 enum Arrivals { FIXED, UNIFORM, EXPONENTIAL };
 enum { TICKS_PER_GAP = 4096 };

@@ -246,6 +246,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly prepared: readonly ObjectSet[]
   readonly trees: readonly TreeSpec[]
   readonly sharing: SharingMode
+  /** See `CleanupWork`. */
+  readonly isShared?: boolean
   readonly endpointStrategy: 'round_robin' | 'least_connections'
   /** Endpoints whose operations are counted separately. Default: none. */
   readonly endpoints?: readonly string[]

@@ -16,15 +16,18 @@ const tasks = (count: number, ...entries: string[]): string =>
   `type: hybrid, expected_tasks: ${count}, workload: [${entries.map((entry) => `{ ${entry} }`)}]`
 const PUT = 'op: put, path: data/, size: 4KiB'
 const VARIED_PUT = 'op: put, path: data/, min_size: 5000, max_size: 9000'
+const LOGNORMAL_PUT =
+  'op: put, path: data/, size_spec: { type: lognormal, mean: 7000, std_dev: 1000, min: 5000, max: 9000 }'
 
 /** Runs these stages, then `damage`, and gives the gets of one more stage, with its doubts about the objects. */
 async function getsAfter(root: string, stages: readonly string[], damage: () => void, last = READ) {
-  const next = startAgents(planOf(`file://${root}/`, [...stages, last], 'verify: true'), ['a'])
+  const target = `file://${root}/`
+  const next = startAgents(planOf(target, [...stages, last], 'verify: true'), ['a'], { targets: [target] })
   for (const _ of stages) expect((await next()).results).toMatchObject([{ status: 'ok' }])
   damage()
 
   const result = (await next()).results[0] as StageResult
-  const doubts = result.diagnostics?.filter(({ code }) => ['OBJECTS_MISSING', 'SIZES_DIFFER'].includes(code)) ?? []
+  const doubts = result.diagnostics?.filter(({ code }) => code === 'OBJECTS_MISSING') ?? []
   return { ...countOf(result, 'get'), doubts }
 }
 
@@ -39,6 +42,18 @@ it.each([
   ],
   ['a stage that also puts elsewhere', [tasks(60, PUT, PUT.replace('data/', 'other/'))]],
   ['stages with deletes between them', [tasks(9, PUT), tasks(4, 'op: delete, path: data/'), tasks(2, PUT)]],
+  [
+    'two entries that one delete reaches',
+    [tasks(9, PUT), tasks(9, PUT.replace('data/', '"data/b-*"')), tasks(4, 'op: delete, path: data/')],
+  ],
+  [
+    'a folder whose neighbour has deletes in the same stage',
+    [
+      tasks(30, PUT),
+      tasks(30, PUT.replace('data/', 'other/')),
+      tasks(20, 'op: delete, path: data/', 'op: delete, path: other/'),
+    ],
+  ],
 ])('notices a lost object of the puts of %s', async (_, stages) => {
   const root = tempFolder()
   expect((await getsAfter(tempFolder(), stages, () => {})).doubts).toEqual([])
@@ -51,20 +66,20 @@ it('does not expect all puts from a path that matches only some', async () => {
 })
 
 it.each([
-  ['of one size, in a run whose ID may have been used before', [tasks(9, PUT)], 100, 1, []],
-  ['after writes of blocks', [tasks(9, PUT), tasks(9, 'op: write, path: data/, block_size: 8KiB')], 100, 1, []],
-  ['to less than the least size', [tasks(9, VARIED_PUT)], 0, 1, [{ code: 'SIZES_DIFFER' }]],
-])('notices a truncated put %s', async (_, stages, bytes, errors, doubts) => {
+  ['of one size, in a run whose ID may have been used before', [tasks(9, PUT)], 100],
+  ['after writes of blocks', [tasks(9, PUT), tasks(9, 'op: write, path: data/, block_size: 8KiB')], 100],
+  ['to less than the least size', [tasks(9, VARIED_PUT)], 0],
+  ['to another possible size', [tasks(9, VARIED_PUT)], 5000],
+  ['with lognormal sizes', [tasks(9, LOGNORMAL_PUT)], 5000],
+  ['of a stage with two sizes', [tasks(20, VARIED_PUT, LOGNORMAL_PUT)], 5000],
+  ['after deletes', [tasks(9, VARIED_PUT), tasks(4, 'op: delete, path: data/')], 5000],
+])('notices a truncated put %s', async (_, stages, bytes) => {
   const root = tempFolder()
-  expect(await getsAfter(root, stages, () => truncateSync(firstIn(root), bytes))).toMatchObject({ errors, doubts })
-})
-
-it('notices a put that is truncated to another possible size', async () => {
-  const root = tempFolder()
-  const gets = await getsAfter(root, [tasks(9, VARIED_PUT)], () => {
-    for (const name of readdirSync(`${root}/data`)) truncateSync(`${root}/data/${name}`, 5000)
+  const gets = await getsAfter(root, stages, () => {
+    const files = readdirSync(`${root}/data`).map((name) => `${root}/data/${name}`)
+    truncateSync(files.find((file) => statSync(file).size > bytes) ?? '', bytes)
   })
-  expect(gets).toMatchObject({ errors: 0, doubts: [{ code: 'SIZES_DIFFER', values: { found: 45_000 } }] })
+  expect(gets).toMatchObject({ errors: 1, doubts: [] })
 })
 
 it('accepts only the sizes of a tree and of the puts into it', async () => {

@@ -1,6 +1,7 @@
 /** Agents find out whether their own mounts, or the same URI, lead to one storage. */
 
 import { beforeAll, expect, it } from 'vitest'
+import { hashHex } from '../../../src/io/shared/random.ts'
 import { type Case, ROOT, type SiteKind, type Stage } from '../case.ts'
 import { judge } from '../oracle/judge.ts'
 import { caseOf, epochOf, PREPARE, tasksOf } from '../samples.ts'
@@ -35,6 +36,19 @@ it("does not take one agent's deletes for the cause of a loss on another storage
   const run = await play(withOwnMounts('folder on each host', stages), (site, sequence) => {
     const object = site.snapshot().find(({ name }) => name.startsWith('new/obj_'))
     if (sequence === 3 && object !== undefined) site.damage(object, 'lose')
+  })
+  expect(run).toMatchObject({ causes: expect.arrayContaining([expect.objectContaining({ code: 'OBJECTS_MISSING' })]) })
+})
+
+it('misses the puts of an agent that does not read, if it is known to have the same storage', async () => {
+  const stages = [
+    { name: 'check', type: 'validation' } as const,
+    tasksOf(3, { op: 'put', path: 'new/', size: 4096 }),
+    tasksOf(1, { op: 'get', path: 'new/*', agents: ['agent-1'] }),
+  ]
+  const run = await play(withOwnMounts('folder with a mount on each host', stages), (site, sequence) => {
+    const objects = site.snapshot().filter(({ name }) => sequence === 3 && name.includes(`_${hashHex('agent-2')}_`))
+    for (const object of objects) site.damage(object, 'lose')
   })
   expect(run).toMatchObject({ causes: expect.arrayContaining([expect.objectContaining({ code: 'OBJECTS_MISSING' })]) })
 })

@@ -8,8 +8,8 @@ import type { Scene } from './scene.ts'
 /** These judge the machine, which is busy and has its data in memory. */
 const MACHINE_CHECKS = ['reached_storage', 'client_had_room', 'rate_reached']
 
-/** Not even a lost agent excuses these. */
-const LOST_DATA = ['OBJECTS_MISSING', 'SIZES_DIFFER']
+/** Not even a lost agent excuses it. */
+const LOST_DATA = 'OBJECTS_MISSING'
 
 export function judgeVerdict(
   given: Case,
@@ -19,8 +19,7 @@ export function judgeVerdict(
   const fair = fairDoubts(given, scenes)
   const unfair = causes.filter(({ check, code }) => !MACHINE_CHECKS.includes(check) && !fair.includes(code))
   if (verdict === 'passed') return []
-  if (verdict === 'doubtful' && unfair.every(({ code }) => given.loss !== undefined && !LOST_DATA.includes(code)))
-    return []
+  if (verdict === 'doubtful' && unfair.every(({ code }) => given.loss !== undefined && code !== LOST_DATA)) return []
 
   const reasons = new Set(unfair.map(({ check, code }) => `${code} (${check})`))
   return [{ kind: `the verdict is ${verdict}`, detail: [...reasons].join(', ') }]

@@ -3,12 +3,13 @@
 import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
 import { makersIn, mustOverwrite } from '../../../src/io/engine/inventory/preparing.ts'
 import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
+import { knownPutsOf } from '../../../src/io/engine/inventory/tallies.ts'
 import { listWith, queryOf } from '../../../src/io/engine/objects/op-listing.ts'
 import { preparedShareOf } from '../../../src/io/kinds/cleanup/prepared-share.ts'
 import { PutShare } from '../../../src/io/kinds/cleanup/put-share.ts'
 import { buildActions } from '../../../src/io/kinds/execute/op-actions.ts'
 import { checkSupply, withCounts } from '../../../src/io/kinds/execute/supply.ts'
-import { countPuts, newPutTotals } from '../../../src/io/lanes/counters/put-totals.ts'
+import { addToEntry, newEntryTotals } from '../../../src/io/lanes/counters/entry-totals.ts'
 import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
 import { Picker } from '../../../src/io/lanes/load/picker.ts'
@@ -109,7 +110,7 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
   const resolved = resolve(inventory, work, context)
   const listJob = {
     ...resolved,
-    written: inventory.written,
+    ...knownPutsOf(inventory, work, context),
     startsTogether: true,
     work,
     context,
@@ -130,7 +131,7 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
     listings: listed.listings,
     lanes: 1,
     cursors,
-    putTotals: newPutTotals(work.ops.length),
+    entryTotals: newEntryTotals(work.ops.length),
   }
   const random = new Random(context.seed + 100 * context.sequence + context.agentIndex)
   const stores = new Map<string, object>()
@@ -154,7 +155,7 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
       const op = new Operation()
       if (action.next(op)) {
         perform(op, action.name, client)
-        if (op.step === 'put') countPuts(job, action, 1, op.size)
+        if (['put', 'delete'].includes(action.name)) addToEntry(job, action, op.step === 'bulk' ? op.paths.length : 1)
         left--
       } else if (!action.refills) actions.splice(actions.indexOf(action), 1)
     }

@@ -24,12 +24,11 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
     const taken = ops.map(({ batch = 1 }) => batch * (opsMax ?? Number.POSITIVE_INFINITY))
     const isCounted = durationMs === null && own.length === 1
     // Too many puts and too few deletes never refuse a plan that works.
-    const puts = taken.map((count) => ({ count, bytes: 0 }))
-    const deleted = isCounted && opsMax !== null ? opsMax * (own[0]?.batch ?? 1) : 0
+    const totals = taken.map((count, at) => (ops[at]?.op === 'put' || (isCounted && opsMax !== null) ? count : 0))
     return {
       isFinished: true,
       taken,
-      forInventory: { hasDeletedAllTaken: isEpoch === true || isCounted, puts, deleted },
+      forInventory: { hasDeletedAllTaken: isEpoch === true || isCounted, totals },
     }
   }
   return {

@@ -5,7 +5,6 @@
 
 import type { PreparedSet } from '../../shared/objects/collections.ts'
 import { intersection, type Selection, union, without } from '../../shared/objects/selection.ts'
-import type { PutTotal } from '../../shared/results/result-schema.ts'
 import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 
 /** Prepared objects of one set, about which the same is known. No object is in two lots. */
@@ -51,7 +50,6 @@ export interface Written {
   readonly agents: readonly string[]
   /** Who has deleted there since: nobody, all of `agents` together, or others, who may have taken all that one agent had made. */
   readonly thinnedBy: 'nobody' | 'makers' | 'others'
-  /** By the sequence of a stage: the sizes of the objects that it has created. Null if they are unknown, or some may be incomplete. */
   readonly sizes: PutSizes
   readonly tally: Tally
   /** It may have left files with a mix of contents, which no read can verify. */
@@ -67,16 +65,19 @@ export interface Removal {
   readonly isTimed: boolean
 }
 
-export type PutSizes = Readonly<Record<string, readonly SizeSpec[] | null>>
+/** By the sequence of a stage, for each of its entries. Null if the sizes are unknown, or some objects may be incomplete. */
+export type PutSizes = Readonly<Record<string, readonly (SizeSpec | null)[]>>
+
+export type CountsByAgent = ReadonlyMap<string, number>
 
 /** The objects that a listing of an entry's puts must find. */
 export interface Tally {
-  /** By agent: what it has reported since the last stage that may have removed any number. */
-  readonly made: ReadonlyMap<string, PutTotal>
+  /** What each agent has reported since the last stage that may have removed any number. */
+  readonly made: CountsByAgent
   /** Deletes have taken at most this many of them. */
   readonly deletedMax: number
-  /** By agent: all of its deletes that may have taken some. */
-  readonly deleted: ReadonlyMap<string, number>
+  /** By the path of a delete that may have taken some: all that it has deleted. */
+  readonly deleted: ReadonlyMap<string, CountsByAgent>
   /** A command has run since. */
   readonly hasMetCommand: boolean
 }

@@ -173,10 +173,7 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
     return withWritten(inventory, op, [], mayTear(replacing.map((other) => other.op)))
   }
   if (OPERATIONS[op.op].does === 'create') {
-    // Object storage shows an object only when its put is complete.
-    const isWhole = op.op === 'put' && (op.uris.every(isRemote) || haveWrittenAll(performers, outcome))
-    const sizes = isWhole && op.size !== null ? [op.size] : null
-    return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: sizes })
+    return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: all.map(sizeOfNew) })
   }
   if (OPERATIONS[op.op].maker === undefined || choices.some(({ lot }) => lot.state === 'there')) return inventory
 
@@ -184,6 +181,12 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
   const isComplete = work.isEpoch === true && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
   const isEmptied = isComplete && neighbours.every((other) => other.op.op === op.op)
   return withRemoval(inventory, { op, isEmptied, isTimed: work.durationMs !== null }, performers)
+}
+
+/** Object storage shows an object only when its put is complete. */
+function sizeOfNew({ op, outcome }: Ended): SizeSpec | null {
+  const isWhole = op.uris.every(isRemote) || haveWrittenAll(performersAmong(outcome.crew.agents, op), outcome)
+  return op.op === 'put' && isWhole ? op.size : null
 }
 
 const ANY_SIZE = { min: 0, max: Number.MAX_SAFE_INTEGER } as const

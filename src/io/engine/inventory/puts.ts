@@ -7,7 +7,7 @@ import { pathsOf, patternsOf, stateIn } from '../../shared/objects/glob.ts'
 import { largestOf } from '../../shared/objects/sizes.ts'
 import { OPERATIONS, transferOf } from '../../shared/operations.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
-import type { DataSpec, ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
+import type { DataSpec, ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { placeOf } from '../../shared/uri.ts'
 import {
   type Crew,
@@ -95,11 +95,12 @@ export function mayTear(puts: readonly WorkloadOp[]): boolean {
   return onFiles.some(dependsOnSize) || sizes.some((size) => largestOf(size) > CHUNK_BYTES)
 }
 
+/** A program may give several stages one sequence. Their names are the same then, and tell no size. */
 export function joinedSizes(all: readonly PutSizes[]): PutSizes {
-  const joined: Record<string, readonly SizeSpec[] | null> = {}
-  for (const [sequence, more] of all.flatMap((sizes) => Object.entries(sizes))) {
-    const { [sequence]: known = [] } = joined
-    joined[sequence] = known && more && distinct([...known, ...more])
+  const joined: Record<string, PutSizes[string]> = {}
+  for (const [sequence, sizes] of all.flatMap((some) => Object.entries(some))) {
+    const { [sequence]: known = sizes } = joined
+    joined[sequence] = distinct([known, sizes]).length === 1 ? sizes : []
   }
   return joined
 }

@@ -1,22 +1,44 @@
 /** Counts the objects of puts, so that a listing shows if the storage has lost some. In doubt, it expects fewer. Pure. */
 
 import { pathsOf, patternsOf, stateIn } from '../../shared/objects/glob.ts'
-import type { PutTotal } from '../../shared/results/result-schema.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { asFolder, placeOf } from '../../shared/uri.ts'
 import { mayAffect } from '../objects/changes.ts'
 import { type Choice, takesAway } from './choices.ts'
 import { type Outcome, troubledAmong } from './effects.ts'
-import { type Crew, type Inventory, NO_TALLY, type Tally, type Written } from './inventory.ts'
-import { performersAmong, sharersIn } from './places.ts'
+import { type CountsByAgent, type Crew, type Inventory, NO_TALLY, type Tally, type Written } from './inventory.ts'
+import { foldersOfSet, performersAmong, sharersIn } from './places.ts'
 import { isFed, keyOf } from './puts.ts'
+
+/** What a listing is compared with. */
+export interface KnownPuts extends Pick<Inventory, 'written' | 'commonFolders'> {}
+
+/** Besides markers, the plan's word and its lock files tell that the agents have one storage below their targets. */
+export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, crew: Crew): KnownPuts {
+  const { written, commonFolders, seeingLocks, lots } = inventory
+  const locked = seeingLocks.includes(crew.agent) ? lots.filter(({ set }) => set.sharers === undefined) : []
+
+  const targets = (crew.targets ?? []).map((uri) => {
+    const place = placeOf(asFolder(uri))
+    if (isShared === true) return { place, agents: written.flatMap(({ agents }) => agents) }
+
+    const hasLock = locked.some(({ set }) => foldersOfSet(set).some((folder) => folder.startsWith(place)))
+    return { place, agents: hasLock ? seeingLocks : [] }
+  })
+  return { written, commonFolders: [...commonFolders, ...targets] }
+}
 
 export function withTallies(inventory: Inventory, tallyOf: (one: Written) => Tally): Inventory {
   return { ...inventory, written: inventory.written.map((one) => ({ ...one, tally: tallyOf(one) })) }
 }
 
 export function countIn({ made }: Tally): number {
-  return made.values().reduce((sum, { count }) => sum + count, 0)
+  return totalOf(made)
+}
+
+export function totalOf(counts: CountsByAgent): number {
+  return counts.values().reduce((sum, count) => sum + count, 0)
 }
 
 /** `choices`: for each entry of the workload. */
@@ -29,47 +51,39 @@ export function tallyAfter(
   const { crew, receipts } = outcome
   const agents = sharersIn(crew, work.sharing, undefined)
 
-  const made = work.ops.flatMap((op, at) => {
-    const hasNewNames = op.op === 'put' && op.versions === undefined && choices[at]?.length === 0
-    if (!hasNewNames || keyOf(op) !== keyOf(put)) return []
-    return performersAmong(agents, op).flatMap((agent): Made[] => {
-      const total = receipts.get(agent)?.forInventory?.puts?.[at]
-      return total === undefined ? [] : [[agent, total]]
-    })
-  })
-  const grown = { ...tally, made: summed([...tally.made, ...made]) }
+  const entries = work.ops.map((op, at) => ({ op, at }))
+  const countsOf = ({ op, at }: (typeof entries)[number], ifUntold: number): CountsByAgent => {
+    const totalBy = (agent: string): number => receipts.get(agent)?.forInventory?.totals?.[at] ?? ifUntold
+    return new Map(performersAmong(agents, op).map((agent) => [agent, totalBy(agent)]))
+  }
 
-  const takers = work.ops.filter((op, at) => {
+  const makers = entries.filter(({ op, at }) => {
+    const hasNewNames = op.op === 'put' && op.versions === undefined && choices[at]?.length === 0
+    return hasNewNames && keyOf(op) === keyOf(put)
+  })
+  const made = summed([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
+
+  const takers = entries.filter(({ op, at }) => {
     const takesOnlyPrepared = choices[at]?.some(({ lot }) => lot.state === 'there') === true && !isFed(op, work)
     return takesAway(op) && !takesOnlyPrepared && mayReach(op, put, crew)
   })
-  const performersOf = (ops: readonly WorkloadOp[]): string[] => [
-    ...new Set(ops.flatMap((op) => performersAmong(agents, op))),
-  ]
-  if (troubledAmong(performersOf(takers), outcome).length > 0) return NO_TALLY
+  if (takers.some(({ op }) => troubledAmong(performersAmong(agents, op), outcome).length > 0)) return NO_TALLY
 
-  const deletes = performersOf(takers.filter(({ op }) => op === 'delete')).map(
-    (agent) => [agent, receipts.get(agent)?.forInventory?.deleted ?? Number.POSITIVE_INFINITY] as const,
-  )
-  const inAll = deletes.reduce((sum, [, count]) => sum + count, tally.deletedMax)
-  if (!Number.isFinite(inAll)) return NO_TALLY
-
-  return { ...grown, deletedMax: Math.min(inAll, countIn(grown)), deleted: byAgent([...tally.deleted, ...deletes]) }
+  const deleted = new Map(tally.deleted)
+  let inAll = tally.deletedMax
+  for (const entry of takers.filter(({ op }) => op.op === 'delete')) {
+    const counts = countsOf(entry, Number.POSITIVE_INFINITY)
+    const path = entry.op.uris.join()
+    deleted.set(path, summed([deleted.get(path) ?? new Map(), counts]))
+    inAll += totalOf(counts)
+  }
+  return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
 }
 
-function byAgent(counts: readonly (readonly [agent: string, count: number])[]): Map<string, number> {
+export function summed(all: Iterable<CountsByAgent>): CountsByAgent {
   const sums = new Map<string, number>()
-  for (const [agent, count] of counts) sums.set(agent, (sums.get(agent) ?? 0) + count)
-  return sums
-}
-
-type Made = readonly [agent: string, total: PutTotal]
-
-function summed(all: readonly Made[]): Map<string, PutTotal> {
-  const sums = new Map<string, PutTotal>()
-  for (const [agent, more] of all) {
-    const { count = 0, bytes = 0 } = sums.get(agent) ?? {}
-    sums.set(agent, { count: count + more.count, bytes: bytes + more.bytes })
+  for (const counts of all) {
+    for (const [agent, count] of counts) sums.set(agent, (sums.get(agent) ?? 0) + count)
   }
   return sums
 }
@@ -83,10 +97,13 @@ export function mayReach(op: WorkloadOp, put: WorkloadOp, { targets = [] }: Crew
 /** What a listing of an op's path must find. A command may remove objects on purpose, so only `verify` still expects them after it. */
 export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }: ExecuteWork): Tally {
   const all = written.filter((one) => findsAll(op, one.op) && (verify || !one.tally.hasMetCommand))
+  // A delete that reaches several entries is in each of their tallies. The oldest tally has all of it, and comes last.
+  const deletes = all.flatMap(({ tally }) => [...tally.deleted]).sort(([, a], [, b]) => totalOf(a) - totalOf(b))
+
   return {
-    made: summed(all.flatMap(({ tally }) => [...tally.made])),
+    made: summed(all.map(({ tally }) => tally.made)),
     deletedMax: all.reduce((sum, { tally }) => sum + tally.deletedMax, 0),
-    deleted: byAgent(all.flatMap(({ tally }) => [...tally.deleted])),
+    deleted: new Map(deletes),
     hasMetCommand: all.some(({ tally }) => tally.hasMetCommand),
   }
 }

@@ -3,45 +3,41 @@
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { putNames } from '../../shared/objects/collections.ts'
-import { onlySizeOf } from '../../shared/objects/sizes.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
+import { putSizeOf, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
 import type { ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
-import { distinct, type Inventory, type PutSizes, type Tally } from '../inventory/inventory.ts'
-import { performersAmong } from '../inventory/places.ts'
+import { agentsAt } from '../inventory/common-folders.ts'
+import type { PutSizes, Tally } from '../inventory/inventory.ts'
 import { joinedSizes, makersFor } from '../inventory/puts.ts'
-import { tallyFor } from '../inventory/tallies.ts'
-import { findSizes } from './find-sizes.ts'
+import { type KnownPuts, summed, tallyFor, totalOf } from '../inventory/tallies.ts'
 import type { Reader } from './listing.ts'
 import type { Matches } from './survey.ts'
 
-interface Stage extends Pick<Inventory, 'written'> {
+interface Stage extends KnownPuts {
   readonly work: ExecuteWork
   readonly context: StageContext
   readonly reader: Reader
 }
 
-/** What one agent has reported, and the positions of its objects in the listing. */
+/** How many objects one agent has reported, and how many of its names the listing has. */
 interface Maker {
   readonly agent: string
   readonly count: number
-  readonly bytes: number
-  readonly listed: number[]
+  listed: number
 }
 
-export function verifiesSizes({ op }: WorkloadOp, { verify }: ExecuteWork): boolean {
-  return verify && op === 'get'
-}
+/** The parts of a name that a put of this plan gives. */
+type OwnName = Record<'laneTag' | 'agentTag' | 'sequence' | 'lane' | 'number', string>
 
 export class ListedPuts {
   readonly #op: WorkloadOp
   readonly #all: Matches
   readonly #stage: Stage
   readonly #tally: Tally
-  readonly #sizes: PutSizes
-  /** Finds the agent's tag and the stage in a name. Names end with the numbers of the plan, a stage, a lane and a put. */
   readonly #ownName: RegExp
   /** By their tags. */
   readonly #makers: ReadonlyMap<string, Maker>
+  /** The makers that use the listed storage. */
+  readonly #here: readonly Maker[]
 
   constructor(op: WorkloadOp, all: Matches, stage: Stage) {
     const { work, context, written } = stage
@@ -49,43 +45,49 @@ export class ListedPuts {
     this.#all = all
     this.#stage = stage
     this.#tally = tallyFor(op, written, work)
-    this.#sizes = verifiesSizes(op, work) ? joinedSizes(makersFor(op, stage, context).map(({ sizes }) => sizes)) : {}
 
-    const { runTag } = putNames(context, context.agent)
-    this.#ownName = new RegExp(`(${runTag}[0-9a-f]+_)${context.plan}_(\\d+)(_r\\d+)?(_\\d+){2}$`)
+    const agentTag = `(?<agentTag>${putNames(context, context.agent).runTag}[0-9a-f]+_)`
+    const laneTag = `(?<laneTag>${agentTag}${context.plan}_(?<sequence>\\d+)_(r\\d+_)?(?<lane>\\d+)_)`
+    this.#ownName = new RegExp(`${laneTag}(?<number>\\d+)$`)
+
     this.#makers = new Map(
-      [...this.#tally.made].map(([agent, total]) => [
-        putNames(context, agent).agentTag,
-        { agent, ...total, listed: [] },
-      ]),
+      [...this.#tally.made].map(([agent, count]) => [putNames(context, agent).agentTag, { agent, count, listed: 0 }]),
     )
-    if (this.#makers.size > 0) this.#sortByMaker()
+    if (this.#makers.size > 0) this.#countByMaker()
+    this.#here = [...this.#makers.values()].filter((maker) => this.#isOnThisStorage(maker))
   }
 
-  #sortByMaker(): void {
+  #nameAt(names: ListedNames, number: number): OwnName | undefined {
+    this.#stage.reader.beat()
+    return this.#ownName.exec(names.pathOf(number))?.groups as OwnName | undefined
+  }
+
+  #countByMaker(): void {
     const { listing } = this.#all
     const names = new ListedNames(listing)
     // Several endpoints may show the same object.
     const seen = listing.bases.length > 1 ? new Set<string>() : null
 
-    for (let number = 0; number < listing.count; number++) {
-      const [name = '', tag = ''] = this.#ownName.exec(names.pathOf(number)) ?? []
-      if (seen?.has(name) !== true) this.#makers.get(tag)?.listed.push(number)
-      seen?.add(name)
-      this.#stage.reader.beat()
+    for (let at = 0; at < listing.count; at++) {
+      const { agentTag = '', laneTag = '', number = '' } = this.#nameAt(names, at) ?? {}
+      const maker = this.#makers.get(agentTag)
+      if (maker !== undefined && seen?.has(laneTag + number) !== true) maker.listed++
+      seen?.add(laneTag + number)
     }
   }
 
-  /** An agent with other endpoints, or of which nothing is to be seen, may have another storage. */
+  /** Without a proof, an agent with other endpoints, or of which nothing is to be seen, may have another storage. */
   #isOnThisStorage({ agent, listed }: Maker): boolean {
-    return agent === this.#stage.context.agent || (listed.length > 0 && (this.#op.sharers?.includes(agent) ?? true))
+    const { sharers, uris } = this.#op
+    if (agent === this.#stage.context.agent) return true
+    if (sharers?.includes(agent) === false) return false
+    return listed > 0 || uris.every((uri) => agentsAt(uri, this.#stage).includes(agent))
   }
 
   /** At least this many objects are missing, if it is above 0. Any of them may be among the names that a sample has left out. */
   countMissing(): number {
     const { found, listing } = this.#all
-    const makers = [...this.#makers.values()].filter((maker) => this.#isOnThisStorage(maker))
-    const unlisted = makers.reduce((sum, { count, listed }) => sum + Math.max(0, count - listed.length), 0)
+    const unlisted = this.#here.reduce((sum, { count, listed }) => sum + Math.max(0, count - listed), 0)
     return unlisted - this.#deletedHere() - (found - listing.count)
   }
 
@@ -94,65 +96,50 @@ export class ListedPuts {
    * has another storage, or its own objects have used up 20 deletes.
    */
   #deletedHere(): number {
-    const { deleted, deletedMax } = this.#tally
-    const unseen = this.#makers.values().filter((maker) => maker.listed.length === 0 && !this.#isOnThisStorage(maker))
+    const deleted = summed(this.#tally.deleted.values())
+    const unseen = this.#makers.values().filter((maker) => maker.listed === 0 && !this.#here.includes(maker))
     const elsewhere = unseen.reduce((sum, { agent, count }) => sum + Math.min(count, deleted.get(agent) ?? 0), 0)
-    return Math.min(deletedMax, deleted.values().reduce((sum, count) => sum + count, 0) - elsewhere)
+    return Math.min(this.#tally.deletedMax, totalOf(deleted) - elsewhere)
   }
 
-  /** Whether its names are exactly those of its reports. Otherwise some may be from an earlier run with the same ID. */
-  #isComplete(maker: Maker | undefined): boolean {
+  /** The makers that have exactly the names of their reports. Some names of the others may be from an earlier run with the same ID. */
+  #completeMakers(): readonly Maker[] {
     const { found, listing } = this.#all
-    if (maker === undefined || this.#tally.deletedMax > 0 || found > listing.count) return false
-    return maker.listed.length === maker.count && this.#isOnThisStorage(maker)
-  }
+    if (found > listing.count) return []
+    if (this.#tally.deletedMax === 0) return this.#here.filter(({ count, listed }) => listed === count)
 
-  /** If sizes were drawn at random, only their sum is known. Each agent checks its own, and the first one those of agents that don't read. */
-  async checkBytes(): Promise<AgentCause[]> {
-    const { context, reader } = this.#stage
-    if (Object.values(this.#sizes).every((sizes) => sizes === null || onlySizeOf(sizes) !== null)) return []
-
-    const { listing } = this.#all
-    const readers = performersAmong(context.agents, this.#op)
-    const isOwn = ({ agent }: Maker): boolean => (readers.includes(agent) ? agent : readers[0]) === context.agent
-    const makers = [...this.#makers.values()].filter((maker) => isOwn(maker) && this.#isComplete(maker))
-    await findSizes(
-      listing,
-      makers.flatMap(({ listed }) => listed),
-      reader,
-    )
-
-    const names = new ListedNames(listing)
-    return makers.flatMap(({ agent, bytes: written, listed }) => {
-      const found = listed.reduce((sum, number) => sum + names.sizeOf(number), 0)
-      return found === written ? [] : causeOf('SIZES_DIFFER', { agent, uri: this.#op.uris.join(', '), found, written })
-    })
+    const unlisted = this.#here.reduce((sum, { count, listed }) => sum + count - listed, 0)
+    return unlisted === this.#deletedHere() ? this.#here : []
   }
 
   /** Adds to a part of the listing what verified reads must find. */
   withExpected(share: Listing): Listing {
-    const { context, reader } = this.#stage
+    const { context } = this.#stage
     const isNewRun = context.isNewRun === true
+    const complete = new Set(this.#completeMakers().map(({ agent }) => putNames(context, agent).agentTag))
+    const makers = this.#op.op === 'get' ? makersFor(this.#op, this.#stage, context) : []
+    const specs = joinedSizes(makers.map(({ sizes }) => sizes))
+
     const names = new ListedNames(share)
     const sizes = new Float64Array(new SharedArrayBuffer(8 * share.count))
-
     let mayBeForeign = !isNewRun
-    let knowsAll = share.count > 0
-    for (let number = 0; number < share.count; number++) {
-      const [, tag = '', sequence = ''] = this.#ownName.exec(names.pathOf(number)) ?? []
-      const possible = isNewRun || this.#isComplete(this.#makers.get(tag)) ? this.#sizes[sequence] : null
-      mayBeForeign ||= sequence === ''
-      knowsAll &&= possible != null
-      sizes[number] = (possible && onlySizeOf(possible)) ?? names.sizeOf(number)
-      reader.beat()
+    for (let at = 0; at < share.count; at++) {
+      const name = this.#nameAt(names, at)
+      const isOwn = name !== undefined && (isNewRun || complete.has(name.agentTag))
+      mayBeForeign ||= name === undefined
+      sizes[at] = (isOwn ? sizeByName(name, specs, context) : null) ?? names.sizeOf(at)
     }
-
-    const possibleSizes = distinct(Object.values(this.#sizes).flatMap((some) => some ?? []))
-    return {
-      ...share,
-      mayBeForeign,
-      ...(possibleSizes.length > 0 && { sizes: sizes.buffer }),
-      ...(knowsAll && { possibleSizes }),
-    }
+    return { ...share, mayBeForeign, ...(makers.length > 0 && { sizes: sizes.buffer }) }
   }
+}
+
+/** The number of the lane tells the entry: see `laneNumber` in lanes/load/picker.ts. */
+function sizeByName(
+  { laneTag, sequence, lane, number }: OwnName,
+  specs: PutSizes,
+  context: StageContext,
+): number | null {
+  const ofStage = specs[sequence] ?? []
+  const spec = ofStage[Number(lane) % ofStage.length]
+  return spec == null ? null : putSizeOf(spec, sizeSeedOf(context, laneTag), Number(number))
 }

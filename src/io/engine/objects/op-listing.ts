@@ -21,18 +21,18 @@ import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { RemoteSettings } from '../../stores/remote.ts'
 import { takesAway } from '../inventory/choices.ts'
-import type { Inventory } from '../inventory/inventory.ts'
 import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../inventory/listed-shares.ts'
 import { performersAmong } from '../inventory/places.ts'
 import type { LotToList, PathToList, Resolved, ToList } from '../inventory/resolve.ts'
+import type { KnownPuts } from '../inventory/tallies.ts'
 import { findSizes } from './find-sizes.ts'
 import { outerFolders, sideOf } from './folder-shares.ts'
-import { ListedPuts, verifiesSizes } from './listed-puts.ts'
+import { ListedPuts } from './listed-puts.ts'
 import { type ListAccess, openReader, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
 
-export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'>, Pick<Inventory, 'written'> {
+export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'>, KnownPuts {
   /** No agent begins its load before all have listed. */
   readonly startsTogether: boolean
   readonly work: ExecuteWork
@@ -119,7 +119,7 @@ export function queryOf(
     key: listingKey(asked, work),
     profile: profileOf(op, work),
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
-    wantsSizes: wantsSizes(op, work) || (verifiesSizes(op, work) && op.uris.some(isRemote)),
+    wantsSizes: wantsSizes(op, work),
   }
   if ('set' in asked) {
     const collection = collectionOf(asked.set, agentFolder(work.sharing, context.agent))
@@ -182,13 +182,13 @@ export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): 
     listed.haveMatches.push(all.listing.count > 0)
 
     const share = all.listing.count === 0 ? all.listing : await shareOf(wanted, all, lister)
-    listed.listings.push(isOwnOp(wanted.op, task.job.context) ? await checked(share, wanted, lister) : share)
+    listed.listings.push(isOwnOp(wanted.op, task.job.context) ? checked(share, wanted, lister) : share)
   }
   return listed
 }
 
 /** Warns if the listing lacks what the plan has written, and adds what `verify` knows to this agent's share. */
-async function checked(share: Listing, wanted: ToList, lister: Lister): Promise<Listing> {
+function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
   const { work, objects, warnings, startsTogether } = lister
   const { op } = wanted
   const all = objects.get(listingKey(wanted, work))
@@ -203,9 +203,8 @@ async function checked(share: Listing, wanted: ToList, lister: Lister): Promise<
     return share
   }
 
-  const puts = new ListedPuts(op, all, { ...lister, reader: withProfile(lister.reader, profileOf(op, work)) })
+  const puts = new ListedPuts(op, all, lister)
   noteMissing(puts.countMissing())
-  if (startsTogether) warnings.push(...(await puts.checkBytes()))
   return work.verify ? puts.withExpected(share) : share
 }
 

@@ -2,7 +2,7 @@
 
 import { wrongSize } from '../../lanes/compare-contents.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
-import { countPuts } from '../../lanes/counters/put-totals.ts'
+import { addToEntry } from '../../lanes/counters/entry-totals.ts'
 import {
   beat,
   endLane,
@@ -319,7 +319,7 @@ export class ExecuteLane implements Script {
         this.#delayMeasuring(op)
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
-      if (op.step === 'put') countPuts(this.#lane.job, action, 1, bytes)
+      if (action.op === DELETE || op.step === 'put') addToEntry(this.#lane.job, action, 1)
     }
     this.#replay?.noteEnd(op)
     logOperation(this.#lane, op, action.name, from, isWarm)

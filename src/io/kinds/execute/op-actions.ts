@@ -3,7 +3,6 @@
 import type { LaneContext } from '../../lanes/lane.ts'
 import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
-import { drawSize } from '../../shared/objects/sizes.ts'
 import { causeOf } from '../../shared/results/causes.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import type { Operation, Purpose } from '../../stores/operation.ts'
@@ -68,8 +67,7 @@ class Action implements LaneAction {
     this.#picker.complete(this.position, op)
     op.action = this
     if (batch !== undefined) op.step = 'bulk'
-    if (size !== null)
-      op.size = size.kind === 'fixed' ? size.bytes : drawSize(size, random.fraction(), random.fraction())
+    if (size !== null) op.size = this.#picker.putSize(size)
     if (op.range > 0) op.pick = random.fraction()
     return true
   }

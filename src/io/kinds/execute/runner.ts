@@ -6,6 +6,7 @@ import { amending } from '../../engine/editor.ts'
 import type { Inventory } from '../../engine/inventory/inventory.ts'
 import { type Resolved, resolve } from '../../engine/inventory/resolve.ts'
 import { writesOnce } from '../../engine/inventory/rewrites.ts'
+import { knownPutsOf } from '../../engine/inventory/tallies.ts'
 import { areFew } from '../../engine/inventory-keeper.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
@@ -27,7 +28,7 @@ import { skewFault } from '../../engine/objects/skew-fault.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
-import { newPutTotals } from '../../lanes/counters/put-totals.ts'
+import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
@@ -190,8 +191,8 @@ class Workload {
     const startsTogether =
       context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
     // Only the reports say how much the other agents have put.
-    const { written } = await runtime.inventory.before(context)
-    const job = { toList, putShards, startsTogether, written, work, context, containment, remote }
+    const puts = knownPutsOf(await runtime.inventory.before(context), work, context)
+    const job = { toList, putShards, startsTogether, ...puts, work, context, containment, remote }
     const listed = await runtime.listings.list(job, options)
     options.onAllListed?.()
     warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
@@ -272,7 +273,7 @@ class Workload {
     const launched = await stage.launch(work, (lanes) => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
-      putTotals: newPutTotals(work.ops.length),
+      entryTotals: newEntryTotals(work.ops.length),
       sources,
       readsMixedFiles: this.#resolved?.readsMixedFiles === true,
       listings,

@@ -3,7 +3,7 @@
 import { isFed } from '../../engine/inventory/puts.ts'
 import type { Resolved } from '../../engine/inventory/resolve.ts'
 import type { Listed } from '../../engine/objects/op-listing.ts'
-import { putTotalOf } from '../../lanes/counters/put-totals.ts'
+import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job, Source } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -42,14 +42,14 @@ function noObjects(op: WorkloadOp, causes: readonly AgentCause[]): IoError {
   return new IoError('NO_OBJECTS', `${op.op} has no objects: nothing matches ${where}. ${hint}`)
 }
 
-type Counted = Pick<Job, 'cursors' | 'putTotals' | 'sources' | 'listings'>
+type Counted = Pick<Job, 'cursors' | 'entryTotals' | 'sources' | 'listings'>
 
 /** Adds what the other agents need to know which objects are new, and which are gone. */
 export function withCounts(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
   const told = withTaken(result, work, job)
-  if (!work.ops.some(({ op }) => op === 'put')) return told
+  if (!work.ops.some(({ op }) => op === 'put' || op === 'delete')) return told
 
-  return { ...told, forInventory: { ...told.forInventory, puts: work.ops.map((_, at) => putTotalOf(job, at)) } }
+  return { ...told, forInventory: { ...told.forInventory, totals: work.ops.map((_, at) => entryTotalOf(job, at)) } }
 }
 
 function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
@@ -68,7 +68,7 @@ function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageR
   const taken = entries.map((entry) => entry.taken)
   const hasDeletedAllTaken =
     entries.every(({ tookPuts }) => !tookPuts) && result.objects.deleted === taken.reduce((sum, count) => sum + count)
-  return { ...result, taken, forInventory: { hasDeletedAllTaken, deleted: result.objects.deleted } }
+  return { ...result, taken, forInventory: { hasDeletedAllTaken } }
 }
 
 function objectsIn(source: Source | undefined, listings: Job['listings']): number {

@@ -17,7 +17,7 @@ export const LAYOUT = {
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
     ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch skew _ _ _'),
   ],
-  Progress: words('weight first step count made removed ran_out seed period written'),
+  Progress: words('weight first step count made removed ran_out seed period written size_seed'),
   Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),
   Seat: words('schedule seed progress'),
   Load: [

@@ -2,11 +2,11 @@
 
 import { formOf } from '../../shared/contents/content.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import { flatLayout, renameTag, stageTag } from '../../shared/objects/collections.ts'
-import { drawSize, largestOf, smallestOf } from '../../shared/objects/sizes.ts'
+import { flatLayout, laneTag, renameTag, stageTag } from '../../shared/objects/collections.ts'
+import { DRAWN_SIZES, drawnSize, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
+import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import type { Skew } from '../../shared/objects/skew.ts'
 import { patienceOf } from '../../shared/progress.ts'
-import { Random } from '../../shared/random.ts'
 import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
 import { Schedule } from '../../shared/schedule.ts'
 import { supports } from '../../shared/schemes.ts'
@@ -24,8 +24,6 @@ import { rewritesOf } from './rewrites.ts'
 
 /** Sizes that differ are passed as a table. With more objects than this, JavaScript chooses the operations. */
 const SIZES_MAX = 20_000_000
-/** Puts with lognormal sizes choose from this many. */
-const DRAWN_SIZES = 65_536
 /** The C module has one bit for each form. */
 const FORMS_MAX = 64
 
@@ -175,8 +173,8 @@ export class LoadMemory {
     if (size === null) return { least: -1 }
     if (size.kind === 'fixed') return { least: size.bytes, most: size.bytes }
     if (size.kind === 'uniform') return { least: size.min, most: size.max }
-    const random = new Random(this.#job.context.seed)
-    const sizes = Float64Array.from({ length: DRAWN_SIZES }, () => drawSize(size, random.fraction(), random.fraction()))
+
+    const sizes = Float64Array.from({ length: DRAWN_SIZES }, (_, index) => drawnSize(size, index))
     return { sizes: this.#writer.table(sizes), size_count: DRAWN_SIZES }
   }
 
@@ -258,7 +256,13 @@ export class LoadMemory {
     const { ops, peers } = seat
     const all = this.entries.map((entry, position): Values<'Progress'> => {
       const weight = entry.spec === null ? 1 : ops.includes(position) ? entry.spec.weight : 0
-      return { weight, ...entry.stretchOf(peers.index, peers.count), ...rewritesOf(entry, this.#job, seat) }
+      const { context } = this.#job
+      return {
+        weight,
+        ...entry.stretchOf(peers.index, peers.count),
+        ...rewritesOf(entry, this.#job, seat),
+        size_seed: sizeSeedOf(context, laneTag(context, seat.index * this.entries.length + position)),
+      }
     })
     // Weights are whole numbers in plans, but need not be in the work that a program passes.
     const scale = all.every(({ weight }) => Number.isInteger(weight)) ? 1 : 2 ** 20

@@ -3,9 +3,11 @@
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { laneTag, renameTag, shardFolder } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
+import { putSizeOf, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
 import { lastUpTo, numberAt } from '../../shared/objects/selection.ts'
 import { type Share, selectIn } from '../../shared/objects/shares.ts'
 import { drawRank, scatter } from '../../shared/objects/skew.ts'
+import type { SizeSpec } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { LaneContext } from '../lane.ts'
@@ -39,6 +41,7 @@ export class Picker {
   readonly #tags: string[] = []
   // The last choice.
   #part: LoadPart | null = null
+  #number = 0
   /** Of a block, -1 if it isn't chosen yet. Of a rename: its turn. */
   #offset = -1
   #isBack = false
@@ -178,6 +181,7 @@ export class Picker {
     const { naming } = part
     const { stores, listed } = this.#opened(part)
     this.#part = part
+    this.#number = number
     ref.size = -1
     if (naming.kind === 'numbered') {
       ref.point(naming.collection, naming.index, number)
@@ -210,6 +214,22 @@ export class Picker {
     return this.#tags[position]
   }
 
+  /** The size that a put gives the object that was chosen last. If it replaces a file, it draws a new size each time. */
+  putSize(spec: SizeSpec): number {
+    if (spec.kind === 'fixed') return spec.bytes
+
+    const { random, job } = this.#lane
+    const naming = this.#part?.naming
+    if (naming?.kind !== 'new') return putSizeOf(spec, 0, random.next())
+    return putSizeOf(spec, sizeSeedOf(job.context, this.#tagOf(naming.maker)), this.#number)
+  }
+
+  #possibleSizes(): LoadPart['possibleSizes'] {
+    const sizes = this.#part?.possibleSizes
+    if (this.#part?.naming.kind !== 'new') return sizes
+    return sizes?.map((spec) => ({ kind: 'fixed', bytes: this.putSize(spec) }))
+  }
+
   /** Fills in what to do with the object that was chosen last. */
   complete(position: number, op: Operation): void {
     const own = this.#at(position)
@@ -223,7 +243,7 @@ export class Picker {
     op.region = regionOf(this.#part?.naming)
     op.verifies = entry.verifies
     op.forms = this.#part?.forms ?? []
-    op.possibleSizes = entry.verifies && entry.block === 0 ? this.#part?.possibleSizes : undefined
+    op.possibleSizes = entry.verifies && entry.block === 0 ? this.#possibleSizes() : undefined
     op.data = op.forms[0] ?? null
     op.variant = entry.verifies ? (this.#part?.variant ?? UNKNOWN_VARIANT) : variantAt(own.rewrites, own.written++)
     op.keeps = entry.keeps

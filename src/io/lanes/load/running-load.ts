@@ -8,7 +8,7 @@ import type { Native } from '../../system/native.ts'
 import type { RowQueue } from '../../system/queue.ts'
 import { FLAG, MARK_TIME, ROW, ROW_WORD, UPPER_HALF } from '../../system/rows.ts'
 import { HEAD } from '../counters/board.ts'
-import { countPuts } from '../counters/put-totals.ts'
+import { addToEntry } from '../counters/entry-totals.ts'
 import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
 import type { LoadMemory } from './load-memory.ts'
@@ -58,7 +58,7 @@ export class RunningLoad {
       recorder.addCounted(entry.row, bucket, counted)
       if (entry.step === 'delete') recorder.add(HEAD.DELETED, counted.count)
       if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
-      if (entry.step === 'put') countPuts(job, entry, counted.count, counted.bytes)
+      if (entry.step === 'put' || entry.step === 'delete') addToEntry(job, entry, counted.count)
       if (bucket === null) continue
       if (entry.verifies) recorder.verified(counted.count, counted.bytes)
       endpoints?.addCounted(endpoint, counted)

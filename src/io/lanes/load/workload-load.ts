@@ -176,7 +176,7 @@ class Describer {
       naming: { kind: 'listed', listing, index },
       forms,
       variant: listing.mayBeForeign === true ? UNKNOWN_VARIANT : variant,
-      possibleSizes: listing.possibleSizes ?? possibleSizes,
+      possibleSizes,
       seat: listing.isDealt === true ? ALONE : this.#seatAmong(sharers),
       count: listing.count,
       rotation: 0,

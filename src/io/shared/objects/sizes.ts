@@ -74,12 +74,6 @@ export function isWithin(specs: readonly SizeSpec[], bytes: number): boolean {
   return specs.some((spec) => smallestOf(spec) <= bytes && bytes <= largestOf(spec))
 }
 
-/** The size that all of them give. Null if there are several, or none. */
-export function onlySizeOf(specs: readonly SizeSpec[]): number | null {
-  const bytes = Math.min(...specs.map(smallestOf))
-  return bytes === Math.max(...specs.map(largestOf)) ? bytes : null
-}
-
 /** "1.5 GiB". */
 export function readable(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']

@@ -67,11 +67,6 @@ export const IO_CAUSES = {
     text: 'The listing of {uri} lacks at least {count} of the objects that this plan has written and not deleted',
     advice: 'Unless another program has removed them, the storage has lost them, or lists them late',
   },
-  SIZES_DIFFER: {
-    ...missing,
-    text: 'The objects that {agent} has put into {uri} have {found} bytes in all, but {written} were written',
-    advice: 'Unless another program has changed them, the storage has truncated or lengthened some',
-  },
   ENTRY_WITHOUT_AGENTS: {
     ...missing,
     text: 'Nobody performed {entry}: none of its agents ({named}) takes part in this stage',

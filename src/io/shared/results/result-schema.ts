@@ -148,10 +148,6 @@ const loggedChange = z.object({
   max: amount,
 })
 
-const putTotal = z.object({ count, bytes: amount })
-
-export interface PutTotal extends Data<typeof putTotal> {}
-
 export interface LoggedChange extends Data<typeof loggedChange> {}
 
 /** What only this agent knows about the plan's objects. No figure depends on it. */
@@ -162,10 +158,8 @@ const forInventory = z.object({
   seesLocks: z.boolean().exactOptional(),
   /** The agents whose markers it has found. */
   sees: z.array(text(1000)).exactOptional(),
-  /** For each entry of a workload with puts. */
-  puts: z.array(putTotal).max(STATS_MAX).exactOptional(),
-  /** By all entries of a workload with deletes. */
-  deleted: count.exactOptional(),
+  /** For each entry of a workload with puts or deletes: the objects that it has put or deleted. */
+  totals: z.array(count).max(STATS_MAX).exactOptional(),
   /** Of a replay. `puts`: it may rewrite any object, through another mount. */
   log: z.object({ puts: z.boolean(), changes: z.array(loggedChange) }).exactOptional(),
 })

@@ -1,0 +1,29 @@
+/** The size of a put follows from its name, so any agent can tell that the object was truncated. As `put_size` in native/choose.c. Pure. */
+
+import { hashText, mix32 } from '../random.ts'
+import type { SizeSpec, StageContext } from '../types.ts'
+import { putNames } from './collections.ts'
+import { sizeOf } from './sizes.ts'
+
+/** Lognormal sizes come from a table of this length, because the C module has no logarithm that equals JavaScript's. */
+export const DRAWN_SIZES = 65_536
+
+const RUN_TAG_LENGTH = putNames({ run: '' }, '').runTag.length
+
+export function drawnSize(spec: SizeSpec, index: number): number {
+  return sizeOf(spec, 0, index)
+}
+
+/** For the names that start with this `laneTag`. The run's ID has no part in it, so a repeated run puts the same sizes. */
+export function sizeSeedOf(context: Pick<StageContext, 'seed'>, laneTag: string): number {
+  return hashText(laneTag.slice(RUN_TAG_LENGTH), context.seed)
+}
+
+/** `number`: the last one in the name. */
+export function putSizeOf(spec: SizeSpec, sizeSeed: number, number: number): number {
+  if (spec.kind === 'fixed') return spec.bytes
+
+  const bits = mix32(sizeSeed ^ mix32(number))
+  if (spec.kind === 'lognormal') return drawnSize(spec, bits % DRAWN_SIZES)
+  return spec.min + Math.floor((bits / 2 ** 32) * (spec.max - spec.min + 1))
+}
