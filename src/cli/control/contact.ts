@@ -38,6 +38,7 @@ export class Contact {
     if (this.#peerId === null) return 'unknown'
     const peer = { peerId: this.#peerId, addrs: [] }
     const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
+    const askedAt = Date.now()
     const status = await askPeer(this.#mesh, peer, { type: 'status' }, AbortSignal.timeout(ANSWER_MS), read).catch(
       () => null,
     )
@@ -45,6 +46,8 @@ export class Contact {
     // Without a leader, it can't know whether the others have gone on.
     if (status === null || status.core.leaderless !== null) return 'unknown'
     if (status.core.plan === null || status.core.sequence !== sequence) return 'no'
+    // The machine has slept since the question, so the answer may be old.
+    if (Date.now() - askedAt > ANSWER_MS) return 'unknown'
 
     this.#hadGap = false
     this.#heardAt = Date.now()

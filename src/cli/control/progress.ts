@@ -167,6 +167,9 @@ export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
   }
 }
 
+/** If a load seems this much older than its stage, the start of the stage was heard late, as after `--attach` or a sleep. */
+const HEARD_LATE_MS = 1000
+
 export function withProgress(
   view: PlanView,
   peer: string,
@@ -178,7 +181,10 @@ export function withProgress(
   const agents = view.agents.map((agent) => (agent.peer === peer ? { ...withReport(agent, progress), heardAt } : agent))
   const hasBegun = agents.some((agent) => agent.progress?.seconds || agent.progress?.isOver)
   if (!hasBegun) return { ...view, agents, loadAt: null }
-  return { ...view, agents, ...(view.loadAt === null && { loadAt: heardAt - 1000 * progress.seconds }) }
+
+  const loadAt = heardAt - 1000 * progress.seconds
+  if (loadAt < view.openedAt - HEARD_LATE_MS) return { ...view, agents, openedAt: loadAt, loadAt }
+  return { ...view, agents, ...(view.loadAt === null && { loadAt }) }
 }
 
 function withReport(agent: AgentView, progress: StageProgress): AgentView {

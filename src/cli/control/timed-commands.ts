@@ -33,14 +33,29 @@ interface Stage {
   readonly sequence: number
   readonly start: LoadStart
   readonly ended: AbortController
-  /** By the wall clock, ms: its duration isn't over before then. */
-  lastsUntil: number
+  /** When its duration is over, ms, by the wall clock, which also counts sleep. Null if that is unknown. */
+  plannedEnd: number | null
+  /** The same, from what agents have said. Late news would put it too late, so the earliest counts. */
+  reportedEnd: number | null
   /** By name. `begunAt`: by the engine's clock, ms; null if the command never ran. */
   readonly told: Map<string, { readonly action: ToldAction; readonly begunAt: number | null }>
 }
 
 function newStage(sequence: number, startAt: number): Stage {
-  return { sequence, start: new LoadStart(startAt), ended: new AbortController(), lastsUntil: 0, told: new Map() }
+  return {
+    sequence,
+    start: new LoadStart(startAt),
+    ended: new AbortController(),
+    plannedEnd: null,
+    reportedEnd: null,
+    told: new Map(),
+  }
+}
+
+function timeOf({ plannedEnd, reportedEnd }: Stage): 'left' | 'over' | 'unknown' {
+  const end = reportedEnd ?? plannedEnd
+  if (end === null) return 'unknown'
+  return Date.now() < end ? 'left' : 'over'
 }
 
 /** For a command whose wait is over: it starts unless the stage has ended by now. */
@@ -100,7 +115,7 @@ export class TimedCommands {
     const startAt = planned.isDelayed || planned.waitsUntilArmed ? Number.POSITIVE_INFINITY : now() + leadMs
     const stage = newStage(sequence, startAt)
     this.#stage = stage
-    this.#noteTimeLeft(0)
+    if (Number.isFinite(startAt)) stage.plannedEnd = this.#endAfter(-leadMs)
     const agents = decision.members.map(({ name }) => name)
     const where = { run: this.#runId, plan: decision.plan.number, stage: planned.name, sequence }
     const options = {
@@ -120,8 +135,7 @@ export class TimedCommands {
         begunAt = now()
         note({ name: own.name, atMs: own.atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
       }
-      const mayEndFault = planned.during?.some(({ atMs }) => atMs < own.atMs) === true
-      const done = this.#untilDue(stage, own.atMs, mayEndFault).then(() =>
+      const done = this.#untilDue(stage, own.atMs).then(() =>
         runAction(own, { ...options, ...timingNow(stage), onBegun }),
       )
       this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
@@ -133,19 +147,28 @@ export class TimedCommands {
   progressed(sequence: number, { seconds, isOver }: Pick<StageProgress, 'seconds' | 'isOver'>): void {
     if (sequence !== this.#stage.sequence || isOver === true) return
     this.#stage.start.progressed(seconds)
-    this.#noteTimeLeft(Math.max(0, now() - this.#stage.start.at))
+
+    const end = seconds > 0 ? this.#endAfter(seconds * 1000) : null
+    if (end !== null) this.#stage.reportedEnd = Math.min(end, this.#stage.reportedEnd ?? end)
   }
 
-  #noteTimeLeft(elapsedMs: number): void {
-    const seconds = this.#plan.stages[this.#stage.sequence - 1]?.expectedSeconds ?? 0
-    if (this.#contact.isCurrent) this.#stage.lastsUntil = Date.now() + seconds * 1000 - elapsedMs
+  /** The end of the running stage, if its load has run for this long. Null without a duration, or if that news may be old. */
+  #endAfter(elapsedMs: number): number | null {
+    const seconds = this.#plan.stages[this.#stage.sequence - 1]?.expectedSeconds ?? null
+    return seconds === null || !this.#contact.isCurrent ? null : Date.now() + seconds * 1000 - elapsedMs
+  }
+
+  /** Whether a command before `atMs` may have silenced the agents: one that has begun here, or one of an agent. */
+  #mayHaveFault({ sequence, told }: Stage, atMs: number): boolean {
+    const earlier = this.#plan.stages[sequence - 1]?.during?.filter((one) => one.atMs < atMs) ?? []
+    return earlier.some(({ on, name }) => on !== null || told.get(name)?.begunAt != null)
   }
 
   /**
-   * Waits until a command is due and its iteration is known to be running, or until that has ended. `mayEndFault`: an earlier
-   * command may have silenced the agents, and this one may bring them back. If none answers, the iteration's duration then decides.
+   * Waits until a command is due and its iteration is known to be running, or until that has ended. After a fault, this command may
+   * be the one that brings the agents back. If none answers, it then starts within the iteration's duration.
    */
-  async #untilDue(stage: Stage, atMs: number, mayEndFault: boolean): Promise<void> {
+  async #untilDue(stage: Stage, atMs: number): Promise<void> {
     const { signal } = stage.ended
     const leftMs = (): number => stage.start.at + atMs - now()
     for (let ms = leftMs(); !signal.aborted && ms > 0; ms = leftMs()) {
@@ -153,11 +176,13 @@ export class TimedCommands {
       await sleep(Math.min(ms, TIMER_MAX_MS), null, { signal: woken }).catch(() => {})
     }
 
-    while (!signal.aborted && !this.#contact.isCurrent) {
+    while (!signal.aborted) {
+      if (this.#contact.isCurrent && timeOf(stage) !== 'over') return
+
       const isRunning = await this.#contact.confirm(stage.sequence)
       if (isRunning === 'yes') return
-      if (isRunning === 'no') stage.lastsUntil = 0
-      if (mayEndFault && Date.now() < stage.lastsUntil) return
+      if (isRunning === 'no') stage.reportedEnd = 0
+      if (timeOf(stage) === 'left' && this.#mayHaveFault(stage, atMs)) return
       await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
     }
   }

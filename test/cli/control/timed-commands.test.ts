@@ -22,7 +22,7 @@ function begun(at: string, command = "'true'", contact = contactThatSays('yes'),
   const news: CommandNews[] = []
   commands.watch((one) => news.push(one))
   commands.decided({ ...sketchOf(yaml, [{ seconds: 1 }]).start, startAt: now() })
-  const last = () => news.at(-1)?.actions[0]
+  const last = () => news.at(-1)?.actions.find(({ name }) => name === 'fault')
   const outcome = () => vi.waitUntil(() => last()?.hasEnded && last(), { timeout: 20_000, interval: 5 })
   return { commands, news, last, outcome }
 }
@@ -78,6 +78,7 @@ const POWER_OFF = '{ at: 0s, name: off, on: a, command: poweroff }, '
 it.each([
   ['that may end a fault runs within the duration of its stage', POWER_OFF, 0, 0],
   ['never runs after a sleep of a day', POWER_OFF, 86_400_000, null],
+  ['never ends a fault that has not begun', "{ at: 0s, name: off, command: 'true' }, ", 0, null],
   ['never begins a fault, because the plan may have been aborted', '', 0, null],
 ])('while no agent answers, a command %s', async (_, earlier, sleptMs, exitCode) => {
   const contact = contactThatSays('unknown')
@@ -89,6 +90,19 @@ it.each([
   await setImmediate()
   commands.viewed({ sequence: 1, agents: [] })
   expect(await outcome()).toMatchObject({ exitCode })
+})
+
+it('starts no command after its duration if a nap was too short to break the contact', async () => {
+  const { commands, outcome } = begun('100ms', "'true'", contactThatSays('unknown'), POWER_OFF)
+  const duration = parsePlan(planOf('type: execute')).stages[0]?.expectedSeconds ?? 0
+  commands.progressed(1, { seconds: duration - 2 })
+  vi.setSystemTime(Date.now() + 5000)
+  onTestFinished(() => void vi.useRealTimers())
+  // This report has waited in the socket.
+  commands.progressed(1, { seconds: duration - 1 })
+  await setImmediate()
+  commands.viewed({ sequence: 1, agents: [] })
+  expect(await outcome()).toMatchObject({ exitCode: null })
 })
 
 it('gives up a command only when no agent works any more', async () => {

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest'
+import { newPlanView, totalsOf, withDecision, withProgress } from '../../../src/cli/control/progress.ts'
+import { NOT_BEGUN } from '../../../src/io/mod.ts'
+import { planOf, sketchOf } from '../results/runs.ts'
+
+it("counts a stage's time from its start, also if that start was heard a minute late", () => {
+  const now = 1_000_000
+  const { start } = sketchOf(planOf('type: execute'), [{ seconds: 1 }])
+  const stages = [{ name: 'load', type: 'execute', expectedSeconds: 100 }]
+  const attached = withDecision(newPlanView('run', stages, now), start, false, now)
+
+  const view = withProgress(attached, start.members[0]?.peer ?? '', 1, { ...NOT_BEGUN, seconds: 60 }, now)
+  expect([now - view.openedAt, totalsOf(view, now).secondsLeft]).toEqual([60_000, 40])
+})
