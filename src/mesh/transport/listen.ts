@@ -11,6 +11,8 @@ export interface Listening {
 
 const ALL_IP4 = '/ip4/0.0.0.0/'
 const ALL_IP6 = '/ip6/::/'
+/** The bridges of Docker, Podman, libvirt, LXC and Incus. Only this host's own guests reach their addresses. */
+const GUEST_BRIDGE = /^((docker|podman|cni-podman|virbr|lxcbr|lxdbr|incusbr)\d+|docker_gwbridge|br-[0-9a-f]{12})$/
 
 /** Throws a MeshError `MESH_LISTEN` for a name that doesn't mean a network interface of this host. */
 export async function resolveListen(given: readonly string[]): Promise<Listening> {
@@ -49,12 +51,13 @@ async function ownAddressesOf(address: string): Promise<string[]> {
 }
 
 function isIp6Only(): boolean {
-  const ips = outsideIps()
+  const ips = outsideIps((name) => !GUEST_BRIDGE.test(name))
   return ips.length > 0 && ips.every((ip) => ip.includes(':'))
 }
 
 /** Without loopback and link-local addresses, which libp2p doesn't use between hosts. */
-function outsideIps(): string[] {
-  const all = Object.values(networkInterfaces()).flatMap((list) => list?.map(({ address }) => address) ?? [])
+function outsideIps(isWanted: (interfaceName: string) => boolean = () => true): string[] {
+  const interfaces = Object.entries(networkInterfaces()).filter(([name]) => isWanted(name))
+  const all = interfaces.flatMap(([, list]) => list?.map(({ address }) => address) ?? [])
   return all.filter((ip) => !/^(127\.|169\.254\.|::1$|fe80:)/.test(ip))
 }

@@ -1,4 +1,4 @@
-/** Names in --listen. */
+/** Names and 0.0.0.0 in --listen. */
 
 import { expect, it, vi } from 'vitest'
 import { resolveListen } from '../../../src/mesh/transport/listen.ts'
@@ -10,7 +10,8 @@ const NAMES: Record<string, string[]> = {
   localhost: ['127.0.0.1'],
 }
 
-vi.mock('node:os', () => ({ networkInterfaces: () => ({ eth0: [{ address: '192.0.2.1' }] }) }))
+const networkInterfaces = vi.hoisted(() => vi.fn((): object => ({ eth0: [{ address: '192.0.2.1' }] })))
+vi.mock('node:os', () => ({ networkInterfaces }))
 vi.mock('node:dns/promises', () => ({
   lookup: async (name: string) =>
     NAMES[name]?.map((address) => ({ address, family: 4 })) ?? Promise.reject(new Error('ENOTFOUND')),
@@ -29,4 +30,12 @@ it.each([
   ['unknown', /neither DNS/],
 ])('the name %s is refused with its cause', async (name, cause) => {
   await expect(resolveListen([`/dns/${name}/tcp/4001`])).rejects.toThrow(cause)
+})
+
+it.each([
+  ['docker0', 'MESH_ONLY_IPV6'],
+  ['br0', undefined],
+])('with IPv4 only on %s, the warning for 0.0.0.0 is %s', async (name, code) => {
+  networkInterfaces.mockReturnValueOnce({ eth0: [{ address: 'fd00::1' }], [name]: [{ address: '172.17.0.1' }] })
+  expect((await resolveListen(['/ip4/0.0.0.0/tcp/4001'])).warning?.code).toBe(code)
 })
