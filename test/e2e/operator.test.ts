@@ -218,6 +218,18 @@ it('Ctrl-C quits run while its local peers are starting', async () => {
   expect(run.stderr).not.toContain('aborting the plan')
 })
 
+it('run announces only the agents that the plan names, whatever --agents says', async () => {
+  await using cluster = await Cluster.create()
+  const file = path.join(cluster.folder, 'plan.yaml')
+  const agents = 'distributed: { agents: [{ id: a }, { id: b }] }'
+  await writeFile(file, `target: null:///x/\nworkload: [{ op: put, path: a/, size: 4KiB }]\n${agents}\n`)
+  const run = cluster.command(['run', file, '--agents', '3'], { env: { TMPDIR: cluster.folder } })
+  await run.says('on this machine')
+  run.kill('SIGINT')
+  await run.ended
+  expect(run.stderr).toContain('Starting 2 agents on this machine: a, b.')
+})
+
 it('the second Ctrl-C quits submit at once even if no peer answers', async () => {
   await using cluster = await Cluster.of(THREE)
   await hold(cluster, 'a')

@@ -52,7 +52,9 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
 }
 
 /** The first line. Users of other benchmarks expect one load, so it says if the storage gets several. */
-function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, names: readonly string[]): string {
+function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, peers: readonly string[]): string {
+  // Further peers take no part in a plan that names its agents.
+  const names = plan.wanted.kind === 'names' ? plan.wanted.names : peers
   const start = `Starting ${plural(names.length, 'agent')} on this machine`
   // Agents share the work of an epoch, for example, or `steps` says how many of them work.
   const isMultiplied = plan.outline.stages.some(
