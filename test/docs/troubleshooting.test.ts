@@ -12,8 +12,9 @@ const sources = readdirSync(path.join(root, 'src'), { recursive: true, encoding:
   .filter((name) => name.endsWith('.ts'))
   .map((name) => readFileSync(path.join(root, 'src', name), 'utf8'))
 
-/** `new XError('CODE'`, `refuse(channel, 'CODE'`, `code: 'CODE'`, `code = 'CODE'`, and members of unions. */
-const CODES = /(?:Error\(|refuse\(\w+,|\bcode(?::| =)|^\s*\|)\s*'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)*)'/gm
+/** `new XError('CODE'`, `refuse(channel, 'CODE'`, `code: 'CODE'`, `code = 'CODE'`, a `?:` above `super(code`, and members of unions. */
+const CODES =
+  /(?:Error\(|refuse\(\w+,|\bcode(?::| =)|[?:](?=.*\n\s*super\(code,)|^\s*\|)\s*'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)*)'/gm
 
 /** First words of the list items and table rows below a heading. */
 function explained(heading: string): string[] {

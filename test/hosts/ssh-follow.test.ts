@@ -183,6 +183,7 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await site.signal(name)
     const { code, text } = await run.ended
     expect([code, summaryOf(text).status], text).toEqual([130, 'aborted'])
+    expect(text).not.toMatch(/h\d failed/)
   })
 
   it('a closed terminal aborts the plan', async () => {
@@ -200,8 +201,23 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await site.signal('KILL')
     await agentsEnd()
     const { code, text } = await paceline('run', '--attach', 'nap').ended
-    expect([1, 3], text).toContain(code)
-    expect(summaryOf(text).stages.at(-1)?.name).toBe('first')
+    expect([code, summaryOf(text).status], text).toEqual([1, 'aborted'])
+    expect(text).toContain('the command that started the run was killed')
+    expect(summaryOf(text).stages.at(-1)).toMatchObject({ name: 'first', excluded: [] })
+    expect(readdirSync(here('results')), text).toHaveLength(1)
+  })
+
+  it('kill -9 stops a profile and removes its folder, also if no new login is possible', async () => {
+    const run = paceline('profile', '/mnt/bench', ...HOSTS, '--size', '8MiB', '--time', '1h')
+    await says(run, '(sequential-read): started')
+    await site.run('laptop', 'mkdir ~/locked && mv ~/.ssh/id_* ~/locked')
+    await site.signal('KILL')
+    await agentsEnd().finally(() => site.run('laptop', 'mv ~/locked/* ~/.ssh'))
+    expect(readdirSync(site.bench)).toEqual([])
+
+    const runId = /Run (\S+) has accepted/.exec(run.text())?.[1] ?? ''
+    const { text } = await paceline('run', '--attach', runId).ended
+    expect(summaryOf(text).status, text).toBe('aborted')
   })
 
   it('after Ctrl-C without a connection, says that the agents go on and how to stop them', async () => {
@@ -239,9 +255,15 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await site.run('laptop', 'mv ~/expired/* ~/.ssh')
     expect([code, text]).toEqual([6, expect.stringContaining('a login was refused')])
 
+    const interrupted = paceline(...printed(text, 'run'))
+    await says(interrupted, '(one): started')
+    await site.signal('INT')
+    await interrupted.ended
+
     const attached = paceline(...printed(text, 'run'))
     await says(attached, '(one): started')
     open('one')
     await expectPassed(attached)
+    expect(readdirSync(here('results')), attached.text()).toHaveLength(1)
   })
 })

@@ -183,6 +183,35 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     for (const host of [first, ...others]) set.net.heal(host)
   })
 
+  /** In the first load, h1 and the user's machine lose h2 and h3. */
+  const startInMinority = async (policy: string, duration: string) => {
+    const run = start(plan(duration, `${policy}, agent_barrier_timeout: 8s`))
+    await vi.waitFor(() => expect(run.text()).toMatch(/\(first\): .* IOPS/), { timeout: 60_000 })
+    const others = [set.net.host(1), set.net.host(2)]
+    set.net.split([set.net.host(0)], others)
+    cutLaptopFrom(others)
+    return run
+  }
+  const says = (run: Running, text: string) => vi.waitFor(() => expect(run.text()).toContain(text), 90_000)
+
+  it('waits for the majority if it only reaches a minority', async () => {
+    const run = await startInMinority('majority', '9s')
+    await says(run, 'h2, h3 may go on with the plan; waiting')
+    set.net.heal()
+    const { code, text } = await run.ended
+    expect(code, text).toBe(0)
+    expect(summaryOf(text).stages.at(-1).counted).toEqual(['h2', 'h3'])
+  })
+
+  it('believes a minority without which the others must abort', async () => {
+    const run = await startInMinority('all_or_nothing', '25s')
+    await says(run, 'results: ')
+    set.net.heal()
+    const { code, text } = await run.ended
+    expect([code, summaryOf(text).status], text).toEqual([3, 'quorum_lost'])
+    if (attachIn(text).length > 0) await set.start([executable], attachIn(text)).ended
+  })
+
   it('shows the results before it waits for a lost host, and removes only what has arrived', async () => {
     const run = start(plan('5s', 'majority'))
     await hasStarted(run)

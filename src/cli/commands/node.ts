@@ -186,7 +186,12 @@ function parentOf(mesh: Mesh): Parent {
     if (event.type === 'plan_elsewhere') isReturning = event.isReturning
     if (event.type === 'plan_withdrawn') isReturning = false
   })
-  return listenToParent(() => hasStarted || isReturning || mesh.status().plan !== null)
+
+  const parent = listenToParent(() => hasStarted || isReturning || mesh.status().plan !== null)
+  void parent.killed.then((reason) => {
+    if (mesh.status().plan !== null) mesh.abort(reason)
+  })
+  return parent
 }
 
 /** Only after an end that the group has decided. After any other, the remaining agents may still work in these folders. */

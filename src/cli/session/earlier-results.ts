@@ -22,7 +22,7 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
     summary,
     ...(source === null ? {} : { source }),
   }
-  // The peers were killed, or were told to leave because their command was.
+  // The peers were killed, or were told to leave.
   const isCutShort = status === 'running' || status === 'excluded'
   if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
   const why = summary.damaged === undefined ? 'its peers stopped before the end' : describeDamage(summary.damaged)
@@ -31,6 +31,11 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
 
 /** The folder in `out` that has the same plan of the same run as `folder`; null if there is none. */
 export async function folderOfSamePlan(out: string, folder: string): Promise<string | null> {
+  return (await foldersOfSamePlan(out, folder))[0] ?? null
+}
+
+/** All such folders, the newest first. */
+export async function foldersOfSamePlan(out: string, folder: string): Promise<string[]> {
   const startOf = async (dir: string): Promise<string> => {
     const [start] = await readDecisions(dir).catch(() => [])
     return JSON.stringify([start?.plan, start?.startAt, start?.members])
@@ -38,8 +43,9 @@ export async function folderOfSamePlan(out: string, folder: string): Promise<str
   const start = await startOf(folder)
   // Each writer ends the name with its own time.
   const prefix = path.basename(folder).replace(/\d{8}T\d{6}Z(-\d+)?$/, '')
+  const same: string[] = []
   for (const name of (await readdir(out).catch(() => [])).sort().reverse()) {
-    if (name.startsWith(prefix) && (await startOf(path.join(out, name))) === start) return path.resolve(out, name)
+    if (name.startsWith(prefix) && (await startOf(path.join(out, name))) === start) same.push(path.resolve(out, name))
   }
-  return null
+  return same
 }

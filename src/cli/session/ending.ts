@@ -86,11 +86,12 @@ function describeResults({ summary, killed, results }: SessionEnd, isBrief: bool
   return `\n${[...folder, text, ...death].filter((block) => block !== '').join('\n\n')}\n`
 }
 
-type Ended = Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'summary' | 'launcherCause'>
+type Ended = Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'summary' | 'launcherCause' | 'mayGoOn'>
 
 /** The verdict of the results, unless the command itself didn't get to its end. */
-export function verdictOfEnd({ status, exit, summary }: Ended): Verdict {
+export function verdictOfEnd({ status, exit, summary, mayGoOn }: Ended): Verdict {
   if (exit === EXIT_DATA_LOST) return 'data_lost'
+  if (mayGoOn) return 'unfinished'
   const isOpen = exit === EXIT_INTERRUPTED || exit === EXIT_OUT_OF_REACH || status === 'aborted'
   if (summary === null) return isOpen || status === 'completed' ? 'unfinished' : 'failed'
   return summary.verdict
@@ -104,8 +105,8 @@ function whyLines(end: Ended, look: TableOptions): string[] {
 }
 
 /** The same as one text. */
-export function whyOf({ status, reason, summary, launcherCause }: Ended): string {
-  if (summary !== null) return describeEnd(launcherCause === undefined ? summary : { ...summary, reason })
+export function whyOf({ status, reason, summary, launcherCause, mayGoOn }: Ended): string {
+  if (summary !== null && !mayGoOn) return describeEnd(launcherCause === undefined ? summary : { ...summary, reason })
   if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
   if (status === 'accepted') return ''
   return describeEnd({ status, reason, stages: [], notReached: [] }) || 'The plan completed, but no results arrived'

@@ -51,6 +51,7 @@ import { deviceLine } from '../terminal/notices.ts'
 import { isWatched, say } from '../terminal/say.ts'
 import type { Killed } from './kill.ts'
 import { longestRunMs } from './longest-run.ts'
+import { LostQuorum } from './lost-quorum.ts'
 import type { StopSignals } from './signals.ts'
 
 export interface SessionOptions {
@@ -97,6 +98,8 @@ export interface SessionEnd {
   readonly isWhole: boolean
   /** The agents are out of reach, and may still work on the plan. */
   readonly mayGoOn?: boolean
+  /** With `quorum_lost`: the agents that this command hasn't heard can't go on either. */
+  readonly isLostForAll?: boolean
   readonly summary: RunSummary | null
   readonly source?: Plan
   /** Tells this run of the plan from all others. Missing if it never started. */
@@ -134,6 +137,7 @@ class Session {
   #editionJournal: EditionJournal | null = null
   readonly #toldReleases = new Set<string>()
   readonly #contact: Contact
+  readonly #lostQuorum: LostQuorum
   readonly #commands: TimedCommands
   #decisions: DecisionDocument[] = []
   readonly #submission: string
@@ -149,11 +153,13 @@ class Session {
   #gathering: string | null = null
   /** People were told that no agent answers. */
   #isOutOfReach = false
+  readonly #abort = new AbortController()
 
   constructor(options: SessionOptions) {
     this.#options = options
     this.#submission = options.attachedTo ?? newSubmission(process.env)
     this.#contact = new Contact(options.mesh)
+    this.#lostQuorum = new LostQuorum(options.plan)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
     this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
@@ -164,7 +170,7 @@ class Session {
 
   async run(): Promise<SessionEnd> {
     const { mesh, plan, agents, detach, signals, attachedTo, isPatient, onHeard } = this.#options
-    const abort = new AbortController()
+    const abort = this.#abort
     let hasEnded = false
     void signals.first.then((signal) => {
       if (attachedTo !== null || hasEnded) return
@@ -244,6 +250,7 @@ class Session {
   #take(document: NodeDocument, from: PeerId): void {
     const now = Date.now()
     this.#contact.heard(from)
+    this.#lostQuorum.take(document, from)
     this.#options.onHeard?.()
     if (this.#isOutOfReach) this.#display.print('connected again')
     this.#isOutOfReach = false
@@ -275,8 +282,11 @@ class Session {
         return this.#show(withMembers(this.#view, document))
       case 'other_release':
         return this.#tellRelease(document)
-      case 'digest':
-        return this.#show(withDigest(this.#view, document.digest))
+      case 'digest': {
+        // An agent that the abort has stopped reports its stage as failed.
+        const failed = this.#abort.signal.aborted ? [] : document.digest.failed
+        return this.#show(withDigest(this.#view, { ...document.digest, failed }))
+      }
       case 'progress':
         this.#commands.progressed(document.sequence, document.progress)
         return this.#show(withProgress(this.#view, document.peer, document.sequence, document.progress))
@@ -466,7 +476,8 @@ class Session {
         const summary = await this.#finish(status, reason, unilateral)
         const exit = exitOf(status, summary?.verdict ?? 'unfinished')
         const isWhole = this.#results !== null && this.#whyUnwritten === null
-        return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, summary }
+        const isLostForAll = this.#lostQuorum.isFinal
+        return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, isLostForAll, summary }
       }
     }
   }

@@ -14,8 +14,15 @@ export const STOP = 'stop'
 export const OWNS = 'owns '
 /** A peer without a plan waits this long for a silent parent: as long as ssh needs to notice a dead connection, and some more. */
 export const SILENT_MAX_MS = 45_000
+/** The watcher of a remote parent sends it after that parent's death, because it can't write to this process's input. */
+export const KILLED_SIGNAL = 'SIGUSR2'
+const KILLED = 'the command that started the run was killed'
+/** After that signal, the agents have this long to agree on an abort. Without a majority they can't, so each then leaves. */
+export const ABORT_MAX_MS = 10_000
 
 export interface Parent {
+  /** Resolves to the reason when the plan should be aborted. */
+  readonly killed: Promise<string>
   /** Resolves to the reason when this process should leave. */
   readonly ended: Promise<string>
   /** Resolves only for `STOP`. */
@@ -26,13 +33,19 @@ export interface Parent {
 
 const never = new Promise<never>(() => {})
 
-export const NO_PARENT: Parent = { ended: never, stopped: never, ownFolders: [] }
+export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, ownFolders: [] }
 
 /** `hasPlan`: while it is true, no silence ends this process. */
 export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStream = process.stdin): Parent {
   const gone = Promise.withResolvers<string>()
   const stopped = Promise.withResolvers<string>()
+  const killed = Promise.withResolvers<string>()
   const ownFolders: string[] = []
+
+  const onKilled = (): void => {
+    killed.resolve(KILLED)
+    setTimeout(() => gone.resolve(KILLED), hasPlan() ? ABORT_MAX_MS : 0)
+  }
 
   /** Only set for a remote parent. */
   let silence: NodeJS.Timeout | undefined
@@ -43,6 +56,7 @@ export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStr
   }
 
   const onLine = (line: string): void => {
+    if (line === HERE && silence === undefined) process.on(KILLED_SIGNAL, onKilled)
     if (line === HERE) awaitSign()
     if (line === STOP) stopped.resolve('the command that started it has stopped it')
     const folder = line.startsWith(OWNS) ? jsonIn(line.slice(OWNS.length)) : null
@@ -53,5 +67,6 @@ export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStr
   }
   createInterface({ input, terminal: false }).on('line', onLine).on('close', onEnd).on('error', onEnd)
 
-  return { ended: Promise.race([gone.promise, stopped.promise]), stopped: stopped.promise, ownFolders }
+  const ended = Promise.race([gone.promise, stopped.promise])
+  return { killed: killed.promise, ended, stopped: stopped.promise, ownFolders }
 }

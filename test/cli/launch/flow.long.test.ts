@@ -227,6 +227,23 @@ it('--attach leaves everything on the hosts if the folder that it has fetched is
   expect(onHosts()).toEqual(TARGETS)
 })
 
+it.each([
+  ['nothing of its own', 'unfinished', 'op_log.part', false],
+  ['lost data', 'data_lost', 'op_log.part', true],
+  ['fetched logs', 'unfinished', 'events.jsonl', true],
+])("--attach and an earlier command's partial folder with %s", async (_, verdict, file, stays) => {
+  await abandon()
+  const partial = `${folder}/out/${RESULTS}`
+  const [first] = readFileSync(`${SAMPLE}/decisions.jsonl`, 'utf8').split('\n')
+  mkdirSync(`${partial}/agents/agent-1`, { recursive: true })
+  writeFileSync(`${partial}/decisions.jsonl`, `${first}\n`)
+  writeFileSync(`${partial}/agents/agent-1/${file}`, '')
+
+  const rebuild = async (dir: string) => (dir === partial ? { ...SUMMARY, verdict } : await readSummary(dir))
+  await vi.mocked(rebuildResults).withImplementation(rebuild, () => attach(new FakeLauncher(folder)))
+  expect([arrived(), existsSync(partial), said.includes('partial results')]).toEqual([TARGETS, stays, stays])
+})
+
 it('a host that is gone is not kept, and the end says why it is gone', async () => {
   const launcher = new FakeLauncher(folder)
   Object.assign(launcher, { why: 'The pod was evicted' })

@@ -13,14 +13,20 @@ afterEach(() => {
 })
 
 /** The test may change `states` later. */
-function watching(...states: (PeerState | 'refused')[]) {
+function watching(...states: (PeerState | 'refused' | 'frozen')[]) {
   const stop = vi.fn(async () => {})
   const look = vi.fn(async (at: number): Promise<PeerState> => {
     const state = states[at] ?? 'unknown'
+    if (state === 'frozen') return 'working'
     return state === 'refused' ? 'unknown' : state
   })
   const lookout = new Lookout(
-    states.map((_, at) => ({ look: () => look(at), isRefused: () => states[at] === 'refused', stop })),
+    states.map((_, at) => ({
+      look: () => look(at),
+      isRefused: () => states[at] === 'refused',
+      isFrozen: () => states[at] === 'frozen',
+      stop,
+    })),
   )
   lookout.start()
 
@@ -43,6 +49,13 @@ it('gives up 15 minutes after the last host with a working peer has answered', a
   states[0] = 'unknown'
   expect(await after(14.8 * MINUTE)).toBe('waits')
   expect(await after(0.3 * MINUTE)).toBe('unreachable')
+})
+
+it('gives up once all working peers have been frozen for 15 minutes', async () => {
+  const { states, after } = watching('working', 'frozen')
+  expect(await after(20 * MINUTE)).toBe('waits')
+  states[0] = 'frozen'
+  expect([await after(14.8 * MINUTE), await after(0.3 * MINUTE)]).toEqual(['waits', 'unreachable'])
 })
 
 it("doesn't count the time in which the machine slept", async () => {

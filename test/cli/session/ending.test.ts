@@ -80,3 +80,9 @@ it('names the cause that a launcher has added to the reason of the results', () 
     whyOf({ status: 'lost', exit: 3, reason, summary, launcherCause: 'Slurm ended job 9 at its time limit' }),
   ).toContain(reason)
 })
+
+it('names its --attach if the plan may go on, also with the results of a minority', () => {
+  const summary = summaryOf(planOf('type: execute'), [gets(1)], { status: 'quorum_lost' })
+  const { all } = printed({ status: 'lost', exit: 6, mayGoOn: true, reason: 'use --attach', summary })
+  expect([all, lastLine(all)]).toEqual([expect.stringContaining('use --attach'), expect.stringMatching(/^UNFINISHED/)])
+})

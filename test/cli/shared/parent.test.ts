@@ -2,7 +2,13 @@
 
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { HERE_EVERY_MS, listenToParent, SILENT_MAX_MS } from '../../../src/cli/shared/parent.ts'
+import {
+  ABORT_MAX_MS,
+  HERE_EVERY_MS,
+  KILLED_SIGNAL,
+  listenToParent,
+  SILENT_MAX_MS,
+} from '../../../src/cli/shared/parent.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => void vi.useRealTimers())
@@ -37,4 +43,17 @@ it('with a plan, only the word of a remote parent ends it', async () => {
 
 it('the end of a local parent ends a peer with a plan too', async () => {
   expect(await endAfter([], true, true)).toBe('standard input ended')
+})
+
+it('after the death of a remote parent, a peer first asks for an abort, and leaves if none comes', async () => {
+  const input = new PassThrough()
+  const { killed, ended } = listenToParent(() => true, input)
+  input.write('here\n')
+  await new Promise(setImmediate)
+
+  process.emit(KILLED_SIGNAL, KILLED_SIGNAL)
+  await vi.advanceTimersByTimeAsync(ABORT_MAX_MS - 1)
+  expect([await killed, await Promise.race([ended, 'runs'])]).toEqual([expect.stringContaining('was killed'), 'runs'])
+  await vi.advanceTimersByTimeAsync(1)
+  expect(await ended).toContain('was killed')
 })

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { isDecided } from '../../control/follow.ts'
 import { agentFolder, newFolder, readDecisions } from '../../results/mod.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
+import { removePartial } from '../../session/partial-results.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { say } from '../../terminal/say.ts'
@@ -53,7 +54,7 @@ export async function collectResults(
     return end
   }
 
-  await rm(begun.dir, { recursive: true, force: true })
+  if (!(await removePartial(begun.dir))) return end
   await rename(dir, begun.dir)
   return { ...end, results: { dir: begun.dir } }
 }

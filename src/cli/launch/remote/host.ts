@@ -47,6 +47,8 @@ export abstract class Host {
   readonly addresses: readonly string[]
   /** Set once the host can't be reached any more because a login was refused. No further login is tried. */
   refusal: PacelineError | null = null
+  /** A check before the start hangs if it takes longer. A scheduler may need minutes to start a script. */
+  readonly checkMs: number = 300_000
   readonly #servers: Server[] = []
 
   constructor(target: string, addresses: readonly string[] = []) {

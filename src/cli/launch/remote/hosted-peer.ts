@@ -3,7 +3,7 @@
 import { atMost } from '../../shared/at-most.ts'
 import type { Launcher } from './launcher.ts'
 import type { Watched } from './lookout.ts'
-import { leaveRun, type PeerFolder, type PeerState, type RemotePeer, stateOf } from './remote-peer.ts'
+import { leaveRun, lookAt, type PeerFolder, type PeerState, type RemotePeer } from './remote-peer.ts'
 
 /** kubectl may wait forever for a server that has fallen silent. Slurm may need 40 s at the end of a job. */
 const LOOK_MS = 60_000
@@ -18,6 +18,9 @@ export class HostedPeer implements Watched {
   #answer: PeerState = 'unknown'
   /** A look has found its folder. */
   #wasSeen = false
+  /** The last one that its host has told. */
+  #pulse: number | null = null
+  #hasSamePulse = false
 
   constructor(at: PeerFolder, launcher: Launcher, process: RemotePeer | null = null) {
     this.#at = at
@@ -56,10 +59,13 @@ export class HostedPeer implements Watched {
   }
 
   async look(): Promise<PeerState> {
-    const answer = this.isRefused() ? 'unknown' : await atMost(LOOK_MS, stateOf(this.#at))
-    const isSilent = answer === 'late' || answer === 'unknown'
-    if (isSilent) this.#answer = (await this.#isHostGone()) ? 'gone' : 'unknown'
-    else this.#answer = answer
+    const seen = this.isRefused() ? 'late' : await atMost(LOOK_MS, lookAt(this.#at))
+    if (seen === 'late' || seen.state === 'unknown') this.#answer = (await this.#isHostGone()) ? 'gone' : 'unknown'
+    else {
+      this.#answer = seen.state
+      this.#hasSamePulse = seen.pulse !== null && seen.pulse === this.#pulse
+      this.#pulse = seen.pulse
+    }
 
     this.#wasSeen ||= this.hasFiles
     return this.state
@@ -69,6 +75,10 @@ export class HostedPeer implements Watched {
     if (this.isRefused()) return false
     const gone = await atMost(GONE_MS, this.#launcher.goneOf([this.target]))
     return gone !== 'late' && gone.length > 0
+  }
+
+  isFrozen(): boolean {
+    return this.#answer === 'working' && this.#hasSamePulse
   }
 
   isRefused(): boolean {

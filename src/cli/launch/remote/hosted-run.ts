@@ -7,10 +7,11 @@ import type { Mesh } from '../../../mesh/mod.ts'
 import { isDecided } from '../../control/follow.ts'
 import { exitAfterSignal } from '../../model/mod.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
+import { removePartialFolders } from '../../session/partial-results.ts'
 import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
@@ -32,6 +33,8 @@ const LAST_LOOK_MS = 3000
 const MISSED_AFTER_MS = 15_000
 /** A connection may break again while the results are fetched. */
 const FETCHES_MAX = 3
+/** A group may shrink with each decision, but a single agent is never the majority of a larger one. */
+const GROUP_MIN = 2
 
 const FETCHED_ELSEWHERE = 'The hosts no longer have its files: another "paceline run --attach" may have fetched them'
 
@@ -137,11 +140,25 @@ export class HostedRun {
   async #mayKnowMore(heard: SessionEnd): Promise<boolean> {
     if (heard.mayGoOn) return true
     const wasCutOff = heard.status === 'quorum_lost' || heard.unilateral
-    if (!wasCutOff) return false
+    // The others may never have heard of the lost data.
+    if (!wasCutOff || heard.exit === EXIT_DATA_LOST) return false
 
     // The majority may have finished the plan and ended, while the command only reached an agent that was cut off from it.
     await atMost(LAST_LOOK_MS, Promise.all(this.#peers.map((peer) => peer.look())))
-    return this.#peers.some(({ state }) => state === 'decided')
+    if (this.#peers.some(({ state }) => state === 'decided')) return true
+    if (heard.isLostForAll) return false
+
+    // A host without power is as silent as one that is cut off. `best_effort` waits for neither.
+    const silent = heard.status === 'quorum_lost' ? this.#silent() : []
+    const working = this.#peers.filter(({ state }) => state === 'working').map(({ target }) => target)
+    const others = [...working, ...silent]
+    if (others.length < GROUP_MIN) return false
+
+    const limit = `up to ${GIVE_UP_MS / 60_000} minutes without an answer`
+    say(
+      `Only a minority of the agents was heard. ${others.join(', ')} may go on with the plan; waiting for them (${limit})`,
+    )
+    return true
   }
 
   /** Waits until no peer works any more, and makes the results from their files. */
@@ -178,8 +195,10 @@ export class HostedRun {
   #goingOn(end: SessionEnd, outcome: Outcome): SessionEnd {
     const { runId, launcher, targets, out } = this.#options
     const attach = `"${attachCommand(runId, launcher.flagsFor(targets), out)}" fetches its results`
-    const silence = `no answer from ${this.#silent().join(', ') || 'the hosts'}`
-    const open = { ...end, exit: EXIT_OUT_OF_REACH, isWhole: false, mayGoOn: true }
+    const frozen = this.#peers.filter((peer) => peer.isFrozen()).map(({ target }) => `the frozen agent on ${target}`)
+    const silence = `no answer from ${[...this.#silent(), ...frozen].join(', ') || 'the hosts'}`
+    const exit = end.exit === EXIT_DATA_LOST ? end.exit : EXIT_OUT_OF_REACH
+    const open = { ...end, exit, isWhole: false, mayGoOn: true }
 
     if (outcome === 'not stopped') {
       const advice = `Once you can reach them, "${abortCommand(runId)}" stops it, and ${attach}`
@@ -223,6 +242,9 @@ export class HostedRun {
     if (leaving.end !== null && isDecided(leaving.end)) await noteEnd(runId, this.folders)
 
     await leaveHosts(peers, { ...this.#options, silent, gone: this.#restarts?.emptied() ?? [] }, leaving)
+
+    const { end } = leaving
+    if (end?.results != null && end.isWhole && isDecided(end)) await removePartialFolders(end.results.dir)
   }
 
   /** The peers go on. */

@@ -25,6 +25,8 @@ export interface Watched {
   /** Asks its host. Never rejects, and takes a bounded time. */
   look(): Promise<PeerState>
   isRefused(): boolean
+  /** It has a plan, but its process hasn't run between the last two looks. */
+  isFrozen(): boolean
   stop(): Promise<unknown>
 }
 
@@ -38,6 +40,8 @@ interface Silence {
   readonly states: Map<Watched, PeerState>
   /** When a peer was last known to work. */
   workingAt: number
+  /** The same, without frozen peers. */
+  movingAt: number
   decidedAt: number | null
 }
 
@@ -111,6 +115,7 @@ export class Lookout {
     silence.states.set(peer, state)
     if (state === 'decided') silence.decidedAt ??= this.#awakeMs
     if (state === 'working') silence.workingAt = this.#awakeMs
+    if (state === 'working' && !peer.isFrozen()) silence.movingAt = this.#awakeMs
     if (state === 'working' && this.#stopWantedFor(this.#silence.since) >= UNHEARD_STOP_MS) void peer.stop()
 
     const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MS + (this.#awakeMs - silence.since) / 10)
@@ -118,7 +123,7 @@ export class Lookout {
   }
 
   #decide(): Outcome | null {
-    const { states, workingAt, decidedAt } = this.#silence
+    const { states, workingAt, movingAt, decidedAt } = this.#silence
     const found = [...states.values()]
     const isNoneAtWork = states.size === this.#peers.length && !found.includes('working')
 
@@ -126,7 +131,7 @@ export class Lookout {
     if (decidedAt !== null) return this.#awakeMs - decidedAt >= LAST_HOSTS_MS ? 'over' : null
     if (this.#stopWantedFor(workingAt) >= STOPPING_MS) return 'not stopped'
     if (isNoneAtWork && this.#peers.some((peer) => peer.isRefused())) return 'refused'
-    return this.#awakeMs - workingAt >= GIVE_UP_MS ? 'unreachable' : null
+    return this.#awakeMs - movingAt >= GIVE_UP_MS ? 'unreachable' : null
   }
 
   /** How long the user has been waiting for a stop, counted from `since` at the earliest. */
@@ -136,5 +141,5 @@ export class Lookout {
 }
 
 function silenceSince(since: number): Silence {
-  return { since, states: new Map(), workingAt: since, decidedAt: null }
+  return { since, states: new Map(), workingAt: since, movingAt: since, decidedAt: null }
 }

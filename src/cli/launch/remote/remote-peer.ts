@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { jsonIn } from '../../shared/json-in.ts'
-import { HERE, HERE_EVERY_MS, OWNS, STOP } from '../../shared/parent.ts'
+import { HERE, HERE_EVERY_MS, KILLED_SIGNAL, OWNS, STOP } from '../../shared/parent.ts'
 import { say } from '../../terminal/say.ts'
 import { HOMES } from './home.ts'
 import { escapedLine, type Host, printedBy, type Script, whyFailed } from './host.ts'
@@ -81,13 +81,13 @@ done
 echo alive
 `
 
-/** Only asks the program to leave. */
-const TELL_TO_LEAVE = `
+/** Tells the program that its command was killed. */
+const TELL_OF_KILL = `
 ${IS_ALIVE}
-! is_alive "$1" || kill "$pid"
+! is_alive "$1" || kill -s ${KILLED_SIGNAL.replace('SIG', '')} "$pid"
 `
 
-/** Prints a `PeerState`. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
+/** Prints a `Look`. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
 const STATE = `
 ${IS_ALIVE}
 [ -d "$1" ] || { echo gone; exit; }
@@ -95,7 +95,7 @@ if is_alive "$1"; then life=alive; else life=ended; fi
 case $life$(grep -E '"event":"(plan.accepted|run.finished)"' "$1/log.jsonl" | tail -n 1) in
   *'"status":"completed"'*'"unilateral":false'* | *'"status":"aborted"'*'"unilateral":false'*) echo decided;;
   ended*) echo ended;;
-  *'"event":"plan.accepted"'*) echo working;;
+  *'"event":"plan.accepted"'*) echo working $(grep -s ^voluntary_ctxt_switches "/proc/$pid/status" | cut -f 2);;
   *) echo idle;;
 esac
 `
@@ -282,9 +282,9 @@ export async function leaveRun({ host, folder }: PeerFolder): Promise<boolean> {
   return (await ask(host, LEAVE, folder)) === ''
 }
 
-/** A local command line that stops the peer, also when this process is gone. */
+/** A local command line that makes the peer abort its plan and end, for when this process is gone. */
 export function stopCommand({ host, folder }: PeerFolder): readonly string[] | null {
-  return host.commandLine(TELL_TO_LEAVE, [folder])
+  return host.commandLine(TELL_OF_KILL, [folder])
 }
 
 /**
@@ -295,9 +295,19 @@ const PEER_STATES = ['working', 'idle', 'decided', 'ended', 'gone'] as const
 
 export type PeerState = (typeof PEER_STATES)[number] | 'unknown'
 
-export async function stateOf({ host, folder }: PeerFolder): Promise<PeerState> {
-  const word = await ask(host, STATE, folder)
-  return PEER_STATES.find((state) => state === word) ?? 'unknown'
+export interface Look {
+  readonly state: PeerState
+  /** How often the main thread of a working peer has waited for an event. Null if the kernel doesn't count that. */
+  readonly pulse: number | null
+}
+
+export async function lookAt({ host, folder }: PeerFolder): Promise<Look> {
+  const [word, pulse] = ((await ask(host, STATE, folder)) ?? '').split(' ')
+  return { state: PEER_STATES.find((state) => state === word) ?? 'unknown', pulse: Number(pulse) || null }
+}
+
+export async function stateOf(peer: PeerFolder): Promise<PeerState> {
+  return (await lookAt(peer)).state
 }
 
 export async function hasResults({ host, folder }: PeerFolder): Promise<Answer> {

@@ -4,9 +4,10 @@
  */
 
 import { randomUUID } from 'node:crypto'
+import { atMost } from '../../shared/at-most.ts'
 import { type Host, type Problem, printedBy } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
-import { askHost, type HostFacts } from './survey.ts'
+import { askHost, describeHang, type HostFacts } from './survey.ts'
 
 /** What agents may add to the user's umask, the least first. The owner has these rights already. */
 const GRANTS = ['u+rwx', 'g+rwx', 'a+rwx'] as const
@@ -92,11 +93,13 @@ export async function tryRights(
   const offers = writers.map(offer)
   try {
     const unknown = (await Promise.all(offers.map(({ made }) => made))).flat()
+    if (unknown.length > 0) return { grant: null, problems: unknown }
+
     const tried = await Promise.all(writers.map((writer) => tryOthers(writer, writers)))
     const needed = tried.flatMap(({ needs }) => needs)
     return {
       grant: GRANTS.slice(1).findLast((grant) => needed.includes(grant)) ?? null,
-      problems: [...unknown, ...tried.flatMap(({ problems }) => problems)],
+      problems: tried.flatMap(({ problems }) => problems),
     }
   } finally {
     await Promise.all(offers.map(({ remove }) => remove()))
@@ -120,9 +123,14 @@ function offer({ ready: { host }, places, trial }: Writer): { made: Promise<Prob
   }
   const remove = async (): Promise<void> => {
     script.stdin?.end()
-    await ended
+    if ((await atMost(host.checkMs, ended)) === 'late') script.kill()
   }
-  return { made: make(), remove }
+  const made = atMost(host.checkMs, make()).then((problems): Problem[] => {
+    if (problems !== 'late') return problems
+    script.kill()
+    return [[host.target, describeHang(host)]]
+  })
+  return { made, remove }
 }
 
 async function tryOthers(

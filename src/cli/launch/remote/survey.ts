@@ -1,7 +1,8 @@
 /** Examines a host with one script before anything is started there. */
 
+import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { type Host, whyFailed } from './host.ts'
+import { type Host, type Output, outputOf, printedBy, whyFailed } from './host.ts'
 
 export interface HostFacts {
   /** "linux-x64", or the system's own names. */
@@ -64,12 +65,32 @@ export async function askHost(
   args: readonly string[],
   input: readonly Buffer[] = [],
 ): Promise<Answers> {
-  const output = await host.run(script, args, input)
+  const output = await runCheck(host, script, args, input)
   if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
 
   const what =
     output.code === 0 ? 'its login shell runs no commands' : `cannot run a shell script: ${whyFailed(output)}`
   throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${what}; check what "ssh ${host.target} sh -c pwd" prints`)
+}
+
+/** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. */
+async function runCheck(
+  host: Host,
+  script: string,
+  args: readonly string[],
+  input: readonly Buffer[] = [],
+): Promise<Output> {
+  const child = host.start(script, args)
+  const output = await atMost(host.checkMs, outputOf(child, input, printedBy(child)))
+  if (output !== 'late') return output
+
+  child.kill()
+  throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${describeHang(host)}`)
+}
+
+export function describeHang({ checkMs }: Host): string {
+  const what = `a check got no answer for ${checkMs / 1000} s, so its home, its storage or its login shell may hang`
+  return `${what}; check that "df" ends there, or set PACELINE_HOME there to a local folder`
 }
 
 function answersIn(text: string): Answers {
@@ -104,7 +125,7 @@ done
 /** The mount points that hold these absolute paths. Throws a PacelineError `HOST_UNUSABLE`. */
 export async function mountsOn(host: Host, places: readonly string[]): Promise<string[]> {
   if (places.length === 0) return []
-  const output = await host.run(MOUNTS, places)
+  const output = await runCheck(host, MOUNTS, places)
   if (output.code !== 0) throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${whyFailed(output)}`)
   const lines = output.stdout.toString('utf8').split('\n')
   return [...new Set(lines)].filter((line) => line.startsWith('/'))

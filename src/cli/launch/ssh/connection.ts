@@ -1,11 +1,11 @@
 /** One SSH connection that scripts and tunnels share: a ControlMaster that Paceline has opened, or the user's own. */
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { WHILE_INPUT_IS_OPEN } from '../remote/host.ts'
 import { runClient } from '../remote/launcher.ts'
 import { LoginError } from './login-error.ts'
 import { options, type Route, sshWords } from './route.ts'
@@ -14,13 +14,62 @@ import { options, type Route, sshWords } from './route.ts'
 const SILENCE_MS = 30_000
 
 /** The login has done these. */
-export const ONLY_A_SESSION = options({ ClearAllForwardings: 'yes', PermitLocalCommand: 'no' })
+const ONLY_A_SESSION = options({ ClearAllForwardings: 'yes', PermitLocalCommand: 'no' })
 
 /** A session that the master doesn't take would log in by itself, past the pacing and after a refusal. */
 const NO_LOGIN = options({ ProxyCommand: 'false' })
 
 /** A socket's path may have about 100 characters, and ssh gives a meaning to some. */
-const FIT_FOR_SOCKETS = /^[\w./-]{1,64}$/
+const FIT_FOR_SOCKETS = /^[\w./-]{1,60}$/
+
+/** How long a master waits for the watcher of a killed command. */
+const OUTLIVE_SECONDS = 60
+
+/**
+ * `$1`: the folder of the socket, others: ssh and its arguments. Runs the master until standard input closes. If a line has arrived
+ * there, the master then stays until its folder is removed.
+ */
+const HOLD_MASTER = `
+folder=$1; shift
+exec 3<&0
+"$@" < /dev/null 3<&- &
+master=$!
+{
+  if read -r _; then left=${OUTLIVE_SECONDS}; else left=0; fi
+  cat
+  while [ $left -gt 0 ] && [ -d "$folder" ]; do sleep 1; left=$((left - 1)); done
+  kill $master
+  rm -rf "$folder"
+} <&3 > /dev/null 2>&1 &
+exec 3<&-
+wait $master
+`
+
+/**
+ * `$1`: the prefix of our masters' folders, `$2`: the user's socket or "none", others: arguments of ssh. Only logs in if no master
+ * takes the session, and ends our masters. Anybody could have made a folder with that prefix.
+ */
+const LAST_SESSION = `
+prefix=$1 usual=$2 has_run=; shift 2
+for folder in "$prefix"*; do
+  [ -O "$folder" ] && [ ! -L "$folder" ] || continue
+  if [ -z "$has_run" ] && ssh -S "$folder/c" ${NO_LOGIN.join(' ')} "$@"; then has_run=yes; fi
+  rm -rf "$folder"
+done
+[ -n "$has_run" ] || exec ssh -S "$usual" "$@"
+`
+
+/** The start of the paths of all sockets for one host. */
+export function newSocketPrefix(): string {
+  const temp = FIT_FOR_SOCKETS.test(tmpdir()) ? tmpdir() : '/tmp'
+  return path.join(temp, `pl-ssh-${randomBytes(6).toString('base64url')}`)
+}
+
+/** A command line up to the remote command, for after this process has ended. It prefers the connections that `outlive` it. */
+export function lastSession(route: Route, socketPrefix: string, flags: readonly string[]): string[] {
+  const words = sshWords(route, [...ONLY_A_SESSION, ...flags])
+  return ['sh', '-c', LAST_SESSION, 'sh', socketPrefix, route.controlPath ?? 'none', ...words]
+}
 
 export class Connection {
   /** It is the user's, so it stays open. */
@@ -30,6 +79,8 @@ export class Connection {
   readonly #socket: string
   readonly #ended = new AbortController()
   #silence: NodeJS.Timeout | undefined
+  /** The shell that holds our own master. */
+  #holder: ChildProcessWithoutNullStreams | null = null
 
   private constructor(route: Route, socket: string, isBorrowed: boolean) {
     this.#route = route
@@ -48,22 +99,24 @@ export class Connection {
    * Logs in once, or throws a LoginError. Nothing runs on the host for it: that would stay there if the network fails. So ssh doesn't
    * read our input, and a shell on this machine ends it once we are gone.
    */
-  static async open(route: Route, cancelled: AbortSignal): Promise<Connection> {
+  static async open(route: Route, socketPrefix: string, cancelled: AbortSignal): Promise<Connection> {
     cancelled.throwIfAborted()
-    const folder = await mkdtemp(path.join(FIT_FOR_SOCKETS.test(tmpdir()) ? tmpdir() : '/tmp', 'pl-ssh-'))
+    const folder = await mkdtemp(socketPrefix)
     const connection = new Connection(route, path.join(folder, 'c'), false)
     const master = options({ ControlMaster: 'yes' })
     const tell = options({ PermitLocalCommand: 'yes', LocalCommand: 'echo connected' })
     const words = sshWords(route, ['-S', connection.#socket, '-N', ...master, ...tell])
-    const child = spawn('sh', ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'ssh', ...words], { stdio: 'pipe', detached: true })
+    const child = spawn('sh', ['-c', HOLD_MASTER, 'sh', folder, 'ssh', ...words], { stdio: 'pipe', detached: true })
+    child.stdin.on('error', () => {})
+    connection.#holder = child
 
     const end = (): void => connection.end()
     child.once('exit', end).once('error', end)
     cancelled.addEventListener('abort', end)
     connection.ended.addEventListener('abort', () => {
       cancelled.removeEventListener('abort', end)
-      child.stdin.on('error', () => {}).end()
       rmSync(folder, { recursive: true, force: true })
+      child.stdin.end()
     })
     if (cancelled.aborted) end()
 
@@ -89,6 +142,11 @@ export class Connection {
     if (this.isBorrowed) this.#silence ??= setTimeout(() => this.#stall(), SILENCE_MS).unref()
     const words = sshWords(this.#route, ['-S', this.#socket, ...NO_LOGIN, ...ONLY_A_SESSION, ...flags])
     return spawn('ssh', [...words, ...command], { stdio: 'pipe', detached: true })
+  }
+
+  /** If this process is killed, the connection stays open for `lastSession`: a new login may need a password or a second factor. */
+  outlive(): void {
+    this.#holder?.stdin.write('\n')
   }
 
   /** Call this whenever the host has answered. */

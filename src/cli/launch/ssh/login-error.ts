@@ -90,7 +90,7 @@ export class LoginError extends PacelineError {
     const what = lines.findLast((line) => cause?.line.test(line)) ?? lines.at(-1) ?? 'ssh ended without a message'
     const cure = cause?.cure ?? `check what "ssh ${target} true" prints`
 
-    const { code } = cause?.outcome === 'refused' ? { code: 'LOGIN_REFUSED' } : { code: 'SSH_FAILED' }
+    const code = cause?.outcome === 'refused' ? 'LOGIN_REFUSED' : 'SSH_FAILED'
     super(code, `${target}: ${what.replace(/\.$/, '')}; ${cure}`)
     this.outcome = cause?.outcome ?? 'failed'
     this.isAtGateway = gateway !== null && (HUNG_UP.test(said) || (isClosed && cause?.endsWithClose !== true))

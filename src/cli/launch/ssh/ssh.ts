@@ -5,14 +5,16 @@ import { say } from '../../terminal/say.ts'
 import { Host, type Output, printedBy, type Script } from '../remote/host.ts'
 import type { Launcher } from '../remote/launcher.ts'
 import { BRIDGE, UNTIL_LISTENING } from './bridge.ts'
-import { Connection, ONLY_A_SESSION } from './connection.ts'
+import { Connection, lastSession, newSocketPrefix } from './connection.ts'
 import { LoginError } from './login-error.ts'
 import { Logins } from './logins.ts'
-import { quoted, type Route, routeTo, type SshSettings, sshWords } from './route.ts'
+import { quoted, type Route, routeTo, type SshSettings } from './route.ts'
 import { type Request, Session, SSH_FAILED, type Tried } from './session.ts'
 
 export const USUAL_SSH: SshSettings = { user: null, keyFile: null, knownHosts: null }
 
+/** The login is done by then, and no scheduler stands between. */
+const CHECK_MS = 30_000
 /** After a failed login, the next one waits this long. */
 const LOGIN_PAUSE_MS = 1000
 /** After the user's master has been silent, this many logins of our own come before the next try of it. */
@@ -41,6 +43,8 @@ export function sshLauncher(targets: readonly string[], settings: SshSettings): 
 }
 
 class SshHost extends Host {
+  override readonly checkMs = CHECK_MS
+  readonly #socketPrefix = newSocketPrefix()
   readonly #route: Route
   readonly #logins: Logins
   readonly #closed = new AbortController()
@@ -52,6 +56,8 @@ class SshHost extends Host {
   #loginsBeforeMaster = 0
   #listening: Promise<Output> | null = null
   #wasFull = false
+  /** A command line was given out that needs the connections after this process has ended. */
+  #hasLastSession = false
   #forwarding: 'unknown' | 'suspect' | 'allowed' | 'forbidden' = 'unknown'
 
   private constructor(route: Route, logins: Logins) {
@@ -86,6 +92,7 @@ class SshHost extends Host {
     connection.ended.throwIfAborted()
 
     this.#connections.add(connection)
+    if (this.#hasLastSession) connection.outlive()
     connection.ended.addEventListener('abort', () => {
       this.#connections.delete(connection)
       if (connection.hasStalled) this.#loginsBeforeMaster = LOGINS_AFTER_STALL
@@ -112,7 +119,9 @@ class SshHost extends Host {
   async #logIn(): Promise<Connection> {
     await sleep(Math.max(0, this.#nextLoginAt - performance.now()))
     try {
-      return await this.#logins.pace(this.#route, () => Connection.open(this.#route, this.#closed.signal))
+      return await this.#logins.pace(this.#route, () =>
+        Connection.open(this.#route, this.#socketPrefix, this.#closed.signal),
+      )
     } catch (error) {
       this.#nextLoginAt = performance.now() + LOGIN_PAUSE_MS
       throw error
@@ -124,9 +133,11 @@ class SshHost extends Host {
   }
 
   override commandLine(script: string, args: readonly string[]): readonly string[] {
+    this.#hasLastSession = true
+    for (const connection of this.#connections) connection.outlive()
+
     const { flags, command } = requestFor(this.words(script, args))
-    const { controlPath } = this.#route
-    return ['ssh', ...sshWords(this.#route, ['-S', controlPath ?? 'none', ...ONLY_A_SESSION, ...flags]), ...command]
+    return [...lastSession(this.#route, this.#socketPrefix, flags), ...command]
   }
 
   /** Runs a command on the first connection that has a session for it. */

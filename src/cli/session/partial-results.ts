@@ -1,0 +1,41 @@
+/** Result folders of commands that stopped following a plan before its end. The whole results make them unnecessary. */
+
+import { readdir, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { readDecisions, rebuildResults } from '../results/mod.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { say } from '../terminal/say.ts'
+import { foldersOfSamePlan } from './earlier-results.ts'
+
+/** Removes those beside the folder `whole`. Call it after the peers have left: a command that still listened has the end by then. */
+export async function removePartialFolders(whole: string): Promise<void> {
+  for (const dir of await foldersOfSamePlan(path.dirname(whole), whole)) {
+    if (dir === path.resolve(whole)) continue
+    try {
+      if ((await agreedIn(dir)) < (await agreedIn(whole))) await removePartial(dir)
+    } catch (error) {
+      say(`note: the partial results in ${dir} stay: ${describeFailure(error).message}`)
+    }
+  }
+}
+
+/** False if the folder stays, because it may have what no other has. */
+export async function removePartial(dir: string): Promise<boolean> {
+  const why = await whyNeeded(dir).catch((error: unknown) => describeFailure(error).message)
+  if (why === null) await rm(dir, { recursive: true, force: true })
+  else say(`warning: the partial results in ${dir} stay: ${why}`)
+  return why === null
+}
+
+async function whyNeeded(dir: string): Promise<string | null> {
+  // Its command may be the only witness.
+  if ((await rebuildResults(dir)).verdict === 'data_lost') return 'they show lost data'
+
+  const files = await readdir(dir, { recursive: true })
+  const hasLogs = files.some((file) => path.basename(file) === 'events.jsonl')
+  return hasLogs ? 'they have logs that were fetched from the hosts' : null
+}
+
+async function agreedIn(dir: string): Promise<number> {
+  return (await readDecisions(dir)).filter(({ unilateral }) => unilateral !== true).length
+}

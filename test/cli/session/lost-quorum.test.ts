@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest'
+import type { NodeDocument } from '../../../src/cli/control/client-protocol.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { LostQuorum } from '../../../src/cli/session/lost-quorum.ts'
+import { planOf } from '../results/runs.ts'
+
+const without = (reason: string) => ({ type: 'alive', leaderless: { missing: [{ name: 'b', reason }] } })
+const CUT_OFF = without('not answering')
+const LED = { type: 'alive', leaderless: null }
+const WORKS = { type: 'progress', peer: 'a', sequence: 1, progress: {} }
+
+it.each([
+  ['the others are a majority', 'abc', 'majority', [CUT_OFF, WORKS], false],
+  ['the others are too few', 'ab', 'majority', [], true],
+  ['one of two others has said goodbye', 'abc', 'majority', [without('left')], true],
+  ['the others need its report, and lack it', 'abc', 'all_or_nothing', [CUT_OFF, WORKS], true],
+  ['the others may have its report', 'abc', 'all_or_nothing', [WORKS, CUT_OFF], false],
+  ['it had a leader again after its work', 'abc', 'all_or_nothing', [CUT_OFF, WORKS, LED, CUT_OFF], false],
+])('one agent loses the quorum, and %s', (_, names, policy, heard, isFinal) => {
+  const yaml = planOf('type: execute').replace('stages:', `barrier_sync: { type: ${policy} }, stages:`)
+  const quorum = new LostQuorum(parsePlan(yaml))
+  const start = {
+    type: 'decision',
+    decision: { sequence: 0, members: [...names].map((name) => ({ peer: name, name })) },
+  }
+
+  for (const one of [start, ...heard, { type: 'finished', status: 'quorum_lost' }])
+    quorum.take(one as NodeDocument, 'a')
+  expect(quorum.isFinal).toBe(isFinal)
+})
