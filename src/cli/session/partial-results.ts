@@ -3,9 +3,30 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { readDecisions, rebuildResults } from '../results/mod.ts'
+import { EXIT_DATA_LOST } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { say } from '../terminal/say.ts'
 import { foldersOfSamePlan } from './earlier-results.ts'
+import type { SessionEnd } from './session.ts'
+
+/** Only the command that followed a cut-off agent may have heard of its wrong data. That still decides the verdict. */
+export async function withLossInPartial(end: SessionEnd): Promise<SessionEnd> {
+  if (end.results === null || end.exit === EXIT_DATA_LOST) return end
+
+  const whole = path.resolve(end.results.dir)
+  for (const dir of await foldersOfSamePlan(path.dirname(whole), whole)) {
+    // `removePartial` names a folder that can't be read.
+    if (dir === whole || !(await showsLoss(dir).catch(() => false))) continue
+
+    say(`The results in ${dir} show lost data that the other agents never heard of`)
+    return { ...end, exit: EXIT_DATA_LOST }
+  }
+  return end
+}
+
+async function showsLoss(dir: string): Promise<boolean> {
+  return (await rebuildResults(dir)).verdict === 'data_lost'
+}
 
 /** Removes those beside the folder `whole`. Call it after the peers have left: a command that still listened has the end by then. */
 export async function removePartialFolders(whole: string): Promise<void> {
@@ -29,7 +50,7 @@ export async function removePartial(dir: string): Promise<boolean> {
 
 async function whyNeeded(dir: string): Promise<string | null> {
   // Its command may be the only witness.
-  if ((await rebuildResults(dir)).verdict === 'data_lost') return 'they show lost data'
+  if (await showsLoss(dir)) return 'they show lost data'
 
   const files = await readdir(dir, { recursive: true })
   const hasLogs = files.some((file) => path.basename(file) === 'events.jsonl')

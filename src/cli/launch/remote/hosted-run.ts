@@ -7,7 +7,7 @@ import type { Mesh } from '../../../mesh/mod.ts'
 import { isDecided } from '../../control/follow.ts'
 import { exitAfterSignal } from '../../model/mod.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
-import { removePartialFolders } from '../../session/partial-results.ts'
+import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
 import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
@@ -125,7 +125,7 @@ export class HostedRun {
       const cancelled = quit.then(() => ({ ...QUIT_BY_HAND, plan: heard.plan, results: heard.results }))
       const end = (await this.#mayKnowMore(heard)) ? await Promise.race([this.#endOnHosts(heard), cancelled]) : heard
       const exit = this.#isStopWanted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
-      return await this.#withCause({ ...end, exit })
+      return await this.#withCause(await withLossInPartial({ ...end, exit }))
     } finally {
       this.#lookout.close()
     }
