@@ -39,6 +39,7 @@ import {
   onReject,
   tickElection,
 } from './leadership/election.ts'
+import { noteEnded } from './leadership/ended.ts'
 import { loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
 import {
   endQuery,
@@ -172,9 +173,10 @@ function take(step: Step, input: Input): void {
       onUnreachable(step, input.peer)
       if (step.state.peers.get(input.peer)?.connected === false) stopAwaiting(step, input.peer)
       return
+    case 'ended':
+      return noteEnded(step.state, [input])
     case 'crowd':
-      onCrowd(step, input.crowd)
-      return
+      return onCrowd(step, input.crowd)
     case 'submit':
       submit(step, input.spec)
       return

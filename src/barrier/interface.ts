@@ -2,7 +2,7 @@
 
 import type { Decision, ReadyStatus, ReleaseDecision, StageReport, StartDecision } from './protocol/decisions.ts'
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
-import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
+import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './protocol/plans.ts'
 
 /** Many peers on this host, which connect on demand and wait for the same processors. */
 export interface Crowd {
@@ -29,6 +29,8 @@ export type Input =
   | { readonly type: 'peer_down'; readonly peer: PeerId }
   /** Its host refused the connection that `probe` asked for: nothing listens there, or another incarnation does. */
   | { readonly type: 'unreachable'; readonly peer: PeerId }
+  /** The driver has other proof that this process has ended: its launcher saw that, or a successor has its port or its folder. */
+  | ({ readonly type: 'ended' } & ProcessId)
   | { readonly type: 'crowd'; readonly crowd: Crowd }
   /** This peer's own plan submission, or one handed to it by a client. */
   | { readonly type: 'submit'; readonly spec: PlanSpec }

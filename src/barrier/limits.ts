@@ -13,6 +13,8 @@ export const limits = {
   /** A leader waits this long for editions, and repeats its question at this interval. */
   collectMs: 1000,
   collectAgainMs: 250,
+  /** The last release of a plan waits this much longer. With the default heartbeats, a silent witness is lost before that. */
+  lastCollectMs: 5000,
   /** Before an abort, members have this part of that time to stop and give their final reports. */
   stopMs: 700,
   /** The payload of a ready that is sent along with a vote. */

@@ -309,8 +309,6 @@ export interface LeaderState {
   aborting: Aborting | null
   gathering: Gathering | null
   readonly applicants: Map<PeerId, Applicant>
-  /** Lost members whose report of the open sequence it has sent to its successors. */
-  readonly rescued: Set<PeerId>
   /** Since when this leader hears less than a majority of the members: until it does again, it judges nobody. */
   deafSince: number | null
   /** This leader was excluded and hands over to this member. */
@@ -347,6 +345,8 @@ export interface PendingSubmit {
 export interface CoreState {
   readonly self: Member
   peers: Map<PeerId, PeerState>
+  /** The incarnations that the driver or another peer knows to have ended (leadership/ended.ts). */
+  readonly ended: Map<PeerId, string>
   /** Peers with an open query. */
   asked: Set<PeerId>
   promised: Ballot
@@ -416,6 +416,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
   return {
     self,
     peers: new Map(),
+    ended: new Map(),
     asked: new Set(),
     promised: NO_BALLOT,
     termSeen: 0,

@@ -26,6 +26,7 @@ export function showInput(input: Input): string {
       return `peer_up ${input.member.peer}`
     case 'peer_down':
     case 'unreachable':
+    case 'ended':
       return `${input.type} ${input.peer}`
     case 'submit':
       return `submit ${input.spec.submission}`
@@ -161,12 +162,7 @@ function details(message: Message): string[] {
     case 'decision':
       return [showDecision(message.decision), ...showStart(message.startAt)]
     case 'ready':
-      return [
-        at(message.plan, message.sequence),
-        message.status,
-        ...(message.stopped === undefined ? [] : ['stopped']),
-        ...(message.of === undefined ? [] : [`of ${message.of.peer}`]),
-      ]
+      return [at(message.plan, message.sequence), message.status, ...(message.stopped === undefined ? [] : ['stopped'])]
     case 'query':
       return [`#${message.nonce}`]
     case 'answer':

@@ -10,6 +10,7 @@ import {
   type Output,
   type PlanRef,
   type PlanSpec,
+  type ProcessId,
   type ReadyStatus,
   rosterOf,
   type StartDecision,
@@ -118,6 +119,7 @@ class RunningMesh implements Mesh {
       onHearsay: (peer) => this.#rendezvous?.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
       onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
+      onEnded: ({ peerId, incarnation }) => this.noteEnded({ peer: peerId, incarnation }),
       onUnreached: (address, why, name) => {
         // A client needs only one peer, and often has no route to the others.
         if (role === 'agent' || why.kind === 'large_packets') this.#warnUnreached(address, why, name)
@@ -215,6 +217,10 @@ class RunningMesh implements Mesh {
 
   crowdedMs(): number {
     return this.#crowd.connectMs
+  }
+
+  noteEnded({ peer, incarnation }: ProcessId): void {
+    this.#driver?.feed({ type: 'ended', peer, incarnation })
   }
 
   status(): CoreStatus {

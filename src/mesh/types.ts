@@ -5,6 +5,7 @@ import type {
   Output,
   PlanRef,
   PlanSpec,
+  ProcessId,
   ReadyStatus,
   StageReport,
   StartDecision,
@@ -169,6 +170,8 @@ export interface Mesh {
   crowdedMs?(): number
   /** True for another process of this run that was found on this host. */
   sharesHost?(peerId: string): boolean
+  /** Role agent: there is proof that this process has ended, so a decision that drops it won't say that it may work on. */
+  noteEnded?(process: ProcessId): void
   status(): CoreStatus
   /**
    * Reports events in order; the listener must not throw. Returns a function that removes it. Events from before the first

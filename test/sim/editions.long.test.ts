@@ -21,6 +21,8 @@ interface Setting {
   /** Size of an edition. */
   readonly chars?: number
   readonly keepsEditions?: boolean
+  /** Default: 3. */
+  readonly stages?: number
 }
 
 /** Five members at the start of stage 2 of 3: the leader `first`, and its followers `w`, `x`, `y` and `z`. */
@@ -40,7 +42,7 @@ class Story {
 
   /** `lateMs`: `z` needs this much longer for stage 2. */
   constructor(
-    { policy = 'majority', barrier, stageMs = 10_000, chars = 0, keepsEditions = true }: Setting = {},
+    { policy = 'majority', barrier, stageMs = 10_000, chars = 0, keepsEditions = true, stages = 3 }: Setting = {},
     lateMs = 0,
   ) {
     const durationOf = (host: string, sequence: number): number =>
@@ -57,7 +59,7 @@ class Story {
     this.witnesses = keepsEditions ? world.keepEditions(options) : null
     this.onSend((message) => this.sent.push(message))
 
-    this.first = world.start(planOf({ submission: 'p', stages: 3, barrier: barrierSpec(policy, barrier), agents: 5 }))
+    this.first = world.start(planOf({ submission: 'p', stages, barrier: barrierSpec(policy, barrier), agents: 5 }))
     const [w, x, y, z] = world.others(this.first)
     if (!(w && x && y && z)) throw new Error('a member is missing')
     this.w = w
@@ -128,6 +130,14 @@ class Story {
     this.listeners = null
     this.kill(this.z)
   }
+
+  /** `x` stands still for this long, from the leader's first question for editions. */
+  stallWitness(ms: number): void {
+    const { cluster } = this.world
+    cluster.run(Number.POSITIVE_INFINITY, () => this.extras().length > 0)
+    cluster.pause(this.x)
+    cluster.after(ms, () => cluster.resume(this.x))
+  }
 }
 
 it.each(['all_or_nothing', 'majority', 'best_effort'] as const)(
@@ -158,6 +168,69 @@ it('waits one second for a witness that does not answer', () => {
   story.world.until(10_000, () => story.x.state === 'paused')
   expect(story.msUntilDecided()).toBeCloseTo(1000, -2)
   expect(story.carried(story.z)).toEqual([2])
+})
+
+it('the next release carries the edition of a witness that was too slow, also under another leader', () => {
+  const story = new Story({ stages: 4 })
+  story.loseWithDifferentEditions()
+  story.stallWitness(1500)
+  expect(story.carried(story.z)).toEqual([2])
+  story.wait(700)
+  story.kill(story.first)
+  expect(story.carried(story.z, 3)).toEqual([3])
+
+  const asked = story.extras().length
+  story.decision(4)
+  expect(story.extras()).toHaveLength(asked)
+})
+
+it('the last release waits longer for a slow witness', () => {
+  const story = new Story({ stages: 2 })
+  story.loseWithDifferentEditions()
+  story.stallWitness(3000)
+  expect(story.carried(story.z)).toEqual([3])
+})
+
+it('the release carries the edition of a witness that stood still during the change', () => {
+  const story = new Story({ barrier: { rejoinMs: 60_000 }, stageMs: 30_000 })
+  story.loseWithDifferentEditions()
+  story.world.cluster.pause(story.x)
+  story.restart(story.z, 8000)
+  story.world.cluster.resume(story.x)
+  expect(story.carried(story.z).toSorted()).toEqual([3, 'final'])
+})
+
+it('a member that was ready keeps its last edition if the leader dies after it', () => {
+  const story = new Story({ barrier: { rejoinMs: 20_000 } }, 5000)
+  story.wait(11_000)
+  story.kill(story.y)
+  story.wait(1000)
+  story.kill(story.first)
+  expect(story.carried(story.y)).toEqual([9])
+})
+
+it.each([
+  ['nobody', true],
+  ['its successor', undefined],
+  ['a follower', undefined],
+] as const)('a silent process that is replaced may work on, unless there is proof: %s has it', (who, isSilent) => {
+  const story = new Story({ barrier: { rejoinMs: 60_000 }, stageMs: 30_000 })
+  const { cluster } = story.world
+  story.wait(2500)
+  cluster.crash(story.z, 'power')
+  story.wait(8000)
+
+  const next = cluster.boot(story.z.host)
+  if (who !== 'nobody') cluster.feed(who === 'a follower' ? story.w : next, { type: 'ended', ...story.z.member })
+  expect(story.decision().excluded.map((one) => [one.backAt !== undefined, one.isSilent])).toEqual([[true, isSilent]])
+})
+
+it('a message of a process refutes that it has ended', () => {
+  const story = new Story()
+  story.world.cluster.feed(story.first, { type: 'ended', ...story.z.member })
+  story.wait(2500)
+  story.world.separate([story.z], story.world.others(story.z), 'hold', 10_000)
+  expect(story.decision().excluded).toMatchObject([{ isSilent: true }])
 })
 
 it('asks again if an answer is lost', () => {

@@ -163,23 +163,6 @@ it('a member that failed before it died is not waited for', () => {
   expect(story.ends()).toEqual(completed(2))
 })
 
-it('a member that was ready before it died keeps its results, even if the leader dies too', () => {
-  const story = new Story({ count: 5, stageMs: () => 3000 }, 1)
-  const [leader, lost] = [story.leader(), story.follower()]
-  if (lost.stage !== null) story.cluster.feed(lost, { type: 'ready', ...lost.stage, status: 'ok', payload: 'kept' })
-  story.wait(50)
-  for (const proc of [lost, leader]) {
-    story.cluster.crash(proc, 'kill')
-    story.wait(10_000)
-  }
-  for (const { host } of [lost, leader]) story.cluster.boot(host)
-  story.wait(3000)
-  const [book] = story.checker.books.plans.values()
-  const release = book?.chosen.get(1)?.decision
-  expect(release?.kind === 'release' && release.reports.map(({ payload }) => payload)).toContain('kept')
-  expect(story.ends()).toEqual(completed(5))
-})
-
 it('a new leader continues the count of the last one', () => {
   const story = new Story({ count: 5 })
   const lostAt = story.cluster.now

@@ -5,6 +5,7 @@
 
 import { decisionsFor, sendWelcome } from '../agreement/catchup.ts'
 import { faultOf, isNamed } from '../invariants.ts'
+import { endedNote, noteEnded } from '../leadership/ended.ts'
 import { loseLeader, pingPeer, stepDown } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
 import { announcedStart, leftPlan, mayReturnAs, openPlan, samePlan } from '../membership.ts'
@@ -156,7 +157,8 @@ export function tickReturning(step: Step): void {
   const turns = isBehind(returning) ? Math.min(2 ** (tries + 1), limits.repeatIntervalsMax) : 1
   returning.askAt = now + turns * pauseMs(start)
   returning.tries = isBehind(returning) ? tries + 1 : 0
-  const note = { plan: start.plan, sequence: releases.length + 1, isArmed }
+  const predecessor = (releases.at(-1) ?? start).members.filter(({ name }) => name === state.self.name)
+  const note = { plan: start.plan, sequence: releases.length + 1, isArmed, ...endedNote(state, predecessor) }
   step.send(source, { type: 'join', isFree: false, returning: note })
   // It needs the leader's clock for its first stage, even if it has promised a higher ballot and can't follow.
   if (state.leader?.peer !== source) pingPeer(step, source)
@@ -182,8 +184,9 @@ export function returningWakeAt({ state: { returning } }: Step): number | null {
 }
 
 /** Any peer that has the next decision sends it. For the leader, a peer that has them all and is armed becomes an applicant. */
-export function onReturn(step: Step, member: Member, { plan: ref, sequence, isArmed }: ReturnNote): void {
+export function onReturn(step: Step, member: Member, { plan: ref, sequence, isArmed, ended }: ReturnNote): void {
   const { state } = step
+  noteEnded(state, ended)
   const plan = samePlan(openPlan(state)?.ref ?? null, ref) ? state.plan : null
   const decision = decisionsFor(state, member.peer, ref)[sequence]
   if (decision === undefined) {

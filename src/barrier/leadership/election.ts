@@ -278,7 +278,6 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     recheckAt: null,
     gathering: null,
     applicants: new Map(),
-    rescued: new Set(),
     collection: null,
     aborting: null,
     deafSince: null,

@@ -74,6 +74,7 @@ export function heard({ state, now }: Step, known: PeerState): void {
   // Gossip may deliver the last messages of a peer that is gone.
   if (!known.connected) return
   if (now - known.lastHeardAt >= silenceMs(state)) known.backAt = now
+  state.ended.delete(known.member.peer)
   known.lastHeardAt = now
   known.silentSince = now
   if (known.verdict !== 'left') known.verdict = 'alive'

@@ -5,23 +5,33 @@ import { isNamed } from '../invariants.ts'
 import { limits } from '../limits.ts'
 import { mayRejoin } from '../membership.ts'
 import type { Exclusion, ReleaseDecision, StageReport } from '../protocol/decisions.ts'
+import { workKey } from '../protocol/editions.ts'
 import { fitting } from '../protocol/payloads.ts'
 import type { Member, StageSpec } from '../protocol/plans.ts'
 import { changesAt } from '../protocol/slots.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { isLost, lastSignOf, withSilence } from './absence.ts'
+import { witnessNote } from './collecting.ts'
+import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports, keptReports } from './reports.ts'
 
 /** What all decisions of this leader for the open slot have in common. */
 export function headOf(
-  { state }: Step,
-  { ref, openSequence, openSlot }: PlanState,
-  { ballot }: LeaderState,
-): Pick<ReleaseDecision, 'plan' | 'sequence' | 'ballot' | 'leader' | 'changes'> {
-  const changes = openSlot === openSequence ? {} : { changes: openSlot - openSequence }
-  return { plan: ref, sequence: openSequence, ballot, leader: state.self.name, ...changes }
+  step: Step,
+  plan: PlanState,
+  lead: LeaderState,
+): Pick<ReleaseDecision, 'plan' | 'sequence' | 'ballot' | 'leader' | 'changes' | 'lacksWitness'> {
+  const { ref, openSequence, openSlot } = plan
+  return {
+    plan: ref,
+    sequence: openSequence,
+    ballot: lead.ballot,
+    leader: step.state.self.name,
+    ...(openSlot !== openSequence && { changes: openSlot - openSequence }),
+    ...witnessNote(step, plan, lead),
+  }
 }
 
 /** Null if no applicant may enter. A lost member stays until its successor is there, or the barrier excludes it. */
@@ -55,7 +65,9 @@ export function nextChange(
   const kept = new Set(keptReports(plan, plan.openSequence))
   // Also those that nobody replaces: a rolling restart may take all their witnesses before the barrier is released.
   const lost = new Set(standings.filter(isLost).map(({ peer }) => peer))
+  const dropped = droppedWork(plan)
   const isCarried = (one: StageReport): boolean => {
+    if (dropped.has(workKey(one))) return true
     if (plan.editions.areKept) return lost.has(one.peer)
     return one.sequence === plan.openSequence && replaced.some(({ peer }) => peer === one.peer)
   }

@@ -6,16 +6,19 @@
  */
 
 import { limits } from '../limits.ts'
-import { NO_EDITION, rankOf, workKey } from '../protocol/editions.ts'
+import { isAlive } from '../membership.ts'
+import type { ReleaseDecision } from '../protocol/decisions.ts'
+import { LAST_SERIAL, NO_EDITION, rankOf, workKey } from '../protocol/editions.ts'
 import type { WantedEdition } from '../protocol/messages.ts'
 import type { PeerId } from '../protocol/plans.ts'
 import type { Collection, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { isLost } from './absence.ts'
+import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports } from './reports.ts'
 
-/** The work of members for which this peer has no final report. Empty if the driver keeps no editions. */
+/** The work of members and dropped processes for which this peer has no final report. Empty if the driver keeps no editions. */
 export function unreported(plan: PlanState): WantedEdition[] {
   const { editions, members, reports, openSequence } = plan
   if (!editions.areKept) return []
@@ -23,18 +26,20 @@ export function unreported(plan: PlanState): WantedEdition[] {
   const lacking = [...editions.overdue.values(), ...open].filter(
     ({ sequence, peer }) => !reports.get(sequence)?.has(peer),
   )
+  lacking.push(...droppedWork(plan).values())
   if (lacking.length === 0) return []
 
   const held = new Map(heldReports(plan, openSequence).map((report) => [workKey(report), report]))
   return lacking
     .map((one) => ({ ...one, after: Math.max(one.after, rankOf(held.get(workKey(one)))) }))
-    .filter(({ after }) => Number.isFinite(after))
+    .filter(({ after }) => after < LAST_SERIAL)
     .slice(0, limits.reportsMax)
 }
 
+/** The work of members that are lost, and of processes that were dropped before. */
 export function ofLost(wanted: readonly WantedEdition[], standings: readonly Standing[]): WantedEdition[] {
-  const lost = new Set(standings.filter(isLost).map(({ peer }) => peer))
-  return wanted.filter(({ peer }) => lost.has(peer))
+  const present = new Set(standings.filter((one) => !isLost(one)).map(({ peer }) => peer))
+  return wanted.filter(({ peer }) => !present.has(peer))
 }
 
 /** The members that can answer the leader, which is one of them. */
@@ -55,14 +60,36 @@ export function awaitsEditions(
   const { now } = step
   const collection = collectionFor(step, plan, lead, wanted)
   const awaited = reachable(step, standings).filter((peer) => !collection.answered.has(peer))
-  if (awaited.length === 0 || now >= collection.until) return false
+  const until = collection.until + (isLastChance(plan, lead, standings) ? limits.lastCollectMs : 0)
+  if (awaited.length === 0 || now >= until) return false
 
   if (now >= collection.askAt) {
     collection.askAt = now + limits.collectAgainMs
     step.sendEach(awaited, { type: 'collect', ballot: lead.ballot, plan: plan.ref, nonce: collection.nonce, wanted })
   }
-  lead.recheckAt = Math.min(collection.askAt, collection.until)
+  lead.recheckAt = Math.min(collection.askAt, until)
   return true
+}
+
+/** All work is done, and no later decision can carry what a slow witness holds. An abort doesn't wait: a person may be waiting for it. */
+function isLastChance({ openSequence, spec }: PlanState, lead: LeaderState, standings: readonly Standing[]): boolean {
+  const isWorking = standings.some(({ state }) => state === 'waiting')
+  return openSequence === spec.stages.length && lead.aborting === null && !isWorking
+}
+
+/** The part of a release that makes the next leader ask again (dropped-work.ts). */
+export function witnessNote(
+  { state }: Step,
+  { members, gone }: PlanState,
+  { collection, aborting }: LeaderState,
+): Pick<ReleaseDecision, 'lacksWitness'> {
+  if (collection === null || aborting !== null) return {}
+
+  const silent = members.filter(({ peer }) => !collection.answered.has(peer) && !gone.has(peer))
+  const isAnyAlive = silent.some(
+    ({ peer, incarnation }) => peer === state.self.peer || isAlive(state.peers.get(peer), incarnation),
+  )
+  return isAnyAlive ? { lacksWitness: true } : {}
 }
 
 /** Earlier answers say nothing about a member that was lost after the question. So all are asked again, and get time to answer. */

@@ -473,7 +473,6 @@ function resetLead(step: Step): void {
   lead.accepts = new Set()
   lead.recheckAt = null
   lead.digestAt = null
-  lead.rescued.clear()
   lead.collection = null
   lead.aborting = null
 }

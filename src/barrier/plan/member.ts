@@ -3,7 +3,6 @@
 import { askDecisions, giveDecisions } from '../agreement/catchup.ts'
 import { farewellMs } from '../agreement/last-decision.ts'
 import type { AbsenceReason, Leaderless } from '../interface.ts'
-import { isNamed } from '../invariants.ts'
 import { follow, pingPeer, rejectBallot } from '../leadership/following.ts'
 import { callIn } from '../leadership/liveness.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from '../leadership/offset.ts'
@@ -153,11 +152,6 @@ export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
     askDecisions(step, plan, from, plan.openSlot + message.sequence - plan.openSequence)
     return
   }
-  if (message.of !== undefined) {
-    const isDue = message.sequence === plan.openSequence && isNamed(plan.members, message.of)
-    if (isDue) keepReport(step, plan, message.of.peer, message)
-    return
-  }
   const sequence = countsFor(plan, message.sequence)
   if (sequence < plan.openSequence && !isLateReport(plan, from, message.sequence)) {
     // It was probably just slow to arrive. If its sender is behind, our message makes it ask for what it lacks.
@@ -240,30 +234,8 @@ export function tickMember(step: Step): void {
     state.pingAt = now + pingPauseMs(state, state.leader.peer, quick)
     pingPeer(step, state.leader.peer)
   }
-  rescueReports(step)
   const lostAt = quorumLostAt(state)
   if (lostAt !== null && now >= lostAt) loseQuorum(step)
-}
-
-/** Only the leader has the report of a lost member, and it may be lost itself while the barrier waits (`rejoin`). */
-function rescueReports(step: Step): void {
-  const { state, now } = step
-  const { lead } = state
-  const plan = openPlan(state)
-  const stage = plan === null ? undefined : stageAt(plan, plan.openSequence)
-  if (lead === null || plan === null || stage === undefined || !mayRejoin(stage)) return
-  for (const member of plan.members) {
-    const { peer } = member
-    const report = plan.reports.get(plan.openSequence)?.get(peer)
-    if (report === undefined || peer === state.self.peer || lead.rescued.has(peer)) continue
-    if (absence(state, plan, member) === null) continue
-    lead.rescued.add(peer)
-    const { status, payload, readyAt } = report
-    const note = { sequence: plan.openSequence, status, payload, waitedMs: Math.max(0, now - readyAt) }
-    // The member may have been stopped before it was lost.
-    const stopped = plan.editions.areKept && plan.abortReason !== null && { stopped: plan.abortReason }
-    step.sendEach(successors(state, plan), { type: 'ready', plan: plan.ref, ...note, ...stopped, of: member })
-  }
 }
 
 /** A leader on another host doesn't know that this one is crowded, and expects the usual pings. */

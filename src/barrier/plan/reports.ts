@@ -2,11 +2,12 @@
 
 import { isNamed } from '../invariants.ts'
 import type { Decision, StageReport } from '../protocol/decisions.ts'
-import { finalsOf, isFinal, NO_EDITION, newestReports, rankOf, workKey } from '../protocol/editions.ts'
+import { finalsOf, isFinal, LAST_SERIAL, NO_EDITION, newestReports, rankOf, workKey } from '../protocol/editions.ts'
 import { fitting } from '../protocol/payloads.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { admittedBy, changesAt, isChange } from '../protocol/slots.ts'
 import type { HeldReport, PlanState } from '../state.ts'
+import { droppedWork } from './dropped-work.ts'
 
 export function reportsOf(plan: PlanState, sequence: number): Map<PeerId, HeldReport> {
   const known = plan.reports.get(sequence)
@@ -58,11 +59,19 @@ export function carriedFinals({ decisions }: PlanState, sequence: number): Stage
   return finalsOf(reports, sequence)
 }
 
-/** Keeps an edition or a deposited report for the next decision, unless a newer one is held or was carried. */
-export function keepEdition(plan: PlanState, report: StageReport): void {
+/** Keeps editions or a deposited report for the next decision, unless a newer one is held or was carried. */
+export function keepEditions(plan: PlanState, reports: readonly StageReport[]): void {
+  if (reports.length === 0) return
   const { held } = plan.editions
-  const key = workKey(report)
-  if (isDue(plan, report) && rankOf(report) > rankOf(held.get(key))) held.set(key, report)
+  const dropped = droppedWork(plan)
+
+  for (const offered of reports) {
+    const key = workKey(offered)
+    const wanted = dropped.get(key)
+    const report = wanted === undefined ? offered : { ...offered, serial: offered.serial ?? LAST_SERIAL }
+    const isNews = wanted === undefined ? isDue(plan, report) : rankOf(report) > wanted.after
+    if (isNews && rankOf(report) > rankOf(held.get(key))) held.set(key, report)
+  }
 }
 
 function isDue({ editions, members, openSequence, spec }: PlanState, report: StageReport): boolean {
@@ -92,7 +101,10 @@ export function settleEditions(plan: PlanState, decision: Decision): void {
     if (Number.isFinite(after) && isNamed(plan.members, wanted)) overdue.set(key, { ...wanted, after })
     else overdue.delete(key)
   }
-  for (const [key, report] of held) if (!isDue(plan, report)) held.delete(key)
+
+  const before = [...held.values()]
+  held.clear()
+  keepEditions(plan, before)
 }
 
 /** The reports of lost members that changes have carried. */

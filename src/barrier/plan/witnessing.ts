@@ -1,6 +1,7 @@
 /** How members pass on the work of a process that won't be ready: they answer the leader's `collect`, and hold deposited reports. */
 
 import type { Input } from '../interface.ts'
+import { endedNote, noteEnded } from '../leadership/ended.ts'
 import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
 import { compareBallots, showBallot } from '../protocol/ballot.ts'
 import type { StageReport } from '../protocol/decisions.ts'
@@ -12,7 +13,7 @@ import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { stopStage } from './aborting.ts'
 import { successors } from './member.ts'
-import { heldReports, keepEdition } from './reports.ts'
+import { heldReports, keepEditions } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 type EditionMessage = Of<'stop' | 'collect' | 'editions' | 'deposit' | 'deposited'>
@@ -72,14 +73,18 @@ export function answer(step: Step, input: Extract<Input, { type: 'editions' }>):
   const serials = new Map(input.wanted.map((one) => [workKey(one), one.after]))
   const known = newestReports([...heldReports(plan, plan.spec.stages.length), ...input.reports])
   const newer = known.filter((one) => rankOf(one) > (serials.get(workKey(one)) ?? Number.POSITIVE_INFINITY))
-  const message = { type: 'editions', plan: plan.ref, nonce: input.nonce, reports: fitting(newer) } as const
+  const proofs = endedNote(state, plan.members)
+  const message = { type: 'editions', plan: plan.ref, nonce: input.nonce, reports: fitting(newer), ...proofs } as const
   if (input.asker === state.self.peer) onEditions(step, plan, input.asker, message)
   else step.send(input.asker, message)
 }
 
 /** An answer to an earlier question may still bring a newer edition, but doesn't end the wait for its sender. */
-function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, { nonce, reports }: Of<'editions'>): void {
-  for (const report of reports) keepEdition(plan, report)
+function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, message: Of<'editions'>): void {
+  const { nonce, reports, ended } = message
+  noteEnded(state, ended)
+  keepEditions(plan, reports)
+
   const collection = state.lead?.collection
   if (collection?.nonce !== nonce) return
   collection.answered.add(from)
@@ -91,7 +96,7 @@ export function deposit(step: Step, input: Extract<Input, { type: 'deposit' }>):
   const { state } = step
   const plan = openPlan(state)
   if (plan === null || plan.group !== null || !samePlan(plan.ref, input.plan)) return
-  keepEdition(plan, reportIn(input, state.self))
+  keepEditions(plan, [reportIn(input, state.self)])
   const leader = state.leader === null ? [] : [state.leader.peer]
   step.sendEach(new Set([...leader, ...successors(state, plan)]), input)
 }
@@ -103,7 +108,7 @@ function reportIn({ sequence, status, payload, serial }: Of<'deposit'>, author: 
 function onDeposit(step: Step, plan: PlanState, sender: Member, message: Of<'deposit'>): void {
   const { sequence } = message
   const report = reportIn(message, sender)
-  keepEdition(plan, report)
+  keepEditions(plan, [report])
   if (!plan.editions.held.has(workKey(report))) {
     step.reject('stale_sequence', sender.peer, 'deposit', `${plan.openSequence}`, `${sequence}`)
     return

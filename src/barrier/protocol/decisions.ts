@@ -12,7 +12,7 @@ export interface Exclusion {
   readonly peer: PeerId
   readonly name: string
   readonly reason: ExclusionReason
-  /** Only if the drivers keep editions: it stopped answering, and nothing showed that its process had ended. */
+  /** Only if the drivers keep editions: it was lost without proof that its process had ended, so it may have worked on. */
   readonly isSilent?: true | undefined
   /** For each lost member, if the drivers keep editions: from the start of the stage's load to its last sign of life, ms. */
   readonly heardForMs?: number | undefined
@@ -88,6 +88,8 @@ export interface ReleaseDecision extends DecisionBase {
   readonly waitedMs: number
   /** When the next stage starts, in the clock of `ballot.peer`, ms. The message `decided` may announce a later time. */
   readonly startAt: number
+  /** A member didn't answer the question for editions in time, so later decisions may carry more work of dropped processes. */
+  readonly lacksWitness?: true | undefined
   /** The number of changes that the plan had before this decision; missing for none. */
   readonly changes?: number | undefined
   /**

@@ -5,6 +5,9 @@ import type { StageReport } from './decisions.ts'
 /** Ranks below every serial. */
 export const NO_EDITION = -1
 
+/** The serial of a final report that arrives after its process was dropped. Its work counts, but the plan has gone on without it. */
+export const LAST_SERIAL = Number.MAX_SAFE_INTEGER
+
 /** Names the work of one process in one stage. */
 export function workKey({
   sequence,

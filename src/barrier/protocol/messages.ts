@@ -9,7 +9,7 @@ import type {
   StageReport,
   StartDecision,
 } from './decisions.ts'
-import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './plans.ts'
+import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './plans.ts'
 
 /** Who is ready at the open sequence, as the leader sees it. `digestSequence` counts up within one ballot. */
 export interface ReadinessDigest {
@@ -50,6 +50,8 @@ export interface ReturnNote {
   readonly sequence: number
   /** Its engine is ready for the plan. */
   readonly isArmed: boolean
+  /** The member with its name, if it has proof that this process has ended. */
+  readonly ended?: readonly ProcessId[] | undefined
 }
 
 /** The leader lacks the final report of this process for the stage of `sequence`. */
@@ -210,8 +212,6 @@ export type Message =
       readonly payload: string
       /** How long the sender has been waiting, ms. */
       readonly waitedMs: number
-      /** Only from a leader: the report is that of this lost member. */
-      readonly of?: Member | undefined
       readonly stopped?: ReadyNote['stopped']
     }
   /** Leader to members that still work: it will abort the plan at `sequence`, and waits briefly for their reports. */
@@ -235,6 +235,8 @@ export type Message =
       readonly plan: PlanRef
       readonly nonce: number
       readonly reports: readonly StageReport[]
+      /** The members that the sender knows to have ended. */
+      readonly ended?: readonly ProcessId[] | undefined
     }
   /** The last report of a member that is about to end without being ready. A member that holds it answers with `deposited`. */
   | {

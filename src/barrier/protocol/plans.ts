@@ -86,3 +86,6 @@ export interface GroupSpec {
   /** False: it takes no newcomers. They wait for the next group. */
   readonly isOpen: boolean
 }
+
+/** Names one process. */
+export type ProcessId = Pick<Member, 'peer' | 'incarnation'>

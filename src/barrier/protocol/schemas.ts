@@ -121,6 +121,7 @@ const release = z.strictObject({
   waitedMs: duration,
   startAt: time,
   changes: sequence.optional(),
+  lacksWitness: z.literal(true).optional(),
   lateByMs: duration.optional(),
   loadAfterMs: time.optional(),
   openedAt: time.optional(),
@@ -260,7 +261,7 @@ const memberMessages = [
     changes: sequence.optional(),
     silentMs: z.array(duration).max(limits.membersMax).optional(),
   }),
-  z.strictObject({ type: z.literal('ready'), plan, ...readyNote, of: member.optional() }),
+  z.strictObject({ type: z.literal('ready'), plan, ...readyNote }),
   z.strictObject({ type: z.literal('query'), nonce: count }),
   z.strictObject({ type: z.literal('answer'), nonce: count, plan: plan.nullable() }),
   z.strictObject({ type: z.literal('submit'), spec }),
@@ -273,10 +274,15 @@ const wantedEditions = z
   .array(member.extend({ sequence, after: count.or(z.literal(NO_EDITION)) }))
   .max(limits.reportsMax)
 
+const ended = z
+  .array(member.omit({ name: true }))
+  .max(limits.membersMax)
+  .optional()
+
 const editionMessages = [
   z.strictObject({ type: z.literal('stop'), ballot, plan, sequence, reason: text }),
   z.strictObject({ type: z.literal('collect'), ballot, plan, nonce: count, wanted: wantedEditions }),
-  z.strictObject({ type: z.literal('editions'), plan, nonce: count, reports }),
+  z.strictObject({ type: z.literal('editions'), plan, nonce: count, reports, ended }),
   z.strictObject({
     type: z.literal('deposit'),
     plan,
@@ -292,7 +298,7 @@ const groupMessages = [
   z.strictObject({
     type: z.literal('join'),
     isFree: z.boolean(),
-    returning: z.strictObject({ plan, sequence, isArmed: z.boolean() }).optional(),
+    returning: z.strictObject({ plan, sequence, isArmed: z.boolean(), ended }).optional(),
   }),
   z.strictObject({ type: z.literal('welcome'), start, latest: release.nullable() }),
   z.strictObject({ type: z.literal('name_taken') }),

@@ -16,7 +16,6 @@ import {
 } from '../../barrier/mod.ts'
 import { type CommandNews, type Containment, now } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
-import type { HandedPlan, HandIn } from '../control/hand-in.ts'
 import { exitOf, NO_OUTLINE } from '../model/mod.ts'
 import {
   EarlyPosts,
@@ -38,7 +37,8 @@ import { jsonIn } from '../shared/json-in.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
-import { EditionExchange } from './edition-exchange.ts'
+import { EditionExchange } from './editions/edition-exchange.ts'
+import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { OwnStages } from './own-stages.ts'
 
@@ -60,7 +60,6 @@ export interface AgentOptions {
   /** The flag `--kill`. Reports carry it, so that every result folder knows that a loss was asked for. */
   readonly kill?: string | undefined
   readonly beforeReady?: BeforeReady | undefined
-  readonly handIn: HandIn
   readonly observers: Required<Observer>
 }
 
@@ -76,6 +75,10 @@ export interface Agent {
    * exit code of the plan: `exit`, unless the plan had ended already; null if there was no plan.
    */
   leave(exit: number): Promise<number | null>
+  /** Resolves when no stage runs, and the last one has published its report. */
+  stageEnded(): Promise<void>
+  /** Resolves when the submission's plan has ended here and its results are written; at once if it isn't the latest plan. */
+  untilWritten(submission: string): Promise<void>
   /** Tells all members of the submission's plan what its submitter says about its commands. */
   passOn(submission: string, news: CommandNews): void
 }
@@ -116,7 +119,8 @@ export function startAgent(options: AgentOptions): Agent {
   mesh.onProposed(async (start) => {
     proposed = runtimeFor(start)
     // If this process was cut off, its former work must have stopped before it is admitted again.
-    await Promise.all([proposed.ready(openSequence), work?.planId === start.plan.uid && work.stopped()])
+    const stopped = work?.planId === start.plan.uid && work.stopped()
+    await Promise.all([proposed.ready(openSequence), stopped, proposed.isReturned && notePredecessors(options, start)])
   })
   mesh.onEvent((event) => {
     if (event.type === 'plan_elsewhere') openSequence = event.sequence
@@ -139,6 +143,8 @@ export function startAgent(options: AgentOptions): Agent {
   })
   return {
     passOn: (submission, news) => work?.passOn(submission, news),
+    stageEnded: async () => await work?.stages.ended(),
+    untilWritten: async (submission) => await work?.untilWritten(submission),
     handOver: async () => await work?.stages.handOver(LEFT),
     leave: async (exit) => {
       await withdraw()
@@ -164,7 +170,7 @@ class PlanWork {
   readonly exchange: EditionExchange
   readonly #options: AgentOptions
   readonly #start: StartDecision
-  readonly #handed: HandedPlan
+  readonly #written = Promise.withResolvers<void>()
   readonly #runtime: AgentRuntime
   readonly #results: Promise<Journal | null>
   #editionJournal: EditionJournal | null = null
@@ -197,7 +203,6 @@ class PlanWork {
     const keepWhole = (sequence: number, report: string): void => this.#keepWhole(sequence, report)
     this.stages = new OwnStages({ mesh, observers, kill, beforeReady, runtime, exchange, keepWhole })
 
-    this.#handed = options.handIn.begin(runtime.start.spec.submission)
     this.#results = this.#open()
     const kept = new EarlyPosts()
     void this.#results.then((results) => kept.passTo(results?.folder ?? null))
@@ -240,9 +245,11 @@ class PlanWork {
   async #takeOver({ folder }: Journal): Promise<void> {
     const { plan, spec } = this.#start
     if (spec.stages.every(({ barrier }) => barrier.rejoinMs === undefined)) return
-    const owner = { planId: plan.uid, agent: this.agent }
+    const { mesh } = this.#options
+    const owner = { planId: plan.uid, agent: this.agent, process: { peer: mesh.peerId, incarnation: mesh.incarnation } }
     await markOwner(folder.dir, owner)
     this.#owner = owner
+    void watchFolder(mesh, folder.dir, owner, this.#written.promise, (reason) => this.stages.stopForAbort(reason))
     if (!this.#runtime.isReturned) return
 
     for (const former of await takeOverFormer(folder, owner)) {
@@ -303,6 +310,10 @@ class PlanWork {
     this.#return?.resolve(isBack)
   }
 
+  async untilWritten(submission: string): Promise<void> {
+    if (submission === this.#start.spec.submission) await this.#written.promise
+  }
+
   async stopped(): Promise<void> {
     await this.#finished
   }
@@ -329,10 +340,10 @@ class PlanWork {
   }
 
   async #close({ status, reason, unilateral, reports, ...end }: AgentEnd): Promise<number> {
+    const { editions } = this.exchange
+    for (const report of reports) editions.add(report)
     await this.stages.ended()
-    const undelivered = this.#undelivered(reports)
-    // If the plan completed, its decisions contain all reports.
-    this.#handed.end(status === 'completed' ? [] : undelivered)
+    const undelivered = editions.reports(this.#start)
     if (undelivered.length > 0) this.#options.observers.undelivered(this.#start.plan, undelivered)
     await this.#recorded
     await this.#editionJournal?.close()
@@ -354,7 +365,7 @@ class PlanWork {
     if (this.#return === null) planFinished(exit)
     else void this.#return.promise.then((isBack) => isBack || planFinished(exit))
     // Last, because a client that learns of it may stop this peer.
-    this.#handed.close()
+    this.#written.resolve()
     return exit
   }
 
@@ -363,13 +374,6 @@ class PlanWork {
     const results = await this.#results
     if (results === null || this.#owner === null) return results
     return (await wasTakenOver(results.folder, this.#owner)) ? null : results
-  }
-
-  /** The newest edition of each report that no decision contains. `ofCore`: those that the core still has. */
-  #undelivered(ofCore: readonly StageReport[]): readonly StageReport[] {
-    const { editions } = this.exchange
-    for (const report of ofCore) editions.add(report)
-    return editions.reports(this.#start)
   }
 
   #warn(what: string, error: unknown): void {

@@ -16,7 +16,7 @@ import { type ReportContent, reportShare, type ToldReport, toldReport } from '..
 import { sumOf } from '../results/reports/stage-result.ts'
 import { atMost } from '../shared/at-most.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
-import type { EditionExchange } from './edition-exchange.ts'
+import type { EditionExchange } from './editions/edition-exchange.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'

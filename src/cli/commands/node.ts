@@ -14,7 +14,6 @@ import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../arguments/env-file.ts'
 import { PlanFeed } from '../control/feed.ts'
 import { isDecided } from '../control/follow.ts'
-import { HandIn } from '../control/hand-in.ts'
 import { peerStatus, serveClients } from '../control/serve-clients.ts'
 import type { HttpServer, openPages } from '../live/mod.ts'
 import { killAtBarrier } from '../session/kill.ts'
@@ -103,8 +102,11 @@ async function startLook({ http, httpTokenFile }: Options<'node'>): Promise<Look
 
 async function takePart({ command, mesh, observers, containment, signals, look }: Part): Promise<number> {
   const { log } = observers
-  const feed = new PlanFeed(mesh.name, () => mesh.status().leaderless)
-  const handIn = new HandIn()
+  const feed = new PlanFeed(
+    mesh.name,
+    () => mesh.status().leaderless,
+    () => agent.stageEnded(),
+  )
   const version = ownVersion()
   const planEnded = Promise.withResolvers<number>()
   const broken = Promise.withResolvers<'a defect'>()
@@ -125,7 +127,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   const served = {
     mesh,
     feed,
-    handIn,
+    untilWritten: (submission: string) => agent.untilWritten(submission),
     version,
     runtime: runtimeName(),
     onCommands: (submission: string, news: CommandNews) => agent.passOn(submission, news),
@@ -153,7 +155,6 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
     kill: command.kill ?? undefined,
     beforeReady: command.kill === null ? undefined : killAtBarrier(command.kill, mesh, observers.log),
-    handIn,
     observers,
   })
   serveClients(served)
@@ -164,8 +165,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
   const why = await Promise.race(ends)
   const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, stopped, agent }) : why
   if (typeof why === 'number') {
-    const drained = Promise.all([feed.drain(DRAIN_MS), handIn.drain(DRAIN_MS)])
-    await Promise.race([drained, signals.first, parent.ended])
+    await Promise.race([feed.drain(DRAIN_MS), signals.first, parent.ended])
     await leaveAfterPlan(mesh, stopped)
     // A command that stops this peer removes the folders itself.
     const removed = removeOwnFolders(parent, feed, command.runId).catch(tellDefect("Could not remove the run's folder"))

@@ -41,11 +41,10 @@ const requestSchema = z.discriminatedUnion('type', [
     type: z.literal('try_paths'),
     peers: z.array(z.object({ peer: name, addrs: z.array(z.string()) })).max(barrierLimits.membersMax),
   }),
-  /**
-   * Asks for the reports of a submission's plan that no decision contains. The peer answers when the plan has ended there,
-   * and closes the stream when its own results are written.
-   */
-  z.object({ type: z.literal('undelivered'), submission: z.string().max(128) }),
+  /** The peer closes the stream when the submission's plan has ended there, and its own results are written. */
+  z.object({ type: z.literal('written'), submission: z.string().max(128) }),
+  /** The launcher of this agent's process has seen it end. */
+  z.object({ type: z.literal('ended'), peer: name }),
   /** On a separate stream, or on the stream that submitted or follows the plan. */
   z.object({ type: z.literal('abort'), reason: z.string().max(500) }),
   /** Only on the stream that submitted or follows the plan. */
@@ -167,14 +166,13 @@ const documentSchema = z.discriminatedUnion('type', [
     reason: z.string(),
     unilateral: z.boolean(),
   }),
-  /** The node doesn't know the plan (follow, undelivered), or runs none (abort). */
+  /** The node doesn't know the plan (follow), or runs none (abort). */
   z.object({ type: z.literal('no_plan') }),
   z.object({ type: z.literal('aborting'), plan: schemas.plan }),
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
   z.object({ type: z.literal('status'), status: peerStatus }),
   z.object({ type: z.literal('paths'), trials: z.array(pathTrial) }),
-  z.object({ type: z.literal('undelivered'), report: schemas.report }),
   /** The request failed; the stream ends. */
   z.object({ type: z.literal('error'), code: z.string(), message: z.string(), exit: z.number().int() }),
 ])

@@ -11,6 +11,7 @@ import { EditionCursor, type Editions, OBSERVATIONS_MAX, observationOf } from '.
 import { atMost } from '../shared/at-most.ts'
 import { type Packed, Packer } from '../shared/differences.ts'
 import { ALIVE_INTERVAL_MS, enqueue, type NodeDocument, progressSchema } from './client-protocol.ts'
+import { isDecided } from './follow.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
 
 type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
@@ -30,6 +31,8 @@ export interface KeptPlan {
 }
 
 const PLANS_KEPT = 2
+/** A cancelled stage ends within this time, unless its storage hangs. */
+const STOP_MS = 1000
 
 export const PROGRESS_INTERVAL_SECONDS = 1
 /** Kinds of operations in one stage. */
@@ -56,6 +59,7 @@ export type AgentProgress = z.infer<typeof agentProgressSchema>
 export class PlanFeed {
   readonly #name: string
   readonly #leaderless: () => Leaderless | null
+  readonly #stageEnded: () => Promise<void>
   readonly #records: KeptPlan[] = []
   readonly #followers = new Set<Follower>()
   /** Resolves when the first client follows a plan. */
@@ -69,8 +73,9 @@ export class PlanFeed {
   /** Callers of `started` that are still waiting. */
   readonly #awaited = new Set<{ readonly submission: string; settle(plan: KeptPlan | null): void }>()
 
-  /** `name`: of this node. `leaderless`: its current state. */
-  constructor(name: string, leaderless: () => Leaderless | null) {
+  /** `name`: of this node. `leaderless`: its current state. `stageEnded`: resolves when it runs no stage. */
+  constructor(name: string, leaderless: () => Leaderless | null, stageEnded = async (): Promise<void> => {}) {
+    this.#stageEnded = stageEnded
     this.#name = name
     this.#leaderless = leaderless
   }
@@ -185,7 +190,7 @@ export class PlanFeed {
     for (const document of record.observed) follower.push(document)
     // The client's last peer may have died with the writer of one of these.
     if (record === this.latest) for (const post of this.#posts.values()) follower.push({ type: 'post', post })
-    if (record.finished !== null) this.#end(follower, record.finished)
+    if (record.finished !== null) void this.#end(follower, record.finished)
     else this.#offerEditions(follower)
   }
 
@@ -193,7 +198,9 @@ export class PlanFeed {
     if (this.#held?.plan.uid === follower.plan.uid) follower.offer(this.#held.editions)
   }
 
-  #end(follower: Follower, document: FinishedDocument): void {
+  /** If no decision has ended the plan, the editions are all that the client gets. The last one comes when the stage has stopped. */
+  async #end(follower: Follower, document: FinishedDocument): Promise<void> {
+    if (!isDecided(document)) await atMost(STOP_MS, this.#stageEnded())
     this.#offerEditions(follower)
     follower.end(document)
   }
@@ -249,7 +256,8 @@ export class PlanFeed {
     const document: FinishedDocument = { type: 'finished', plan, status, reason, unilateral }
     const record = this.#records.find((one) => one.plan.uid === document.plan.uid)
     if (record !== undefined) record.finished = document
-    for (const follower of this.#followers) if (follower.plan.uid === document.plan.uid) this.#end(follower, document)
+    for (const follower of this.#followers)
+      if (follower.plan.uid === document.plan.uid) void this.#end(follower, document)
   }
 
   #tell(plan: PlanRef, document: NodeDocument): void {

@@ -17,12 +17,12 @@ import {
 } from './client-protocol.ts'
 import type { KeptPlan, PlanFeed } from './feed.ts'
 import { gatheringOf } from './gathering.ts'
-import type { HandIn } from './hand-in.ts'
 
 export interface ServeOptions {
   readonly mesh: Mesh
   readonly feed: PlanFeed
-  readonly handIn: HandIn
+  /** Resolves when this peer has no results of the submission's plan left to write. */
+  readonly untilWritten: (submission: string) => Promise<unknown>
   readonly version: string
   readonly runtime: string
   /** The submitter of a plan has told about its commands. */
@@ -92,8 +92,13 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       return
     case 'abort':
       return await abort(channel, request.reason, options)
-    case 'undelivered':
-      return await handOver(channel, request.submission, documents, options.handIn)
+    case 'written':
+      // The client may give up first.
+      await Promise.race([options.untilWritten(request.submission), documents.next()])
+      return await channel.close()
+    case 'ended':
+      noteEnded(options.mesh, request.peer)
+      return await channel.close()
     case 'commands':
       return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
     case 'try_paths':
@@ -181,24 +186,9 @@ async function abort(channel: ClientChannel, reason: string, { mesh, feed }: Ser
   else await channel.close()
 }
 
-/** Waits for the end of the plan while the client is connected, and closes the stream when this peer's results are written. */
-async function handOver(
-  channel: ClientChannel,
-  submission: string,
-  documents: AsyncIterator<unknown>,
-  handIn: HandIn,
-): Promise<void> {
-  const plan = handIn.of(submission)
-  if (plan === null) return await sendLast(channel, { type: 'no_plan' })
-  const gone = documents.next().then(
-    () => null,
-    () => null,
-  )
-  const reports = await Promise.race([plan.reports, gone])
-  for (const report of reports ?? []) await send(channel, { type: 'undelivered', report })
-  await Promise.race([plan.written, gone])
-  await channel.close()
-  if (reports !== null) plan.take()
+function noteEnded(mesh: Mesh, peer: string): void {
+  const member = mesh.status().members.find((one) => one.peer === peer)
+  if (member !== undefined) mesh.noteEnded?.(member)
 }
 
 export function peerStatus({ mesh, feed, version, runtime }: ServeOptions): PeerStatus {

@@ -47,7 +47,7 @@ export {
   wholeReport,
 } from './folder/editions/editions.ts'
 export { reportsToJoin } from './folder/editions/join.ts'
-export { markOwner, OWN_FILES, type Owner, takeOverFormer, wasTakenOver } from './folder/former.ts'
+export { hasHeir, markOwner, OWN_FILES, type Owner, ownersIn, takeOverFormer, wasTakenOver } from './folder/former.ts'
 export { EarlyPosts, readHeard } from './folder/heard-log.ts'
 export { inspect } from './folder/inspect.ts'
 export {

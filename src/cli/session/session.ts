@@ -3,10 +3,10 @@
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
-import { Collector, stoppedBy } from '../control/collect.ts'
 import { Contact } from '../control/contact.ts'
 import { type FollowEnd, followPlan } from '../control/follow.ts'
 import { describeGathering, type Gathering } from '../control/gathering.ts'
+import { untilWritten } from '../control/members-written.ts'
 import {
   newPlanView,
   type PlanView,
@@ -141,7 +141,6 @@ class Session {
   readonly #commands: TimedCommands
   #decisions: DecisionDocument[] = []
   readonly #submission: string
-  readonly #collector: Collector
   /** No stage will start any more. */
   readonly #isOver = Promise.withResolvers<void>()
   /** Number of the plan; 0 until it is accepted. */
@@ -161,7 +160,6 @@ class Session {
     this.#contact = new Contact(options.mesh)
     this.#lostQuorum = new LostQuorum(options.plan)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
-    this.#collector = new Collector(options.mesh, this.#submission, (report) => this.#keep(report))
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
     const isTerminal = isWatched(process.stderr)
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
@@ -199,14 +197,14 @@ class Session {
         this.#display.print(`${name} is still running the plan; waiting for the results of its group`),
     })
     try {
-      const ended = following.then((end) => this.#collector.done().then(() => end))
-      const end = await Promise.race([ended, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
+      const end = await Promise.race([following, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
       if (typeof end === 'string') return this.#quit()
       await this.#commands.finish()
       await this.#written
-      if (end.kind !== 'lost') this.#askMembers()
+      const decisions = this.#decisions.map(({ decision }) => decision)
+      const ofMembers = end.kind === 'lost' ? null : untilWritten(mesh, this.#submission, decisions)
       const closed = await this.#close(end)
-      await Promise.race([this.#collector.done(), signals.second])
+      await Promise.race([ofMembers, signals.second])
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
     } finally {
       hasEnded = true
@@ -228,14 +226,6 @@ class Session {
     const how = await (this.#options.cutOff ?? new Promise<never>(() => {}))
     const { names = ['the agents'] } = this.#options
     return { kind: 'lost', silent: how === 'ended' ? [] : names }
-  }
-
-  /** Waits until the members have written their result folders. Their reports come too late for our own results. */
-  #askMembers(): void {
-    const members = new Set(this.#decisions.flatMap(({ decision }) => decision.members.map(({ peer }) => peer)))
-    for (const { peerId, connected } of this.#options.mesh.peers()) {
-      if (connected && members.has(peerId)) this.#collector.ask(peerId)
-    }
   }
 
   #earlyQuit(): Promise<string> {
@@ -269,7 +259,6 @@ class Session {
         this.#editions.settle(document.decision)
         // The process that submitted the plan may have run some of them already.
         if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
-        for (const peer of stoppedBy(document.decision)) this.#collector.ask(peer)
         if (document.decision.kind === 'start') {
           // Only the names of the agents say which of them have the same work.
           const outline = describedOutline(this.#options.plan, document.decision.members)
@@ -295,10 +284,6 @@ class Session {
       case 'alive':
         this.#showGathering(document.gathering)
         return this.#show(withLeaderless(this.#view, document.leaderless))
-      case 'finished':
-        // Ask now: it may be gone by the time the others have reported how the plan ended.
-        if (document.status === 'quorum_lost') this.#collector.ask(from)
-        return
       case 'post':
         this.#tell(deviceLine(this.#options.plan, document.post))
         return this.#posts.add(document.post)

@@ -69,6 +69,17 @@ export class Whereabouts {
     return this.#hostsOf(other).some((host) => hosts.includes(host))
   }
 
+  /**
+   * Whether a peer listens at one of these addresses, with its port. Many hosts have the same loopback and container bridge, so only an IP
+   * counts that the peer is connected from, and that this host doesn't have itself.
+   */
+  hasTakenOver(peer: { readonly id: PeerId; readonly addrs: readonly string[] }, former: readonly string[]): boolean {
+    const own = this.own().map(ipOf)
+    const hosts = this.#hostsOf(peer.id).filter((host) => !own.includes(host))
+    const proven = peer.addrs.filter((address) => !isLoopback(address) && hosts.includes(ipOf(address) ?? ''))
+    return proven.some((address) => former.some((other) => isSameAddress(address, other)))
+  }
+
   #hostsOf(id: PeerId): string[] {
     return this.#node.getConnections(id).flatMap(({ remoteAddr }) => ipOf(remoteAddr.toString()) ?? [])
   }

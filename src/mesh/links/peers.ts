@@ -44,6 +44,8 @@ export interface PeersEvents {
   /** A frame from a peer that is up, not checked yet. `at`: when it arrived, on this process's clock. */
   onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void
   onUnreachable(peer: string): void
+  /** The host of a lost peer refuses connections, or a successor listens at its address and port. */
+  onEnded?(peer: PeerInfo): void
   /** The network keeps this peer from using an address. `name`: of the peer there, if it has said hello. */
   onUnreached?(address: string, why: Unreached, name: string | undefined): void
   /** The connection to a peer failed several times within minutes, and recovered. */
@@ -110,7 +112,7 @@ export class Peers {
       goesFirst: (record) => this.#dialer.goesFirst(record),
       sayAlive: ({ peer }) => this.send(peer, alive),
       renew: (record) => this.#renewal.onAsked(record),
-      reach: (record) => this.#dialer.reach(record),
+      reach: (record) => this.#reach(record),
       hangUp: (record, why) => this.#dialer.hangUp(record, why),
     })
     this.#renewal = new Renewal<PeerRecord>({
@@ -517,10 +519,18 @@ export class Peers {
   /** A host that lost power is back before its old connections end: the process that had the name there is gone. */
   async #dropPredecessors(record: PeerRecord): Promise<void> {
     for (const old of [...this.#records.all()]) {
-      const isNamesake = old !== record && old.up && old.info?.name === record.info?.name
-      if (!isNamesake || !this.where.areOnOneHost(old.id, record.id)) continue
-      if ((await this.#dialer.reach(old)) === 'gone') this.#dialer.hangUp(old, 'another process took its place')
+      if (old === record || old.info === undefined || old.info.name !== record.info?.name) continue
+      if (this.where.hasTakenOver(record, old.addrs)) this.#events.onEnded?.(old.info)
+
+      if (!old.up || !this.where.areOnOneHost(old.id, record.id)) continue
+      if ((await this.#reach(old)) === 'gone') this.#dialer.hangUp(old, 'another process took its place')
     }
+  }
+
+  async #reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
+    const found = await this.#dialer.reach(record)
+    if (found === 'gone' && record.info !== undefined && !this.#closed) this.#events.onEnded?.(record.info)
+    return found
   }
 
   /** Closes the connections of a stranger, who first gets our hello: it tells a person about the wrong run ID. */

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
-import { EditionExchange } from '../../../src/cli/agent/edition-exchange.ts'
-import { witnessesOf } from '../../../src/cli/agent/witnesses.ts'
+import { EditionExchange } from '../../../src/cli/agent/editions/edition-exchange.ts'
+import { witnessesOf } from '../../../src/cli/agent/editions/witnesses.ts'
 import { decodeReport } from '../../../src/cli/results/reports/stage-report.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 import { draftOf, finalOf, runOf, toldOf, workIn } from '../made-up-editions.ts'

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest'
 import { PlanFeed } from '../../../src/cli/control/feed.ts'
-import { HandIn } from '../../../src/cli/control/hand-in.ts'
 import { serveClients } from '../../../src/cli/control/serve-clients.ts'
 import { World } from '../../mesh/helpers.ts'
 import { madeUpRun } from '../samples.ts'
@@ -22,7 +21,7 @@ it('a node stops sending to a client that has moved on to another peer', async (
   serveClients({
     mesh,
     feed,
-    handIn: new HandIn(),
+    untilWritten: async () => {},
     version: '',
     runtime: '',
     onCommands: note,

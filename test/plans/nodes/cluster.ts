@@ -4,7 +4,6 @@ import path from 'node:path'
 import { type Agent, startAgent } from '../../../src/cli/agent/agent.ts'
 import type { LogEvent } from '../../../src/cli/agent/events.ts'
 import { Observers } from '../../../src/cli/agent/observer.ts'
-import { HandIn } from '../../../src/cli/control/hand-in.ts'
 import { type Plan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { ownVersion } from '../../../src/cli/shared/version.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
@@ -86,7 +85,6 @@ export class Cluster {
       out: path.join(world.folder, `results-${this.#processes}`),
       atEnd: 'nothing',
       beforeReady: (_, { sequence }) => this.#beforeReady(name, sequence),
-      handIn: new HandIn(),
       observers,
     })
     this.#nodes.set(name, { mesh, agent })

@@ -28,7 +28,7 @@ export const liesOfEditions: readonly Mutation[] = [
   },
   {
     name: 'editions: the next release carries them again',
-    edits: [edit('plan/reports.ts', 'if (!isDue(plan, report)) held.delete(key)', 'isDue(plan, report)')],
+    edits: [edit('plan/reports.ts', '  held.clear()\n', '')],
     withEditions: true,
   },
   {
@@ -54,8 +54,24 @@ export const liesOfEditions: readonly Mutation[] = [
   },
   {
     name: 'editions: the leader waits for a silent witness without a limit',
-    edits: [edit('plan/collecting.ts', ' || now >= collection.until', '')],
+    edits: [edit('plan/collecting.ts', ' || now >= until', '')],
     test: { file, name: 'waits one second' },
+  },
+  {
+    name: 'editions: nobody is asked again about a process that a change has replaced',
+    edits: [edit('plan/dropped-work.ts', 'isChange(decision) || decision.lacksWitness', 'decision.lacksWitness')],
+    withEditions: true,
+    withRestarts: true,
+  },
+  {
+    name: 'editions: a release hides that a witness has not answered',
+    edits: [edit('plan/collecting.ts', 'isAnyAlive ? {', 'false ? {')],
+    test: { file, name: 'next release carries' },
+  },
+  {
+    name: 'editions: any successor proves that a process has ended',
+    edits: [edit('plan/absence.ts', '...(isSilent && {', '...(isSilent && one.backAt === undefined && {')],
+    test: { file, name: 'may work on' },
   },
   {
     name: 'editions: every witness sends its copy',

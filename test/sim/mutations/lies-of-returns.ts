@@ -88,11 +88,6 @@ const lies: readonly Mutation[] = [
     test: { file, name: 'continues the count' },
   },
   {
-    name: "a lost member's results are lost with the leader",
-    edits: [edit('plan/member.ts', '  rescueReports(step)\n', '')],
-    test: { file, name: 'keeps its results' },
-  },
-  {
     name: 'a host without power is excluded as a straggler',
     edits: [edit('plan/absence.ts', 'provenUntil(step, standings))', 'now)')],
     test: { file, name: 'looks late' },

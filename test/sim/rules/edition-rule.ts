@@ -1,6 +1,7 @@
 /** Rule 6 for running stages: a decision has the newest edition of each process without a final report, and no work twice. */
 
 import { barrierLimits, type Decision, type Output, type StageReport, showDecision } from '../../../src/barrier/mod.ts'
+import { LAST_SERIAL } from '../../../src/barrier/protocol/editions.ts'
 import { sameBallot } from '../ballots.ts'
 import { isChange, isSame, type PlanBook, readyKey, slotOf, votersAt } from '../books.ts'
 import type { Checker } from '../checker.ts'
@@ -55,6 +56,7 @@ export class EditionRule implements Watcher {
     const book = this.#checker.books.ofPlan(decision.plan.uid)
     const ranks = this.#checkReports(book, decision)
     this.#checkNewest(proc, book, decision, ranks)
+    this.#checkProofs(book, decision)
     for (const peer of decision.kind === 'release' ? decision.ready : []) {
       if (book.readies.get(readyKey(decision.sequence, peer))?.payload.endsWith(' stopped') !== true) continue
       violated('4 policy', `${showDecision(decision)} counts ${peer}, whose stage was cut short`)
@@ -90,7 +92,7 @@ export class EditionRule implements Watcher {
     for (const report of decision.reports) {
       const work = nameOfWork(decision.plan, report)
       const before = ranks.get(work) ?? -1
-      if (!report.payload.startsWith(report.serial === undefined ? work : `${work} ${report.serial} `)) {
+      if (!report.payload.startsWith(rankOf(report) >= LAST_SERIAL ? work : `${work} ${report.serial} `)) {
         violated('7 honesty', `${showDecision(decision)} passes off another report as ${work}`)
       }
       if (decision.reports.some((other) => other !== report && nameOfWork(decision.plan, other) === work)) {
@@ -115,14 +117,16 @@ export class EditionRule implements Watcher {
     if (questions !== undefined && questions.size > 1)
       this.#checker.tally.add('decisions after another leader had collected')
 
-    for (const work of this.#workOf(book, decision)) {
+    for (const work of [...this.#workOf(book, decision), ...this.#droppedBefore(book, decision)]) {
       const rank = ranks.get(work) ?? -1
-      if (rank === Number.POSITIVE_INFINITY) continue
+      if (rank >= LAST_SERIAL) continue
       const held = question?.held.get(work)
       if (question === undefined || held === undefined)
         violated('6 nothing lost', `${showDecision(decision)}: nobody was asked for ${work}`)
       if (rank > (held.get(leader) ?? -1)) this.#checker.tally.add('editions that the leader lacked')
-      if (leader.clock.at(this.#cluster.now) - question.at >= LEAST_WAIT_MS) continue
+      // A release that has stopped waiting for a witness must say so, because the next one has to ask again.
+      const mayLack = decision.kind === 'abort' || decision.lacksWitness === true
+      if (mayLack && leader.clock.at(this.#cluster.now) - question.at >= LEAST_WAIT_MS) continue
       for (const [holder, serial] of held) {
         if (serial <= rank || !this.#mustAnswer(leader, holder, decision)) continue
         violated(
@@ -156,6 +160,31 @@ export class EditionRule implements Watcher {
       const worked = sequences.filter((sequence) => book.readies.get(readyKey(sequence, member.peer))?.isIdle !== true)
       return worked.map((sequence) => nameOfWork(decision.plan, { ...member, sequence }))
     })
+  }
+
+  /** The work of processes that were dropped since the last release that all its members had answered for. */
+  #droppedBefore(book: PlanBook, decision: Outcome): string[] {
+    const work: string[] = []
+    for (let slot = slotOf(decision) - 1; slot > 0 && !isChange(decision); slot -= 1) {
+      const earlier = book.slots.get(slot)?.decision
+      if (earlier?.kind !== 'release' || !(isChange(earlier) || earlier.lacksWitness)) break
+
+      const dropped = (votersAt(book, slot) ?? []).filter((one) => !earlier.members.some((kept) => isSame(kept, one)))
+      work.push(...dropped.map((one) => nameOfWork(decision.plan, { ...one, sequence: earlier.sequence })))
+    }
+    return work
+  }
+
+  /** A decision that calls a process lost, and not only silent, needs proof: that process must be gone. */
+  #checkProofs(book: PlanBook, decision: Outcome): void {
+    const isRepeated = ({ backAt }: Outcome['excluded'][number]): boolean => backAt !== undefined && !isChange(decision)
+    const ended = decision.excluded.filter((one) => one.reason === 'dead' && !one.isSilent && !isRepeated(one))
+    for (const member of votersAt(book, slotOf(decision)) ?? []) {
+      if (!ended.some(({ peer }) => peer === member.peer)) continue
+      if (this.#cluster.live().some((proc) => isSame(proc.member, member))) {
+        violated('7 honesty', `${showDecision(decision)} says that ${member.peer} has ended, but it is alive`)
+      }
+    }
   }
 
   #count(decision: Outcome, report: StageReport, before: number): void {

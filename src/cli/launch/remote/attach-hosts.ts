@@ -123,6 +123,7 @@ async function followLive(attached: Attached, state: StateWithKey): Promise<Sess
     const running = await findPlan(mesh, runId).catch(nullIf('NO_PLAN'))
     if (running === null) return null
     const { plan, submission } = running
+    attached.run.tellEnds(mesh)
     if (hasRejoin(plan)) await keepPeers(attached, state, plan, mesh)
 
     return await followSession({

@@ -4,6 +4,7 @@
  */
 
 import type { Mesh } from '../../../mesh/mod.ts'
+import { EndedPeers } from '../../control/ended-peers.ts'
 import { isDecided } from '../../control/follow.ts'
 import { exitAfterSignal } from '../../model/mod.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
@@ -57,6 +58,7 @@ export class HostedRun {
   readonly #peers: HostedPeer[]
   #lookout: Lookout
   #restarts: Restarts | null = null
+  #ended: EndedPeers | null = null
   /** By the wall clock, which also counts sleep. */
   #heardAt = Date.now()
   #isStopWanted = false
@@ -90,13 +92,28 @@ export class HostedRun {
         this.#heardAt = Date.now()
         this.#lookout.heard()
       },
-      onView: (view) => this.#restarts?.see(view),
+      onView: (view) => {
+        this.#restarts?.see(view)
+        this.#ended?.see(view)
+      },
     }
   }
 
   /** Call it once the plan is accepted. */
   watch(): void {
     this.#lookout.start()
+  }
+
+  /** From now on, the agents are told which of their processes have ended. `started`: those that this command has started. */
+  tellEnds(mesh: Mesh, started: readonly RemotePeer[] = []): void {
+    this.#ended = new EndedPeers(mesh)
+    for (const process of started) void this.#tellExit(process)
+  }
+
+  async #tellExit(process: RemotePeer): Promise<void> {
+    if (await process.isCutOff()) return
+    // The connection of a process that was replaced may end late.
+    if (this.#peers.some(({ at }) => at === process.at)) await this.#ended?.exited(process.at.name)
   }
 
   /** The user has asked to stop the plan, and shouldn't wait long for hosts that can't be told. */
@@ -116,6 +133,9 @@ export class HostedRun {
     const known = this.#peers.find(({ at }) => at.name === process.at.name)
     if (known === undefined) this.#peers.push(new HostedPeer(process.at, this.#options.launcher, process))
     else known.replaceWith(process)
+
+    void this.#ended?.replaced(process.at.name)
+    void this.#tellExit(process)
   }
 
   /** Completes the end that a session has heard with what the hosts and the launcher know. `quit` ends the wait for them. */

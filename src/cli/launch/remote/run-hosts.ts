@@ -120,6 +120,10 @@ export class HostPeers implements PeerSet {
       onStarted: (mesh, stopWanted) => {
         if (detach) return
         run.watch()
+        run.tellEnds(
+          mesh,
+          seats.flatMap(({ peer }) => peer ?? []),
+        )
         void stopWanted.then(() => run.wantStop())
         if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(seats, { settings, mesh, pauseMs: backAfter })
       },

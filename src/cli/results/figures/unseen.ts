@@ -11,14 +11,17 @@ export const LOST_MS_MAX = 2000
 const DELAY_MS = 1000
 
 /** Nothing if every member has one final report. timeline/left-open.ts adds the disturbances whose end nobody saw. */
-export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
+export function unseenIn(stage: StageRecord, format: number): Pick<StageSummary, 'unseen'> {
   const { decision, members } = stage
   if (decision?.kind !== 'release' || stage.isBeforeEditions) return {}
 
   const processes = figuredProcesses(stage)
   const byAgent = Map.groupBy(processes, ({ agent }) => agent)
   const isFinal = (one: AgentStage): boolean => isWhole(one) && one.result.soFar === undefined
-  const eventful = members.filter((name) => !byAgent.get(name)?.some(isFinal))
+  // A process that was cut off may have finished its work beside a successor that was lost.
+  const isSettled = (own: readonly AgentStage[] = []): boolean =>
+    own.some(isFinal) && !own.some(({ partial }) => partial)
+  const eventful = members.filter((name) => !isSettled(byAgent.get(name)))
   if (eventful.length === 0) return {}
 
   // A process that was lost before its load doesn't know when that began.
@@ -30,11 +33,17 @@ export function unseenIn(stage: StageRecord): Pick<StageSummary, 'unseen'> {
     startAt: Math.max(starts.length === 0 ? 0 : Math.min(...starts) - leaderOffsetMs, decision.openedAt ?? 0),
     isLong: processes.some(({ result }) => result.pauses !== undefined && knownSpanOf(result).untilMs > LOST_MS_MAX),
   }
+  const excluded = format < 7 ? decision.excluded.map(withSuccessorAsProof) : decision.excluded
   const unseen = eventful.flatMap((agent) => {
-    const losses = decision.excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
+    const losses = excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
     return unseenOf(byAgent.get(agent) ?? [], losses, load).map((one) => ({ agent, ...one }))
   })
   return { unseen }
+}
+
+/** Format 6 looked for no proof of a death. Its runs took any successor for one, and keep their verdicts. */
+function withSuccessorAsProof(loss: Exclusion): Exclusion {
+  return loss.backAt === undefined ? loss : { ...loss, isSilent: undefined }
 }
 
 /** An edition of a warm-up has no measured time either, but it looks for pauses. */
@@ -74,7 +83,7 @@ function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[]
     const fromMs = Math.max(0, Math.round((losses[at - 1]?.backAt ?? startAt) - startAt))
     const livedMs = (lostMs ?? Number.POSITIVE_INFINITY) - fromMs
     const hasLostLittle = isLong ? livedMs <= LOST_MS_MAX : livedMs <= 0 && loss.backAt !== undefined
-    if (!hasLostLittle || mayWorkOn(loss)) found.push({ why: 'no_report', fromMs })
+    if (!hasLostLittle || loss.isSilent) found.push({ why: 'no_report', fromMs })
   }
 
   // These weren't lost. If one isn't done, the barrier went on while it still worked.
@@ -88,15 +97,11 @@ function isLostIn({ result, partial }: AgentStage, index: number, lostMs: number
   return lostMs === undefined ? partial : result.lateByMs <= lostMs
 }
 
-/** A host that falls silent may have lost its power, or only its network. A successor shows that it was restarted. */
-function mayWorkOn({ isSilent, backAt }: Exclusion): boolean {
-  return isSilent === true && backAt === undefined
-}
-
 function afterLastReport(one: AgentStage, loss: Exclusion, lostMs: number | undefined): Found[] {
   const { soFar } = one.result
   if (soFar === undefined || soFar.isOver) return []
-  if (mayWorkOn(loss)) return [from(one, 'worked_on')]
+  // A host that falls silent may have lost its power, or only the mesh.
+  if (loss.isSilent) return [from(one, 'worked_on')]
 
   // `heardForMs` counts from the start that the leader has announced.
   const sinceLoadMs = soFar.at - one.result.startedAt

@@ -5,7 +5,9 @@
 
 import { constants, copyFile, open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { z } from 'zod'
 import { TOPICS } from '../../../io/mod.ts'
+import { jsonIn } from '../../shared/json-in.ts'
 import { agentFolder, makeFolder, writeWhole } from './atomic-files.ts'
 import { readHeard } from './heard-log.ts'
 import type { OpenFolder } from './types.ts'
@@ -16,12 +18,38 @@ const OWNER = 'owner.json'
 /** Files in an agent's folder that no other peer has: operation logs, and reports that were too large to send. */
 export const OWN_FILES = /\.tsv\.zst$|_whole\.json$/
 
-export interface Owner {
-  readonly planId: string
-  readonly agent: string
+const ownerSchema = z.object({
+  planId: z.string(),
+  agent: z.string(),
+  process: z.object({ peer: z.string().min(1).max(128), incarnation: z.string().min(1).max(128) }).optional(),
+})
+export type Owner = z.infer<typeof ownerSchema>
+
+const textOf = (owner: Owner): string => `${JSON.stringify(owner)}\n`
+
+/** The folders below `out` that processes of this agent have written for this plan, the oldest first. Throws if `out` can't be read. */
+export async function ownersIn(out: string, { planId, agent }: Owner): Promise<(Owner & { readonly dir: string })[]> {
+  const owners: (Owner & { readonly dir: string })[] = []
+  for (const name of (await readdir(out)).sort()) {
+    const dir = path.join(out, name)
+    const owner = ownerSchema.safeParse(jsonIn(await readFile(path.join(dir, OWNER), 'utf8').catch(() => ''))).data
+    if (owner?.planId === planId && owner.agent === agent) owners.push({ ...owner, dir })
+  }
+  return owners
 }
 
-const textOf = ({ planId, agent }: Owner): string => `${JSON.stringify({ planId, agent })}\n`
+/** True only if this folder is gone and a later process has one beside it. A folder that a person has deleted has no heir. */
+export async function hasHeir(dir: string, owner: Owner): Promise<boolean> {
+  if (await isOwn(dir, owner)) return false
+  return (await ownersIn(path.dirname(dir), owner).catch(() => [])).length > 0
+}
+
+async function isOwn(dir: string, owner: Owner): Promise<boolean> {
+  return await readFile(path.join(dir, OWNER), 'utf8').then(
+    (text) => text === textOf(owner),
+    (error: NodeJS.ErrnoException) => error.code !== 'ENOENT',
+  )
+}
 
 /** Lets a later process of this agent find the folder. Throws ResultsError. */
 export async function markOwner(dir: string, owner: Owner): Promise<void> {
@@ -30,11 +58,8 @@ export async function markOwner(dir: string, owner: Owner): Promise<void> {
 
 /** True if a later process has moved this folder into its own. Then it removes what this process has written to the old path since. */
 export async function wasTakenOver(folder: Pick<OpenFolder, 'dir' | 'saveHeard'>, owner: Owner): Promise<boolean> {
-  const isOwn = await readFile(path.join(folder.dir, OWNER), 'utf8').then(
-    (text) => text === textOf(owner),
-    (error: NodeJS.ErrnoException) => error.code !== 'ENOENT',
-  )
-  if (isOwn || (await readdir(folder.dir).catch((): string[] => [])).includes('plan.yaml')) return false
+  if (await isOwn(folder.dir, owner)) return false
+  if ((await readdir(folder.dir).catch((): string[] => [])).includes('plan.yaml')) return false
   // No timer may write after this.
   await folder.saveHeard().catch(() => {})
   await rm(folder.dir, { recursive: true, force: true }).catch(() => {})
@@ -44,15 +69,12 @@ export async function wasTakenOver(folder: Pick<OpenFolder, 'dir' | 'saveHeard'>
 /** Takes over the folders that former processes of this agent have left beside `folder`, and returns their new paths. Throws if one can't be moved. */
 export async function takeOverFormer(folder: Pick<OpenFolder, 'dir' | 'addPost'>, owner: Owner): Promise<string[]> {
   const { dir } = folder
-  const out = path.dirname(dir)
   // All folders of a plan have the same name up to their time.
   const start = path.basename(dir).replace(/\d{8}T\d{6}Z(-\d+)?$/, '')
   const taken: string[] = []
   let count = 0
-  for (const name of (await readdir(out)).sort()) {
-    const former = path.join(out, name)
-    if (former === dir || !name.startsWith(start)) continue
-    if ((await readFile(path.join(former, OWNER), 'utf8').catch(() => '')) !== textOf(owner)) continue
+  for (const { dir: former } of await ownersIn(path.dirname(dir), owner)) {
+    if (former === dir || !path.basename(former).startsWith(start)) continue
     // Damaged states stay in the former folder, and the other agents have heard them too.
     const heard = await readHeard(former).catch(() => null)
     for (const topic of TOPICS) {

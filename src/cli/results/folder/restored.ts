@@ -82,6 +82,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     ready,
     returned,
     openedAt,
+    ...(line.lacksWitness && { lacksWitness: true }),
     waitedMs: line.waitedMs ?? 0,
     startAt: line.startAt ?? 0,
   }

@@ -223,6 +223,13 @@ export class ResultsFolder implements OpenFolder {
     for (const row of stage.agents) this.#savedRows.add(row)
     for (const [report, stem] of stemsOf(stage)) this.#savedAs.set(report, stem)
 
+    // A later decision may bring the work of a lost process, which the logs must have too.
+    const mayGrow = stage.decision?.kind === 'release' && stage.decision.lacksWitness === true
+    if (mayGrow && !this.#isFinishing) {
+      this.#unlogged.add(stage)
+      return
+    }
+
     const settled = stage.agents.filter((row) => this.#isFinishing || !mayBeReplaced(row, stage))
     if (settled.length < stage.agents.length) this.#unlogged.add(stage)
     else this.#unlogged.delete(stage)

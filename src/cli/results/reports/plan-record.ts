@@ -69,6 +69,8 @@ export const decisionLineSchema = z.object({
   excluded: z.array(z.object({ name, reason: schemas.exclusionReason, lostAt: time, backAt: time, dueAt: time })),
   /** If a member was lost, one for each of `excluded`: how long it was heard in the load, and whether it only fell silent. */
   losses: z.array(z.object({ heardForMs: time, isSilent: z.literal(true).optional() })).optional(),
+  /** A witness didn't answer in time, so a later decision may add work of lost processes. */
+  lacksWitness: z.literal(true).optional(),
   /** Members that were admitted during the stage under the name of a lost one, and when. */
   returned: z.array(name).optional(),
   returnedAt: z.array(z.number()).optional(),
@@ -272,9 +274,9 @@ function keep(stage: StageRecord, report: AgentStage): boolean {
 }
 
 /** An agent whose work is in no figure still has a row, with what this peer knows. */
-function rowOf({ reports, decision }: StageRecord, name: string): AgentStage | undefined {
-  const own = reports.filter(({ agent }) => agent === name)
-  const figured = figuredProcesses({ reports: own, decision })
+function rowOf(stage: StageRecord, name: string): AgentStage | undefined {
+  const own = stage.reports.filter(({ agent }) => agent === name)
+  const figured = figuredProcesses({ ...stage, reports: own })
   const [first, ...later] = figured.length > 0 ? figured : own
   return first && joinProcesses([first, ...later])
 }
@@ -298,16 +300,22 @@ function hasSameReports(a: AgentStage, b: AgentStage): boolean {
 
 /**
  * One report for each process whose work the results of a stage contain. A report in a decision comes first, so that all peers have
- * the same results. Unless the stage was released, the processes that only this peer knows count too.
+ * the same results. Until the stage has a decision, the processes that only this peer knows count too.
  */
-export function figuredProcesses({ reports, decision }: Pick<StageRecord, 'reports' | 'decision'>): AgentStage[] {
+export function figuredProcesses(stage: Pick<StageRecord, 'reports' | 'decision' | 'isBeforeEditions'>): AgentStage[] {
+  const { reports } = stage
   const decided = new Set(reports.filter(({ delivered }) => delivered).map(({ process }) => process))
-  return reports.filter((one) => one.delivered || (decision?.kind !== 'release' && !decided.has(one.process)))
+  return reports.filter((one) => one.delivered || (!hasAgreedFigures(stage) && !decided.has(one.process)))
 }
 
 /** The same work with one entry for each name. */
-export function figuredAgents({ agents, decision }: StageRecord): AgentStage[] {
-  return agents.filter(({ delivered }) => delivered || decision?.kind !== 'release')
+export function figuredAgents(stage: StageRecord): AgentStage[] {
+  return stage.agents.filter(({ delivered }) => delivered || !hasAgreedFigures(stage))
+}
+
+/** Up to format 5, an abort didn't carry the work that it stopped. */
+function hasAgreedFigures({ decision, isBeforeEditions }: Pick<StageRecord, 'decision' | 'isBeforeEditions'>): boolean {
+  return decision !== null && (decision.kind === 'release' || !isBeforeEditions)
 }
 
 /** The newest report of each process, whether or not it is in the figures. */
@@ -350,6 +358,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     members: decision.members.map(({ name }) => name),
     excluded: decision.kind === 'start' ? [] : decision.excluded.map(exclusionOf),
     ...lossesIn(decision),
+    ...(decision.kind === 'release' && decision.lacksWitness && { lacksWitness: true }),
     ...returnedAt(decision),
     ...(decision.kind === 'release' &&
       decision.openedAt !== undefined && {

@@ -79,8 +79,7 @@ describe('a stage that was aborted', () => {
   }
 
   beforeEach(async () => {
-    const left = await recordWithout(aborted, ['beta', 'gamma'])
-    for (const report of left) results.addUndelivered(report)
+    await recordWithout(aborted, [])
     await results.finish({ status: 'aborted', reason: 'enough seen', unilateral: false })
   })
 
@@ -100,6 +99,14 @@ describe('a stage that was aborted', () => {
     expect(renderTable(await readSummary(results.dir))).toContain(
       '1 read | aborted | 3 agents, 2 of them stopped early | 4.00 s',
     )
+  })
+
+  it('has the totals of its decision, also in a folder that knows of more work', async () => {
+    for (const report of await recordWithout(aborted, ['gamma'])) results.addUndelivered(report)
+    await results.finish({ status: 'aborted', reason: 'enough seen', unilateral: false })
+
+    expect(await stageOf(results.dir, 0)).toMatchObject({ partial: ['beta'], missing: ['gamma'], ops: ['150 get'] })
+    expect(await readFile(path.join(results.dir, 'agents/gamma/01_read_results.tsv'), 'utf8')).toMatch(/^GET\t.*\t50$/m)
   })
 
   it('can be rebuilt from the reports of the agents', async () => {
@@ -176,6 +183,42 @@ describe('a stage that was released without a straggler', () => {
     ])
     await rebuiltIsTheSame(results.dir)
   })
+})
+
+it('work that a slow witness brings three barriers later is in the totals and the logs of its stage', async () => {
+  const stage = { policy: 'majority', leader: 'alpha', term: 1, works: { alpha: work, beta: work } } as const
+  const { start, decisions } = madeUpRun({
+    agents: ['alpha', 'beta', 'gamma'],
+    stages: [
+      {
+        ...stage,
+        name: 'read',
+        works: { ...stage.works, gamma: stopped },
+        excluded: [{ name: 'gamma', reason: 'dead' }],
+      },
+      ...['two', 'three', 'four'].map((name) => ({ ...stage, name })),
+    ],
+  })
+  const releases = decisions.filter((decision) => decision.kind === 'release')
+  const held = releases.flatMap(({ reports }) => reports.filter(({ name }) => name === 'gamma'))
+  const delayed = releases.map((release): Decision => {
+    const reports = release.reports.filter((report) => !held.includes(report))
+    return release.sequence < 4
+      ? { ...release, reports, lacksWitness: true }
+      : { ...release, reports: [...held, ...reports] }
+  })
+
+  const resultsOf = async (all: readonly Decision[]) => {
+    results = await openResults({ out, runId: 'made-up', start })
+    for (const decision of all) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
+    await results.finish({ status: 'completed', reason: '', unilateral: false })
+
+    const logs = ['perf_log.tsv', 'perf_log_all.tsv'].map((name) => readFile(path.join(results.dir, name), 'utf8'))
+    return { ...(await stageOf(results.dir, 0)), lines: (await Promise.all(logs)).map((log) => log.split('\n').sort()) }
+  }
+  const atOnce = await resultsOf(decisions)
+  expect(atOnce.ops).toEqual(['250 get'])
+  expect(await resultsOf([start, ...delayed])).toEqual(atOnce)
 })
 
 it('a stage without a decision has the results of the agents that reported', async () => {

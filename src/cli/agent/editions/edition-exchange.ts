@@ -1,10 +1,10 @@
 /** Sends this process's editions to its witnesses, and keeps those of the processes whose witness it is. It lasts for one plan. */
 
 import { z } from 'zod'
-import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { StageResult, ToldSample } from '../../io/mod.ts'
-import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchema } from '../results/mod.ts'
-import { encodeReport, type ReportContent, toldReport } from '../results/reports/stage-report.ts'
+import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../../barrier/mod.ts'
+import type { StageResult, ToldSample } from '../../../io/mod.ts'
+import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchema } from '../../results/mod.ts'
+import { encodeReport, type ReportContent, toldReport } from '../../results/reports/stage-report.ts'
 import { editionShare, witnessesOf } from './witnesses.ts'
 
 /** Most barriers are released sooner, and their decision brings the final report to everybody, ms. */

@@ -1,0 +1,19 @@
+/** Waits for the agents' own result folders, so that a script can read them as soon as its command has ended. */
+
+import type { Decision } from '../../barrier/mod.ts'
+import { type AskedMesh, askPeer } from './ask-peers.ts'
+
+/** A cancelled stage ends within a second, and writing results takes less, unless the host is busy. */
+const WRITTEN_MS = 5000
+
+/** Resolves when each connected member of these decisions has written its folder, is gone, or has had its time. */
+export async function untilWritten(mesh: AskedMesh, submission: string, decisions: readonly Decision[]): Promise<void> {
+  const members = new Set(decisions.flatMap((decision) => decision.members.map(({ peer }) => peer)))
+  const asked = mesh.peers().filter(({ peerId, connected }) => connected && members.has(peerId))
+  const request = { type: 'written', submission } as const
+
+  // The end of the stream is the answer.
+  await Promise.allSettled(
+    asked.map((peer) => askPeer(mesh, peer, request, AbortSignal.timeout(WRITTEN_MS), () => null)),
+  )
+}
