@@ -60,6 +60,7 @@ import { electorate, isMember, openPlan, samePlan } from './membership.ts'
 import { askAbort, onAbortRequest } from './plan/aborting.ts'
 import { finishStage, onCrowd } from './plan/course.ts'
 import { advance, digestSoon, greet, leaderWakeAt, tickLeader } from './plan/leader.ts'
+import { settleLease } from './plan/lease.ts'
 import { onLoadStart, onOwnStage, startLoadIfDue } from './plan/load-start.ts'
 import {
   keepReport,
@@ -73,6 +74,7 @@ import {
   sendReady,
   tickMember,
 } from './plan/member.ts'
+import { stopIfUndecided, wantStop } from './plan/stopping-alone.ts'
 import {
   onSubmit,
   onSubmitReply,
@@ -127,7 +129,9 @@ export class BarrierCore {
       tickJoining(step)
       settle(step)
     }
+    stopIfUndecided(step)
     if (plan !== null && state.plan === null) askAgain(step, plan)
+    settleLease(step)
     startLoadIfDue(step)
     leaveInOrder(step)
     assertInvariants(state, promised)
@@ -182,9 +186,11 @@ function take(step: Step, input: Input): void {
       return
     case 'abort':
       askAbort(step, input.reason)
+      wantStop(step, input.reason)
       return
     case 'withdraw':
       withdraw(step, input.submission, input.reason)
+      if (step.state.plan?.spec.submission === input.submission) wantStop(step, input.reason)
       return
     case 'ready':
       takeOwnReady(step, input)
@@ -482,6 +488,7 @@ function wakeAt(step: Step): number | null {
     leaderWakeAt(step),
     submitsWakeAt(step),
     joiningWakeAt(step),
+    state.plan?.wantedStop?.dueAt ?? null,
     farewellWakeAt(step) ?? leaveAt,
   ]
   let earliest: number | null = null

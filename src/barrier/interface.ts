@@ -34,6 +34,7 @@ export type Input =
   | { readonly type: 'crowd'; readonly crowd: Crowd }
   /** This peer's own plan submission, or one handed to it by a client. */
   | { readonly type: 'submit'; readonly spec: PlanSpec }
+  /** Without a decision within 3 s, the plan ends for this peer alone: `aborted` and `unilateral`. */
   | { readonly type: 'abort'; readonly reason: string }
   /** The submitter cancels its plan. If the plan has begun, it is aborted. */
   | { readonly type: 'withdraw'; readonly submission: string; readonly reason: string }
@@ -148,6 +149,11 @@ export type Output =
       readonly startAt: number
       readonly offsetMs: number | null
     }
+  /**
+   * Only in a stage with `isLeased`: begin no operation from `until` on (own clock, ms), unless this comes again with a later time. The
+   * first one comes in the same step as `run_stage`, and its time may have passed.
+   */
+  | { readonly type: 'lease'; readonly plan: PlanRef; readonly sequence: number; readonly until: number }
   /** The members have admitted the processes in `returned`, while the barrier of `sequence` stays open (`rejoin`). */
   | { readonly type: 'members_changed'; readonly change: ReleaseDecision }
   | ({ readonly type: 'editions_wanted' } & EditionRequest)
@@ -195,7 +201,7 @@ export interface Leaderless {
   readonly members: number
   /** Members that do not answer this peer. */
   readonly missing: readonly { readonly name: string; readonly reason: AbsenceReason }[]
-  /** When this peer stops waiting, ms from now; null while its stage is still running. */
+  /** When this peer stops waiting, ms from now; null while its stage can run to its end. */
   readonly givesUpInMs: number | null
   /** What it does then. */
   readonly next: 'quorum_lost' | 'unilateral'

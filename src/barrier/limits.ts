@@ -129,6 +129,16 @@ export const limits = {
   returnCharsPerMs: 8000,
   /** It gives up if the plan hasn't asked for its name for this much longer than a member may be silent. */
   returnPatienceMs: 5000,
+  /** A member whose work waits for a lease asks at this interval. */
+  leaseAgainMs: 100,
+  /** It gives up after this time, unless the plan has written a timeout. */
+  leaselessMs: 30 * 60_000,
+  /** A leader waits this share of a lease longer: clocks differ in speed, and the last operations take a moment. */
+  leaseMarginShare: 0.05,
+  /** A leader only announces the start of a load if it has heard a majority at most this long before all were armed. */
+  rollCallMs: 100,
+  /** A member that was asked to abort waits this long for the decision, and then stops by itself. */
+  stopAloneMs: 3000,
   /** Interval for sending a submission again until a leader answers. */
   submitRetryMs: 500,
   /** The first pings to a new leader come quickly, to measure the clock offset. */

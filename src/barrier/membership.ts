@@ -115,9 +115,13 @@ export function stageAt(plan: PlanState, sequence: number): StageSpec | undefine
   return plan.spec.stages[(plan.group === null ? sequence : Math.min(sequence, 1)) - 1]
 }
 
-/** The heartbeat and query settings in force. A crowded host needs longer times: heartbeats alone would keep it busy. */
+/** The heartbeat and query settings in force. */
 export function heartbeatSpec(state: CoreState): typeof idleBarrier {
-  const spec = plannedHeartbeats(state)
+  return withCrowd(state, plannedHeartbeats(state))
+}
+
+/** A crowded host needs longer times: heartbeats alone would keep it busy. */
+export function withCrowd(state: CoreState, spec: typeof idleBarrier): typeof idleBarrier {
   const { connectMs } = state.crowd
   if (connectMs <= spec.heartbeatIntervalMs) return spec
   return { ...spec, heartbeatIntervalMs: connectMs, queryTimeoutMs: Math.max(spec.queryTimeoutMs, connectMs) }

@@ -14,7 +14,7 @@ import type {
   StageReport,
   StartDecision,
 } from './protocol/decisions.ts'
-import type { Message, ReadinessDigest, StageNote, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
+import type { Echo, Message, ReadinessDigest, StageNote, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
 /** An open question whether a peer is alive. */
@@ -84,6 +84,25 @@ export interface Aborting {
   readonly since: number
   /** When to send `stop` (again). */
   stopAt: number
+}
+
+/** This member's lease. Times are by the own clock. */
+export interface Lease {
+  until: number
+  /** The end that the driver knows; null while its work needs no lease. */
+  told: number | null
+  /** The longest time by which the leases of this plan's leaders may outlast an election, ms. */
+  reachMs: number
+}
+
+/** What a leader knows about the members' leases, by its own clock. */
+export interface Leases {
+  /** The newest pong that each member has echoed. */
+  readonly echoes: Map<PeerId, number>
+  readonly ends: Map<PeerId, number>
+  /** The number of promises, and when the last one came. */
+  promises: number
+  promisedAt: number
 }
 
 /** A group keeps two decisions. All members were ready at the last meeting, so they have all meetings before it. */
@@ -173,6 +192,10 @@ export interface PlanState {
   position: number
   /** The stage at `position` is still running. */
   running: boolean
+  /** When this peer began that stage. */
+  runningSince: number
+  /** Null if no stage of the plan needs one. */
+  readonly lease: Lease | null
   /** The load of that stage. `armed`: it waits for the common start. */
   load: 'unarmed' | 'armed' | 'started'
   /** When that stage last showed work; null if it has shown none. */
@@ -194,6 +217,8 @@ export interface PlanState {
   abortReason: string | null
   /** A leader has stopped this peer's work, because of `abortReason`. */
   isStopped: boolean
+  /** This peer itself was asked to abort. It leaves the plan at `dueAt`, which is null before the plan's start. */
+  wantedStop: { readonly reason: string; dueAt: number | null } | null
   /** Members that are alive but have left this plan. */
   gone: Set<PeerId>
   readonly waits: Map<PeerId, Wait>
@@ -309,6 +334,9 @@ export interface LeaderState {
   aborting: Aborting | null
   gathering: Gathering | null
   readonly applicants: Map<PeerId, Applicant>
+  readonly leases: Leases
+  /** When it found all members armed for the load of the open sequence. */
+  allArmedAt: number | null
   /** Since when this leader hears less than a majority of the members: until it does again, it judges nobody. */
   deafSince: number | null
   /** This leader was excluded and hands over to this member. */
@@ -386,6 +414,8 @@ export interface CoreState {
   /** Submissions that this peer turned down as leader. */
   closedSubmits: Map<string, SubmitOutcome>
   pingAt: number
+  /** The last pong of a leader. */
+  echo: Echo | null
   /** Quick pings left to measure the clock offset to a new leader. */
   quickPings: number
   nonce: number
@@ -440,6 +470,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     submits: new Map(),
     closedSubmits: new Map(),
     pingAt: now,
+    echo: null,
     quickPings: 0,
     nonce: 0,
     acceptSpreadMs: 1,

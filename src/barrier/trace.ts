@@ -64,6 +64,8 @@ export function showOutput(output: Output): string {
       return `run_stage ${at(output.plan, output.sequence)} startAt=${ms(output.startAt)} ${names(output.members)}${showLate(output)}`
     case 'start_load':
       return `start_load ${at(output.plan, output.sequence)} startAt=${ms(output.startAt)}`
+    case 'lease':
+      return `lease ${at(output.plan, output.sequence)} until=${ms(output.until)}`
     case 'members_changed':
       return `members_changed ${showDecision(output.change)}`
     case 'editions_wanted':

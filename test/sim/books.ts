@@ -63,6 +63,10 @@ export interface ProcBook {
   unilateral: boolean
   /** A leader has stopped its work. */
   isStopped: boolean
+  /** When it was first asked to abort since its last plan, by its own clock. */
+  abortAskedAt: number | null
+  /** Its stage waits for the common start. */
+  isArmed: boolean
   /** Reports in the releases that it made alone. */
   readonly reportedAlone: Set<string>
   /** Own clock. */
@@ -98,6 +102,8 @@ export class Books {
       running: false,
       unilateral: false,
       isStopped: false,
+      abortAskedAt: null,
+      isArmed: false,
       reportedAlone: new Set(),
       waitingSince: 0,
       planNumberMax: 0,

@@ -37,7 +37,11 @@ export class Checker implements Watcher {
 
   fed(proc: Proc, input: Input): void {
     this.#spread.fed(proc, input)
-    if (input.type === 'abort' || input.type === 'withdraw') this.#agreement.abortAsked(input.reason)
+    if (input.type === 'abort' || input.type === 'withdraw') {
+      this.#agreement.abortAsked(input.reason)
+      this.books.ofPeer(proc).abortAskedAt ??= proc.clock.at(this.#options.now())
+    }
+    if (input.type === 'load_armed') this.books.ofPeer(proc).isArmed = true
     if (input.type === 'armed') this.#arming.armed(proc, input.plan)
     if (input.type === 'ready') {
       const { status, payload } = input
@@ -83,6 +87,9 @@ export class Checker implements Watcher {
         this.books.ofPeer(proc).isStopped = true
         // A later leader may carry this abort out.
         this.#agreement.abortAsked(output.reason)
+        return
+      case 'start_load':
+        this.books.ofPeer(proc).isArmed = false
         return
       case 'cancel_stage':
         this.#course.cancelled(proc, output)

@@ -257,6 +257,9 @@ export class Cluster {
       case 'start_load':
         this.#stages.startLoad(proc, output.startAt)
         return
+      case 'lease':
+        this.#stages.renew(proc, output.until)
+        return
       case 'cancel_stage':
       case 'plan_finished':
         proc.stage = null

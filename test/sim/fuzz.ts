@@ -6,6 +6,7 @@ import { Cluster } from './cluster.ts'
 import { withEditions, witnessesOf } from './editions.ts'
 import { SimFailure } from './failure.ts'
 import { IncarnationRule } from './incarnations.ts'
+import { hasLoads, withLoads } from './loads.ts'
 import { fairWeather } from './network.ts'
 import { PatienceRule } from './patience.ts'
 import type { Prng } from './prng.ts'
@@ -14,6 +15,7 @@ import { checkProgress } from './progress.ts'
 import { PromiseRule } from './promises.ts'
 import { withRestarts } from './restarts.ts'
 import { EditionRule } from './rules/edition-rule.ts'
+import { LoadRule } from './rules/load-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
 import { makeScenario, planSpec, type Scenario, stageCourse, type Trigger, type Trouble } from './scenario.ts'
 import { SteadyRule } from './steady.ts'
@@ -39,6 +41,7 @@ export function runHistory(seed: number, options: HistoryOptions = {}): History 
   let scenario = makeScenario(seed, options.members)
   if (options.restarts === true) scenario = withRestarts(scenario)
   if (options.editions === true) scenario = withEditions(scenario)
+  if (hasLoads(seed)) scenario = withLoads(scenario)
   const act = new Performance(scenario, options)
   try {
     return act.play()
@@ -92,6 +95,7 @@ class Performance {
       new IncarnationRule(),
       new PromiseRule(),
       new PatienceRule(cluster, this.#checker.books),
+      new LoadRule(cluster, this.#checker, { clocksJump: scenario.clocksJump, isPrompt: isPrompt(scenario) }),
       new SubmissionRule(this.#checker.books),
       {
         booted: () => undefined,
@@ -410,6 +414,12 @@ class Performance {
     })
     throw new SimFailure('liveness', `${what} at ${this.#cluster.now.toFixed(0)} ms\n  ${lines.join('\n  ')}`)
   }
+}
+
+/** No message waits for long. */
+function isPrompt({ lightWeather, cutMode, troubles, triggers }: Scenario): boolean {
+  const isHeldUp = [...troubles, ...triggers].some(({ trouble }) => trouble === 'pause' || trouble === 'stall')
+  return lightWeather && cutMode === 'drop' && !isHeldUp
 }
 
 function matches(trigger: Trigger, output: Output): boolean {

@@ -4,6 +4,7 @@ import type { Mutation } from './mutation.ts'
 import { liesOfAgreement } from './mutations/lies-of-agreement.ts'
 import { liesOfEditions } from './mutations/lies-of-editions.ts'
 import { liesOfGroups } from './mutations/lies-of-groups.ts'
+import { liesOfLeases } from './mutations/lies-of-leases.ts'
 import { liesOfLiveness } from './mutations/lies-of-liveness.ts'
 import { liesOfLongWork } from './mutations/lies-of-long-work.ts'
 import { liesOfPlans } from './mutations/lies-of-plans.ts'
@@ -18,5 +19,6 @@ export const mutations: readonly Mutation[] = [
   ...liesOfGroups,
   ...liesOfReturns,
   ...liesOfLongWork,
+  ...liesOfLeases,
   ...liesOfEditions,
 ]

@@ -26,7 +26,8 @@ export function checkProgress(cluster: Cluster, checker: Checker): void {
     const due = dueOf(cluster, checker, book, open)
     if (due === undefined) continue
     const waited = cluster.now - due.since - (due.rejoinMs ?? 0)
-    const bound = due.since >= checker.books.healedAt + REST_MS ? REST_SLACK_MS : boundMs(book, open)
+    const isAtRest = due.since >= checker.books.healedAt + REST_MS
+    const bound = (isAtRest ? REST_SLACK_MS : boundMs(book, open)) + leaseMs(book, open)
     if (waited > bound) {
       const detail = `${book.uid}#${open} could be decided ${waited.toFixed(0)} ms ago, ${bound} ms are allowed`
       throw new SimFailure('liveness', `5 progress: ${detail}`)
@@ -82,4 +83,12 @@ function boundMs(book: PlanBook, sequence: number): number {
   const silence = barrier.heartbeatIntervalMs * barrier.missedThreshold
   // Others notice that the leader is gone, then that a member is gone, then query it in vain.
   return 2 * silence + (barrier.queryRetries + 1) * barrier.queryTimeoutMs + SLACK_MS
+}
+
+/** A new leader may have to wait for a lease of its predecessor. */
+function leaseMs(book: PlanBook, sequence: number): number {
+  const stage = book.stages[sequence - 1]
+  if (stage?.isLeased !== true) return 0
+  const { heartbeatIntervalMs, missedThreshold, queryRetries, queryTimeoutMs } = stage.barrier
+  return 2.1 * (heartbeatIntervalMs * (missedThreshold + 1) + Math.max(1, queryRetries) * queryTimeoutMs)
 }

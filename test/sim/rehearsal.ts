@@ -9,6 +9,7 @@ import { Prng } from './prng.ts'
 import type { Proc } from './proc.ts'
 import { PromiseRule } from './promises.ts'
 import { EditionRule } from './rules/edition-rule.ts'
+import { LoadRule } from './rules/load-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
 import { hostName } from './scenario.ts'
 import { SteadyRule } from './steady.ts'
@@ -67,6 +68,7 @@ export class Rehearsal {
     this.#steady = new SteadyRule(cluster, this.checker)
     // With limited bandwidth a leader may be unable to send, so it doesn't count as healthy.
     if (charsPerMs === undefined) cluster.watchers.push(this.#steady, new MembershipRule(cluster, this.checker))
+    cluster.watchers.push(new LoadRule(cluster, this.checker, { clocksJump: false, isPrompt: true }))
     cluster.watchers.push(this.checker, new IncarnationRule(), new PromiseRule(), {
       booted: () => undefined,
       fed: () => undefined,

@@ -62,6 +62,7 @@ export interface StageCourse {
   readonly durationMs: number
   readonly status: ReadyStatus
   readonly chars: number
+  readonly loadArmMs: number | undefined
 }
 
 export interface Scenario {
@@ -89,6 +90,8 @@ export interface Scenario {
   readonly armMs: ReadonlyMap<string, number>
   /** Every third stage lasts this much longer on all hosts, ms. */
   readonly longMs?: number
+  /** How long hosts need to arm the load of every other stage, ms. Default: stages have no common start. */
+  readonly loadArmMs?: ReadonlyMap<string, number>
   readonly failShare: number
   readonly stragglerShare: number
   /** Restarted peers keep their peer ID and only change their incarnation. */
@@ -176,6 +179,7 @@ export function stageCourse(scenario: Scenario, prng: Prng, host: string, stage:
     durationMs: straggles ? base + stage.barrier.barrierTimeoutMs * prng.between(0.3, 2) : base,
     status: prng.chance(scenario.failShare) ? 'failed' : 'ok',
     chars: hasLargeResults(scenario.seed) ? 20_000 : 0,
+    loadArmMs: /[13579]$/.test(stage.name) ? scenario.loadArmMs?.get(host) : undefined,
   }
 }
 

@@ -9,6 +9,8 @@ export class Stages {
   readonly #options: Pick<ClusterOptions, 'armMs' | 'stage'>
   /** The loads that wait for their common start. */
   readonly #armed = new Map<Proc, (startAt: number) => void>()
+  /** The end of each lease, by the own clock, and the work that waits for the next one. */
+  readonly #leases = new Map<Proc, { readonly until: number; held?: () => void }>()
 
   constructor(world: Cluster, options: Pick<ClusterOptions, 'armMs' | 'stage'>) {
     this.#world = world
@@ -24,14 +26,23 @@ export class Stages {
     const { plan, sequence } = output
     const stage = { plan, sequence }
     proc.stage = stage
+    this.#leases.delete(proc)
     const run = this.#options.stage(proc, plan, sequence)
     if (run.loadArmMs === undefined) return this.#work(proc, output, run)
     this.#armed.set(proc, (startAt) => this.#work(proc, { ...output, startAt }, run))
-    this.#world.after(run.loadArmMs, () => this.#world.arrive(proc, { type: 'load_armed', ...stage }))
+    this.#world.after(run.loadArmMs, () => {
+      if (proc.stage === stage) this.#world.arrive(proc, { type: 'load_armed', ...stage })
+    })
   }
 
   startLoad(proc: Proc, startAt: number): void {
     this.#armed.get(proc)?.(startAt)
+  }
+
+  renew(proc: Proc, until: number): void {
+    const held = this.#leases.get(proc)?.held
+    this.#leases.set(proc, { until })
+    if (held !== undefined) this.#world.after(0, held)
   }
 
   #work(proc: Proc, output: Extract<Output, { type: 'run_stage' }>, run: StageRun): void {
@@ -44,16 +55,20 @@ export class Stages {
     for (let ms = 200; ms < showsWorkMs; ms += 1000) {
       this.#world.at(startAt + ms, () => this.#world.arrive(proc, { type: 'working', plan, sequence }))
     }
-    this.#world.at(isIdle ? this.#world.now : startAt + leftMs, () => {
-      const finish = () => {
-        if (proc.stage !== stage) return
-        proc.stage = null
-        const payload = isIdle ? '' : payloadOf(proc, plan, sequence).padEnd(chars, '.')
-        this.#world.feed(proc, { type: 'ready', plan, sequence, status: isIdle ? 'ok' : status, payload })
-      }
+    const finish = (): void => {
       if (proc.state === 'paused') proc.backlog.push(finish)
-      else finish()
-    })
+      if (proc.state !== 'up' || proc.stage !== stage) return
+
+      const lease = this.#leases.get(proc)
+      if (!isIdle && lease !== undefined && lease.until <= proc.clock.at(this.#world.now)) {
+        lease.held = finish
+        return
+      }
+      proc.stage = null
+      const payload = isIdle ? '' : payloadOf(proc, plan, sequence).padEnd(chars, '.')
+      this.#world.feed(proc, { type: 'ready', plan, sequence, status: isIdle ? 'ok' : status, payload })
+    }
+    this.#world.at(isIdle ? this.#world.now : startAt + leftMs, finish)
   }
 }
 

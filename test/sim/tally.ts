@@ -16,6 +16,7 @@ const wanted = [
   'late reports carried',
   'leaders that excluded themselves as failed',
   'leaders that excluded themselves as straggler',
+  'leases renewed after their end',
   'peers ended quorum_lost',
   'proposals passed on',
   'proposals passed on for a later leader',
@@ -23,7 +24,10 @@ const wanted = [
   'refused stale_plan',
   'refused stale_sequence',
   'refused stale_term',
+  'silent members dropped from leased work',
   'starts given up',
+  'starts learned late',
+  'stops without a decision',
   'submissions withdrawn',
   'unilateral releases',
 ]
@@ -48,6 +52,8 @@ export class Tally {
     }
     if (output.type === 'run_stage' && output.late?.mayWork) this.add('returns that work in the running stage')
     if (output.type === 'plan_finished') this.add(`peers ended ${output.status}`)
+    if (output.type === 'plan_finished' && output.status === 'aborted' && output.unilateral)
+      this.add('stops without a decision')
     if (output.type === 'submit_outcome') this.add(`submissions ${output.outcome.status}`)
     if (output.type !== 'send') return
     const { message } = output

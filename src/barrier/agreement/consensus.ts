@@ -22,7 +22,7 @@ import { compareBallots, sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Decision } from '../protocol/decisions.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { Ballot, PeerId } from '../protocol/plans.ts'
-import { admittedBy, slotOf } from '../protocol/slots.ts'
+import { admittedBy, isChange, slotOf } from '../protocol/slots.ts'
 import type { LeaderState, PeerState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { accept } from './accepting.ts'
@@ -259,7 +259,14 @@ export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): v
  */
 function freshStart(step: Step, lead: LeaderState, decision: Decision): number | null {
   const own = sameBallot(decision.ballot, lead.ballot)
-  if (decision.kind === 'abort' || (own && decision.kind === 'release' && lead.spread === null)) return null
+  if (decision.kind === 'abort') return null
+  // If an outage has delayed the accepts, all members would have missed the start.
+  const isOverdue =
+    decision.kind === 'release' &&
+    !isChange(decision) &&
+    decision.group === undefined &&
+    step.now > decision.startAt + limits.reportMs
+  if (own && decision.kind === 'release' && lead.spread === null && !isOverdue) return null
   const offset = offsetTo(step, decision.ballot.peer)
   if (offset === null) return null
   const carriedMs = decision.kind === 'start' ? limits.startLeadMaxMs : limits.startLeadUnknownMs

@@ -9,6 +9,7 @@ import { assert } from '../assert.ts'
 import { faultIn } from '../invariants.ts'
 import { limits } from '../limits.ts'
 import { electorate, hasMajority, isMember, nameOf, openPlan, samePlan, silenceMs } from '../membership.ts'
+import { learnStart } from '../plan/load-start.ts'
 import { hasAllAgents } from '../plan/submission.ts'
 import { compareBallots, sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
@@ -122,6 +123,7 @@ export function onPromise(step: Step, from: PeerId, message: Of<'promise'>): boo
     return false
   }
   if (isOurs) learnValue(plan, message.accepted)
+  if (isOurs) learnStart(step, plan, message)
   const ballot = message.accepted?.ballot
   const accepted = isOurs && ballot !== undefined ? { sequence: message.sequence, ballot } : null
   if (state.campaign?.phase === 'vote' && sameBallot(state.campaign.ballot, message.ballot)) {
@@ -280,6 +282,8 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     applicants: new Map(),
     collection: null,
     aborting: null,
+    leases: { echoes: new Map(), ends: new Map(), promises: promises.size, promisedAt: now },
+    allArmedAt: null,
     deafSince: null,
     successor: null,
   }

@@ -99,6 +99,7 @@ export function pingPeer(step: Step, to: PeerId): void {
   const { planMax } = state
   const sequence = plan?.openSlot ?? 0
   const stage = plan === null ? undefined : ownStageNote(plan, now)
+  const echo = plan?.lease == null ? null : state.echo
   step.send(to, {
     type: 'ping',
     sentAt: now,
@@ -106,6 +107,7 @@ export function pingPeer(step: Step, to: PeerId): void {
     sequence,
     planMax,
     ...(stage && { stage }),
+    ...(echo && { echo }),
   })
 }
 

@@ -148,7 +148,8 @@ function ownPromiseMessage(step: Step, { inFull }: Of<'vote'>): Omit<Of<'promise
   const sequence = plan?.openSlot ?? 0
   const own = plan?.accepted ?? null
   const accepted = own === null || inFull ? own : { ballot: own.ballot, decision: null }
-  return { plan: plan?.ref ?? null, sequence, accepted, ready: smallReady(step), planMax }
+  const load = plan?.loadAt != null && { sinceLoadMs: step.now - plan.loadAt }
+  return { plan: plan?.ref ?? null, sequence, accepted, ready: smallReady(step), planMax, ...load }
 }
 
 /** A large ready would delay the vote, so it is left out here and sent to whoever wins. */

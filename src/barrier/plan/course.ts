@@ -53,6 +53,8 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     arming: null,
     position: 0,
     running: false,
+    runningSince: now,
+    lease: start.spec.stages.some(({ isLeased }) => isLeased) ? { until: now, told: null, reachMs: 0 } : null,
     load: 'unarmed',
     workedAt: null,
     reports: new Map(),
@@ -65,6 +67,7 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     unilateral: false,
     abortReason: null,
     isStopped: false,
+    wantedStop: null,
     gone: new Set(),
     waits: new Map(),
     refusals: new Map(),
@@ -420,7 +423,9 @@ export function finish(step: Step, status: PlanStatus, reason: string, isCutOff 
 function archive({ state }: Step, plan: PlanState, status: PlanStatus, isCutOff: boolean): void {
   const { ref, spec, roster, log } = plan
   const mayReturn = isCutOff && spec.stages.slice(plan.openSequence - 1).some(mayRejoin)
-  state.archive.push({ ref, submission: spec.submission, roster, decisions: log, status, mayReturn })
+  // After this peer has stopped alone, the others may still run the plan.
+  const known = status === 'aborted' && plan.unilateral ? 'quorum_lost' : status
+  state.archive.push({ ref, submission: spec.submission, roster, decisions: log, status: known, mayReturn })
   const began = (one: { readonly decisions: readonly Decision[] }) => one.decisions[0]?.kind === 'start'
   const alike = state.archive.filter((one) => began(one) === began(plan))
   if (alike.length > limits.archivedPlansMax) state.archive = state.archive.filter((one) => one !== alike[0])
@@ -450,6 +455,7 @@ function startNext(step: Step, plan: PlanState, startAt: number, offsetMs: numbe
   }
   plan.position += 1
   plan.running = true
+  plan.runningSince = step.now
   plan.load = 'unarmed'
   plan.workedAt = null
   const members = plan.unilateral ? [step.state.self] : (plan.decisions[plan.position - 1]?.members ?? plan.members)
@@ -475,6 +481,7 @@ function resetLead(step: Step): void {
   lead.digestAt = null
   lead.collection = null
   lead.aborting = null
+  lead.allArmedAt = null
 }
 
 function exclusionOf(self: Member, decision: Decision): Exclusion | undefined {

@@ -46,6 +46,7 @@ import { awaitedNote, judgeWithWaits, rejoinNote, withLastSign, withSilence } fr
 import { changesSoFar, headOf, nextChange } from './changes.ts'
 import { awaitsEditions, ofLost, unreported } from './collecting.ts'
 import { bind } from './course.ts'
+import { awaitsSilent, awaitsSilentOf } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { firstReady, majorityOf, type Standing } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
@@ -70,6 +71,7 @@ export function advance(step: Step): boolean {
   // If no holder sends the value, a new vote shows whether anybody still has it.
   if (ballot !== null && value === null) return recall(step, plan, lead, ballot) ? false : callVote(step)
   const carried = ballot === null || value === null ? null : { ballot, decision: value }
+  if (value !== null && awaitsSilentOf(step, plan, lead, value)) return false
   const decision = nextDecision(step, plan, lead, carried)
   if (decision === null) return false
   propose(step, decision, carried?.decision === decision ? carried.ballot : null)
@@ -213,16 +215,18 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   if (plan.waits.size > missed) digestSoon(step)
   // A change comes first, so that the barrier misses no process that is back.
   const change = nextChange(step, plan, lead, stage, standings)
+  if (change !== null && stage.isLeased === true && awaitsSilent(step, plan, lead, change.excluded)) return null
   if (change !== null)
     return awaitsEditions(step, plan, lead, standings, ofLost(unreported(plan), standings)) ? null : change
   lead.recheckAt = verdict.kind === 'pending' ? verdict.recheckAt : null
   if (verdict.kind === 'pending') {
     // A lost member is back, so the answers would be outdated at the next loss.
     lead.collection = null
-    startIfAllArmed(step, plan, standings, startLeadMs(step, lead))
+    startIfAllArmed(step, plan, lead, standings, startLeadMs(step, lead))
     return null
   }
   if (verdict.kind === 'abort') return abort(step, plan, lead, verdict.reason, verdict.excluded)
+  if (awaitsSilent(step, plan, lead, verdict.excluded)) return null
   if (awaitsEditions(step, plan, lead, standings, unreported(plan))) return null
   const held = heldReports(plan, plan.openSequence)
   const finals = held.filter(isFinal)

@@ -3,20 +3,20 @@
  * member says in its pings when it is armed, and the leader announces a time once all of them are.
  *
  * That time isn't a decision, and takes no sequence: it changes no member and no result. If the leader dies while it announces the
- * time, its successor learns the time from the pings of those that have it.
+ * time, its successor learns the time from the promises and pings of those that have it.
  */
 
 import type { Input } from '../interface.ts'
 import { pingPeer, rejectBallot } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
 import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
-import { compareBallots } from '../protocol/ballot.ts'
+import { compareBallots, sameBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { PeerId } from '../protocol/plans.ts'
-import type { PlanState } from '../state.ts'
+import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { offsetTo, ownTime } from './course.ts'
-import type { Standing } from './policy.ts'
+import { majorityOf, type Standing } from './policy.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
@@ -51,7 +51,13 @@ export function noteStage(step: Step, plan: PlanState, from: PeerId, ping: Of<'p
 }
 
 /** Leader: announces the start, `leadMs` ahead, unless a member is still arming. */
-export function startIfAllArmed(step: Step, plan: PlanState, standings: readonly Standing[], leadMs: number): void {
+export function startIfAllArmed(
+  step: Step,
+  plan: PlanState,
+  lead: LeaderState,
+  standings: readonly Standing[],
+  leadMs: number,
+): void {
   if (plan.loadAt !== null) return
   const isArmed = ({ peer }: Standing): boolean => {
     if (peer === step.state.self.peer) return plan.position === plan.openSequence && plan.load !== 'unarmed'
@@ -62,7 +68,38 @@ export function startIfAllArmed(step: Step, plan: PlanState, standings: readonly
   const present = standings.filter(({ state }) => state === 'waiting')
   if (!present.some(isArmed)) return
   if (present.some((member) => !isArmed(member) && !wasLeftBehind(plan, member.peer))) return
-  announce(step, plan, Math.max(plan.openedAt, step.now + leadMs))
+  if (hearsMajority(step, plan, lead)) announce(step, plan, Math.max(plan.openedAt, step.now + leadMs))
+}
+
+/**
+ * The others may have been armed for a while, and this leader cut off since. It would start alone, and they would get a later start
+ * from its successor. So it asks them first.
+ */
+function hearsMajority(step: Step, plan: PlanState, lead: LeaderState): boolean {
+  const { state, now } = step
+  const hasAsked = lead.allArmedAt !== null
+  lead.allArmedAt ??= now
+
+  const since = lead.allArmedAt - limits.rollCallMs
+  const others = plan.members.flatMap(({ peer }) => (peer === state.self.peer ? [] : peer))
+  const unheard = others.filter((peer) => (state.peers.get(peer)?.lastHeardAt ?? Number.NEGATIVE_INFINITY) < since)
+  if (plan.members.length - unheard.length >= majorityOf(plan.members.length)) return true
+
+  if (!hasAsked) {
+    state.nonce += 1
+    step.sendEach(unheard, { type: 'query', nonce: state.nonce })
+  }
+  return false
+}
+
+/** Candidate: a voter knows the start. An old promise may have been delayed for any time, so it says nothing. */
+export function learnStart(
+  { state, now }: Step,
+  plan: PlanState,
+  { ballot, sequence, sinceLoadMs }: Of<'promise'>,
+): void {
+  const isFresh = state.campaign !== null && sameBallot(state.campaign.ballot, ballot)
+  if (isFresh && sinceLoadMs !== undefined && sequence === plan.openSlot) plan.loadAt ??= now - sinceLoadMs
 }
 
 /** `best_effort` has released the last barrier without this member, which may work on that stage for hours. */
@@ -113,8 +150,16 @@ export function onLoadStart(step: Step, from: PeerId, message: Of<'load_start'>)
 export function startLoadIfDue(step: Step): void {
   const { plan } = step.state
   if (plan === null || !plan.running || plan.load !== 'armed') return
-  if (plan.unilateral || plan.position < plan.openSequence) startLoad(step, plan, step.now)
+  if (plan.unilateral) startLoad(step, plan, step.now)
+  else if (plan.position < plan.openSequence) startLoad(step, plan, passedStart(step, plan))
   else if (plan.loadAt !== null) startLoad(step, plan, plan.loadAt)
+}
+
+/** The others have finished this load. Its exact start no longer matters, so that of its stage stands for it. */
+function passedStart(step: Step, { decisions, position }: PlanState): number {
+  const before = decisions[position - 1]
+  if (before === undefined || before.kind === 'abort') return step.now
+  return Math.min(step.now, ownTime(step, before, before.startAt))
 }
 
 export function startLoad(step: Step, plan: PlanState, startAt: number): void {

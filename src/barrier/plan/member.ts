@@ -34,6 +34,7 @@ import { askAbort } from './aborting.ts'
 import { noteAwaited, noteSigns } from './absence.ts'
 import { finish, releaseAlone } from './course.ts'
 import { digestSoon, greet } from './leader.ts'
+import { needsLease, renewal, takeRenewal } from './lease.ts'
 import { noteStage, startLoad } from './load-start.ts'
 import { limitRules, majorityOf } from './policy.ts'
 import { carriedFinals, reportsOf } from './reports.ts'
@@ -68,6 +69,7 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
     planMax,
     readyKnown,
     lateKnown: plan === null ? [] : lateReports(plan, from),
+    ...renewal(step, lead, from, message),
   })
   // After the pong, from which a new member learns this leader's clock.
   if (plan !== null) noteStage(step, plan, from, message)
@@ -80,6 +82,7 @@ export function onPong(step: Step, known: PeerState, message: Of<'pong'>): void 
   const sample = offsetSample(message.pingSentAt, message.receivedAt, message.sentAt, now)
   if (sample !== undefined) known.offsets = addSample(known.offsets, sample)
   if (!followFor(step, known.member.peer, message, 'pong')) return
+  takeRenewal(state, message)
   state.leaderPlan = message.plan
   const plan = openPlan(state)
   // Only a leader of this peer's own plan counts.
@@ -312,7 +315,8 @@ function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean 
 function quorumLostAt(state: CoreState): number | null {
   const { plan } = state
   if (plan !== null && groupOf(plan) !== null) return groupLostAt(state, plan)
-  if (plan === null || (plan.running && (plan.load !== 'armed' || plan.unilateral))) return null
+  if (plan === null) return null
+  if (plan.running && (plan.load !== 'armed' || plan.unilateral)) return workLostAt(state, plan)
   const stage = stageAt(plan, plan.position)
   const timeoutMs = stage?.barrier.barrierTimeoutMs ?? plan.spec.agentReadyTimeoutMs
   // A peer that continues alone doesn't need a leader.
@@ -325,6 +329,25 @@ function quorumLostAt(state: CoreState): number | null {
   if (stage === undefined || !mayRejoin(stage) || isHopeless(state, plan)) return lostAt
   // It may be this peer that is cut off, and the others wait for it.
   return Math.max(lostAt, state.leaderlessSince + (stage.barrier.rejoinMs ?? 0) + farewellMs(state))
+}
+
+/** When this peer gives up while its stage runs: if the plan is doomed, or its work gets no lease. Null if it works on. */
+function workLostAt(state: CoreState, plan: PlanState): number | null {
+  const barrier = stageAt(plan, plan.position)?.barrier
+  if (barrier === undefined || barrier.policy === 'best_effort') return null
+
+  const { barrierTimeoutMs, rejoinMs } = barrier
+  // Nobody gives a lease to a peer that continues alone.
+  if (plan.unilateral) return needsLease(plan) || isHopeless(state, plan) ? plan.runningSince + barrierTimeoutMs : null
+  if (state.leader !== null) return null
+
+  const aloneSince = Math.max(plan.runningSince, state.leaderlessSince)
+  if (isHopeless(state, plan)) return aloneSince + barrierTimeoutMs
+  if (plan.lease === null || !needsLease(plan)) return null
+
+  const patienceMs = limitRules(barrier).timeout === 'always' ? barrierTimeoutMs : limits.leaselessMs
+  const returnMs = rejoinMs === undefined ? 0 : rejoinMs + farewellMs(state)
+  return Math.max(Math.max(aloneSince, plan.lease.until) + patienceMs, aloneSince + returnMs)
 }
 
 /** The processes of so many members have ended that no majority is left. */

@@ -43,6 +43,12 @@ export interface StageNote {
   readonly idleMs?: number | undefined
 }
 
+/** Names a pong. It proves to that leader that the member still followed it at `sentAt`, in the leader's own clock. */
+export interface Echo {
+  readonly ballot: Ballot
+  readonly sentAt: number
+}
+
 /** How far a process is that wants to take a lost member's place. */
 export interface ReturnNote {
   readonly plan: PlanRef
@@ -76,6 +82,8 @@ export type Message =
       /** Highest number of a started plan that the sender knows of. */
       readonly planMax: number
       readonly stage?: StageNote | undefined
+      /** Only in a plan with leases. */
+      readonly echo?: Echo | undefined
     }
   /** Leader to members: all are armed for the load that ends at the barrier `sequence`. `startAt` is in the leader's clock. */
   | {
@@ -98,6 +106,8 @@ export type Message =
       readonly readyKnown: boolean
       /** Earlier sequences whose late report from the receiver the leader holds, waiting for the next decision. */
       readonly lateKnown: readonly number[]
+      /** `forMs` counts from `pingSentAt`. `reachMs`: how long this leader's leases may outlast the election of the next one. */
+      readonly lease?: { readonly forMs: number; readonly reachMs: number } | undefined
     }
   /** Leader to everyone by gossip, each heartbeat interval and soon after readiness changes. */
   | {
@@ -148,6 +158,8 @@ export type Message =
       readonly accepted: AcceptedNote | null
       /** The sender's own ready for its open sequence, so that a new leader starts warm. */
       readonly ready: ReadyNote | null
+      /** As in a StageNote. A leader that has missed the start of the load must not announce another one. */
+      readonly sinceLoadMs?: number | undefined
       readonly planMax: number
     }
   /** Answer to a message with an outdated ballot: what the sender has promised. */

@@ -58,6 +58,10 @@ export interface StageSpec {
   /** A failure counts as ready and is marked degraded. */
   readonly optional: boolean
   readonly barrier: BarrierSpec
+  /** Only under `majority`: the driver begins operations only while it has a lease. See the output `lease`. */
+  readonly isLeased?: boolean | undefined
+  /** Only under `majority`, for other work: every driver ends its load this long after the common start, ms. */
+  readonly loadMs?: number | undefined
 }
 
 /** Who should take part: by name, by number, or everybody present. */

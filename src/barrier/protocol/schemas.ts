@@ -53,6 +53,8 @@ const stage = z.strictObject({
   name: z.string().max(256),
   optional: z.boolean(),
   barrier,
+  isLeased: z.boolean().optional(),
+  loadMs: duration.optional(),
 })
 const wanted = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('names'), names: z.array(name).max(limits.membersMax) }),
@@ -191,6 +193,7 @@ const electionMessages = [
     sequence,
     accepted: accepted.nullable(),
     ready: z.strictObject(readyNote).nullable(),
+    sinceLoadMs: time.optional(),
     planMax: count,
   }),
   z.strictObject({ type: z.literal('reject'), ballot, promised: ballot }),
@@ -234,6 +237,7 @@ const memberMessages = [
     sequence,
     planMax: count,
     stage: stageNote.optional(),
+    echo: z.strictObject({ ballot, sentAt: time }).optional(),
   }),
   z.strictObject({ type: z.literal('load_start'), ballot, plan, sequence, startAt: time }),
   z.strictObject({
@@ -247,6 +251,7 @@ const memberMessages = [
     planMax: count,
     readyKnown: z.boolean(),
     lateKnown: z.array(sequence).max(limits.stagesMax),
+    lease: z.strictObject({ forMs: duration, reachMs: duration }).optional(),
   }),
   z.strictObject({
     type: z.literal('heartbeat'),

@@ -190,6 +190,7 @@ export class CourseRule {
     }
     own.position = sequence
     own.running = true
+    own.isArmed = false
   }
 
   /** It joins the stage in which it was admitted, and works only on a share that nobody else has or had reported. */
@@ -214,7 +215,8 @@ export class CourseRule {
     const name = proc.member.peer
     if (own.plan !== plan.uid) violated('3 order', `${name} ends a plan that it is not in`)
     if (own.running) violated('3 order', `${name} ends its plan, and its stage runs on`)
-    if (output.unilateral !== own.unilateral)
+    const stopsAlone = status === 'aborted' && own.lastDecision?.kind !== 'abort'
+    if (output.unilateral !== (own.unilateral || stopsAlone))
       violated('7 honesty', `${name} ends ${status} and hides that it was alone`)
     const book = this.#books.ofPlan(plan.uid)
     const last = own.lastDecision
@@ -225,7 +227,9 @@ export class CourseRule {
         violated('6 nothing lost', `${name} completes after sequence ${sequence} of ${stages}`)
       }
     } else if (status === 'aborted') {
-      if (last?.kind !== 'abort') violated('1 agreement', `${name} aborts without a decision`)
+      const askedMs = this.#ownNow(proc) - (own.abortAskedAt ?? Number.POSITIVE_INFINITY)
+      if (stopsAlone && askedMs < barrierLimits.stopAloneMs - 1)
+        violated('1 agreement', `${name} aborts without a decision`)
     } else if (status === 'excluded') {
       if (last === null || last.kind === 'abort' || last.members.some((member) => isSame(member, proc.member))) {
         violated('1 agreement', `${name} leaves the plan without being excluded`)
@@ -234,6 +238,7 @@ export class CourseRule {
     this.#checkKept(proc, book, output)
     book.ended.set(proc, status)
     own.plan = null
+    own.abortAskedAt = null
   }
 
   /** The results of finished stages are in a decision or in the final output. */
@@ -259,6 +264,7 @@ export class CourseRule {
     }
     if (this.#options.calm) violated('5 progress', `${name} loses a quorum although all is well`)
     if (stage !== undefined) this.#mustHaveWaited(proc, stage.barrier.barrierTimeoutMs)
+    this.#checkWorkEnded(proc, book)
     // Long after the repair, an existing majority must be found.
     if (this.#options.now() < this.#books.healedAt + 10_000 || own.unilateral) return
     const members = votersAt(book, own.slots) ?? []
@@ -270,6 +276,21 @@ export class CourseRule {
     if (there.length >= majority(members.length)) {
       violated('5 progress', `${name} loses a quorum: ${there.length} of ${members.length} members are there`)
     }
+  }
+
+  /** Work without a lease goes on through any outage, unless most members are really out of the plan. */
+  #checkWorkEnded(proc: Proc, book: PlanBook): void {
+    const { position, isArmed, unilateral, slots } = this.#books.ofPeer(proc)
+    const isWaiting = isArmed || book.readies.has(readyKey(position, proc.member.peer))
+    if (isWaiting || unilateral || book.stages[position - 1]?.isLeased === true) return
+
+    const members = votersAt(book, slots) ?? []
+    const remaining = [...this.#books.peers()].filter(([other, { plan, unilateral, slotsBefore }]) => {
+      const hasStayed = other.state !== 'gone' && plan === book.uid && !unilateral && slotsBefore === 0
+      return hasStayed && members.some((member) => isSame(member, other.member))
+    })
+    if (remaining.length >= majority(members.length))
+      violated('5 progress', `${proc.member.peer} ends its load in an outage`)
   }
 
   #ownNow(proc: Proc): number {

@@ -1,0 +1,165 @@
+/**
+ * Leases keep an excluded member's work out of the later stages. A member only does leased work while its lease lasts, and a leader
+ * drops a silent member only after that. All times are durations on one clock each. They delay proposals, and the agreement doesn't
+ * depend on them.
+ */
+
+import { carriedOver, hasPromises } from '../agreement/consensus.ts'
+import { valueAt } from '../agreement/recall.ts'
+import { hasEnded } from '../leadership/ended.ts'
+import { limits } from '../limits.ts'
+import { heartbeatSpec, isMember, openPlan, samePlan, stageAt, withCrowd } from '../membership.ts'
+import { sameBallot } from '../protocol/ballot.ts'
+import type { Decision, Exclusion } from '../protocol/decisions.ts'
+import type { Message } from '../protocol/messages.ts'
+import type { PeerId } from '../protocol/plans.ts'
+import type { CoreState, LeaderState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { majorityOf } from './policy.ts'
+
+type Of<T extends Message['type']> = Extract<Message, { type: T }>
+type Timers = ReturnType<typeof heartbeatSpec>
+
+const NEVER = Number.NEGATIVE_INFINITY
+
+/** Twice the time until a silent member is lost: 10 s by default. */
+function leaseMsOf({ heartbeatIntervalMs, missedThreshold, queryRetries, queryTimeoutMs }: Timers): number {
+  return 2 * (heartbeatIntervalMs * missedThreshold + Math.max(1, queryRetries) * queryTimeoutMs)
+}
+
+/** No lease ends later than this after the last pong that a majority has echoed. An echo is up to two heartbeats old. */
+function reachMsOf(timers: Timers): number {
+  return leaseMsOf(timers) + 2 * timers.heartbeatIntervalMs
+}
+
+export function needsLease(plan: PlanState): boolean {
+  return plan.running && stageAt(plan, plan.position)?.isLeased === true
+}
+
+/** Leader: the part of its answer to this ping that renews the sender's lease. */
+export function renewal(step: Step, lead: LeaderState, from: PeerId, ping: Of<'ping'>): Pick<Of<'pong'>, 'lease'> {
+  const { state, now } = step
+  const plan = openPlan(state)
+  if (plan?.lease == null || !samePlan(plan.ref, ping.plan) || !isMember(state, plan.members, from)) return {}
+
+  const { echoes } = lead.leases
+  if (ping.echo !== undefined && sameBallot(ping.echo.ballot, lead.ballot)) {
+    echoes.set(from, Math.max(echoes.get(from) ?? NEVER, Math.min(now, ping.echo.sentAt)))
+  }
+
+  const forMs = grant(step, plan, lead, from) - now
+  return forMs > 0 ? { lease: { forMs, reachMs: reachMsOf(heartbeatSpec(state)) } } : {}
+}
+
+/** Returns the end of the member's new lease, which has passed if it gets none. */
+function grant({ state, now }: Step, plan: PlanState, lead: LeaderState, peer: PeerId): number {
+  if (mayBeDropped(plan, lead, peer)) return NEVER
+
+  const { echoes, ends } = lead.leases
+  const times = plan.members.map((one) => (one.peer === state.self.peer ? now : (echoes.get(one.peer) ?? NEVER)))
+  // A majority still followed this leader then, so any successor was elected later.
+  const followedAt = times.sort((a, b) => b - a)[majorityOf(times.length) - 1] ?? NEVER
+
+  const timers = heartbeatSpec(state)
+  const until = Math.min(now + leaseMsOf(timers), followedAt + reachMsOf(timers))
+  ends.set(peer, Math.max(until, ends.get(peer) ?? NEVER))
+  return until
+}
+
+/** A value without this member may have been chosen already. */
+function mayBeDropped(plan: PlanState, lead: LeaderState, peer: PeerId): boolean {
+  const lacksMember = (value: Decision | null): boolean => !value?.members.some((one) => one.peer === peer)
+  if (lead.proposal !== null) return lacksMember(lead.proposal)
+  if (!hasPromises(plan, lead)) return true
+
+  const carried = carriedOver(plan, lead)
+  return carried !== null && lacksMember(valueAt(plan, carried))
+}
+
+/** Member: a lease counts from the ping, so a slow answer can't make it last longer than the leader assumes. */
+export function takeRenewal(state: CoreState, pong: Of<'pong'>): void {
+  state.echo = { ballot: pong.ballot, sentAt: pong.sentAt }
+  const plan = openPlan(state)
+  if (plan?.lease == null || pong.lease === undefined || !samePlan(plan.ref, pong.plan)) return
+
+  plan.lease.until = Math.max(plan.lease.until, pong.pingSentAt + pong.lease.forMs)
+  plan.lease.reachMs = Math.max(plan.lease.reachMs, pong.lease.reachMs)
+}
+
+/** At the end of each step: renews a leader's own lease, and tells the driver how long its stage may work. */
+export function settleLease(step: Step): void {
+  const { state, now } = step
+  const { plan, lead } = state
+  if (plan?.lease == null) return
+  const { lease } = plan
+
+  const timers = heartbeatSpec(state)
+  lease.reachMs = Math.max(lease.reachMs, reachMsOf(timers))
+  if (lead !== null && openPlan(state) !== null) {
+    notePromises(lead, now)
+    const isDue = lease.until < now + leaseMsOf(timers) - timers.heartbeatIntervalMs / 2
+    if (isDue) lease.until = Math.max(lease.until, grant(step, plan, lead, state.self.peer))
+  }
+  // The others wait for no member that has left their plan.
+  if (plan.unilateral) lease.until = Math.min(lease.until, now)
+
+  if (!needsLease(plan)) {
+    lease.told = null
+    return
+  }
+  if (lease.until <= now) state.pingAt = Math.min(state.pingAt, now + limits.leaseAgainMs)
+
+  const isNewWork = step.outputs.some(({ type }) => type === 'run_stage')
+  if (lease.told === lease.until && !isNewWork) return
+  lease.told = lease.until
+  step.emit({ type: 'lease', plan: plan.ref, sequence: plan.position, until: lease.until })
+}
+
+/** After a change of members, a former leader may have had a majority of the new ones until the last of these promises. */
+function notePromises({ leases, promises }: LeaderState, now: number): void {
+  if (promises.size > leases.promises) leases.promisedAt = now
+  leases.promises = promises.size
+}
+
+/** Leader: true while one of these members is silent, and may still begin operations. It sets the leader's `recheckAt`. */
+export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, excluded: readonly Exclusion[]): boolean {
+  const { state, now } = step
+  const lost = new Set(excluded.flatMap(({ peer, reason }) => (reason === 'dead' ? peer : [])))
+  const reports = plan.reports.get(plan.openSequence)
+  const working = plan.members.filter((one) => lost.has(one.peer) && !reports?.has(one.peer) && !hasEnded(state, one))
+
+  const until = Math.max(...working.map(({ peer }) => workEndOf(step, plan, lead, peer)))
+  if (now >= until) return false
+
+  lead.recheckAt = until
+  // The answers would be outdated by then.
+  lead.collection = null
+  return true
+}
+
+/** The same for a value that this leader carries over. A leader between the two may have renewed leases without knowing of it. */
+export function awaitsSilentOf(step: Step, plan: PlanState, lead: LeaderState, carried: Decision): boolean {
+  if (carried.kind !== 'release' || stageAt(plan, plan.openSequence)?.isLeased !== true) return false
+
+  const isDropped = ({ peer }: Exclusion): boolean => !carried.members.some((one) => one.peer === peer)
+  // Only with editions does a decision say who was known to have ended.
+  const maySurvive = ({ isSilent }: Exclusion): boolean => isSilent === true || !plan.editions.areKept
+  return awaitsSilent(step, plan, lead, carried.excluded.filter(isDropped).filter(maySurvive))
+}
+
+/** From when on a member that hears nobody begins no operation of the open stage. */
+function workEndOf({ state, now }: Step, plan: PlanState, lead: LeaderState, peer: PeerId): number {
+  const stage = stageAt(plan, plan.openSequence)
+  // The others may be ready long before the common end, as in the turn of this member.
+  if (stage?.isLeased !== true || plan.lease === null) return (plan.loadAt ?? NEVER) + (stage?.loadMs ?? NEVER)
+
+  notePromises(lead, now)
+  // This peer may have caught up on stages with slower heartbeats, without ever seeing their leases.
+  const stages = plan.spec.stages.slice(0, plan.openSequence)
+  const reachMs = Math.max(plan.lease.reachMs, ...stages.map(({ barrier }) => reachMsOf(withCrowd(state, barrier))))
+
+  const [start] = plan.decisions
+  const isFirstLeader = start !== undefined && sameBallot(start.ballot, lead.ballot)
+  const ofFormerLeaders = isFirstLeader ? NEVER : lead.leases.promisedAt + reachMs
+  return Math.max(ofFormerLeaders, lead.leases.ends.get(peer) ?? NEVER) + limits.leaseMarginShare * reachMs
+}
