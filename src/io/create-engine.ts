@@ -5,6 +5,8 @@ import { amending, beforeLoad, withEditions, withoutFigures } from './engine/edi
 import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Inventory } from './engine/inventory/inventory.ts'
 import { onStageClock } from './engine/late-start.ts'
+import { withLease } from './engine/leased-stage.ts'
+import { untilCommonEnd } from './engine/missed-start.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
@@ -128,7 +130,7 @@ class PlanEngine implements AgentEngine {
     }
     const error = fault()
     if (error !== null) return await runStage(options, () => Promise.reject(error))
-    const startAt = Math.max(now(), options.startAt)
+    const startAt = options.hasMissedStart === true ? options.startAt : Math.max(now(), options.startAt)
     const late = context.lateByMs === undefined ? {} : { lateByMs: context.lateByMs + startAt - options.startAt }
     return await (await this.arm(work, { ...context, ...late })).run({ ...options, startAt })
   }
@@ -169,10 +171,9 @@ class PlanEngine implements AgentEngine {
     }
     runtime.locks.inherit(context)
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
-    const armed =
-      own.agentIndex < own.agents.length
-        ? await runner.arm(withCommonFolders(work, inventory), own, runtime, inventory)
-        : idle
+    const armFor = async (part: StageWork): Promise<Armed> =>
+      await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
+    const armed = own.agentIndex < own.agents.length ? await armFor(work) : idle
     this.#armed = armed
     const usesObjects = (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
     const stage: ArmedStage = {
@@ -189,7 +190,8 @@ class PlanEngine implements AgentEngine {
         this.#armed = null
         runtime.devices.releaseBefore(context.sequence)
         runtime.devices.tell(context.agent)
-        const result = await onClock(withFirstDraft(armed)).run(
+        const timed = armed === idle ? idle : untilCommonEnd(armed, work, runner, armFor)
+        const result = await onClock(withFirstDraft(withLease(timed, runtime.lease))).run(
           amending(options, (soFar) => ({ ...soFar, ...runtime.devices.forResult() })),
         )
         runtime.devices.tell(context.agent)

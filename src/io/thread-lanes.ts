@@ -16,6 +16,7 @@ import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
 import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
+import { lacksLease } from './lanes/lane-lease.ts'
 import { isPaced, isWorkload } from './lanes/lane-plan.ts'
 import type { LoadEntry } from './lanes/load/load.ts'
 import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
@@ -239,7 +240,9 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   const recorder = new Recorder(openBoard(first, slots), slots)
   const signs = new Int32Array(job.control)
   return await openRemote(remote, {
-    persistence: isWorkload(work) ? undefined : persistenceFor(job, giveUp),
+    persistence: isWorkload(work)
+      ? undefined
+      : persistenceFor(job, giveUp, () => running !== null && lacksLease(running)),
     addresses,
     timeoutMs: isWorkload(work) ? (givenTimeoutMs(work) ?? null) : null,
     limits: onlyRaised(work),

@@ -15,6 +15,7 @@ export function withLoads(scenario: Scenario): Scenario {
   const loadArmMs = new Map(scenario.hosts.map((host) => [host, prng.between(0, prng.pick([5, 300, 2000]))]))
   if (scenario.calm) return { ...scenario, submits, loadArmMs }
 
+  const isAimed = prng.chance(0.6)
   const healAt = scenario.healAt + 15_000
   const cut: PlannedTrouble = {
     at: prng.between(2000, 7000),
@@ -25,6 +26,15 @@ export function withLoads(scenario: Scenario): Scenario {
   const atStart = planTriggers(prng).map(
     (one): Trigger => ({ ...one, on: prng.pick(['send load_start', 'start_load'] as const), where: 'any' }),
   )
+  const atWork: Trigger = {
+    on: 'lease',
+    where: 'any',
+    skip: prng.int(0, 20),
+    victim: prng.pick(['sender', 'leader'] as const),
+    trouble: prng.pick(['isolate', 'mute', 'split'] as const),
+    delayMs: prng.between(0, 100),
+    lastsMs: prng.between(8000, 25_000),
+  }
   // Each repair ends all cuts, so with many faults none would outlast a lease.
   const isKept = (): boolean => prng.chance(0.4)
   return {
@@ -33,8 +43,8 @@ export function withLoads(scenario: Scenario): Scenario {
     loadArmMs,
     healAt,
     longMs: scenario.longMs ?? prng.pick([0, 3000, 9000]),
-    troubles: [...scenario.troubles.filter(isKept), cut],
-    triggers: [...scenario.triggers, ...atStart].filter(isKept),
+    troubles: scenario.troubles.filter(isKept).concat(isAimed ? [] : cut),
+    triggers: [...scenario.triggers, ...atStart].filter(isKept).concat(isAimed ? atWork : []),
   }
 }
 

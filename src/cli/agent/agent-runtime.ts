@@ -18,6 +18,7 @@ import {
   allowPlan,
   type Containment,
   createAgentEngine,
+  Lease,
   now,
   type PastStage,
   patienceOf,
@@ -88,6 +89,7 @@ export class AgentRuntime {
   /** This process takes the place of a lost one. */
   readonly isReturned: boolean
   readonly channelEnd: ChannelEnd
+  readonly lease: Lease = new Lease()
   readonly #options: AgentRuntimeOptions
   readonly #releases: Releases
   readonly #opLog = Promise.withResolvers<string | null>()
@@ -158,6 +160,7 @@ export class AgentRuntime {
         targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
       },
       opLog,
+      lease: this.lease,
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })
     return { agreed: plan, plan: own, noDirect, containment, engine }
@@ -267,6 +270,12 @@ export class AgentRuntime {
     return await engine.loadAfterMs(work, context)
   }
 
+  /** With its warm-up. Null if the plan doesn't say. */
+  async plannedSeconds(sequence: number): Promise<number | null> {
+    const prepared = await this.#prepared.catch(() => null)
+    return prepared?.plan.stages[sequence - 1]?.expectedSeconds ?? null
+  }
+
   /** Names of the commands that the submitter runs during the stage. */
   async submitterCommands(sequence: number): Promise<string[]> {
     const prepared = await this.#prepared.catch(() => null)
@@ -295,7 +304,7 @@ export class AgentRuntime {
       const armed = this.#withRestarts(withNoDirect(plain, noDirect), context, planned)
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
-      const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs)
+      const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs, this.lease)
       if (!planned.validates) return limited
       const { leader, ballot } = start
       return withSameVersion(limited, { name: leader, version: () => this.#options.versionOf(ballot.peer) })

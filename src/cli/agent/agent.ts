@@ -131,6 +131,7 @@ export function startAgent(options: AgentOptions): Agent {
     if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? runtimeFor(event.decision), work)
     if (work === null) return
     work.stages.noteOutage(event)
+    work.stages.noteLease(event)
     if (event.type === 'agent_progress') work.hear(event.from, event.data)
     if (event.type === 'run_stage') work.stages.run(event)
     if (event.type === 'cancel_stage') work.stages.cancel(event.reason)

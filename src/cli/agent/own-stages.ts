@@ -109,7 +109,7 @@ export class OwnStages {
     if (late !== undefined) this.#tell(sequence, NOT_BEGUN)
 
     const measured = await this.#measure(event, signal)
-    if (hasSatOut(measured.result)) return this.#onlyWait(event)
+    if (late !== undefined && hasSatOut(measured.result)) return this.#onlyWait(event)
     const { result, payload, whole } = await this.#finalReport(event, measured, signal)
     const { status } = result
     if (whole !== null) this.#options.keepWhole(sequence, whole)
@@ -205,6 +205,12 @@ export class OwnStages {
     // After a cancelled stage, the process may end at any moment.
     exchange.publishFinal(report, content, signal.aborted ? members.length : atOnce)
     return told
+  }
+
+  /** A stage that needs a lease hears of it right after `run_stage`, before any of its work. */
+  noteLease(event: MeshEvent): void {
+    if (event.type === 'run_stage') this.#runtime.lease.renew(Number.POSITIVE_INFINITY)
+    if (event.type === 'lease') this.#runtime.lease.renew(event.until)
   }
 
   noteOutage(event: MeshEvent): void {

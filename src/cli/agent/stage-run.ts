@@ -28,9 +28,10 @@ export async function runFrom(
     const armed = await unlessAborted(signal, runtime.arm(sequence, members, start.lateByMs))
     return await armed.run({
       startAt: start.startAt,
+      hasMissedStart: start.isMissed === true,
       signal,
       onStarted: (at) => {
-        onStarted(at + (start.lateByMs ?? 0))
+        onStarted(start.isMissed === true ? now() : at + (start.lateByMs ?? 0))
         if (tellsStart) onProgress({ ...NOT_BEGUN, seconds: Math.max(1, now() - at) / 1000 })
       },
       onDelayed: () => onProgress(NOT_BEGUN),

@@ -14,6 +14,12 @@ const REFINE_AHEAD_MS = 60
 const ARM_AGAIN_MS = 200
 /** A quicker arming reports no progress. */
 const QUIET_MS = 200
+/** Busy hosts learn a start a little late. An agent has missed it after this share of the load, within these bounds, ms. */
+const MISSED_SHARE = 0.02
+const MISSED_MS_MIN = 500
+const MISSED_MS_MAX = 1000
+/** A shorter load would have too little time left, so it gets the upper bound, ms. */
+const SHORT_LOAD_MS = 2000
 
 export interface Start {
   /** Own clock, ms. */
@@ -22,6 +28,8 @@ export interface Start {
   readonly offsetMs: number
   /** Only in the stage in which this process was admitted: how long its load has run at `startAt`. */
   readonly lateByMs?: number
+  /** The others have begun at `startAt` without this agent. */
+  readonly isMissed?: boolean
 }
 
 /** A stage that the members have released. */
@@ -41,8 +49,23 @@ export async function startOf(stage: ReleasedStage): Promise<Start> {
   // If the members have changed, the stage is armed again in the time until its start.
   runtime.arm(event.sequence, event.members).catch(() => {})
   const announced = await announcedStart(stage)
-  if (!(await runtime.waitsUntilArmed(event.sequence))) return announced
-  return (await commonStart(stage)) ?? announced
+  if (await runtime.waitsUntilArmed(event.sequence)) {
+    const common = await commonStart(stage)
+    return common === null ? announced : await withMiss(stage, common)
+  }
+
+  // Without a measured offset, a start that has passed may only show that the clocks differ.
+  const isCompared = announced.offsetMs !== 0 || stage.mesh.status().clock?.offsetMs === 0
+  return isCompared ? await withMiss(stage, announced) : announced
+}
+
+async function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Promise<Start> {
+  const lateMs = now() - start.startAt - (mesh.crowdedMs?.() ?? 0)
+  if (lateMs <= MISSED_MS_MIN || event.members.length === 1) return start
+
+  const loadMs = 1000 * ((await runtime.plannedSeconds(event.sequence)) ?? 0)
+  const isMissed = lateMs > MISSED_MS_MAX || (loadMs >= SHORT_LOAD_MS && lateMs > MISSED_SHARE * loadMs)
+  return { ...start, isMissed }
 }
 
 /** The first start is announced early, while the clock offset is still being measured. */

@@ -1,8 +1,8 @@
-/** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others. */
+/** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others or for a lease. */
 
-import { type ArmedStage, now, sleep } from '../../io/mod.ts'
+import { type ArmedStage, Lease, now, sleep } from '../../io/mod.ts'
 
-export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null): ArmedStage {
+export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease: Lease = new Lease()): ArmedStage {
   if (timeoutMs === null) return stage
   const reason = `took longer than timeout_secs allows, ${timeoutMs / 1000} s`
   const limit = new AbortController()
@@ -11,10 +11,19 @@ export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null): Arme
   /** The time counts from `from`, until the returned function is first called. */
   const startClock = (from: number): (() => void) => {
     const stopped = new AbortController()
-    const onTimeout = () => limit.abort(new Error(reason))
-    void sleep(from + leftMs - now(), stopped.signal).then(onTimeout, () => {})
+    const lapsedBefore = lease.lapsedMs
+    const spentMs = (): number => now() - from - (lease.lapsedMs - lapsedBefore)
+    const runOut = async (): Promise<void> => {
+      do {
+        await sleep(leftMs - spentMs(), stopped.signal)
+        await lease.untilValid(stopped.signal)
+      } while (spentMs() < leftMs)
+      if (!stopped.signal.aborted) limit.abort(new Error(reason))
+    }
+
+    runOut().catch(() => {})
     return () => {
-      if (!stopped.signal.aborted) leftMs -= now() - from
+      if (!stopped.signal.aborted) leftMs -= spentMs()
       stopped.abort()
     }
   }

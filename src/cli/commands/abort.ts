@@ -1,33 +1,41 @@
 /**
- * `paceline abort`: asks a member to abort the running plan, and waits until it has ended. If no plan is running, cancels
+ * `paceline abort`: asks the members to abort the running plan, and waits until it has ended. If no plan is running, cancels
  * one that is waiting for agents.
  */
 
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { type AskedMesh, askPeer, askPeers } from '../control/ask-peers.ts'
+import { type AskedMesh, askPeers, type PeerRow } from '../control/ask-peers.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
+import { isDecided } from '../control/follow.ts'
+import { endedMembers } from '../control/leaderless.ts'
+import { AgentStopper, describeStop, hasStoppedAlone } from '../control/stop-agents.ts'
 import { loadRun } from '../launch/remote/run-state.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
 
-/** The members have to agree on an abort, which takes a live majority far less than this. */
+/** The members agree on an abort, or stop by themselves, in far less than this. */
 const ABORT_TIMEOUT_MS = 10_000
 /** The load that is to be aborted may leave its agent little CPU time for a handshake. */
 const BUSY_PEER_MS = 25_000
+
+type Finished = Extract<NodeDocument, { type: 'finished' }>
 
 type AbortOutcome =
   | { readonly kind: 'idle' }
   | { readonly kind: 'withdrawn' }
   | { readonly kind: 'ended'; readonly plan: number; readonly status: string; readonly reason: string }
+  /** There was no decision. The members that were reached have stopped. */
+  | { readonly kind: 'stopped'; readonly plan: number; readonly mayGoOn: readonly string[] }
   /** `silent`: peers that didn't answer and may be running a plan. */
   | { readonly kind: 'unknown'; readonly silent: readonly string[] }
 
 export async function abortPlan(command: Options<'abort'>): Promise<number> {
   const outcome = (await abortOnHosts(command)) ?? (await abortIn(await join(command), command.reason))
-  const isStopped = outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind !== 'unknown'
+  const isStopped =
+    outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind === 'idle' || outcome.kind === 'withdrawn'
   const exit = isStopped ? 0 : 1
   if (command.json) printJson({ run: command.runId, ...outcome, exit })
   else process.stdout.write(`${printable(describe(command.runId, outcome))}\n`)
@@ -68,40 +76,64 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   }
 }
 
-/** Only members know about a plan, so ask all peers for their status first, then ask the members to abort. */
+/** Only members know about a plan, so ask all peers for their status first. Each member is asked to abort as soon as it has answered. */
 export async function askMembers(mesh: AskedMesh, reason: string): Promise<AbortOutcome> {
-  const signal = AbortSignal.timeout(ABORT_TIMEOUT_MS)
-  const rows = await askPeers(mesh)
+  const stopper = new AgentStopper(mesh, { type: 'abort', reason }, ABORT_TIMEOUT_MS)
+  try {
+    const rows = await askPeers(mesh, (peer, { core }) => {
+      if (core.sequence > 0) void stopper.ask(peer)
+    })
+    return await outcomeOf(rows, stopper)
+  } finally {
+    stopper.close()
+  }
+}
+
+async function outcomeOf(rows: readonly PeerRow[], stopper: AgentStopper): Promise<AbortOutcome> {
   const isUnderWay = rows.some(({ status }) => status !== null && status.core.sequence > 0)
   const members = rows.filter(({ status }) => status !== null && status.core.plan !== null)
   const waiting = rows.filter(({ status }) => status !== null && status.core.submissions.length > 0)
   // A start that is only proposed would be tried again while its submission is waiting.
   if (!isUnderWay) members.unshift(...waiting)
-  const silent = rows.filter(({ status, gone }) => status === null && !gone).map(({ name }) => name)
-  /** No peer can be running a plan. */
-  let isIdle = silent.length === 0
+
+  const unanswered = new Set(rows.filter(({ status }) => status === null).map(({ peerId }) => peerId))
+  const ends: Finished[] = []
   for (const { peerId, address } of members) {
-    if (signal.aborted) return { kind: 'unknown', silent }
-    // Null if the peer died or stopped answering: ask the next one.
-    const peer = { peerId, addrs: address === '' ? [] : [address] }
-    const answer = await askPeer(mesh, peer, { type: 'abort', reason }, signal, outcomeIn).catch(() => null)
-    if (answer?.kind === 'withdrawn' || (answer?.kind === 'ended' && answer.status !== 'excluded')) return answer
-    // The plan may have ended since the peer reported its status.
-    if (answer?.kind !== 'idle') isIdle = false
+    const answer = await stopper.ask({ peerId, addrs: address === '' ? [] : [address] })
+    if (answer === null) unanswered.add(peerId)
+    if (answer?.type === 'withdrawn') return { kind: 'withdrawn' }
+    if (answer?.type === 'finished') ends.push(answer)
   }
+
+  const end = ends.find(isDecided) ?? ends.find(hasStoppedAlone) ?? ends.find(({ status }) => status !== 'excluded')
+  if (end !== undefined) {
+    const { plan, status, reason } = end
+    if (!hasStoppedAlone(end)) return { kind: 'ended', plan: plan.number, status, reason }
+    return { kind: 'stopped', plan: plan.number, mayGoOn: goingOn(rows, unanswered) }
+  }
+
+  const silent = rows.filter(({ status, gone }) => status === null && !gone).map(({ name }) => name)
+  // The plan may have ended since the members reported their status.
+  const isIdle = silent.length === 0 && ends.length === 0 && !members.some(({ peerId }) => unanswered.has(peerId))
   return isIdle ? { kind: 'idle' } : { kind: 'unknown', silent }
 }
 
-function outcomeIn(document: NodeDocument): AbortOutcome | null {
-  if (document.type === 'no_plan') return { kind: 'idle' }
-  if (document.type === 'withdrawn') return { kind: 'withdrawn' }
-  if (document.type !== 'finished') return null
-  return { kind: 'ended', plan: document.plan.number, status: document.status, reason: document.reason }
+/** The members that haven't answered, unless another one knows that they have ended. */
+function goingOn(rows: readonly PeerRow[], unanswered: ReadonlySet<string>): string[] {
+  const cores = rows.flatMap(({ status }) => status?.core ?? [])
+  const ended = cores.flatMap(({ leaderless }) => (leaderless === null ? [] : endedMembers(leaderless)))
+  const answered = rows.flatMap(({ peerId }) => (unanswered.has(peerId) ? [] : peerId))
+
+  const unknown = cores
+    .flatMap(({ members }) => members)
+    .filter(({ peer, name }) => !answered.includes(peer) && !ended.includes(name))
+  return [...new Set(unknown.map(({ name }) => name))]
 }
 
 function describe(runId: string, outcome: AbortOutcome): string {
   if (outcome.kind === 'idle') return `run ${runId}: no plan is running`
   if (outcome.kind === 'withdrawn') return `run ${runId}: cancelled the plan that was waiting for agents`
+  if (outcome.kind === 'stopped') return `run ${runId}: plan ${outcome.plan}: ${describeStop(outcome.mayGoOn)}`
   if (outcome.kind === 'unknown') {
     const { silent } = outcome
     const what = silent.length === 0 ? `within ${ABORT_TIMEOUT_MS / 1000} s` : `from ${silent.join(', ')}`

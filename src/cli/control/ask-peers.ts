@@ -3,7 +3,6 @@
 import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
 import { compareNames } from '../shared/names.ts'
 import { type ClientRequest, type NodeDocument, type PeerStatus, parseNodeDocument } from './client-protocol.ts'
-import { agentsOf } from './follow.ts'
 
 const ANSWER_TIMEOUT_MS = 3000
 /** Peers asked at the same time. */
@@ -23,13 +22,26 @@ export interface PeerRow {
   readonly gone: boolean
 }
 
-/** Peers that this client has found, and the peers that those know. */
-export async function askPeers(mesh: AskedMesh): Promise<PeerRow[]> {
+export function agentsOf(mesh: Pick<Mesh, 'peerId' | 'peers'>): PeerInfo[] {
+  return mesh.peers().filter((peer) => peer.role === 'agent' && peer.peerId !== mesh.peerId)
+}
+
+/** Peers that this client has found, and the peers that those know. `onStatus` doesn't wait for silent peers. */
+export async function askPeers(
+  mesh: AskedMesh,
+  onStatus?: (peer: PeerInfo, status: PeerStatus) => void,
+): Promise<PeerRow[]> {
   const rows = new Map<string, Omit<PeerRow, 'gone'>>()
+  const ask = async (peer: PeerInfo): Promise<PeerStatus | null> => {
+    const status = await askStatus(mesh, peer)
+    if (status !== null) onStatus?.(peer, status)
+    return status
+  }
+
   let unasked = agentsOf(mesh)
   while (unasked.length > 0) {
     const batch = unasked.slice(0, ASKED_AT_ONCE)
-    const answers = await Promise.all(batch.map((peer) => askStatus(mesh, peer)))
+    const answers = await Promise.all(batch.map(ask))
     const next = unasked.slice(ASKED_AT_ONCE)
     for (const [index, peer] of batch.entries()) {
       const status = answers[index] ?? null

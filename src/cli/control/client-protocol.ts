@@ -45,8 +45,8 @@ const requestSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('written'), submission: z.string().max(128) }),
   /** The launcher of this agent's process has seen it end. */
   z.object({ type: z.literal('ended'), peer: name }),
-  /** On a separate stream, or on the stream that submitted or follows the plan. */
-  z.object({ type: z.literal('abort'), reason: z.string().max(500) }),
+  /** On a separate stream, or on the stream that submitted or follows the plan. With `submission`, it concerns no other plan. */
+  z.object({ type: z.literal('abort'), reason: z.string().max(500), submission: z.string().max(128).optional() }),
   /** Only on the stream that submitted or follows the plan. */
   z.object({ type: z.literal('commands'), news: commandNewsSchema }),
 ])

@@ -4,11 +4,15 @@
  * quorum, counts only as long as no other peer knows more: then that peer is followed instead, from the last common decision.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, PlanStatus, SubmitOutcome } from '../../barrier/mod.ts'
 import type { CommandNews } from '../../io/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
+import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
+import { endedMembers } from './leaderless.ts'
+import { AgentStopper, describeStop, hasStoppedAlone } from './stop-agents.ts'
 
 export interface FollowOptions {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
@@ -77,6 +81,9 @@ const RETRY_AFTER_MS = 500
 /** Time for connected peers to answer before one that continued alone is followed. */
 const ALONE_AFTER_MS = 2000
 const OPEN_TIMEOUT_MS = 3000
+/** If an abort isn't decided after this time, all agents are told. They get the second time to stop by themselves. */
+const TELL_ALL_AFTER_MS = 500
+const STOPPED_AFTER_MS = 5000
 
 export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
   return await new PlanFollower(options).run()
@@ -95,7 +102,7 @@ class PlanFollower {
   #after = -1
   /** Members after that decision. */
   #members: readonly Member[] = []
-  /** The end of the plan for peers that were cut off. Others may have continued. */
+  /** The end of the plan for peers that were cut off, or have stopped alone. Others may have continued. */
   #quorumLost: Finished | null = null
   #stages = Number.POSITIVE_INFINITY
   /** The end that follows from the last decision, in case the peers exit before they report it. */
@@ -111,12 +118,18 @@ class PlanFollower {
   #heardAt = performance.now()
   #reachedAt = performance.now()
   #isSilenceTold = false
+  /** Names of the members that the last peer without a leader knew to have ended. */
+  #ended: readonly string[] = []
   /** The first member that continued alone, in case no other peer knows more. */
   #kept: { readonly source: Source; readonly since: number } | null = null
   /** Set while that member is followed: decisions of others don't fit its own. */
   #only: Only | null = null
   /** A peer that knows more than that member; follow it next. */
   #overruling: Source | null = null
+  /** After an abort: resolves when all agents have answered it, or have had their time. */
+  #allTold: Promise<unknown> | null = null
+  /** Those that didn't answer it. */
+  readonly #untold = new Set<string>()
 
   constructor(options: FollowOptions) {
     this.#options = options
@@ -124,15 +137,27 @@ class PlanFollower {
   }
 
   async run(): Promise<FollowEnd> {
+    const { abortPlan } = this.#options
+    const over = new AbortController()
+    const onAbort = (): void => {
+      this.#allTold = sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over.signal }).then(
+        () => this.#tellAll(over.signal),
+        () => {},
+      )
+    }
+    abortPlan.addEventListener('abort', onAbort, { signal: over.signal })
+
     try {
       return await this.#run()
     } finally {
+      over.abort()
       this.#kept?.source.close()
     }
   }
 
   async #run(): Promise<FollowEnd> {
     while (this.#options.isUnwanted?.() !== true && this.#mayHearMore()) {
+      if (this.#isStoppedEverywhere()) break
       const overruling = this.#overruling
       this.#overruling = null
       const peer = overruling === null ? this.#pickPeer() : null
@@ -154,9 +179,44 @@ class PlanFollower {
         this.#asked.add(asked.peerId)
         // An excluded peer doesn't know how the plan ended for the others.
         if (end.status === 'quorum_lost') this.#quorumLost = end
+      } else if (end.kind === 'finished' && hasStoppedAlone(end)) {
+        // A majority may still decide, or go on without this peer.
+        this.#asked.add(asked.peerId)
+        this.#quorumLost = end
+        await this.#allTold
       } else return end
     }
     return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
+  }
+
+  async #tellAll(over: AbortSignal): Promise<void> {
+    const { mesh, plan, abortPlan, onDocument } = this.#options
+    const request = { type: 'abort', reason: String(abortPlan.reason), submission: plan.submission } as const
+    const stopper = new AgentStopper(mesh, request, STOPPED_AFTER_MS + this.#crowdedMs())
+    over.addEventListener('abort', () => stopper.close())
+
+    const tell = async (peer: PeerInfo): Promise<void> => {
+      const answer = await stopper.ask(peer)
+      if (answer === null) this.#untold.add(peer.peerId)
+      if (answer?.type === 'no_plan') this.#strangers.add(peer.peerId)
+      if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return
+
+      // Its process may end before it is asked again.
+      this.#asked.add(peer.peerId)
+      this.#quorumLost = { kind: 'finished', status: answer.status, reason: answer.reason, unilateral: true }
+      onDocument(answer, peer)
+    }
+    await Promise.all(this.#mayBeAlive().map(tell))
+  }
+
+  /** All agents in reach have stopped without a decision. */
+  #isStoppedEverywhere(): boolean {
+    if (this.#quorumLost === null || !hasStoppedAlone(this.#quorumLost)) return false
+    return this.#candidates().every(({ peerId }) => this.#untold.has(peerId) || this.#strangers.has(peerId))
+  }
+
+  #mayBeAlive(): PeerInfo[] {
+    return agentsOf(this.#options.mesh).filter(({ connected, isSought }) => connected || isSought)
   }
 
   /** Whether a peer may still answer. Reports connected but silent peers once. */
@@ -199,6 +259,12 @@ class PlanFollower {
 
   /** Peers that have gone may have completed the plan without those that were cut off. */
   #lostFor(end: Finished): Finished {
+    if (hasStoppedAlone(end)) {
+      const members = this.#only?.agreed.members ?? this.#members
+      const goingOn = members.filter(({ peer, name }) => !this.#asked.has(peer) && !this.#ended.includes(name))
+      return { ...end, reason: `${end.reason}; ${describeStop(goingOn.map(({ name }) => name))}` }
+    }
+
     const unheard = this.#members.filter(({ peer }) => !this.#asked.has(peer)).map(({ name }) => name)
     if (unheard.length === 0) return end
     return { ...end, reason: `${end.reason}; it is unknown how the plan ended for ${unheard.join(', ')}` }
@@ -402,6 +468,10 @@ class PlanFollower {
         this.#members = document.members
         this.#options.onDocument(document, peer)
         return 'more'
+      case 'alive':
+        if (document.leaderless !== null) this.#ended = endedMembers(document.leaderless)
+        this.#options.onDocument(document, peer)
+        return 'more'
       case 'finished': {
         const { status, reason, unilateral } = document
         this.#options.onDocument(document, peer)
@@ -449,10 +519,6 @@ async function firstWord(
 /** The group has agreed on this end, so no agent can know of another one. */
 export function isDecided({ status, unilateral }: { readonly status: string; readonly unilateral: boolean }): boolean {
   return (status === 'completed' || status === 'aborted') && !unilateral
-}
-
-export function agentsOf(mesh: Pick<Mesh, 'peerId' | 'peers'>): PeerInfo[] {
-  return mesh.peers().filter((peer) => peer.role === 'agent' && peer.peerId !== mesh.peerId)
 }
 
 /** True as soon as an agent is connected, false after `timeoutMs` without one. */

@@ -16,3 +16,8 @@ export function describeLeaderless({ members, missing, givesUpInMs, next }: Lead
   const seconds = Math.ceil(givesUpInMs / 1000)
   return `${what}; ${next === 'unilateral' ? 'continues alone' : 'stops'} in ${seconds} s`
 }
+
+/** The names of the members whose processes are known to have ended. */
+export function endedMembers({ missing }: Leaderless): string[] {
+  return missing.flatMap(({ name, reason }) => (['dead', 'left', 'restarted'].includes(reason) ? name : []))
+}

@@ -91,6 +91,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
         await obey(channel, documents, tell, (reason) => options.mesh.abort(reason))
       return
     case 'abort':
+      if (request.submission !== undefined) return await abortOwn(channel, request.submission, request.reason, options)
       return await abort(channel, request.reason, options)
     case 'written':
       // The client may give up first.
@@ -189,6 +190,20 @@ async function abort(channel: ClientChannel, reason: string, { mesh, feed }: Ser
 function noteEnded(mesh: Mesh, peer: string): void {
   const member = mesh.status().members.find((one) => one.peer === peer)
   if (member !== undefined) mesh.noteEnded?.(member)
+}
+
+/** Also says how the plan has ended, if it is over here. */
+async function abortOwn(
+  channel: ClientChannel,
+  submission: string,
+  reason: string,
+  { mesh, feed }: ServeOptions,
+): Promise<void> {
+  const record = feed.bySubmission(submission)
+  if (record === null) return await sendLast(channel, { type: 'no_plan' })
+
+  if (mesh.status().plan?.uid === record.plan.uid) mesh.abort(reason)
+  feed.follow(channel, record, Number.POSITIVE_INFINITY)
 }
 
 export function peerStatus({ mesh, feed, version, runtime }: ServeOptions): PeerStatus {

@@ -22,6 +22,8 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   readonly completion: string
   /** Arming may take long, as with a listing or a drop of caches, so the agents wait for each other before the load. */
   readonly waitsUntilArmed?: boolean
+  /** Another program does its work, so no lease can hold it. */
+  readonly isExternal?: boolean
   /** What ends it, for plans from sai3-bench that say `completion: duration_or_tasks`. */
   readonly ends?: string
   /** Settings that `steps` may change. `env` stands for every `env.NAME`, and `agents` also allows `agent`. */
@@ -148,6 +150,8 @@ export interface Part<Work extends StageWork = StageWork> {
   readonly judged?: readonly string[]
   /** Missing if no duration ends it. `extraMs`: it may go on for this long after its duration. */
   readonly time?: { readonly durationMs: number; readonly warmupMs: number; readonly extraMs?: number }
+  /** A number of operations may end it before its `time`. */
+  readonly isCounted?: boolean
   /** Agents may finish far apart, so the barrier waits for them unless the plan sets a time. */
   readonly isUneven?: boolean
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */

@@ -83,13 +83,14 @@ function wordsBeside(summary: RunSummary): string {
   return summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
 }
 
-function endWarnings({ status, unilateral, notReached, damaged }: RunSummary): string[] {
+function endWarnings({ status, unilateral, notReached, damaged, stages }: RunSummary): string[] {
+  const hasOnlyStopped = status === 'aborted' && !stages.some((one) => one.unilateral)
   const lacking = notReached.length === 0 ? '' : `. There are no results of ${listed(notReached)}`
   return [
     ...(status === 'running' && damaged === undefined
       ? [`The run didn't end: it was killed, or is still running${lacking}`]
       : []),
-    ...(unilateral
+    ...(unilateral && !hasOnlyStopped
       ? ['This agent lost the others and continued alone: from then on, results contain only its own work']
       : []),
   ]

@@ -2,6 +2,7 @@
 
 import { type Member, majorityOf, type PeerId } from '../../barrier/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
+import { hasStoppedAlone } from '../control/stop-agents.ts'
 import type { Plan } from '../plan/mod.ts'
 
 export class LostQuorum {
@@ -45,7 +46,7 @@ export class LostQuorum {
         return
       }
       case 'finished':
-        if (document.status === 'quorum_lost') this.#gaveUp.add(from)
+        if (document.status === 'quorum_lost' || hasStoppedAlone(document)) this.#gaveUp.add(from)
         return
       default:
         return

@@ -6,6 +6,7 @@ import { type Claim, type Owners, Ownership } from '../shared/objects/ownership.
 import type { Removed } from '../shared/results/result.ts'
 import type { ArmedStage, Containment, PastStage, StageContext, StageWork } from '../shared/types.ts'
 import { now, sleep } from '../system/clock.ts'
+import { Lease } from '../system/lease.ts'
 import { Attendance } from './attendance.ts'
 import { Channel, type Topic } from './channel.ts'
 import { Handover } from './handover.ts'
@@ -25,6 +26,8 @@ import { newPool } from './tasks/run-task.ts'
 export interface Armed extends ArmedStage {
   /** Called instead of `run` if the members change or the plan ends first. */
   disarm?(): Promise<void>
+  /** Gets ready for the result of `Runner.timeLeft` instead. Default: the stage is disarmed, and armed with that work. */
+  shorten?(work: StageWork): Promise<ArmedStage>
 }
 
 export interface Runner<Work extends StageWork = StageWork> extends LockRules<Work> {
@@ -57,6 +60,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
   takeUp?(work: Work, lateByMs: number): Work | null
+  /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */
+  timeLeft?(work: Work, missedMs: number): Work | null
   /** For a kind whose load begins later than its stage. See `AgentEngine.loadAfterMs`; the other agents' states have arrived. Default: 0. */
   loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
   /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
@@ -86,6 +91,8 @@ export interface EngineOptions extends InventoryOptions {
   readonly channel?: Channel
   /** Another process may take this one's place, and must then recognize its volumes. Default: false. */
   readonly mayBeReplaced?: boolean
+  /** No operation begins after its end. Default: it never ends. */
+  readonly lease?: Lease
 }
 
 export class PlanRuntime {
@@ -93,6 +100,7 @@ export class PlanRuntime {
   readonly endpoint: string | null
   readonly channel: Channel
   readonly handover: Handover
+  readonly lease: Lease
   readonly knownMounts: KnownMounts
   readonly opLog: OpLog | null
   readonly runnerOf: (work: StageWork) => Runner
@@ -131,6 +139,7 @@ export class PlanRuntime {
     this.devices = new PlanDevices(containment, this.channel)
     this.inventory = new InventoryKeeper(this, options, options.surroundings?.commandsIn)
     this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
+    this.lease = options.lease ?? new Lease()
     this.runnerOf = runnerOf
     this.closing = closing
     this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base))

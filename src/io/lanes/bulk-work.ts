@@ -8,12 +8,13 @@ import type { Job } from './jobs.ts'
 import { beat, isStopped, type LaneContext } from './lane.ts'
 
 /** A success on any thread of the job lets all of them go on. */
-export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void): Persistence {
+export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void, isHeld: () => boolean): Persistence {
   const control = new Int32Array(job.control)
   return new Persistence({
     limitMs: patienceOf(onlyRaised(job.work)).silenceMs,
     counters: control.subarray(CONTROL.SUCCESSES, CONTROL.UNDER_WAY + 1),
     isStopped: () => Atomics.load(control, CONTROL.STOP) !== 0,
+    isHeld,
     onGiveUp,
   })
 }

@@ -188,6 +188,8 @@ export interface Job {
   readonly remote: RemoteSettings | null
   /** CONTROL positions, Int32. */
   readonly control: SharedArrayBuffer
+  /** See `Lease.end`. Default: the lanes need none. */
+  readonly lease?: Float64Array
   /**
    * Float64. [0]: start time by the engine's clock, ms. [1 + lane]: the engine's clock minus the thread's clock, ms.
    * [1 + lanes]: see stop-time.ts.

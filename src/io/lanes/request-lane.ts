@@ -11,6 +11,7 @@ import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { Comparison, tooLong } from './compare-contents.ts'
 import { CONTROL, HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
+import { lacksLease, leaseEnd, untilLeased } from './lane-lease.ts'
 import { RequestProgress, showNothing, showRow } from './lane-progress.ts'
 import { errorOf } from './row-errors.ts'
 
@@ -45,10 +46,15 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
     const startAt = Math.max(op.startAt, script.resumeAt)
     op.begunAt = performance.now()
     // If the lane is free and the operation is due before the deadline, a late timer doesn't cancel it.
-    const turnAt = Math.max(startAt, op.begunAt)
+    let turnAt = Math.max(startAt, op.begunAt)
     if (startAt > op.begunAt) {
       await pauseUntil(lane, Math.min(startAt, script.deadline))
       op.begunAt = performance.now()
+    }
+    if (op.begunAt >= leaseEnd(lane)) {
+      await untilLeased(lane, script.deadline)
+      op.begunAt = performance.now()
+      turnAt = op.begunAt
     }
     if (isStopped(lane) || turnAt >= script.deadline) {
       script.drop(op)
@@ -81,6 +87,8 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       const again = script.end(op)
       if (again === 0) break
       await pauseUntil(lane, again)
+      // The wait for a lease isn't part of the operation's time.
+      if (lacksLease(lane)) op.begunAt += await untilLeased(lane)
       if (isStopped(lane)) {
         op.isCalledOff = true
         script.end(op)
@@ -91,6 +99,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
     last = op.endedAt
   }
   while (script.last?.(op) === true) {
+    if (lacksLease(lane)) await untilLeased(lane)
     const store = 'stat' in op.at ? (op.at as HttpStore) : null
     op.begunAt = performance.now()
     try {
@@ -178,6 +187,8 @@ async function performRow(op: Operation, thread: FileThread | null, lane: LaneCo
   const at = queue.at(queue.extra)
   queue.clear(queue.extra, 0, -1)
   queue.times[MARK_TIME.DEADLINE] = Number.POSITIVE_INFINITY
+  // The lane has just checked its lease.
+  queue.renew(Number.POSITIVE_INFINITY)
   store.write(op, queue, queue.extra)
   queue.resume(HALT.AGAIN, 0)
   thread.wake()

@@ -11,6 +11,7 @@ import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
 import { hasOtherContents } from './compare-contents.ts'
 import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
+import { lacksLease, leaseEnd } from './lane-lease.ts'
 import { showNothing, showRow } from './lane-progress.ts'
 import type { RunningLoad } from './load/running-load.ts'
 import { LoadReader } from './load/running-load.ts'
@@ -76,11 +77,12 @@ export class RowLane {
     const script = this.#script
     script.begin()
     if (this.#reader === null) this.#write()
-    this.#queue.begin(this.lane.timing.startAt, script)
+    this.#queue.begin(this.lane.timing.startAt, script, leaseEnd(this.lane))
   }
 
   /** Records what has ended and writes more. False once the lane is done. */
   serve(): boolean {
+    this.#queue.renew(leaseEnd(this.lane))
     if (!this.#hasBegun) this.#noteBegin()
     if (this.#reader !== null) this.#readLoad(this.#reader)
     this.#recordAll()
@@ -244,7 +246,7 @@ export class RowLane {
     const { recorder, timing } = this.lane
     const queue = this.#queue
     const busy = queue.time(MARK_TIME.BUSY)
-    const since = this.#again?.begunAt ?? busy
+    const since = this.#again === null || lacksLease(this.lane) ? busy : this.#again.begunAt
     recorder.begin(this.#again?.action?.op ?? queue.mark(MARK.BUSY_OP), since > 0 ? since + timing.toEngineClock : 0)
     recorder.set(HEAD.IS_REPEAT, Number(this.#again !== null && this.#again.attempt > 1))
     showRow(this.lane, queue)

@@ -44,6 +44,7 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   // After a fork, older kernels give this process a copy of a page, while the device still uses the original.
   madvise(m, mapped, MADV_DONTFORK);
   l->marks = (Marks *)m;
+  l->marks->lease = __builtin_inf();
   l->rows = (Row *)(l->marks + 1);
   l->names = (void *)(l->rows + s.rows + 1);
   l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.rows - 1;
@@ -75,6 +76,13 @@ __attribute__((noinline, cold)) static double wait_until(const Lane *l, double s
   for (double left; (left = (start - t) * 1e6) > 0 && !atomic_load(&l->marks->stop); t = clock_of(l)) {
     if (left > SPIN_NS) sleep_ns(left - SPIN_NS < NAP_NS ? left - SPIN_NS : NAP_NS);
   }
+  return t;
+}
+
+/** Waits until the lease is renewed, or the time is up. Returns the time. */
+__attribute__((noinline, cold)) static double await_lease(const Lane *l, double t) {
+  SET(l->marks->busy, 0);
+  for (; lacks_lease(l, t) && !is_over(l, t); t = clock_of(l)) sleep_ns(NAP_NS / 5);
   return t;
 }
 
@@ -429,6 +437,10 @@ static double perform_row(Lane *l, Row *r, double t) {
     double start = start_of(l, r);
     if (start > t) turn = start;
     t = wait_until(l, start);
+  }
+  if (RARELY(lacks_lease(l, t))) {
+    t = await_lease(l, t);
+    turn = t;
   }
   if (MOSTLY(begin_row(l, r, turn, t))) {
     r->result = perform(&l->io, r, name_of(l, r));

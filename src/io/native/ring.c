@@ -113,7 +113,7 @@ static void begin_next(Ring *ring, Lane *l, uint32_t number, double *t) {
     if (RARELY(l->marks->resume > *t)) return hand_over(ring, number, NEXT_ROW, 0, 0);
     if (RARELY((r = next_row(l, t)) == 0)) return;
     bool is_block = r->kind == RANGE || r->kind == WRITE;
-    if (RARELY(!is_block || r->result != 0 || r->start > *t)) return hand_over(ring, number, WHOLE_ROW, r, 0);
+    if (RARELY(!is_block || r->result != 0 || r->start > *t || lacks_lease(l, *t))) return hand_over(ring, number, WHOLE_ROW, r, 0);
     if (RARELY(!begin_row(l, r, *t, *t))) continue;
     Transfer first;
     r->result = begin_block(&l->io, r, name_of(l, r), &first);

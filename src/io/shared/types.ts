@@ -443,6 +443,8 @@ export interface RunOptions {
   /** Start time by this agent's clock, ms; see `clock.ts`. If it has passed, the stage starts at once. */
   readonly startAt: number
   readonly signal: AbortSignal
+  /** The other agents have begun at `startAt`. A load with a duration then only gets the time that is left, and its result has `lateByMs`. */
+  readonly hasMissedStart?: boolean
   readonly onStarted?: (at: number) => void
   /** Called before the start if the load begins later than the stage, as after a listing. Progress counts from the load. */
   readonly onDelayed?: () => void

@@ -50,12 +50,22 @@ export class RowQueue {
   }
 
   /** Lets the lane begin. Times are ms. */
-  begin(start: number, { deadline, measuredFrom, warmUntil = measuredFrom }: Times): void {
+  begin(
+    start: number,
+    { deadline, measuredFrom, warmUntil = measuredFrom }: Times,
+    leaseEnd = Number.POSITIVE_INFINITY,
+  ): void {
+    this.renew(leaseEnd)
     this.times[MARK_TIME.MEASURED_FROM] = measuredFrom
     this.times[MARK_TIME.WARM_UNTIL] = warmUntil
     this.times[MARK_TIME.START] = start
     this.times[MARK_TIME.DEADLINE] = deadline
     this.resume(HALT.RUNS, 0)
+  }
+
+  /** From this time on, ms, rows wait for a later one. */
+  renew(leaseEnd: number): void {
+    this.times[MARK_TIME.LEASE] = leaseEnd
   }
 
   get finished(): number {

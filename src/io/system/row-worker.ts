@@ -30,6 +30,7 @@ import { PROGRESS_BYTES } from '../shared/progress.ts'
 import { Schedule } from '../shared/schedule.ts'
 import type { DataSpec } from '../shared/types.ts'
 import { guessUnit, pageAligned, SECTOR_MIN } from './direct-io.ts'
+import { LEASE_LOOK_MS } from './lease.ts'
 import { RowQueue } from './queue.ts'
 import { RowProgress } from './row-progress.ts'
 import { countFiles, hasHoles } from './row-searches.ts'
@@ -448,10 +449,20 @@ function turnOf({ at }: Row, deadline: number): number {
   return Math.max(dueAt, freeAt)
 }
 
+/** Returns the row's turn, which is later if it had to wait for a lease. */
+function withLease(turn: number, deadline: number): number {
+  const leaseEnd = (): number => times[MARK_TIME.LEASE] ?? 0
+  if (turn < leaseEnd()) return turn
+
+  let at = waitUntil(Math.min(turn, deadline))
+  while (at >= leaseEnd() && at < deadline && !isStopped()) at = waitUntil(at + LEASE_LOOK_MS)
+  return Math.max(turn, at)
+}
+
 function runRow(slot: number): void {
   const row = new Row(slot)
   const deadline = times[MARK_TIME.DEADLINE] ?? 0
-  const start = turnOf(row, deadline)
+  const start = withLease(turnOf(row, deadline), deadline)
   apart = 0
   const isKept = row.kind === KIND.PUT && row.has(FLAG.KEEP) && isThere(row)
   const begun = row.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))

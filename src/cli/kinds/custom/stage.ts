@@ -33,6 +33,7 @@ export const custom = stageKind({
     ...expectOf([...workloadOps, ...programOps]),
   },
   completion: 'script_exit',
+  isExternal: true,
   ends: 'with its command; to limit the time, use timeout',
   varies: ['env', 'agents'],
   read({ command, args, env, timeout: timeoutMs = null }) {

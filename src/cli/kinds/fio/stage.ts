@@ -39,6 +39,7 @@ export const fio = stageKind({
     'Runs a fio job on every member at the same time; needs fio there. Nodes that you start yourself need --allow-exec.',
   keys,
   completion: 'script_exit',
+  isExternal: true,
   waitsUntilArmed: true,
   ends: 'with fio; to limit the time, set runtime in the job',
   varies: ['env', 'agents'],

@@ -43,6 +43,7 @@ export const hybrid = stageKind({
     const lastLook = lastLookOf(at, 'hybrid')
     const part: Part<ExecuteWork> = {
       ...(durationMs === null ? {} : { time: { durationMs, warmupMs } }),
+      isCounted: opsMax !== null,
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, type: 'hybrid', opsMax, warmupMs }),
     }

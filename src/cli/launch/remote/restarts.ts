@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Mesh } from '../../../mesh/mod.ts'
-import { agentsOf } from '../../control/follow.ts'
+import { agentsOf } from '../../control/ask-peers.ts'
 import type { PlanView } from '../../control/progress.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { say } from '../../terminal/say.ts'

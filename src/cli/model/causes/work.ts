@@ -98,6 +98,19 @@ export const WORK_CAUSES = {
     ...afterLoss,
     text: 'The results have the work of {agents} only from {seconds} s on, after it came back',
   },
+  START_MISSED: {
+    ...absence,
+    text: '{agents} learned of the common start late, and {was} absent until second {seconds}',
+    advice: 'Check the network between the agents',
+  },
+  MAY_HAVE_GONE_ON: {
+    severity: 'warning',
+    text: '{agents} fell silent. Operations in flight, fio and commands may have gone on there after this stage',
+  },
+  MAY_HAVE_WORKED_ON: {
+    severity: 'warning',
+    text: '{agents} fell silent, and may have gone on working after this stage: best_effort holds nobody back',
+  },
   AGENT_WAS_AWAY: {
     ...absence,
     merge: 'never',

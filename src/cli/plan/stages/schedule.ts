@@ -1,7 +1,7 @@
 /** Lays out the iterations of all stages one after another, and gives each agent its work in them. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { type BarrierSpec, barrierLimits } from '../../../barrier/mod.ts'
+import { type BarrierSpec, barrierLimits, type StageSpec } from '../../../barrier/mod.ts'
 import { OPERATIONS, type StageWork } from '../../../io/mod.ts'
 import { kinds, type PlanContext, variablesIn, type Whole } from '../../kinds/mod.ts'
 import { type AgentPlace, Places } from '../../language/places.ts'
@@ -123,6 +123,7 @@ export class Schedule {
   iterations(written: WrittenPlan): PlanStage[] {
     return this.#all.map((one) => {
       const { stage, of, sequence, name, role } = one
+      const barrier = barrierOf(one, written)
       return {
         position: sequence,
         type: stage.type,
@@ -131,7 +132,8 @@ export class Schedule {
           barrierName: `stage-${sequence}-${name}`,
           name,
           optional: stage.common.optional,
-          barrier: barrierOf(one, written),
+          barrier,
+          ...(barrier.policy === 'majority' && boundOf(one)),
         },
         timeoutMs: role === 'setup' ? null : (of.timeoutMs?.(one.repeat?.number ?? 1) ?? stage.timeoutMs),
         workFor: (agent, members, rate) => this.#workOf(one, this.placeOf(agent, members), rate),
@@ -242,4 +244,12 @@ function barrierOf({ stage, of, role, steps }: Scheduled, written: WrittenPlan):
   const barrier = resolveBarrier(written, stage.type, stage.common.barrier, mayEndApart ? 'never' : 'unless_working')
   // One agent may have more to set up. The others wait for it, however long it takes.
   return role === 'setup' ? { ...barrier, untimed: true } : barrier
+}
+
+/** What ends the work of an agent that is cut off: the common end, or else its lease. */
+function boundOf(one: Scheduled): Pick<StageSpec, 'isLeased' | 'loadMs'> {
+  if (kinds[one.stage.type].isExternal === true) return {}
+
+  const seconds = secondsOf(one)
+  return seconds === null || one.of.isCounted === true ? { isLeased: true } : { loadMs: 1000 * seconds }
 }

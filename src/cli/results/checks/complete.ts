@@ -62,7 +62,10 @@ export function completeRun(
 ): Cause[] {
   return [
     ...ofStages.filter(({ name, result }) => name === CHECK && result !== 'held').flatMap(causesOfCheck),
-    ...(unilateral ? [causeOf('CONTINUED_ALONE', {})] : []),
+    // An agent that has only stopped alone has released nothing.
+    ...(unilateral && (status !== 'aborted' || stages.some((one) => one.unilateral))
+      ? [causeOf('CONTINUED_ALONE', {})]
+      : []),
     status === 'completed' ? causeOf('PLAN_COMPLETED', { count: stages.length }) : causeOf('PLAN_NOT_COMPLETED', {}),
   ]
 }

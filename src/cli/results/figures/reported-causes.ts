@@ -31,7 +31,11 @@ export function reportedCauses(stage: StageRecord, facts: Facts): Cause[] {
   const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
   if (count > 0) causes.push(causeOf('WARMUP_FAILED', { count }))
 
-  const ofAgents = stage.agents.flatMap((one) => ofAgent(one, figured.includes(one)))
+  const hasStayed = (agent: string): boolean =>
+    decision?.kind === 'release' &&
+    !decision.excluded.some(({ name }) => name === agent) &&
+    !facts.returned?.includes(agent)
+  const ofAgents = stage.agents.flatMap((one) => ofAgent(one, figured.includes(one), hasStayed(one.agent)))
   causes.push(...missingWork(stage, facts), ...joinedOver('agents', ofAgents))
 
   for (const reason of stage.unreadable) causes.push(causeOf('REPORT_UNREADABLE', { reason }))
@@ -67,10 +71,20 @@ function missingWork({ decision, agents }: StageRecord, { missing, absent, parti
 
   // An agent that was lost twice has one cause.
   const exclusions = new Map(release?.excluded.map((one) => [`${one.name} ${one.reason}`, one]))
+  // Under `best_effort`, even an agent that has finished this stage continues alone with the next ones.
+  const mayWork = (name: string): boolean =>
+    release?.policy === 'best_effort' || missing.includes(name) || partial.includes(name)
+  const unheld =
+    release?.excluded.flatMap(({ name, isSilent }) => (isSilent === true && mayWork(name) ? name : [])) ?? []
   const stopped = partial.filter((name) => agents.some((one) => one.agent === name && one.partial && !one.result.soFar))
 
   return [
     ...[...exclusions.values()].map(({ name, reason }) => causeOf(EXCLUSIONS[reason], {}, { agents: [name] })),
+    causeOf(
+      release?.policy === 'best_effort' ? 'MAY_HAVE_WORKED_ON' : 'MAY_HAVE_GONE_ON',
+      {},
+      { agents: [...new Set(unheld)] },
+    ),
     causeOf('RESULTS_LACKING', {}, { agents: missing.filter((name) => !lateNames.includes(name)) }),
     causeOf('RESULTS_TOO_LATE', {}, { agents: lateNames }),
     causeOf('AGENT_ABSENT', {}, { agents: absent }),
@@ -78,8 +92,8 @@ function missingWork({ decision, agents }: StageRecord, { missing, absent, parti
   ].filter((cause) => cause.agents.length > 0)
 }
 
-/** Says which part of an agent's time is in the results, unless all of it is. */
-function ofAbsences(row: AgentStage): Cause[] {
+/** Says which part of an agent's time is in the results, unless all of it is. `hasStayed`: it was never lost. */
+function ofAbsences(row: AgentStage, hasStayed: boolean): Cause[] {
   const processes = processesOf(row)
   if (processes.some(isWhole)) return []
 
@@ -95,7 +109,7 @@ function ofAbsences(row: AgentStage): Cause[] {
     if (until !== undefined)
       causes.push(causeOf('AGENT_WAS_AWAY', { from: until, until: seconds }, { agents: [row.agent] }))
     else if (one.result.lateByMs !== undefined)
-      causes.push(causeOf('AGENT_CAME_BACK', { seconds }, { agents: [row.agent] }))
+      causes.push(causeOf(hasStayed ? 'START_MISSED' : 'AGENT_CAME_BACK', { seconds }, { agents: [row.agent] }))
     until = tenths(shift + untilMs)
   }
 
@@ -106,12 +120,12 @@ function ofAbsences(row: AgentStage): Cause[] {
   return causes
 }
 
-function ofAgent(row: AgentStage, isCounted: boolean): Cause[] {
+function ofAgent(row: AgentStage, isCounted: boolean, hasStayed: boolean): Cause[] {
   const { late, partial } = row
   const { status, reason } = row.result
   const about = { agents: [row.agent] }
 
-  const causes = isCounted ? ofAbsences(row) : []
+  const causes = isCounted ? ofAbsences(row, hasStayed) : []
   if (late) causes.push(causeOf(isCounted ? 'AGENT_LATE' : 'AGENT_LATE_APART', {}, about))
   if (partial && !isCounted) causes.push(causeOf('AGENT_STOPPED_APART', {}, about))
   if (status === 'failed' && !partial) causes.push(causeOf('AGENT_FAILED', { reason }, about))

@@ -13,7 +13,15 @@ export function absencesIn(stage: StageSummary, away: readonly Absence[]): Distu
     ...(agents.some(({ processes }) => processes) ? agents.map((one) => since(one.endedAt + one.offsetMs)) : []),
   )
 
-  return absentNames(stage).flatMap((name) => {
+  const absent = absentNames(stage)
+  // Such an agent was never lost: it has only missed the common start.
+  const atStart = agents.flatMap(({ name, lateByMs }): Disturbance[] => {
+    if (lateByMs === undefined || absent.includes(name) || !isReleased(stage) || returned.includes(name)) return []
+    const ms = Math.round(Math.min(lateByMs, endMs))
+    return [{ kind: 'absence', agents: [name], op: null, fromMs: 0, ms, isOpen: false }]
+  })
+
+  const ofLosses = absent.flatMap((name) => {
     const timed = away.filter(
       ({ agent, lostIn, backIn }) => agent === name && (lostIn === sequence || backIn === sequence),
     )
@@ -28,6 +36,7 @@ export function absencesIn(stage: StageSummary, away: readonly Absence[]): Distu
       return { kind: 'absence', agents: [name], op: null, fromMs, ms: Math.max(0, untilMs - fromMs), isOpen }
     })
   })
+  return [...atStart, ...ofLosses]
 }
 
 function absentNames(stage: StageSummary): string[] {

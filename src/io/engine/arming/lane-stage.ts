@@ -64,7 +64,7 @@ export class LaneStage {
   }
 
   /** `setUp` gets the lanes ready. If it or a later step throws, the result of the stage says why. */
-  async arm(setUp: () => Promise<SetUp>): Promise<Required<Armed>> {
+  async arm(setUp: () => Promise<SetUp>): Promise<Required<Omit<Armed, 'shorten'>>> {
     let hasFailed = false
     const fail = (error: unknown): Armed['run'] => {
       hasFailed = true
@@ -163,6 +163,7 @@ export class LaneStage {
       usesRows: needsRows(work),
       remote: this.remote,
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
+      lease: this.runtime.lease.end,
       clock: new SharedArrayBuffer(8 * (2 + lanes.length)),
       cursors: new SharedArrayBuffer(4 * 2),
       sources: [],

@@ -1,6 +1,7 @@
 /** Removes the folders that prepares and puts created, after a cleanup has deleted their files. */
 
 import { beat, isMissing, type LaneContext, storesOf } from '../../lanes/lane.ts'
+import { blockUntilLeased } from '../../lanes/lane-lease.ts'
 import { messageOf } from '../../shared/errors.ts'
 import { isRenamed, shardFolders } from '../../shared/objects/collections.ts'
 import type { Ownership } from '../../shared/objects/ownership.ts'
@@ -53,7 +54,7 @@ function removeNewFolders(lane: LaneContext, owned: Ownership): void {
 }
 
 function removeFolder(lane: LaneContext, store: Store, dir: string): void {
-  if (!(store instanceof FileStore)) return
+  if (!(store instanceof FileStore) || !blockUntilLeased(lane)) return
   beat(lane)
   try {
     store.removeFolder(dir)

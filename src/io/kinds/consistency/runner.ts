@@ -42,6 +42,7 @@ export function consistencyFolder(planId: string, sequence: number): string {
 export const consistency: Runner<ConsistencyWork> = {
   losses: () => [],
   takeUp: forTimeLeft,
+  timeLeft: forTimeLeft,
   effects: ({ bases }) => ({ fills: bases }),
   recall: ({ work, context }, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   arm: (work, context, runtime) => runtime.stateOf(ConsistencyStages).arm(work, context),

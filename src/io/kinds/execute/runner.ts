@@ -87,17 +87,28 @@ export const workload: Runner<ExecuteWork> = {
     const takesAway = ops.some(({ op }) => OPERATIONS[op].destroys === 'deletes' || op === 'rename')
     return durationMs === null || hasOrder || takesAway ? null : forTimeLeft({ ...work, durationMs }, lateByMs)
   },
+  timeLeft(work, missedMs) {
+    const { durationMs } = work
+    return durationMs === null ? work : forTimeLeft({ ...work, durationMs }, missedMs)
+  },
   arm: (work, context, runtime, inventory) => armWorkload(work, new LaneStage(context, runtime), inventory),
 }
 
 /** `script`: for a kind that chooses all operations before the start. */
-export function armWorkload(
+export async function armWorkload(
   work: ExecuteWork,
   stage: LaneStage,
   inventory: Inventory,
   script?: () => Promise<Scripted>,
 ): Promise<Armed> {
-  return stage.arm(async () => new Workload(stage, work, inventory).setUp(await script?.()))
+  const load = new Workload(stage, work, inventory)
+  const armed = await stage.arm(async () => load.setUp(await script?.()))
+
+  const shorten = async (left: ExecuteWork): Promise<Armed> => {
+    const relaunch = load.shorten(left)
+    return relaunch === null ? armed : await stage.arm(relaunch)
+  }
+  return { ...armed, shorten }
 }
 
 class Workload {
@@ -118,6 +129,7 @@ class Workload {
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
   #reach: ReachWatch | undefined
+  #launched: Launched | null = null
 
   constructor(stage: LaneStage, work: ExecuteWork, inventory: Inventory) {
     this.#inventory = inventory
@@ -171,6 +183,19 @@ class Workload {
     }
     await runtime.pool.take(1)
     return { finish: (options) => this.#listAndLaunch(resolved, options) }
+  }
+
+  /** Lanes that wait for their start have the old times. Returns how to replace them, or null if there are none. */
+  shorten({ durationMs, warmupMs }: ExecuteWork): (() => Promise<SetUp>) | null {
+    this.#work = { ...this.#work, durationMs, warmupMs }
+    const waiting = this.#launched
+    if (waiting === null) return null
+
+    return async () => {
+      await waiting.cancel()
+      const launched = await this.#launch(waiting.job.listings)
+      return async (options) => this.#run(launched, await this.#whenDue(options))
+    }
   }
 
   async #resolve(): Promise<Resolved> {
@@ -281,6 +306,7 @@ class Workload {
       replay: this.#replay,
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
     }))
+    this.#launched = launched
     this.#judgeReads = watchDirectReads(urisOf(work))
     this.#reach = watchReach(loadPathOf(work, launched.job), stage.runtime.mounts)
     return launched

@@ -56,7 +56,9 @@ export const fio: Runner<FioWork> = {
     await jobs.startAgain(work, context, runtime.closing)
   },
   takeUp: (work, lateByMs) => (work.phase === 'run' ? forTimeLeft(work, lateByMs) : null),
-  async arm(work, context, runtime) {
+  timeLeft: (work, missedMs) =>
+    work.phase === 'run' && forTimeLeft(work, 0) !== null ? forTimeLeft(work, missedMs) : work,
+  async arm(work, context, runtime, inventory) {
     const jobs = runtime.stateOf(FioStages)
     if (work.phase === 'layout') {
       // The stage itself reports a job that is wrong.
@@ -91,6 +93,10 @@ export const fio: Runner<FioWork> = {
       return () => ({ ...traffic(), cpu: { host: cpu().host, process: null }, room: room() })
     }
     return {
+      async shorten(left: FioWork) {
+        await jobs.startAgain(left, context, runtime.closing)
+        return await fio.arm(left, context, runtime, inventory)
+      },
       async run(options) {
         const inner = amending(options, (soFar) => {
           // The evidence reads fio's own report, which is too large to be sent each second.

@@ -24,6 +24,7 @@ import { AuditStage, type Checked, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
 import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region, timesMax } from './data.ts'
 import { regionOf, regionOfWriter } from './device/regions.ts'
+import { leasedReads } from './leased-reads.ts'
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { isOfAgent } from './reach.ts'
@@ -81,6 +82,7 @@ export const integrity: Runner<IntegrityWork> = {
   losses: () => [],
   takeUp: (work, lateByMs) => (work.phase === 'load' ? forTimeLeft(work, lateByMs) : work),
   loadAfterMs: (work, { sequence }, { channel }) => (work.phase === 'load' ? heardLoadAfterMs(channel, sequence) : 0),
+  timeLeft: (work, missedMs) => (work.phase === 'load' ? forTimeLeft(work, missedMs) : work),
   // An audit waits by itself, and says which objects it couldn't read.
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
@@ -363,9 +365,8 @@ class IntegrityStages {
         ledgers,
         hasReturned: this.#missed.size > 0,
         journal: this.#runtime.handover.taken(ledgerTopic),
-        clock,
         channel: this.#channel,
-        measure: meter.measure,
+        ...leasedReads(this.#runtime.lease, meter.measure, options.signal),
         signal: options.signal,
       },
       runs: [pastOf(0), ...Array.from({ length: work.earlierRuns ?? 0 }, (_, before) => pastOf(before + 1))],

@@ -20,6 +20,17 @@ export const IO_CAUSES = {
     direction: 'either',
     text: 'This agent was stalled for {seconds} s (suspended or starved of CPU)',
   },
+  WAITED_FOR_LEASE: {
+    severity: 'warning',
+    shown: 'for_run',
+    text: 'The work waited for {seconds} s, because no majority of the agents was in reach to renew its lease',
+  },
+  LOAD_WITHOUT_LEASE: {
+    ...missing,
+    direction: 'either',
+    text: "The load stood still for {seconds} s, because no majority of the agents was in reach to renew its lease. That isn't the storage's doing, but the figures include that time",
+    advice: 'Check the network between the agents, and repeat the stage',
+  },
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
   RATE_LAGGED: {
     ...belowRate,

@@ -30,6 +30,8 @@ export interface PersistenceOptions {
   readonly counters?: Int32Array
   /** Ends the pauses. */
   readonly isStopped?: () => boolean
+  /** No request is sent while this is true, and that time doesn't count for the limit. */
+  readonly isHeld?: () => boolean
   /** `op_timeout` doesn't change the limit, so the error doesn't name it. */
   readonly isLimitFixed?: boolean
   /** If set, the limit ends all work: other failures than "busy" lead there too, and later requests fail at once with this error. */
@@ -61,6 +63,7 @@ export class Persistence {
   /** Calls `send` until it isn't told "busy". `isProgress` false: its success shows nothing, as for a batch whose deletes may all fail. */
   async persist<T>(send: () => Promise<T>, repeater: Repeater, isProgress: boolean): Promise<T> {
     for (let refusals = 1; ; refusals++) {
+      if (this.#options.isHeld?.() === true) await this.#untilFree(repeater)
       if (this.#gaveUp !== null) throw this.#gaveUp
 
       let failure: unknown
@@ -85,6 +88,20 @@ export class Persistence {
       else if (codeOf(failure) !== 'CANCELLED' && this.#options.onGiveUp !== undefined)
         await this.#wait(failure, 0, repeater)
       throw failure
+    }
+  }
+
+  async #untilFree(repeater: Repeater): Promise<void> {
+    while (this.#options.isHeld?.() === true) {
+      this.#throwIfStopped(repeater)
+      await sleep(LOOK_MS)
+    }
+    this.#failing = null
+  }
+
+  #throwIfStopped(repeater: Repeater): void {
+    if (repeater.isCancelled || this.#options.isStopped?.() === true) {
+      throw new IoError('CANCELLED', 'the stage was cancelled')
     }
   }
 
@@ -128,9 +145,7 @@ export class Persistence {
       const isPastLimit = this.#failingMs() >= this.#limitMs
       if (!isPastLimit && left <= 0) return
       if (isPastLimit && Atomics.load(this.#counters, UNDER_WAY) === 0) throw this.#giveUp(failure)
-      if (repeater.isCancelled || this.#options.isStopped?.() === true) {
-        throw new IoError('CANCELLED', 'the stage was cancelled')
-      }
+      this.#throwIfStopped(repeater)
 
       await sleep(isPastLimit ? LOOK_MS : Math.min(left, LOOK_MS))
     }

@@ -1,0 +1,66 @@
+/** Takes an abort to each agent. Without a majority there is no decision, and only the agents that hear it themselves stop. */
+
+import { barrierLimits, type PeerId } from '../../barrier/mod.ts'
+import type { PeerInfo } from '../../mesh/mod.ts'
+import { type AskedMesh, askPeer } from './ask-peers.ts'
+import type { ClientRequest, NodeDocument } from './client-protocol.ts'
+
+/** Null: the agent has died, or hasn't answered in time. */
+export type StopAnswer = Extract<NodeDocument, { type: 'finished' | 'no_plan' | 'withdrawn' }> | null
+
+export function hasStoppedAlone({
+  status,
+  unilateral,
+}: {
+  readonly status: string
+  readonly unilateral: boolean
+}): boolean {
+  return status === 'aborted' && unilateral
+}
+
+/** `goingOn`: the members that aren't known to have stopped or ended. */
+export function describeStop(goingOn: readonly string[]): string {
+  const what = `no majority decided within ${barrierLimits.stopAloneMs / 1000} s, so the agents in reach stopped by themselves`
+  if (goingOn.length === 0) return what
+  return `${what}. ${goingOn.join(', ')} may go on: run "paceline abort" on a host that reaches them, or end their processes`
+}
+
+export class AgentStopper {
+  readonly #mesh: AskedMesh
+  readonly #request: ClientRequest
+  readonly #patienceMs: number
+  readonly #asked = new Map<PeerId, Promise<StopAnswer>>()
+  readonly #closing = new AbortController()
+
+  constructor(mesh: AskedMesh, request: Extract<ClientRequest, { type: 'abort' }>, patienceMs: number) {
+    this.#mesh = mesh
+    this.#request = request
+    this.#patienceMs = patienceMs
+  }
+
+  /** Asks each agent once, and resolves when the plan has ended there. */
+  ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>): Promise<StopAnswer> {
+    const answer = this.#asked.get(peer.peerId) ?? this.#ask(peer)
+    this.#asked.set(peer.peerId, answer)
+    return answer
+  }
+
+  /** Ends the waits. */
+  close(): void {
+    this.#closing.abort()
+  }
+
+  async #ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>): Promise<StopAnswer> {
+    const late = new AbortController()
+    const timer = setTimeout(() => late.abort(), this.#patienceMs)
+    const signal = AbortSignal.any([this.#closing.signal, late.signal])
+
+    const answer = await askPeer(this.#mesh, peer, this.#request, signal, answerIn).catch(() => null)
+    clearTimeout(timer)
+    return answer
+  }
+}
+
+function answerIn(document: NodeDocument): StopAnswer {
+  return document.type === 'finished' || document.type === 'no_plan' || document.type === 'withdrawn' ? document : null
+}

@@ -1,0 +1,42 @@
+/** A load with a duration ends at its common end, also on an agent that learns the start late. */
+
+import { plainResult } from '../shared/results/result.ts'
+import type { ArmedStage, StageWork } from '../shared/types.ts'
+import { now } from '../system/clock.ts'
+import { onStageClock } from './late-start.ts'
+import type { Armed, Runner } from './runtime.ts'
+
+/** The time for getting the shorter load ready, ms. */
+const SHORTEN_MS = 200
+
+const absent: ArmedStage = {
+  run: ({ startAt }) => Promise.resolve(plainResult({ startedAt: startAt, endedAt: startAt })),
+}
+
+/** Unlike a process that replaces a lost one, this agent keeps its listings and the names of its objects. */
+export function untilCommonEnd(
+  armed: Armed,
+  work: StageWork,
+  runner: Runner,
+  arm: (work: StageWork) => Promise<Armed>,
+): ArmedStage {
+  const stageFor = async (left: StageWork | null): Promise<ArmedStage> => {
+    if (left !== null && armed.shorten !== undefined) return await armed.shorten(left)
+
+    await armed.disarm?.()
+    return left === null ? absent : await arm(left)
+  }
+
+  return {
+    run: async (options) => {
+      if (options.hasMissedStart !== true || runner.timeLeft === undefined) return await armed.run(options)
+
+      const startAt = now() + SHORTEN_MS
+      const missedMs = startAt - options.startAt
+      const left = runner.timeLeft(work, missedMs)
+      if (left === work) return await armed.run(options)
+
+      return await onStageClock(await stageFor(left), missedMs).run({ ...options, startAt })
+    },
+  }
+}

@@ -1,0 +1,34 @@
+/** Until when an agent may begin operations. Lanes read that time from shared memory, so it holds even if the main thread stands still. */
+
+import { now, sleep } from './clock.ts'
+
+/** Work without a lease looks for a new one this often, ms. */
+export const LEASE_LOOK_MS = 20
+
+export class Lease {
+  /** Its only element is the end of the lease, by the engine's clock, ms. Infinite for work that needs none. */
+  readonly end: Float64Array = new Float64Array(new SharedArrayBuffer(8)).fill(Number.POSITIVE_INFINITY)
+  #renewedAt = 0
+  #lapsedMs = 0
+
+  /** `until` may have passed. */
+  renew(until: number): void {
+    this.#lapsedMs = this.lapsedMs
+    this.#renewedAt = now()
+    this.end[0] = until
+  }
+
+  get hasLapsed(): boolean {
+    return now() >= (this.end[0] as number)
+  }
+
+  /** All time without a lease so far. */
+  get lapsedMs(): number {
+    return this.#lapsedMs + Math.max(0, now() - Math.max(this.#renewedAt, this.end[0] as number))
+  }
+
+  /** Also resolves at the signal. */
+  async untilValid(signal: AbortSignal): Promise<void> {
+    while (this.hasLapsed && !signal.aborted) await sleep(LEASE_LOOK_MS)
+  }
+}
