@@ -29,6 +29,8 @@ export interface HistoryOptions {
   readonly restarts?: boolean
   /** The drivers keep editions, as agents do. Without it they act like programs that use the library. */
   readonly editions?: boolean
+  /** Stages have common starts and leases. Default: the seed decides. */
+  readonly loads?: boolean
 }
 
 export interface History {
@@ -41,7 +43,7 @@ export function runHistory(seed: number, options: HistoryOptions = {}): History 
   let scenario = makeScenario(seed, options.members)
   if (options.restarts === true) scenario = withRestarts(scenario)
   if (options.editions === true) scenario = withEditions(scenario)
-  if (hasLoads(seed)) scenario = withLoads(scenario)
+  if (options.loads ?? hasLoads(seed)) scenario = withLoads(scenario)
   const act = new Performance(scenario, options)
   try {
     return act.play()

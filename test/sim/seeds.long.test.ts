@@ -33,7 +33,7 @@ const found: readonly (readonly [number, string])[] = [
 
 describe('histories that once failed', () => {
   it.each(found)('seed %i: %s', (seed) => {
-    expect(runHistory(seed).simulatedMs).toBeGreaterThan(0)
+    expect(runHistory(seed, { loads: false }).simulatedMs).toBeGreaterThan(0)
   })
 })
 

@@ -155,7 +155,9 @@ export const logEventSchema = z.discriminatedUnion('event', [
       status: z.enum(['completed', 'aborted', 'quorum_lost', 'excluded']),
       exit: number.describe('exit code of `node --once`; 130 after Ctrl-C'),
       reason: text.describe('empty if completed'),
-      unilateral: z.boolean().describe('true if this peer continued alone, without a quorum, at some barrier'),
+      unilateral: z
+        .boolean()
+        .describe('true if this peer continued alone at some barrier, or stopped alone, without a quorum'),
       results: text.describe('result folder of this peer; empty if none could be written'),
     })
     .describe('the plan has ended for this peer'),

@@ -295,7 +295,7 @@ const abort = command({
   notes: [
     'If no plan is running, one that is still waiting for agents is cancelled.',
     'A run that this machine has started with --hosts, --slurm or --kubernetes needs only its --run-id.',
-    'Exit codes: 0 aborted or cancelled, or nothing was running; 1 not aborted; 4 no peer found.',
+    'Exit codes: 0 aborted or cancelled, or nothing was running; 1 no abort was decided, so only the agents in reach have stopped; 4 no peer found.',
   ],
 })
 

@@ -1,7 +1,6 @@
 /** Tells the agents when the launcher has seen a peer end. A deleted pod or a firewall refuses no connection, so they can't see that. */
 
-import { type AskedMesh, askPeer } from './ask-peers.ts'
-import { agentsOf } from './follow.ts'
+import { type AskedMesh, agentsOf, askPeer } from './ask-peers.ts'
 import type { PlanView } from './progress.ts'
 
 const TELL_MS = 3000

@@ -196,7 +196,7 @@ class PlanFollower {
     over.addEventListener('abort', () => stopper.close())
 
     const tell = async (peer: PeerInfo): Promise<void> => {
-      const answer = await stopper.ask(peer)
+      const answer = await stopper.ask(peer, (editions) => onDocument(editions, peer))
       if (answer === null) this.#untold.add(peer.peerId)
       if (answer?.type === 'no_plan') this.#strangers.add(peer.peerId)
       if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return

@@ -75,7 +75,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
     return await refuse(channel, 'BAD_REQUEST', 'this peer does not understand the request')
   }
   const tell = (news: CommandNews): void => {
-    if ('submission' in request && request.submission !== null) options.onCommands(request.submission, news)
+    if ('submission' in request && request.submission != null) options.onCommands(request.submission, news)
   }
   switch (request.type) {
     case 'submit': {

@@ -38,9 +38,9 @@ export class AgentStopper {
     this.#patienceMs = patienceMs
   }
 
-  /** Asks each agent once, and resolves when the plan has ended there. */
-  ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>): Promise<StopAnswer> {
-    const answer = this.#asked.get(peer.peerId) ?? this.#ask(peer)
+  /** Asks each agent once, and resolves when the plan has ended there. `onEditions` gets its last work. */
+  ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>, onEditions?: (document: NodeDocument) => void): Promise<StopAnswer> {
+    const answer = this.#asked.get(peer.peerId) ?? this.#ask(peer, onEditions)
     this.#asked.set(peer.peerId, answer)
     return answer
   }
@@ -50,12 +50,19 @@ export class AgentStopper {
     this.#closing.abort()
   }
 
-  async #ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>): Promise<StopAnswer> {
+  async #ask(
+    peer: Pick<PeerInfo, 'peerId' | 'addrs'>,
+    onEditions?: (document: NodeDocument) => void,
+  ): Promise<StopAnswer> {
     const late = new AbortController()
     const timer = setTimeout(() => late.abort(), this.#patienceMs)
     const signal = AbortSignal.any([this.#closing.signal, late.signal])
+    const read = (document: NodeDocument): StopAnswer => {
+      if (document.type === 'editions') onEditions?.(document)
+      return answerIn(document)
+    }
 
-    const answer = await askPeer(this.#mesh, peer, this.#request, signal, answerIn).catch(() => null)
+    const answer = await askPeer(this.#mesh, peer, this.#request, signal, read).catch(() => null)
     clearTimeout(timer)
     return answer
   }

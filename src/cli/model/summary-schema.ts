@@ -64,7 +64,7 @@ export const summarySchema = z.object({
     .describe('how the plan ended for this peer; `running` if the peer was killed before the end'),
   verdict: verdictSchema.default('unfinished'),
   reason: text.describe('why it did not complete'),
-  unilateral: z.boolean().describe('this peer continued alone, without a quorum'),
+  unilateral: z.boolean().describe('this peer continued or stopped alone, without a quorum'),
   agents: names.describe('agents that began the run'),
   away: z.array(absenceSchema).optional().describe('with `rejoin`: each time that an agent was [away](#away)'),
   answers: z.array(answerSchema).default([]).describe('one for each measured stage'),

@@ -54,7 +54,7 @@ export const liesOfSpreading: readonly Mutation[] = [
   {
     name: 'the start time ignores how long the results took to spread',
     test: memberDies,
-    edits: [edit('agreement/consensus.ts', ' && lead.spread === null))', '))')],
+    edits: [edit('agreement/consensus.ts', ' && lead.spread === null && !isOverdue', ' && !isOverdue')],
   },
   {
     name: 'nobody replaces a member that fails to pass results on',

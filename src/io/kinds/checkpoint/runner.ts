@@ -21,6 +21,7 @@ export const checkpoint: Runner<Work> = {
   locks: (work) => work.ops.map(({ uris }) => wantedFolder(work, uris, null, work.checkpoint.sharers, true)),
   readsShared: () => false,
   takeUp: () => null,
+  timeLeft: (work) => work,
   // Its names are its own, so it changes no other data.
   effects: (work) => ({ ...claimsOfWorkload(work), scripts: work }),
   recall({ work, startAt }, runtime) {
