@@ -1,6 +1,13 @@
 /** What goes into the core and what comes out of it. Data only. */
 
-import type { Decision, ReadyStatus, ReleaseDecision, StageReport, StartDecision } from './protocol/decisions.ts'
+import type {
+  Decision,
+  MakeUp,
+  ReadyStatus,
+  ReleaseDecision,
+  StageReport,
+  StartDecision,
+} from './protocol/decisions.ts'
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './protocol/plans.ts'
 
@@ -137,6 +144,8 @@ export type Output =
        * the stage began without its name, or the member with that name has reported.
        */
       readonly late?: { readonly byMs: number; readonly mayWork: boolean }
+      /** Only for a helper, which has been ready at `sequence` before. `lost`: the names of `members` whose shares are to be done. */
+      readonly makeUp?: MakeUp & { readonly lost: readonly string[] }
     }
   /**
    * The answer to `load_armed`. It replaces the time of `run_stage`, and has passed if the others have begun without this peer.
@@ -154,7 +163,7 @@ export type Output =
    * first one comes in the same step as `run_stage`, and its time may have passed.
    */
   | { readonly type: 'lease'; readonly plan: PlanRef; readonly sequence: number; readonly until: number }
-  /** The members have admitted the processes in `returned`, while the barrier of `sequence` stays open (`rejoin`). */
+  /** The members have admitted the processes in `returned` (`rejoin`), or begun a make-up. The barrier of `sequence` stays open. */
   | { readonly type: 'members_changed'; readonly change: ReleaseDecision }
   | ({ readonly type: 'editions_wanted' } & EditionRequest)
   /** Another member holds the report of a `deposit`. */

@@ -3,7 +3,7 @@
 import { assert } from './assert.ts'
 import { majorityOf } from './plan/policy.ts'
 import { compareBallots, sameBallot, showBallot } from './protocol/ballot.ts'
-import type { Decision, GroupNote, ReleaseDecision } from './protocol/decisions.ts'
+import type { Decision, GroupNote, MakeUp, ReleaseDecision } from './protocol/decisions.ts'
 import type { Member } from './protocol/plans.ts'
 import { admittedBy, changesAt, isChange, slotOf } from './protocol/slots.ts'
 import type { CoreState, PlanState } from './state.ts'
@@ -74,12 +74,20 @@ export function faultOf(decision: Decision, members: readonly Member[], group?: 
 function changeFault(change: ReleaseDecision, members: readonly Member[], group?: GroupNote): string | undefined {
   const admitted = admittedBy(change)
   const isAllowed = change.policy !== 'all_or_nothing' && (group ?? change.group) === undefined && change.sequence > 0
+  if (isAllowed && change.makeUp !== undefined) return makeUpFault(change, change.makeUp, members)
   if (!isAllowed || admitted.length === 0) return 'a change that the policy forbids'
   const names = new Set(change.members.map(({ name }) => name))
   if (names.size !== change.members.length) return 'a name given twice'
   if (members.some(({ name }) => !names.has(name))) return 'a member dropped without a successor'
   const wrong = admitted.find((one) => isNamed(members, one) || !isNamed(change.members, one))
   return wrong === undefined ? undefined : `${wrong.name} isn't a new member`
+}
+
+function makeUpFault(change: ReleaseDecision, { helpers }: MakeUp, members: readonly Member[]): string | undefined {
+  if (admittedBy(change).length > 0) return 'a make-up that admits a member'
+  if (change.members.length === members.length) return 'a make-up for nobody'
+  const wrong = helpers.find((one) => !isNamed(change.members, one) || !change.ready.includes(one.peer))
+  return wrong === undefined ? policyFault(change, members) : `${wrong.name} can't be a helper`
 }
 
 function groupFault(decision: ReleaseDecision, members: readonly Member[], before?: GroupNote): string | undefined {

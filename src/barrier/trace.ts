@@ -206,7 +206,8 @@ export function showDecision(decision: Decision): string {
     return `${head} ${what} next=${names(decision.members)} newcomers=${names(newcomers)}${tail}`
   }
   const returned = decision.returned === undefined ? '' : ` returned=${names(decision.returned)}`
-  if (isChange(decision)) return `${head} change next=${names(decision.members)}${returned}${tail}`
+  if (isChange(decision))
+    return `${head} ${decision.makeUp ? 'make-up' : 'change'} next=${names(decision.members)}${returned}${tail}`
   return `${head} ${decision.policy} ready=${list(decision.ready)} next=${names(decision.members)}${returned}${tail}`
 }
 

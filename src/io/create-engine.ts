@@ -169,7 +169,7 @@ class PlanEngine implements AgentEngine {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
       return { ...failing(error), run: onClock(failing(error)).run }
     }
-    runtime.locks.inherit(context)
+    runtime.locks.inherit(context.makeUp === undefined ? context : crewOf(context))
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
     const armFor = async (part: StageWork): Promise<Armed> =>
       await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
@@ -195,6 +195,8 @@ class PlanEngine implements AgentEngine {
           amending(options, (soFar) => ({ ...soFar, ...runtime.devices.forResult() })),
         )
         runtime.devices.tell(context.agent)
+        if (context.makeUp !== undefined) return result
+
         const isMountDead = result.code === 'LANE_LOST'
         const seesLocks =
           usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))

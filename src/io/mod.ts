@@ -15,6 +15,7 @@ export { crewOf } from './engine/attendance.ts'
 export { Channel, type Post, States, type Topic } from './engine/channel.ts'
 export { LoadStart, NOT_BEGUN, runAction, withCommands } from './engine/commands/during.ts'
 export { commandsTopic } from './engine/commands/topic.ts'
+export { amending, beforeLoad, withEditions } from './engine/editor.ts'
 export { after } from './engine/inventory/after.ts'
 export { hasOwnWays, marksOf } from './engine/inventory/common-folders.ts'
 export { type Receipt, receiptOf, receiptSchema } from './engine/inventory/effects.ts'
@@ -22,6 +23,7 @@ export { entryFaults, idealOutcome, prepareFault } from './engine/inventory/fore
 export { EMPTY_INVENTORY, type Inventory } from './engine/inventory/inventory.ts'
 export { afterEarlierLoads, afterEarlierPrepare, distinctSets, hasObjectsOf } from './engine/inventory/preparing.ts'
 export type { ReleasedStage } from './engine/inventory-keeper.ts'
+export { onStageClock } from './engine/late-start.ts'
 export { memoryOf, type StageMemory } from './engine/memory.ts'
 export { samplesMax } from './engine/meters/samples.ts'
 export { folderRenameFault } from './engine/objects/folder-shares.ts'
@@ -66,7 +68,14 @@ export * from './public.ts'
 export { dedupRatio } from './shared/contents/repeats.ts'
 export { userEnvironment } from './shared/environment.ts'
 export { ERROR_CLASSES, type ErrorClass, isFull, orElse } from './shared/errors.ts'
-export { EDITION_MS, KEPT_LISTINGS_BYTES, PERF_SAMPLES_ALL_MAX, THREAD_BYTES, THREADS_MAX } from './shared/limits.ts'
+export {
+  EDITION_MS,
+  KEPT_LISTINGS_BYTES,
+  PERF_SAMPLES_ALL_MAX,
+  PERF_SAMPLES_MAX,
+  THREAD_BYTES,
+  THREADS_MAX,
+} from './shared/limits.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'
 export { isOnRawDevice, parsePattern, placesOf } from './shared/objects/glob.ts'
@@ -88,11 +97,12 @@ export { type Edition, toldSamplesSchema, withSamples } from './shared/results/e
 export * from './shared/results/evidence.ts'
 export { type Burst, type Failing, failingSchema, GAPS_KEPT } from './shared/results/failing.ts'
 export { coarsened, coarsenedShare, totalOf } from './shared/results/histogram.ts'
+export { halved } from './shared/results/measuring.ts'
 export { classOfOldText, failuresInOldSamples } from './shared/results/old-errors.ts'
 export { outageSchema } from './shared/results/outages.ts'
 export { type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'
-export { resultSchema } from './shared/results/result-schema.ts'
+export { FAILURES_MAX, resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
 export type { SoFar, ToldSample } from './shared/results/so-far.ts'
 export { HUNG_MS_MIN, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'

@@ -60,8 +60,8 @@ function mayReturn(state: CoreState, plan: PlanRef): boolean {
 }
 
 /** Call when a plan has ended here. If it has excluded this peer while that was cut off, the peer asks at once: without a plan it may exit. */
-export function askAgain(step: Step, { ref, decisions, openSequence }: PlanState): void {
-  const [start, last] = [decisions[0], decisions.at(-1)]
+export function askAgain(step: Step, { ref, log, openSequence }: PlanState): void {
+  const [start, last] = [log[0], log.at(-1)]
   if (leftPlan(step.state, ref)?.status !== 'excluded' || !mayReturn(step.state, ref)) return
   if (start?.kind !== 'start' || last === undefined) return
   tellElsewhere(step, ref, openSequence, true)

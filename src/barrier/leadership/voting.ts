@@ -7,6 +7,7 @@ import { compareBallots, sameBallot } from '../protocol/ballot.ts'
 import type { ReadyNote } from '../protocol/decisions.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { Ballot, PeerId, PlanRef } from '../protocol/plans.ts'
+import { passOf } from '../protocol/slots.ts'
 import type { AcceptedAt } from '../state.ts'
 import type { Step } from '../step.ts'
 import { led, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './following.ts'
@@ -165,5 +166,7 @@ export function ownReady(step: Step): ReadyNote | null {
   const report = plan?.reports.get(plan.openSequence)?.get(state.self.peer)
   if (plan === null || report === undefined) return null
   const { status, payload, readyAt } = report
-  return { sequence: plan.openSequence, status, payload, waitedMs: Math.max(0, now - readyAt), ...stoppedNote(plan) }
+  const sequence = plan.openSequence
+  const pass = passOf(plan.log, { ...state.self, sequence })
+  return { sequence, status, payload, waitedMs: Math.max(0, now - readyAt), ...stoppedNote(plan), ...pass }
 }

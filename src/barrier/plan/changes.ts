@@ -102,9 +102,8 @@ export function changesSoFar(
     return {
       excluded: excluded.map((one) => ({
         ...one,
-        lostAt: own(one.lostAt),
-        backAt: own(one.backAt),
-        dueAt: own(one.dueAt),
+        ...(one.lostAt !== undefined && { lostAt: own(one.lostAt) }),
+        ...(one.backAt !== undefined && { backAt: own(one.backAt), dueAt: own(one.dueAt) }),
       })),
       returned: returned.flatMap((one) => (isNamed(members, one) ? [{ ...one, at: own(one.at) }] : [])),
     }

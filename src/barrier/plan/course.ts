@@ -22,10 +22,11 @@ import {
 import type { Decision, Exclusion, GroupNote, ReleaseDecision, StartDecision } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
-import { admittedBy, isChange, slotOf } from '../protocol/slots.ts'
+import { admittedBy, changesAt, isChange, makeUpOf, makeUpsAt, slotOf } from '../protocol/slots.ts'
 import { type CoreState, type GroupState, type HeldReport, newPeer, type PlanState, type Returning } from '../state.ts'
 import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
+import { canHelp, help, reopen } from './make-up.ts'
 import { carriedFinals, dropCarried, heldReports, keptReports, reportsOf, settleEditions } from './reports.ts'
 
 /** idle -> bound: the start of a plan was proposed to this peer, or it learned of the start later. `entry` names this peer. */
@@ -178,8 +179,18 @@ export function applyDecision(
   else if (!isNamed(decision.members, state.self)) leaveExcluded(step, plan, decision)
   else {
     leaveExcludedLeader(step, decision.members)
+    helpIfNamed(step, plan, decision)
     goOn(step)
   }
+}
+
+function helpIfNamed(step: Step, plan: PlanState, decision: StartDecision | ReleaseDecision): void {
+  const makeUp = makeUpOf(decision)
+  if (makeUp === undefined || !isNamed(makeUp.helpers, step.state.self)) return
+
+  const startAt = ownTime(step, decision, decision.startAt)
+  const offsetMs = offsetTo(step, decision.ballot.peer) ?? 0
+  help(step, plan, { ...makeUp, members: decision.members, startAt, offsetMs })
 }
 
 function leaveExcluded(step: Step, plan: PlanState, decision: StartDecision | ReleaseDecision): void {
@@ -189,7 +200,7 @@ function leaveExcluded(step: Step, plan: PlanState, decision: StartDecision | Re
   const successor = decision.members.find((member) => !isNamed(admittedBy(decision), member))
   if (lead !== null && !over) lead.successor = successor?.peer ?? null
   // A process that was replaced, failed or was late stays out.
-  const isCutOff = !isChange(decision) && exclusionOf(self, decision)?.reason === 'dead'
+  const isCutOff = admittedBy(decision).length === 0 && exclusionOf(self, decision)?.reason === 'dead'
   finish(step, 'excluded', exclusionText(step, decision), isCutOff)
 }
 
@@ -248,6 +259,7 @@ function takeBack(step: Step, plan: PlanState, change: ReleaseDecision): void {
   const finals = finalsOf(change.reports, change.sequence)
   const isOwn = (peer: PeerId): boolean => peer === state.self.peer && !finals.some((one) => one.peer === peer)
   for (const { peer } of change.excluded) if (!isOwn(peer)) plan.reports.get(change.sequence)?.delete(peer)
+  if (change.makeUp !== undefined) reopen(step, plan, change.makeUp.helpers)
   settleEditions(plan, change)
   meet(step, plan.members)
   for (const { peer, name } of admitted) {
@@ -364,13 +376,21 @@ export function releaseAlone(step: Step): void {
   assert(plan !== null && !plan.running, 'only a waiting peer releases itself')
   const stage = stageAt(plan, plan.position)
   assert(stage?.barrier.policy === 'best_effort', 'only best_effort is released without the others')
-  const excluded: Exclusion[] = []
+  const excluded = changesAt(plan.log, plan.position).flatMap((change) => (change.makeUp ? change.excluded : []))
   for (const { peer, name } of plan.members) {
     if (peer !== state.self.peer) excluded.push({ peer, name, reason: reasonFor(step, peer) })
   }
+  // Members that are only cut off do their own shares, and may be measuring by now.
+  const isLast = !plan.unilateral && excluded.every(({ reason }) => reason !== 'unreachable')
   plan.unilateral = true
   plan.accepted = null
   if (state.lead !== null) resetLead(step)
+
+  if (isLast && canHelp(plan, plan.position, state.self)) {
+    const pass = makeUpsAt(plan.log, plan.position).length + 1
+    return help(step, plan, { pass, helpers: [state.self], members: [state.self], startAt: now, offsetMs: 0 })
+  }
+
   const decision: ReleaseDecision = {
     kind: 'release',
     plan: plan.ref,
@@ -489,7 +509,8 @@ function exclusionOf(self: Member, decision: Decision): Exclusion | undefined {
 }
 
 function exclusionText(step: Step, decision: Exclude<Decision, { kind: 'abort' }>): string {
-  if (isChange(decision)) return `another peer has taken the name ${step.state.self.name} in stage ${decision.sequence}`
+  if (admittedBy(decision).length > 0)
+    return `another peer has taken the name ${step.state.self.name} in stage ${decision.sequence}`
   const own = exclusionOf(step.state.self, decision)
   return `excluded at sequence ${decision.sequence}${own === undefined ? '' : ` as ${own.reason}`} by ${decision.leader}`
 }

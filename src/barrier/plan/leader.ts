@@ -48,6 +48,7 @@ import { awaitsEditions, ofLost, unreported } from './collecting.ts'
 import { bind } from './course.ts'
 import { awaitsSilent, awaitsSilentOf } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
+import { makeUpBefore, stageToJudge } from './make-up.ts'
 import { firstReady, majorityOf, type Standing } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
@@ -202,7 +203,7 @@ function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: A
   const stage = stageAt(plan, plan.openSequence)
   assert(stage !== undefined, 'an open sequence has a stage')
   const { group } = plan
-  if (group === null) return judgeStage(step, plan, lead, stage)
+  if (group === null) return judgeStage(step, plan, lead, stageToJudge(plan, stage))
   const [members, newcomers] = [standingsOf(step, plan), standingsOf(step, plan, group.note.newcomers)]
   return nextInGroup({ step, plan, group, lead, barrier: stage.barrier, members, newcomers })
 }
@@ -235,7 +236,8 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   const stay = new Set(verdict.stay)
   const members = plan.members.filter(({ peer }) => stay.has(peer))
   const { excluded, returned } = changesSoFar(plan, members)
-  return {
+  const hasReturns = returned.length > 0 || excluded.some(({ backAt }) => backAt !== undefined)
+  return makeUpBefore(step, plan, {
     kind: 'release',
     ...headOf(step, plan, lead),
     policy: stage.barrier.policy,
@@ -246,8 +248,8 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     waitedMs: Math.max(0, now - (firstReady(standings) ?? now)),
     // After a return, all members prepare their next stage anew.
     startAt: now + (returned.length === 0 ? startLeadMs(step, lead) : limits.startLeadMaxMs),
-    ...(returned.length + excluded.length === 0 ? {} : { returned, openedAt: plan.loadAt ?? plan.openedAt }),
-  }
+    ...(hasReturns && { returned, openedAt: plan.loadAt ?? plan.openedAt }),
+  })
 }
 
 /** Null while the leader waits for the members' work. It keeps its first reason, because the members that it stops report failures. */

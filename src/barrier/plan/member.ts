@@ -28,6 +28,7 @@ import { sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
 import { someOf } from '../protocol/names.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
+import { isOfLastPass, passOf } from '../protocol/slots.ts'
 import type { CoreState, PeerState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { askAbort } from './aborting.ts'
@@ -166,14 +167,15 @@ export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
   keepReport(step, plan, from, { ...message, sequence })
 }
 
-/** Keeps a ready; the first one counts. */
+/** Keeps a ready; the first one of a pass counts. */
 export function keepReport(
   step: Step,
   plan: PlanState,
   from: PeerId,
-  note: Pick<Of<'ready'>, 'sequence' | 'status' | 'payload' | 'waitedMs' | 'stopped'>,
+  note: Pick<Of<'ready'>, 'sequence' | 'status' | 'payload' | 'waitedMs' | 'stopped' | 'pass'>,
 ): void {
   if (note.stopped !== undefined) plan.abortReason ??= note.stopped
+  if (!isOfLastPass(plan.log, { ...note, peer: from })) return
   const reports = reportsOf(plan, note.sequence)
   if (reports.has(from)) return
   reports.set(from, { status: note.status, payload: note.payload, readyAt: step.now - note.waitedMs })
@@ -225,6 +227,7 @@ export function sendLateReport(step: Step, sequence: number): void {
     status,
     payload,
     waitedMs: 0,
+    ...passOf(plan.log, { ...state.self, sequence }),
     ...stoppedNote(plan),
   })
 }

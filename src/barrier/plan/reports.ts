@@ -5,7 +5,7 @@ import type { Decision, StageReport } from '../protocol/decisions.ts'
 import { finalsOf, isFinal, LAST_SERIAL, NO_EDITION, newestReports, rankOf, workKey } from '../protocol/editions.ts'
 import { fitting } from '../protocol/payloads.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
-import { admittedBy, changesAt, isChange } from '../protocol/slots.ts'
+import { admittedBy, changesAt, isChange, isOfLastPass, passOf } from '../protocol/slots.ts'
 import type { HeldReport, PlanState } from '../state.ts'
 import { droppedWork } from './dropped-work.ts'
 
@@ -25,7 +25,8 @@ export function heldReports(plan: PlanState, sequence: number): StageReport[] {
     for (const [peer, { status, payload }] of reports) {
       if (onlyWaits(plan, about, peer)) continue
       const name = plan.roster.find((member) => member.peer === peer)?.name ?? peer
-      list.push({ peer, name, sequence: about, status, payload, ...incarnationNote(plan, about, peer) })
+      const report = { peer, name, sequence: about, status, payload, ...incarnationNote(plan, about, peer) }
+      list.push({ ...report, ...passOf(plan.log, report) })
     }
   }
   for (const edition of plan.editions.held.values()) if (edition.sequence <= sequence) list.push(edition)
@@ -65,7 +66,7 @@ export function keepEditions(plan: PlanState, reports: readonly StageReport[]): 
   const { held } = plan.editions
   const dropped = droppedWork(plan)
 
-  for (const offered of reports) {
+  for (const offered of reports.filter((one) => isOfLastPass(plan.log, one))) {
     const key = workKey(offered)
     const wanted = dropped.get(key)
     const report = wanted === undefined ? offered : { ...offered, serial: offered.serial ?? LAST_SERIAL }
@@ -107,9 +108,9 @@ export function settleEditions(plan: PlanState, decision: Decision): void {
   keepEditions(plan, before)
 }
 
-/** The reports of lost members that changes have carried. */
+/** The reports of lost members and helpers that changes have carried. */
 export function keptReports({ log }: PlanState, sequence: number): StageReport[] {
-  return changesAt(log, sequence).flatMap(({ reports }) => reports)
+  return changesAt(log, sequence).flatMap(({ reports }) => reports.filter((one) => isOfLastPass(log, one)))
 }
 
 /** True for a member that was admitted during the stage, or stopped before it, and is ready without having worked in it. */

@@ -9,6 +9,7 @@ import { newestReports, rankOf, workKey } from '../protocol/editions.ts'
 import type { Message } from '../protocol/messages.ts'
 import { fitting } from '../protocol/payloads.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
+import { passOf } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { stopStage } from './aborting.ts'
@@ -96,13 +97,21 @@ export function deposit(step: Step, input: Extract<Input, { type: 'deposit' }>):
   const { state } = step
   const plan = openPlan(state)
   if (plan === null || plan.group !== null || !samePlan(plan.ref, input.plan)) return
-  keepEditions(plan, [reportIn(input, state.self)])
+  const message = { ...input, ...passOf(plan.log, { ...state.self, sequence: input.sequence }) }
+  keepEditions(plan, [reportIn(message, state.self)])
   const leader = state.leader === null ? [] : [state.leader.peer]
-  step.sendEach(new Set([...leader, ...successors(state, plan)]), input)
+  step.sendEach(new Set([...leader, ...successors(state, plan)]), message)
 }
 
-function reportIn({ sequence, status, payload, serial }: Of<'deposit'>, author: Member): StageReport {
-  return { ...author, sequence, status, payload, ...(serial !== undefined && { serial }) }
+function reportIn({ sequence, status, payload, serial, pass }: Of<'deposit'>, author: Member): StageReport {
+  return {
+    ...author,
+    sequence,
+    status,
+    payload,
+    ...(serial !== undefined && { serial }),
+    ...(pass !== undefined && { pass }),
+  }
 }
 
 function onDeposit(step: Step, plan: PlanState, sender: Member, message: Of<'deposit'>): void {

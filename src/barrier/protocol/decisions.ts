@@ -40,6 +40,8 @@ export interface ReadyNote {
   readonly waitedMs: number
   /** Only if a leader has stopped the stage: the reason of its abort. */
   readonly stopped?: string | undefined
+  /** As in a report. */
+  readonly pass?: number | undefined
 }
 
 /** One member's results of one stage, as part of a decision. `payload` is opaque text, at most `limits.payloadCharsMax` long. */
@@ -54,6 +56,15 @@ export interface StageReport {
   readonly incarnation?: string | undefined
   /** Only in an edition: a report of the work so far. A higher serial replaces it, and so does the final report, which has none. */
   readonly serial?: number | undefined
+  /** Only from a helper: the `pass` of its make-up. The report has all its work in the stage, and replaces those of earlier passes. */
+  readonly pass?: number | undefined
+}
+
+/** Members that have finished their own share of a stage go back to work, for those that were excluded. */
+export interface MakeUp {
+  /** Counts the make-ups of one stage from 1. */
+  readonly pass: number
+  readonly helpers: readonly Member[]
 }
 
 interface DecisionBase {
@@ -97,6 +108,8 @@ export interface ReleaseDecision extends DecisionBase {
    * drops `excluded`, and keeps the reports that these had given, and the editions of all lost members.
    */
   readonly lateByMs?: number | undefined
+  /** Only in a change that takes the place of a release. It admits nobody, and its policy has chosen `ready` and `excluded`. */
+  readonly makeUp?: MakeUp | undefined
   /** Only in a change, if the stage's load has its common start: how long after the stage it began, ms. */
   readonly loadAfterMs?: number | undefined
   /** In a barrier's release: the members that changes have admitted during its stage. It also repeats their `excluded` and `reports`. */

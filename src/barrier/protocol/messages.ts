@@ -225,6 +225,7 @@ export type Message =
       /** How long the sender has been waiting, ms. */
       readonly waitedMs: number
       readonly stopped?: ReadyNote['stopped']
+      readonly pass?: ReadyNote['pass']
     }
   /** Leader to members that still work: it will abort the plan at `sequence`, and waits briefly for their reports. */
   | {
@@ -253,6 +254,7 @@ export type Message =
   /** The last report of a member that is about to end without being ready. A member that holds it answers with `deposited`. */
   | {
       readonly type: 'deposit'
+      readonly pass?: ReadyNote['pass']
       readonly plan: PlanRef
       readonly sequence: number
       readonly serial?: StageReport['serial']

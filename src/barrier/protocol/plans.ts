@@ -62,6 +62,8 @@ export interface StageSpec {
   readonly isLeased?: boolean | undefined
   /** Only under `majority`, for other work: every driver ends its load this long after the common start, ms. */
   readonly loadMs?: number | undefined
+  /** Before its barrier is released, the others do the work of the members that it excludes. Only if the drivers keep editions. */
+  readonly isMadeUp?: boolean | undefined
 }
 
 /** Who should take part: by name, by number, or everybody present. */

@@ -55,6 +55,7 @@ const stage = z.strictObject({
   barrier,
   isLeased: z.boolean().optional(),
   loadMs: duration.optional(),
+  isMadeUp: z.boolean().optional(),
 })
 const wanted = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('names'), names: z.array(name).max(limits.membersMax) }),
@@ -89,6 +90,7 @@ const report = z.strictObject({
   payload,
   incarnation: id.optional(),
   serial: count.optional(),
+  pass: count.optional(),
 })
 const reports = z.array(report).max(limits.reportsMax)
 const decisionBase = { plan, sequence, ballot, leader: name }
@@ -125,6 +127,7 @@ const release = z.strictObject({
   changes: sequence.optional(),
   lacksWitness: z.literal(true).optional(),
   lateByMs: duration.optional(),
+  makeUp: z.strictObject({ pass: count, helpers: z.array(member).min(1).max(limits.membersMax) }).optional(),
   loadAfterMs: time.optional(),
   openedAt: time.optional(),
   returned: z
@@ -148,7 +151,14 @@ const decision = z.discriminatedUnion('kind', [
   }),
 ])
 const accepted = z.strictObject({ ballot, decision: decision.nullable() })
-const readyNote = { sequence, status: readyStatus, payload, waitedMs: duration, stopped: text.optional() }
+const readyNote = {
+  sequence,
+  status: readyStatus,
+  payload,
+  waitedMs: duration,
+  stopped: text.optional(),
+  pass: count.optional(),
+}
 const awaited = z
   .array(z.strictObject({ peer: id, name, forMs: duration }))
   .max(limits.membersMax)
@@ -293,6 +303,7 @@ const editionMessages = [
     plan,
     sequence,
     serial: count.optional(),
+    pass: count.optional(),
     status: readyStatus,
     payload,
   }),

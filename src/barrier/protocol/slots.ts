@@ -3,7 +3,7 @@
  * barrier 5 has slot 7. In a group, changes have sequences of their own, so slot and sequence are equal.
  */
 
-import type { Decision, ReleaseDecision } from './decisions.ts'
+import type { Decision, MakeUp, ReleaseDecision, StageReport } from './decisions.ts'
 import type { Member } from './plans.ts'
 
 export function slotOf(decision: Decision): number {
@@ -24,4 +24,28 @@ export function admittedBy(decision: Decision): readonly Member[] {
 export function changesAt(log: readonly Decision[], sequence: number): ReleaseDecision[] {
   const since = log.slice(log.findLastIndex((one) => one.sequence < sequence) + 1)
   return since.flatMap((one) => (one.kind === 'release' && isChange(one) && one.sequence === sequence ? [one] : []))
+}
+
+/** Undefined for any other decision. */
+export function makeUpOf(decision: Decision): MakeUp | undefined {
+  return decision.kind === 'release' ? decision.makeUp : undefined
+}
+
+export function makeUpsAt(log: readonly Decision[], sequence: number): MakeUp[] {
+  return changesAt(log, sequence).flatMap(({ makeUp }) => makeUp ?? [])
+}
+
+/** Without an incarnation, it means the member that has this peer ID now. */
+type Work = Pick<StageReport, 'sequence' | 'peer' | 'incarnation'>
+
+/** The pass that a process is in. Empty unless it has been a helper in that stage. */
+export function passOf(log: readonly Decision[], { sequence, peer, incarnation }: Work): Pick<StageReport, 'pass'> {
+  const isAuthor = (one: Member): boolean => one.peer === peer && one.incarnation === (incarnation ?? one.incarnation)
+  const last = makeUpsAt(log, sequence).findLast(({ helpers }) => helpers.some(isAuthor))
+  return last === undefined ? {} : { pass: last.pass }
+}
+
+/** False for a report from before its author's last make-up, or from one that this log doesn't have yet. */
+export function isOfLastPass(log: readonly Decision[], report: Work & Pick<StageReport, 'pass'>): boolean {
+  return report.pass === passOf(log, report).pass
 }

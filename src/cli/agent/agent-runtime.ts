@@ -7,6 +7,7 @@ import {
   type Decision,
   isFinal,
   type Member,
+  type Output,
   type PeerId,
   type ReleaseDecision,
   type StageReport,
@@ -24,6 +25,7 @@ import {
   patienceOf,
   type ReleasedStage,
   type StageContext,
+  type StageResult,
   type StageWork,
   untilAnswering,
   uriFault,
@@ -32,6 +34,7 @@ import {
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
+import { continuing } from './make-up.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { Releases } from './releases.ts'
 import { withSameVersion } from './same-version.ts'
@@ -62,6 +65,8 @@ export interface AgentRuntimeOptions {
 /** By name. Names such as `constructor` must not find anything, so it has no prototype. */
 type Incarnations = Readonly<Record<string, number>>
 const NONE: Incarnations = Object.create(null)
+
+type RunStage = Extract<Output, { type: 'run_stage' }>
 
 interface Part {
   readonly planned: PlanStage
@@ -109,6 +114,8 @@ export class AgentRuntime {
   readonly #incarnationsAt = new Map<number, Incarnations>()
   /** Reports of replaced members that no release has repeated yet. */
   #kept: readonly StageReport[] = []
+  /** The last make-up that this agent has helped in. It takes the place of its stage. */
+  #makeUp: { readonly sequence: number; readonly stage: ArmedStage } | null = null
 
   constructor(options: AgentRuntimeOptions) {
     const { self, start } = options
@@ -287,6 +294,7 @@ export class AgentRuntime {
    * `lateByMs`: for the stage in which this process is admitted, how long it will have run at this process's start.
    */
   arm(sequence: number, members: readonly Member[], lateByMs?: number): Promise<ArmedStage> {
+    if (this.#makeUp?.sequence === sequence) return Promise.resolve(this.#makeUp.stage)
     this.#steps.noteMembers(sequence, members.length)
     if (this.reasonToSkip(sequence) !== undefined) return Promise.resolve(skippedStage)
     if (this.#steps.rateOf(sequence) === null) return Promise.reject(new Error('The rate of this step is not decided'))
@@ -312,6 +320,27 @@ export class AgentRuntime {
     stage.catch(() => {})
     this.#armed = { sequence, members: key, stage }
     return stage
+  }
+
+  /** From now on, `arm` gives this agent's part of the lost shares. `earlier`: what this process has done in the stage so far. */
+  beginMakeUp({ sequence, members }: RunStage, order: NonNullable<RunStage['makeUp']>, earlier: StageResult): void {
+    const { lost } = order
+    const finished = this.#kept.filter((one) => one.sequence === sequence && isFinal(one) && one.status === 'ok')
+    const hadFinished = lost.every((agent) => finished.some(({ name }) => name === agent))
+
+    const arming = this.#prepared.then(async ({ plan, engine }) => {
+      const { planned, work, context } = this.#partIn(plan, sequence, members, this.#incarnations)
+      const began = context.agents
+      const helpers = began.filter((agent) => order.helpers.some(({ name }) => name === agent))
+      const gone = this.start.members.flatMap(({ name }) => (lost.includes(name) || !began.includes(name) ? name : []))
+      const heirOf = gone.filter((_, at) => helpers[at % helpers.length] === this.agent)
+
+      const armed = await engine.arm(work, { ...context, heirOf, makeUp: { began, lost, helpers, hadFinished } })
+      return withTimeLimit(armed, planned.timeoutMs)
+    })
+    arming.catch(() => {})
+    this.#armed = null
+    this.#makeUp = { sequence, stage: continuing(earlier, lost, arming) }
   }
 
   /** A loss within `rejoin` is a fault that the user has asked for. */

@@ -92,6 +92,11 @@ export const logEventSchema = z.discriminatedUnion('event', [
     })
     .describe('this peer finished a stage'),
   z
+    .strictObject({ event: z.literal('share.taken'), plan, sequence, stage, agents: names })
+    .describe(
+      'after its own share of a prepare or a cleanup, this peer helps to finish those of these excluded agents',
+    ),
+  z
     .strictObject({ event: z.literal('barrier.waiting'), plan, sequence, stage })
     .describe('this peer is ready and is waiting for the others'),
   z

@@ -17,6 +17,7 @@ import { sumOf } from '../results/reports/stage-result.ts'
 import { atMost } from '../shared/at-most.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { EditionExchange } from './editions/edition-exchange.ts'
+import { continuedReport } from './make-up.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
@@ -56,6 +57,8 @@ export class OwnStages {
   /** The leader is about to abort the plan, and waits for the report of the cancelled stage. */
   #isAborting = false
   #isLeaving = false
+  /** The last final report, which a make-up adds to. */
+  #reported: ReportContent | null = null
 
   constructor(options: OwnStagesOptions) {
     const { runtime } = options
@@ -104,6 +107,7 @@ export class OwnStages {
   async #run(event: RunStage, signal: AbortSignal): Promise<void> {
     const { plan, sequence, members, late } = event
     const { mesh, beforeReady } = this.#options
+    if (event.makeUp !== undefined) return await this.#help(event, event.makeUp, signal)
     if (late !== undefined) this.#runtime.enter(late.mayWork)
     if (late?.mayWork === false) return this.#onlyWait(event)
     if (late !== undefined) this.#tell(sequence, NOT_BEGUN)
@@ -125,9 +129,32 @@ export class OwnStages {
     if (status !== 'ok') void this.#armAhead(sequence + 1, members)
   }
 
-  /** Runs the stage, and publishes an edition of its report every second. */
-  async #measure(event: RunStage, signal: AbortSignal): Promise<ReportContent> {
-    const { plan, sequence } = event
+  /** Does this agent's part of the lost shares. Commands and `--kill` have had their turn in the stage's first pass. */
+  async #help(event: RunStage, makeUp: NonNullable<RunStage['makeUp']>, signal: AbortSignal): Promise<void> {
+    const { plan, sequence, members } = event
+    const { mesh, observers, keepWhole } = this.#options
+    // The core only names helpers that have reported.
+    const earlier = this.#reported as ReportContent
+    const lost = [...makeUp.lost]
+    observers.log({ event: 'share.taken', plan: plan.number, sequence, stage: this.#stageName(sequence), agents: lost })
+    this.#runtime.beginMakeUp(event, makeUp, earlier.result)
+
+    const measured = await this.#measure(event, signal, (report) => continuedReport(earlier, report))
+    const { result, payload, whole } = this.#publishFinal(event, measured, signal)
+    if (whole !== null) keepWhole(sequence, whole)
+
+    const staying = members.filter(({ name }) => !lost.includes(name))
+    if (!signal.aborted) await this.#armAhead(sequence + 1, staying)
+    if (!signal.aborted || this.#isAborting) mesh.ready(plan, sequence, result.status, payload)
+  }
+
+  /** Runs the stage, and publishes an edition of its report every second. `amend` changes these and the final report. */
+  async #measure(
+    event: RunStage,
+    signal: AbortSignal,
+    amend = (report: ReportContent) => report,
+  ): Promise<ReportContent> {
+    const { plan, sequence, makeUp } = event
     const { mesh, exchange } = this.#options
     // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
     const onProgress = (progress: StageProgress): void => {
@@ -139,12 +166,19 @@ export class OwnStages {
 
     const reportOf = await this.#reporter(sequence, start)
     const result = await runFrom(start, stage, {
-      onStarted: (at) => this.#logStarted(sequence, at, start.offsetMs),
+      onStarted: (at) => {
+        if (makeUp === undefined) this.#logStarted(sequence, at, start.offsetMs)
+      },
       onEdition: (edition: Edition) =>
-        exchange.publish(sequence, reportOf(edition.result, this.#outages.soFar()), edition.samples),
+        exchange.publish(
+          sequence,
+          amend(reportOf(edition.result, this.#outages.soFar())),
+          edition.samples,
+          makeUp?.pass,
+        ),
     })
     const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
-    return { ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) }
+    return amend({ ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) })
   }
 
   /** The returned function adds to a result what the engine doesn't know. */
@@ -184,8 +218,9 @@ export class OwnStages {
     return this.#publishFinal(event, { ...report, commands }, signal)
   }
 
-  #publishFinal({ sequence, members }: RunStage, content: ReportContent, signal: AbortSignal): ToldReport {
+  #publishFinal({ sequence, members, makeUp }: RunStage, content: ReportContent, signal: AbortSignal): ToldReport {
     const { mesh, exchange } = this.#options
+    this.#reported = content
     const told = toldReport(content, reportShare(this.#start.spec, members.length))
     const { result, payload } = told
     if (!hasBegun(result)) return told
@@ -201,6 +236,7 @@ export class OwnStages {
       status: result.status,
       payload,
       ...unfinished,
+      ...(makeUp && { pass: makeUp.pass }),
     }
     // After a cancelled stage, the process may end at any moment.
     exchange.publishFinal(report, content, signal.aborted ? members.length : atOnce)

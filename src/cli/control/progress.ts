@@ -123,11 +123,17 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
   }
 }
 
-/** Processes that were admitted during the running stage take the places of their names. */
+/** Processes that were admitted during the running stage take the places of their names. A make-up drops members. */
 export function withMembers(view: PlanView, { sequence, members }: Pick<Decision, 'sequence' | 'members'>): PlanView {
   if (sequence !== view.sequence) return view
   const agents = view.agents.map((agent): AgentView => {
-    const { peer, name } = members.find((member) => member.name === agent.name) ?? agent
+    const member = members.find(({ name }) => name === agent.name)
+    if (member === undefined) {
+      const { awaitedMs: _, ...dropped } = agent
+      return { ...dropped, state: agent.state === 'dead' ? 'dead' : 'excluded' }
+    }
+
+    const { peer, name } = member
     return peer === agent.peer ? agent : { peer, name, state: 'working', progress: null }
   })
   return { ...view, agents }

@@ -24,6 +24,8 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   readonly waitsUntilArmed?: boolean
   /** Another program does its work, so no lease can hold it. */
   readonly isExternal?: boolean
+  /** The others finish the share of an agent that is lost in it. Its runner then gets a context with `makeUp`. */
+  readonly isMadeUp?: boolean
   /** What ends it, for plans from sai3-bench that say `completion: duration_or_tasks`. */
   readonly ends?: string
   /** Settings that `steps` may change. `env` stands for every `env.NAME`, and `agents` also allows `agent`. */
@@ -239,6 +241,8 @@ export interface StageWorks<Work extends StageWork = StageWork> {
   readonly mayEndEarly: boolean
   /** The plan has a cleanup stage after this one. */
   readonly isCleaned: boolean
+  /** The ID of an earlier run, if this one only cleans up after it. */
+  readonly cleanupRun?: string | undefined
 }
 
 export interface Amount {

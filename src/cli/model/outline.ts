@@ -66,6 +66,8 @@ const iterationSchema = z.object({
   otherWork: z.array(z.array(text)).optional(),
   /** For limits on each agent: which operations the plan gives to which agents. Missing if no entry names its agents. */
   onlyOps: z.array(z.object({ agents: z.array(text), ops: z.array(text) })).optional(),
+  /** Only with `--prepare-only`: the objects that must exist afterwards, for each group of agents that shares them. */
+  dueObjects: z.array(z.object({ agents: z.array(text), objects: z.number() })).optional(),
 })
 
 const stageOutlineSchema = z.object({

@@ -200,6 +200,7 @@ export const firstFields = {
     .describe(
       'processes that were replaced (with `isBackInTime`), or excluded at its barrier: `dead`, `failed`, `straggler` or `left`',
     ),
+  madeUp: names.optional().describe('excluded agents whose share of a prepare or a cleanup the others have finished'),
   returned: names.optional().describe('lost agents that were admitted again during it'),
   seconds: number.describe('measured time of the slowest agent, with its absences; all total rates are based on it'),
   waitedMs: number.describe('time from the first ready agent to the release; not included in other results'),

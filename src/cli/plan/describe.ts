@@ -20,7 +20,7 @@ import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, rejoinNotice, wantedAgents } from './wanted.ts'
-import { onlyOpsIn, otherWorkIn } from './work-groups.ts'
+import { dueObjectsIn, onlyOpsIn, otherWorkIn } from './work-groups.ts'
 import { namesOf, sharesIn, sharesOf } from './work-shares.ts'
 
 export interface StageDescription {
@@ -159,7 +159,7 @@ function outlineOfWork(
   { metrics, limits = [] }: StageOutline,
   iteration: PlanStage,
   members: readonly string[],
-): Pick<IterationOutline, 'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps'> {
+): Pick<IterationOutline, 'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects'> {
   const { type, turn, workFor } = iteration
   const describe = (shares: Shares): string =>
     shares[0] === undefined ? '' : kinds[type].describe(shares[0].work, shares)
@@ -169,11 +169,13 @@ function outlineOfWork(
 
   const otherWork = metrics.length === 0 ? [] : otherWorkIn(iteration, members, plan.alike(members))
   const onlyOps = limits.some(({ isOfEachAgent }) => isOfEachAgent) ? onlyOpsIn(ofAll) : []
+  const dueObjects = plan.onlyPrepares ? dueObjectsIn(ofAll) : []
   return {
     description,
     ...(turn !== undefined && description !== descriptionOfAll && { descriptionOfAll }),
     ...(otherWork.length > 0 && { otherWork }),
     ...(onlyOps.length > 0 && { onlyOps }),
+    ...(dueObjects.length > 0 && { dueObjects }),
   }
 }
 
@@ -208,7 +210,7 @@ function runOf({ part, steps, repeat }: IterationOutline, all: readonly Iteratio
 }
 
 /** Everything that the stages write, delete and run. `shares`: for each iteration. */
-function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string[] {
+function effectsOf({ outline, stages, cleanupRun }: Plan, shares: readonly Shares[]): string[] {
   const lastCleanup = stages.findLast(({ cleans }) => cleans)?.position ?? 0
   const all = outline.stages.map(({ type, iterations, steady }) => {
     const isCleaned = (iterations[0]?.sequence ?? 0) < lastCleanup
@@ -216,6 +218,7 @@ function effectsOf({ outline, stages }: Plan, shares: readonly Shares[]): string
       iterations: iterations.map(({ sequence }) => shares[sequence - 1] ?? []),
       mayEndEarly: steady !== null || iterations.some(({ sequence }) => stages[sequence - 1]?.stopWhen != null),
       isCleaned,
+      cleanupRun,
     })
     const writes = (effects.writes ?? []).map((one) => ({ ...one, places: one.places.filter(isStored) }))
     return { ...effects, isCleaned, writes: writes.filter(({ places }) => places.length > 0) }

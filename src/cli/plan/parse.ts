@@ -19,7 +19,7 @@ import { checkSkews } from './skews.ts'
 import { checkRejoin, noteUnusedSettings } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
 import { Schedule } from './stages/schedule.ts'
-import { skipOf } from './stages/skip.ts'
+import { onlyPrepares, skipOf } from './stages/skip.ts'
 import type { AgentOverride, Plan } from './types.ts'
 import { noteUnused } from './unused.ts'
 import { noteUnusedThreads } from './unused-threads.ts'
@@ -91,6 +91,7 @@ export function parsePlan(
     agentReadyTimeoutMs: distributed.agent_ready_timeout,
     opLog,
     ...(cleaned === null ? {} : { cleanupRun: cleaned }),
+    ...(onlyPrepares(skip) && { onlyPrepares: true }),
     store: context.settings.store ?? {},
     // sai3-bench's addresses have the port of its own agent.
     hosts: distributed.agents.flatMap(({ address }) => address?.replace(/:\d+$/, '') ?? []),

@@ -110,6 +110,8 @@ export interface Plan {
   readonly opLog: string | null
   /** The plan only deletes what the run with this ID has left. */
   readonly cleanupRun?: string
+  /** It leaves out all that `--prepare-only` does, so its objects are its result. */
+  readonly onlyPrepares?: boolean
   /** Hosts of the agents, for `run --ssh`. */
   readonly hosts: readonly string[]
   /** How to reach them; null: as the user's own SSH configuration says. */

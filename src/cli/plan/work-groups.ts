@@ -1,6 +1,6 @@
 /** Says which agents have the same work in an iteration. Only those are compared with each other. Pure. */
 
-import { isLaneWork, laneGroups } from '../../io/mod.ts'
+import { effectsOf, isLaneWork, laneGroups, treeFiles } from '../../io/mod.ts'
 import { kinds, namedAgents, rolesIn, type Shares } from '../kinds/mod.ts'
 import type { IterationOutline } from '../model/mod.ts'
 import type { PlanStage } from './types.ts'
@@ -40,4 +40,24 @@ export function onlyOpsIn(shares: Shares): NonNullable<IterationOutline['onlyOps
     const performed = mixes.flatMap(({ ops }) => ops).map(({ op }) => op)
     return { agents: [...names], ops: [...new Set(performed)] }
   })
+}
+
+/** For `dueObjects` of the outline. Empty unless the iteration prepares objects. */
+export function dueObjectsIn(shares: Shares): NonNullable<IterationOutline['dueObjects']> {
+  const members = shares.flatMap(({ names }) => names)
+  const due = new Map<string, { agents: string[]; objects: number }>()
+
+  for (const { work, names } of shares) {
+    const { objects = [], trees = [], sharing } = effectsOf(work).prepares ?? {}
+    const sets = [...objects, ...trees.map((tree) => ({ ...tree, count: treeFiles(tree) }))]
+
+    for (const { count, sharers = members } of sets) {
+      const groups = sharing === 'isolated' ? names.map((name) => [name]) : [[...sharers]]
+      // Agents with different work may share a set. It counts for the first of them.
+      for (const agents of groups.filter(([first = '']) => names.includes(first))) {
+        due.set(agents.join(), { agents, objects: count + (due.get(agents.join())?.objects ?? 0) })
+      }
+    }
+  }
+  return [...due.values()]
 }

@@ -13,6 +13,7 @@ import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatBytes, plural } from '../shared/format.ts'
 import { printable, shellWord } from '../shared/width.ts'
 import type { SessionEnd } from './session.ts'
+import { isReached, unreachedAgents } from './unreached.ts'
 
 /** The command line that started or followed the plan. */
 export type Started = Options<'run'> | Options<'submit'>
@@ -85,9 +86,10 @@ function objectsLeft(
   const { summary } = end
   const agents = summary?.agents ?? ['']
   const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
-  const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, end.status === 'completed')
+  const isCompleted = end.status === 'completed' && !(plan.onlyPrepares && summary?.verdict === 'failed')
+  const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
   if (places.length === 0 || amount === null) return []
-  const away = 'peer' in command && summary !== null && hasOwnFiles(plan, agents) ? lostAgents(summary) : []
+  const away = 'peer' in command && summary !== null ? neededAgents(plan, summary) : []
   const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
   const mayMove = 'slurm' in command && command.slurm && !places.every(isRemote)
   const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
@@ -128,12 +130,13 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
     if (lacksDeletes) return 'may have left objects'
     if (hasWorked || mayHaveWorked) return amountOf(sinceCleanup, summary.agents, summary.status === 'quorum_lost')
   }
-  // The others can't reach the files that a lost agent had on its own host.
-  const hostOf = (agent: string) => summary.machines.find(({ name }) => name === agent)?.host
-  const cleaners = summary.stages[cleanupAt]?.counted ?? []
-  const unreached = lostAgents(summary).filter((agent) => !cleaners.some((other) => hostOf(other) === hostOf(agent)))
-  if (cleanupAt < 0 || unreached.length === 0 || !hasOwnFiles(plan, summary.agents)) return null
-  return `${amountOf(summary.stages, unreached, true)} of ${someOf(unreached)}`
+  if (cleanupAt < 0) return null
+
+  const unreached = unreachedAgents(plan, summary, cleanupAt)
+  if (unreached.length === 0) return null
+  // Where agents may have one storage, the others may have deleted everything.
+  const isKnown = hasOwnFiles(plan, summary.agents) && !lacksReports(summary.stages[cleanupAt])
+  return `${isKnown ? amountOf(summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
 }
 
 /** An agent has no report, or only an edition, so it may have done more than the results say. */
@@ -142,9 +145,16 @@ function lacksReports(stage: StageSummary | undefined): boolean {
   return stage.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
 }
 
-function hasCleaned({ outcome, agents, missing, ops }: StageSummary): boolean {
-  const isWhole = missing.length === 0 && agents.every(({ status, partial }) => status === 'ok' && !partial)
-  return outcome !== 'aborted' && outcome !== 'failed' && isWhole && ops.every(({ errors }) => errors === 0)
+/** Causes of a cleanup that another one may mend. */
+const LEFT_OVER = ['OBJECTS_LEFT', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
+
+function hasCleaned({ outcome, agents, missing, causes, madeUp = [] }: StageSummary): boolean {
+  if (outcome === 'aborted' || outcome === 'failed' || causes.some(({ code }) => LEFT_OVER.includes(code))) return false
+
+  const unfinished = agents
+    .filter(({ status, partial, ops }) => status !== 'ok' || partial || ops.some(({ errors }) => errors > 0))
+    .map(({ name }) => name)
+  return [...missing, ...unfinished].every((name) => madeUp.includes(name))
 }
 
 /** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. */
@@ -170,6 +180,13 @@ function lostAgents({ stages }: RunSummary): string[] {
   )
   const returned = stages.at(-1)?.counted ?? []
   return [...new Set(names.map(({ name }) => name))].filter((name) => !returned.includes(name))
+}
+
+/** The lost agents without which a cleanup may not reach all objects. */
+function neededAgents(plan: Plan, summary: RunSummary): string[] {
+  const lost = lostAgents(summary)
+  const others = summary.agents.filter((agent) => !lost.includes(agent))
+  return hasOwnFiles(plan, summary.agents) ? lost : lost.filter((agent) => !isReached(agent, others, plan, summary))
 }
 
 function hasOwnFiles(plan: Plan, [agent = '']: readonly string[]): boolean {

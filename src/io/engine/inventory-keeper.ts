@@ -89,8 +89,10 @@ export class InventoryKeeper {
   }
 
   /** For a stage that writes each byte once. It is the same on all agents, and differs from stage to stage and from run to run. */
-  variantFor({ sequence }: StageContext): number {
-    return hashNumbers(hashText(this.#host.channel.id), sequence, this.#used.get(sequence) ?? 0) || 1
+  variantFor({ sequence, makeUp }: StageContext): number {
+    const used = this.#used.get(sequence)
+    if (makeUp !== undefined && used !== undefined) return used
+    return hashNumbers(hashText(this.#host.channel.id), sequence, used ?? 0) || 1
   }
 
   /** Undefined unless this process has run the stage. */
@@ -119,6 +121,9 @@ export class InventoryKeeper {
       this.#inventory = await this.#after(stage)
       this.#unfolded.shift()
     }
+    // A make-up divides the objects as its stage did.
+    if (context.makeUp !== undefined) return this.#inventory
+
     this.#guessed = this.#ended && (this.isAgreed ? asIfAllAlike : withoutReports)(this.#ended, context)
     const inventory = this.#guessed === null ? this.#inventory : await this.#after(this.#guessed)
 

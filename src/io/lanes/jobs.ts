@@ -2,6 +2,7 @@
 
 import type { PreparedSet } from '../shared/objects/collections.ts'
 import type { Selection } from '../shared/objects/selection.ts'
+import type { SetShare } from '../shared/objects/shares.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
 import type { Suspected } from '../shared/results/outages.ts'
 import type { SharedSchedule } from '../shared/schedule.ts'
@@ -199,8 +200,8 @@ export interface Job {
   readonly cursors: SharedArrayBuffer
   /** In shared memory, for each op of a workload: the objects that it has put or deleted, with those of the warm-up. */
   readonly entryTotals?: BigInt64Array
-  /** For each set of a prepare: see `creationShares`. */
-  readonly rotations?: readonly number[]
+  /** What a prepare creates. */
+  readonly shares?: readonly SetShare[]
   readonly sources: readonly Source[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean

@@ -356,6 +356,8 @@ export interface StageContext {
   readonly agentsOnHost?: number
   /** Lost agents whose own objects this one also cleans up. Default: none. */
   readonly heirOf?: readonly string[]
+  /** Only for an agent that has done its own share of a prepare or a cleanup. It now does its part of the shares of lost agents. */
+  readonly makeUp?: MakeUpCrew
   /** Members that were late or failed in the stage before this one, and continue nevertheless. Default: none. */
   readonly unfinished?: readonly string[]
   /** The barrier may let other agents go on while this one still works. Default: no. */
@@ -366,6 +368,15 @@ export interface StageContext {
   readonly seed: number
   /** URIs at which this agent's paths begin. Results say what they are stored on. */
   readonly targets?: readonly string[]
+}
+
+export interface MakeUpCrew {
+  /** The agents among which the work was divided at first. The next two are some of them, in the same order. */
+  readonly began: readonly string[]
+  readonly lost: readonly string[]
+  readonly helpers: readonly string[]
+  /** All lost agents had reported that they were done, so their objects only need a check. */
+  readonly hadFinished: boolean
 }
 
 export interface StageResult extends CommonResults {

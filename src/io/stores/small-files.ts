@@ -12,6 +12,7 @@ import { systemError } from '../system/system-error.ts'
 import { Persistence } from './http/bulk/persistence.ts'
 import type { HttpStore } from './http/store.ts'
 import { openRemote, type StorageAccess, settingsFor } from './remote.ts'
+import { ObjectRef } from './types.ts'
 
 /** Of one request. */
 const REQUEST_MS = 10_000
@@ -30,6 +31,8 @@ export interface SmallFile {
 export interface SmallFiles {
   /** Null if there is no such file. */
   read(name: string): Promise<SmallFile | null>
+  /** Whether the storage says that there is no such file, of any size. Other errors give false. */
+  lacks(name: string): Promise<boolean>
   write(name: string, text: string): Promise<void>
   /** Changes the stamp of a file that contains `text`. */
   touch(name: string, text: string): Promise<void>
@@ -87,6 +90,13 @@ class OnFileSystem implements SmallFiles {
       if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ESTALE') return null
       throw error
     }
+  }
+
+  async lacks(name: string): Promise<boolean> {
+    return await lstat(await this.#pathOf(name)).then(
+      () => false,
+      (error) => codeOf(error) === 'ENOENT',
+    )
   }
 
   async write(name: string, text: string): Promise<void> {
@@ -152,6 +162,15 @@ class InBucket implements SmallFiles {
     })
     const [text = '', stamp] = body?.toString('utf8', 0, TEXT_BYTES_MAX).split('\n') ?? []
     return stamp === undefined ? null : { text, stamp }
+  }
+
+  async lacks(name: string): Promise<boolean> {
+    const ref = new ObjectRef()
+    ref.name('', name)
+    return await this.#store.stat(ref).then(
+      () => false,
+      (error) => codeOf(error) === 'NOT_FOUND',
+    )
   }
 
   async write(name: string, text: string): Promise<void> {

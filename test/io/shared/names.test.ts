@@ -1,12 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { makersIn } from '../../../src/io/engine/inventory/preparing.ts'
+import { sharesToCreate } from '../../../src/io/engine/inventory/preparing.ts'
 import { EMPTY_INVENTORY } from '../../../src/io/mod.ts'
 import { Automaton } from '../../../src/io/shared/objects/automaton.ts'
 import { agentFolder, FlatSet, fillMask, laneTag, putNames, Tree } from '../../../src/io/shared/objects/collections.ts'
 import { parsePattern, stepsOf } from '../../../src/io/shared/objects/glob.ts'
 import { Permutation } from '../../../src/io/shared/objects/permutation.ts'
 import {
-  creationShares,
   deletionShares,
   partitionOf,
   type Share,
@@ -176,6 +175,13 @@ describe('shares', () => {
     )
   }
 
+  const creationShares: typeof deletionShares = (sharing, collections, crew) => {
+    const sets = collections.map(({ count, sharers }, at) =>
+      objectSet(`null://${at}/`, { count, ...(sharers && { sharers }) }),
+    )
+    const shares = sharesToCreate(EMPTY_INVENTORY, { ...prepare(sets), sharing }, crew)
+    return sets.map((_, at) => shares.find(({ index }) => index === at) ?? { first: 0, step: 1, count: 0 })
+  }
   const both = { creationShares, deletionShares }
 
   it.each(['creationShares', 'deletionShares'] as const)('cover every object once in each shared mode: %s', (name) => {
@@ -189,12 +195,10 @@ describe('shares', () => {
       expect(numbersOf(both[name]('isolated', collections, agentOf(agents, 2)))).toHaveLength(all.length)
     }
     // Small sets aren't all assigned to the same agent.
-    const work = prepare(['a', 'b', 'c'].map((folder) => objectSet(`null://${folder}/`, { count: 1 })))
-    const rotations = makersIn(EMPTY_INVENTORY, work, agentOf(agents, 0)).map(({ rotation }) => rotation)
     const small = [1, 1, 1].map((count) => ({ count, sharers: undefined }))
-    expect(
-      agents.map((_, i) => numbersOf(both[name]('concurrent', small, agentOf(agents, i), rotations)).length),
-    ).toEqual([1, 1, 1])
+    expect(agents.map((_, i) => numbersOf(both[name]('concurrent', small, agentOf(agents, i))).length)).toEqual([
+      1, 1, 1,
+    ])
   })
 
   it('only count agents that see the same objects', () => {
@@ -214,7 +218,7 @@ describe('shares', () => {
       [0, 0],
     ])
     const alone = [{ count: 10, sharers: ['b'] }]
-    expect(creationShares('coordinator', alone, agentOf(agents, 1))).toEqual([{ first: 0, step: 1, count: 10 }])
+    expect(creationShares('coordinator', alone, agentOf(agents, 1))).toMatchObject([{ first: 0, step: 1, count: 10 }])
   })
 
   it('are taken in parts small enough for every lane to get some', () => {

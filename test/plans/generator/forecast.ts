@@ -66,18 +66,12 @@ class Forecast {
 
     if (stage.type === 'cleanup' && this.#mayFailStrictly(stage)) return 'unclear'
 
-    const hasLoss = this.#noteLoss(stage)
+    // The others finish a lost share, so the loss changes no stock that is still used.
+    this.#noteLoss(stage)
     const sets = this.#setsOf(stage)
     for (const stock of this.#stocks) {
-      for (const names of sets) {
-        stock.add(names, 'prepared')
-        if (hasLoss && stock.agents.length > 1) stock.mayLack(names, Math.ceil(names.length / 2))
-      }
-      if (stage.type !== 'cleanup') continue
-
-      const own = stock.ownNames()
-      if (hasLoss) stock.mayLack(own, own.length)
-      else stock.remove(own)
+      for (const names of sets) stock.add(names, 'prepared')
+      if (stage.type === 'cleanup') stock.remove(stock.ownNames())
     }
     return 'works'
   }

@@ -6,7 +6,14 @@ import { keyOf } from '../storage.ts'
 import { type Evidence, type Finding, findingFor, type Refusal, type Run } from './evidence.ts'
 import { judgeAmounts, judgeRequests } from './load-rules.ts'
 import { Scene } from './scene.ts'
-import { judgeChanges, judgeCleanup, judgeCleanupWithLoss, judgeForeignObjects, judgePrepare } from './state-rules.ts'
+import {
+  judgeChanges,
+  judgeCleanup,
+  judgeCleanupWithLoss,
+  judgeForeignObjects,
+  judgePrepare,
+  judgePrepareWithLoss,
+} from './state-rules.ts'
 import { judgeVerdict } from './verdict-rules.ts'
 
 /** In the order of the run, so later findings may follow from the first. */
@@ -45,6 +52,7 @@ function judgeIteration(scene: Scene, isAborted: boolean): Finding[] {
   if (stage.workload !== undefined) findings.push(...judgeRequests(scene))
   findings.push(...findingFor('errors on healthy storage', errors))
   if (hasLoss && !isAborted && stage.type === 'cleanup') findings.push(...judgeCleanupWithLoss(scene))
+  if (hasLoss && !isAborted && stage.type === 'prepare') findings.push(...judgePrepareWithLoss(scene))
   // The other rules are about finished work.
   if (isAborted || hasLoss || errors.length > 0) return findings
 

@@ -1,8 +1,8 @@
 /** The evidence about one iteration, and the objects that each entry of its stage means. */
 
-import { type Case, type Entry, isIsolated, placesOf, prepareOf, type Stage } from '../case.ts'
+import { type Case, type Entry, isIsolated, placesOf, type Stage } from '../case.ts'
 import { entriesWithSizeSteps, performs } from '../entries.ts'
-import { agentIn, isBookkeeping, isPrepared, matcherOf, namesOf, stepSizeIn, topFolderOf } from '../names.ts'
+import { agentIn, isBookkeeping, isPrepared, matcherOf, stepSizeIn, topFolderOf } from '../names.ts'
 import { type Address, keyOf, type LoggedOp, type LoggedRequest, loggedOpOf, type StoredObject } from '../storage.ts'
 import type { Iteration, Run } from './evidence.ts'
 
@@ -51,6 +51,12 @@ export class Scene {
     return members.slice(0, step.agents).filter((agent) => agent === (step.agent ?? agent))
   }
 
+  /** The workers that are there at its end. */
+  get finishers(): readonly string[] {
+    const { loss } = this.given
+    return this.workers.filter((agent) => !this.hasLoss || agent !== loss?.agent || loss.comesBack)
+  }
+
   performersOf(entry: Entry): string[] {
     return this.workers.filter((agent) => performs(agent, entry))
   }
@@ -84,19 +90,6 @@ export class Scene {
       .filter(({ name }) => matches(name) && stepSizeIn(name) === stepSize)
       .filter((object) => this.mayUse(agent, object) && !this.isExisting('foreign', object))
     const prepared = found.filter(({ name }) => isPrepared(name))
-    return prepared.length > 0 ? this.#withoutRemains(prepared, agent) : found
-  }
-
-  /** What a lost agent has left in a cleanup only counts once it is prepared again. */
-  #withoutRemains(prepared: StoredObject[], agent: string): StoredObject[] {
-    const { plan, loss } = this.given
-    const lostAt = plan.stages.findIndex(({ name }) => name === loss?.stage)
-    if (!this.isAfterLoss || plan.stages[lostAt]?.type !== 'cleanup') return prepared
-
-    const since = plan.stages.slice(lostAt, plan.stages.indexOf(this.stage)).filter(({ type }) => type === 'prepare')
-    const names = since
-      .map((stage) => prepareOf(plan, stage))
-      .flatMap((one) => one.ensure_objects?.flatMap((set) => namesOf(set, one, isIsolated(plan) ? agent : undefined)))
-    return prepared.filter(({ name }) => names.includes(name.replace(/size-\w+\//, '')))
+    return prepared.length > 0 ? prepared : found
   }
 }

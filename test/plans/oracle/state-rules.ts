@@ -2,7 +2,7 @@
 
 import { isIsolated, MKDIR_FOLDER, type ObjectSet, placesOf, prepareOf } from '../case.ts'
 import { entriesWithSizeSteps, removes } from '../entries.ts'
-import { agentIn, isPrepared, namesOf, topFolderOf } from '../names.ts'
+import { namesOf, topFolderOf } from '../names.ts'
 import { keyOf, type StoredObject } from '../storage.ts'
 import { type Finding, findingFor } from './evidence.ts'
 import type { Scene } from './scene.ts'
@@ -44,19 +44,33 @@ export function judgeChanges(scene: Scene): Finding[] {
   ]
 }
 
-export function judgePrepare(scene: Scene): Finding[] {
+function judgePrepared(scene: Scene): Finding[] {
   const { plan } = scene.given
   // Steps over sizes may replace the set as it is written.
   const replaced = plan.stages.flatMap(entriesWithSizeSteps).map(({ path }) => topFolderOf(path))
   const sets = (prepareOf(plan, scene.stage).ensure_objects ?? []).filter(
     (set) => !replaced.includes(topFolderOf(set.base_uri)),
   )
-  const missing = sets.flatMap((set) => scene.workers.flatMap((agent) => missingOf(scene, set, agent)))
+  const missing = sets.flatMap((set) => scene.finishers.flatMap((agent) => missingOf(scene, set, agent)))
+  return findingFor('a prepared object is missing or has another size', [...new Set(missing)])
+}
 
+/** The others finish the lost share, unless it belongs on the lost host. They only put an object again if the prepare rewrites all. */
+export function judgePrepareWithLoss(scene: Scene): Finding[] {
+  const { plan, site, loss } = scene.given
+  const isOutOfReach = site === 'bucket on each host' && !isIsolated(plan) && !loss?.comesBack
+
+  const puts = scene.logged('put').map(keyOf)
+  const rewrites = prepareOf(plan, scene.stage).force_overwrite === true || puts.some((key) => scene.before.has(key))
+  const twice = rewrites ? [] : puts.filter((key, at) => puts.indexOf(key) < at)
+  return [...(isOutOfReach ? [] : judgePrepared(scene)), ...findingFor('an object was prepared twice', twice)]
+}
+
+export function judgePrepare(scene: Scene): Finding[] {
   const puts = scene.logged('put').map(keyOf)
   const counted = scene.counted('put')
   return [
-    ...findingFor('a prepared object is missing or has another size', [...new Set(missing)]),
+    ...judgePrepared(scene),
     ...findingFor(
       'an object was prepared twice',
       puts.filter((key, at) => puts.indexOf(key) < at),
@@ -83,7 +97,7 @@ function missingOf(scene: Scene, set: ObjectSet, agent: string): string[] {
 
 function leftovers(scene: Scene): StoredObject[] {
   // Nobody reaches the storage on the host of a lost agent.
-  const reached = scene.workers.flatMap((agent) => placesOf(scene.given.site, agent))
+  const reached = scene.finishers.flatMap((agent) => placesOf(scene.given.site, agent))
   return [...scene.after.values()]
     .filter(({ place }) => reached.includes(place))
     .filter((object) => !scene.isExisting('foreign', object) && !scene.isExisting('listed', object))
@@ -93,14 +107,11 @@ export function judgeCleanup(scene: Scene): Finding[] {
   return [...findingFor('the cleanup left an object', leftovers(scene).map(keyOf)), ...judgeCleanupCount(scene)]
 }
 
-/** The share of the lost agent may stay, unless it comes back. Any prepared object that the agents share may be in that share. */
+/** The others delete all that they reach. The lost process takes its last counts with it, so only too high a count is wrong. */
 export function judgeCleanupWithLoss(scene: Scene): Finding[] {
-  const { loss } = scene.given
-  const left = leftovers(scene).filter(({ name, maker }) => {
-    const owner = isPrepared(name) ? agentIn(name) : maker
-    return loss?.comesBack || (owner !== undefined && owner !== loss?.agent)
-  })
-  return findingFor('the cleanup left an object', left.map(keyOf))
+  // A process that comes back repeats its whole share.
+  const counts = scene.given.loss?.comesBack ? [] : judgeCleanupCount(scene)
+  return [...findingFor('the cleanup left an object', leftovers(scene).map(keyOf)), ...counts]
 }
 
 /** S3 doesn't say whether a delete has removed anything. So a cleanup may count an absent object, unless the plan has deleted it. */
@@ -118,7 +129,7 @@ function judgeCleanupCount(scene: Scene): Finding[] {
 
   const removed = [...scene.before.keys()].filter((key) => !scene.after.has(key) && !isSwept(scene, key)).length
   const counted = scene.counted('delete')
-  if (counted >= removed && counted <= removed + unknown.size) return []
+  if ((counted >= removed || scene.hasLoss) && counted <= removed + unknown.size) return []
   return [
     {
       kind: 'the cleanup miscounted',

@@ -1,6 +1,6 @@
 /** The verdicts that a run on healthy storage may get. */
 
-import type { Case } from '../case.ts'
+import { type Case, hasStorageOnEachHost } from '../case.ts'
 import type { Finding, Run } from './evidence.ts'
 import { mayRunOut } from './load-rules.ts'
 import type { Scene } from './scene.ts'
@@ -10,6 +10,8 @@ const MACHINE_CHECKS = ['reached_storage', 'client_had_room', 'rate_reached']
 
 /** Not even a lost agent excuses it. */
 const LOST_DATA = 'OBJECTS_MISSING'
+/** Only a lost agent with a storage of its own excuses these. */
+const LOST_SHARE = ['SHARE_UNFINISHED', 'MAKE_UP_FAILED']
 
 export function judgeVerdict(
   given: Case,
@@ -18,8 +20,10 @@ export function judgeVerdict(
 ): Finding[] {
   const fair = fairDoubts(given, scenes)
   const unfair = causes.filter(({ check, code }) => !MACHINE_CHECKS.includes(check) && !fair.includes(code))
+  const inexcusable = [LOST_DATA, ...(hasStorageOnEachHost(given.site) ? [] : LOST_SHARE)]
   if (verdict === 'passed') return []
-  if (verdict === 'doubtful' && unfair.every(({ code }) => given.loss !== undefined && code !== LOST_DATA)) return []
+  if (verdict === 'doubtful' && unfair.every(({ code }) => given.loss !== undefined && !inexcusable.includes(code)))
+    return []
 
   const reasons = new Set(unfair.map(({ check, code }) => `${code} (${check})`))
   return [{ kind: `the verdict is ${verdict}`, detail: [...reasons].join(', ') }]

@@ -3,7 +3,8 @@
 import type { Plan, PlanStage } from '../../../src/cli/plan/mod.ts'
 import { withCommonFolders } from '../../../src/io/engine/inventory/common-folders.ts'
 import { after, crewOf, EMPTY_INVENTORY, effectsOf, IoError, type Receipt, receiptOf } from '../../../src/io/mod.ts'
-import { agentsOf, type Case, hasStorageOnEachHost } from '../case.ts'
+import { asMadeUp } from '../../../src/io/shared/results/result.ts'
+import { agentsOf, type Case, hasStorageOnEachHost, type Loss } from '../case.ts'
 import type { Evidence, Iteration } from '../oracle/evidence.ts'
 import { MemoryStorage, objectsBefore } from '../storage.ts'
 import { iterationsOf, validate } from '../validate.ts'
@@ -38,8 +39,8 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
     const planned = plan.stages[iteration.sequence - 1] as PlanStage
     const loss = iteration === all.find(({ stage }) => stage === given.loss?.stage) ? given.loss : undefined
     // The process that comes back does a prepare or a cleanup again.
-    const isMadeUp = loss?.comesBack === true && ['prepare', 'cleanup'].includes(planned.type)
-    const lost = isMadeUp ? undefined : loss
+    const isRepeated = loss?.comesBack === true && ['prepare', 'cleanup'].includes(planned.type)
+    const lost = isRepeated ? undefined : loss
     const before = storage.snapshot()
     storage.iteration = iteration.sequence
 
@@ -69,12 +70,42 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
       }),
     )
     receipts.delete(lost?.agent ?? '')
+    if (lost !== undefined && planned.spec.isMadeUp) await makeUpFor(lost, planned, seats, receipts)
     for (const { context, effects, inventory } of seats) {
       inventories.set(context.agent, fold(inventory, effects, { crew: context, receipts, late: [], variant: 1 }))
     }
 
     yield { ...iteration, members, before, reported: seats.map(({ client }) => client.report) }
     if (loss !== undefined && !loss.comesBack) members = members.filter((agent) => agent !== loss.agent)
+  }
+}
+
+/** The others do the share of the lost agent, and add that to their receipts. */
+async function makeUpFor(
+  loss: Loss,
+  planned: PlanStage,
+  seats: readonly Seat[],
+  receipts: Map<string, Receipt>,
+): Promise<void> {
+  const began = seats.map(({ context }) => context.agent)
+  const helpers = began.filter((agent) => agent !== loss.agent)
+  const makeUp = { began, helpers, lost: [loss.agent], hadFinished: loss.moment === 'after its work' }
+
+  const armed = new Map<string, Armed>()
+  for (const seat of seats.filter(({ context }) => context.agent !== loss.agent)) {
+    const { agent } = seat.context
+    const context = crewOf({
+      ...seat.context,
+      makeUp,
+      heirOf: planned.cleans && agent === helpers[0] ? makeUp.lost : [],
+    })
+    const work = withCommonFolders(planned.workFor(agent, began), seat.inventory)
+    armed.set(agent, await arm(effectsOf(work), { ...seat, context }))
+  }
+
+  for (const [agent, run] of armed) {
+    const { madeUp } = asMadeUp(run(), makeUp, makeUp.lost)
+    receipts.set(agent, { ...(receipts.get(agent) as Receipt), ...(madeUp && { madeUp }) })
   }
 }
 

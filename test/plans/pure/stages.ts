@@ -1,7 +1,7 @@
 /** Does the work of one agent with the engine's own choices, on one lane, and without threads, clocks or sockets. */
 
 import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
-import { makersIn, mustOverwrite } from '../../../src/io/engine/inventory/preparing.ts'
+import { mustOverwrite, sharesToCreate } from '../../../src/io/engine/inventory/preparing.ts'
 import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
 import { knownPutsOf } from '../../../src/io/engine/inventory/tallies.ts'
 import { listWith, queryOf } from '../../../src/io/engine/objects/op-listing.ts'
@@ -9,6 +9,7 @@ import { preparedShareOf } from '../../../src/io/kinds/cleanup/prepared-share.ts
 import { PutShare } from '../../../src/io/kinds/cleanup/put-share.ts'
 import { buildActions } from '../../../src/io/kinds/execute/op-actions.ts'
 import { checkSupply, withCounts } from '../../../src/io/kinds/execute/supply.ts'
+import { samplesOfHelpers } from '../../../src/io/kinds/prepare/reach.ts'
 import { addToEntry, newEntryTotals } from '../../../src/io/lanes/counters/entry-totals.ts'
 import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
@@ -24,9 +25,9 @@ import {
   type StageContext,
   type StageResult,
 } from '../../../src/io/mod.ts'
-import { collectionsIn } from '../../../src/io/shared/objects/collections.ts'
+import { type Collection, collectionsIn } from '../../../src/io/shared/objects/collections.ts'
 import { has, numberAt } from '../../../src/io/shared/objects/selection.ts'
-import { creationShares, type Share } from '../../../src/io/shared/objects/shares.ts'
+import type { Share } from '../../../src/io/shared/objects/shares.ts'
 import { isWithin } from '../../../src/io/shared/objects/sizes.ts'
 import { Random } from '../../../src/io/shared/random.ts'
 import { describeAgentCause } from '../../../src/io/shared/results/causes.ts'
@@ -54,18 +55,19 @@ const numbersIn = (share: Share): number[] =>
 
 export function armPrepare(work: PrepareWork, { client, context, inventory }: Seat): Armed {
   const collections = collectionsIn(work, context)
-  const shares = creationShares(
-    work.sharing,
-    collections,
-    context,
-    makersIn(inventory, work, context).map(({ rotation }) => rotation),
-  )
-  const overwrites = mustOverwrite(inventory, work)
+  const shares = sharesToCreate(inventory, work, context)
+  const overwrites = mustOverwrite(inventory, work) && context.makeUp?.hadFinished !== true
+
+  const samples = context.makeUp && shares.length > 0 ? samplesOfHelpers(inventory, work, context) : []
+  if (samples.some(({ base, path }) => client.find(base + path) === undefined)) {
+    return () => ({ ...NOTHING_DONE, status: 'failed' })
+  }
 
   return () => {
     let existed = 0
-    for (const [at, collection] of collections.entries()) {
-      for (const number of numbersIn(shares[at] as Share)) {
+    for (const share of shares) {
+      const collection = collections[share.index] as Collection
+      for (const number of numbersIn(share)) {
         const uri = collection.bases[collection.baseOf(number)] + collection.pathOf(number)
         const size = collection.sizeOf(number)
         if (!overwrites && (work.skipVerification || client.find(uri)?.size === size)) existed++

@@ -37,7 +37,7 @@ export class EditionExchange {
   #members: ReadonlyMap<string, PeerId> = new Map()
   #lost: ReadonlySet<PeerId> = new Set()
   /** Of the running stage. `bits`: how far its histograms are rounded. They only grow, so a finer form isn't tried again. */
-  #own = { sequence: 0, serial: 0, samples: 0, bits: 0, hasToldAll: false }
+  #own = { sequence: 0, pass: 0, serial: 0, samples: 0, bits: 0, hasToldAll: false }
 
   constructor(options: ExchangeOptions) {
     this.#options = options
@@ -50,14 +50,15 @@ export class EditionExchange {
     return this.#own.serial + 1
   }
 
-  /** `recent`: the samples that no earlier edition has brought. */
-  publish(sequence: number, report: ReportContent, recent: readonly ToldSample[]): void {
-    if (sequence !== this.#own.sequence) this.#own = { sequence, serial: 0, samples: 0, bits: 0, hasToldAll: false }
+  /** `recent`: the samples that no earlier edition has brought. `pass`: that of a make-up. */
+  publish(sequence: number, report: ReportContent, recent: readonly ToldSample[], pass = 0): void {
+    if (sequence !== this.#own.sequence) this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }
+    if (pass !== this.#own.pass) this.#own = { ...this.#own, pass, samples: 0 }
     const own = this.#own
     own.serial += 1
     own.samples += recent.length
 
-    const key = { ...this.#options.self, sequence }
+    const key = { ...this.#options.self, sequence, ...(pass > 0 && { pass }) }
     const samples = { count: own.samples, recent }
     const payload = this.#encode(report)
     this.editions.add({ ...key, serial: own.serial, status: report.result.status, payload, samples })

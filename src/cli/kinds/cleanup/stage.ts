@@ -31,6 +31,7 @@ export const cleanup = stageKind({
     expected_objects: uncounted,
   },
   completion: 'tasks_done',
+  isMadeUp: true,
   ends: 'when all objects are deleted, however long that takes',
   read(written) {
     const work = (on: Scene): CleanupWork => ({
@@ -44,13 +45,14 @@ export const cleanup = stageKind({
     removesFolders === true ? { folders: endpoints ?? (target === null ? [] : [target]) } : {},
   describe: (work) => `deletes prepared and put objects, ${lanesText(work)}`,
   estimate: (work, agents) => secondsOfSets(work, agents, false),
-  effects({ iterations }) {
+  effects({ iterations, cleanupRun }) {
     const works = iterations.flat().map(({ work }) => work)
     const sets = works.flatMap(({ objects, trees }) => [...objects, ...trees])
     const prepared = sets.flatMap(({ baseUris }) => baseUris).filter(isStored)
     const puts = works.flatMap(({ putUris }) => putUris).filter(isStored)
+    const whose = cleanupRun === undefined ? 'this run puts' : `run ${cleanupRun} has put`
     const deleted = [
-      ...(puts.length === 0 ? [] : [`what this run puts into ${placesText(puts)}`]),
+      ...(puts.length === 0 ? [] : [`what ${whose} into ${placesText(puts)}`]),
       ...(prepared.length === 0
         ? []
         : [`the prepared objects in ${placesText(prepared)}, even if they were there before`]),

@@ -4,7 +4,7 @@ import type { ExecuteWork } from '../../../io/mod.ts'
 import { count, size } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
 import { type Effects, type Part, type StageWorks, stageKind } from '../kind.ts'
-import { replay } from '../replay/stage.ts'
+import { logSentence, replay } from '../replay/stage.ts'
 import { isStored, opIn, placesText, urisOf } from '../work.ts'
 
 const cacheBlocksMax = 1_000_000_000
@@ -58,6 +58,14 @@ function effectsOf(stage: StageWorks<ExecuteWork>): Effects {
   const blocks = works.flatMap(({ kvCache }) => kvCache?.folders ?? []).filter(isStored)
   if (effects.sentences === undefined || blocks.length === 0) return effects
   if (target !== null && !isNamedLikeTrace(log)) return effects
-  const asTrace = `A trace of a KV cache only writes new blocks, to ${placesText(blocks)}.`
-  return { sentences: [[...effects.sentences, asTrace].join(' ')] }
+
+  // Only the agents see what the file is, so both cases are announced.
+  const end = stage.isCleaned ? 'The cleanup deletes them.' : 'They stay there.'
+  const asTrace = `A trace of a KV cache only writes new blocks, to ${placesText(blocks)}. ${end}`
+  const asLog = logSentence(
+    'If the file is a log of operations instead, this plan',
+    { log, target },
+    'What it writes then stays there.',
+  )
+  return { sentences: [`${asTrace} ${asLog}`] }
 }

@@ -13,6 +13,7 @@ export const prepare = stageKind({
   about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
   keys: { ...prepareKeys, concurrency: lanes, threads, expected_objects: uncounted },
   completion: 'tasks_done',
+  isMadeUp: true,
   ends: 'when all objects exist, however long that takes',
   read(written, at): StageDraft<PrepareWork> {
     const prepares = ownObjects(written, at) ?? at.plan.prepare

@@ -58,11 +58,20 @@ export const replay = stageKind({
 function effectsOf({ iterations, isCleaned }: StageWorks<ExecuteWork>): Effects {
   const { log = '', target = null } = iterations.flat()[0]?.work.replay ?? {}
   if (target !== null && !isStored(target)) return {}
-  const asLog = `repeats the writes and deletes of ${log} ${target === null ? 'where they were logged' : `in ${target}`}`
   const stay = isCleaned ? 'The cleanup leaves the objects of a log.' : 'What it writes stays there.'
+  return { sentences: [logSentence('This plan', { log, target }, stay)] }
+}
+
+/** `subject` starts the announcement of a log, and `end` says what becomes of its objects. */
+export function logSentence(
+  subject: string,
+  { log, target }: { readonly log: string; readonly target: string | null },
+  end: string,
+): string {
+  const asLog = `repeats the writes and deletes of ${log} ${target === null ? 'where they were logged' : `in ${target}`}`
   const needs =
     target === null
       ? 'To write or delete there, it needs --allow.'
       : 'To overwrite or delete what is there already, it needs --allow.'
-  return { sentences: [`This plan ${asLog}. ${needs} ${stay}`] }
+  return `${subject} ${asLog}. ${needs} ${end}`
 }

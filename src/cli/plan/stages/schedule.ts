@@ -134,6 +134,7 @@ export class Schedule {
           optional: stage.common.optional,
           barrier,
           ...(barrier.policy === 'majority' && boundOf(one)),
+          ...(kinds[stage.type].isMadeUp && { isMadeUp: true }),
         },
         timeoutMs: role === 'setup' ? null : (of.timeoutMs?.(one.repeat?.number ?? 1) ?? stage.timeoutMs),
         workFor: (agent, members, rate) => this.#workOf(one, this.placeOf(agent, members), rate),

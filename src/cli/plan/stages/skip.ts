@@ -11,10 +11,15 @@ export interface Skipped {
 }
 
 const ALL_BUT_CLEANUP = stageTypes.filter((type) => type !== 'cleanup')
+const AFTER_PREPARE = stageTypes.filter((type) => type !== 'validation' && type !== 'prepare')
+
+export function onlyPrepares(skipped: readonly StageType[]): boolean {
+  return AFTER_PREPARE.every((type) => skipped.includes(type))
+}
 
 export function skippedTypes({ prepareOnly, skipPrepare, noCleanup, cleanupRun }: Skipped): readonly StageType[] {
   if (cleanupRun != null) return ALL_BUT_CLEANUP
-  if (prepareOnly) return stageTypes.filter((type) => type !== 'validation' && type !== 'prepare')
+  if (prepareOnly) return AFTER_PREPARE
   return [...(skipPrepare ? (['prepare'] as const) : []), ...(noCleanup ? (['cleanup'] as const) : [])]
 }
 

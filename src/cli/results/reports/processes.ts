@@ -109,7 +109,7 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
   }
 }
 
-function amountsOf(results: readonly StageResult[]): Partial<StageResult> {
+export function amountsOf(results: readonly StageResult[]): Partial<StageResult> {
   const total = (of: (one: StageResult) => number): number => sum(results, of)
   const endpoints = addEndpoints(results.map((one) => one.endpoints ?? []))
   const addresses = addEndpoints(results.map((one) => one.addresses ?? []))
@@ -175,7 +175,7 @@ function trafficOf(results: readonly StageResult[]): Pick<StageResult, 'traffic'
 }
 
 /** One process that was held back, or that missed the storage, is enough for a doubt. */
-function evidenceOf(results: readonly StageResult[], longest: StageResult): Partial<StageResult> {
+export function evidenceOf(results: readonly StageResult[], longest: StageResult): Partial<StageResult> {
   const mean = (of: (one: StageResult) => number | null | undefined): number | null => {
     const known = results.filter((one) => one.seconds > 0 && of(one) != null)
     if (known.length === 0) return null
@@ -220,7 +220,7 @@ function withSums<Counters extends object>(one: Counters, all: readonly Counters
   return { ...one, ...Object.fromEntries(keys.map((key) => [key, sum(all, (other) => Number(other[key]))])) }
 }
 
-function measuringOf(results: readonly StageResult[], longest: StageResult): Measuring {
+export function measuringOf(results: readonly StageResult[], longest: StageResult): Measuring {
   const all = results.map(({ measuring }) => measuring)
   const hungMs = all.findLast((one) => one.hungMs !== undefined)?.hungMs
   return {

@@ -4,6 +4,7 @@ import type { RunSummary } from '../../model/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
 import { withActions } from '../figures/command-results.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
+import { withLostShares } from '../figures/lost-shares.ts'
 import { storageOf } from '../figures/target-storage.ts'
 import type { PlanRecord } from '../reports/plan-record.ts'
 import { withTimeline } from '../timeline/timeline.ts'
@@ -21,7 +22,8 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
   const stages = record.stages.map((stage) => {
     const planned = outlines.get(stage.sequence)
     const submitted = record.actions.get(stage.sequence) ?? []
-    const figures = withActions(summaryOfStage(stage, record), planned?.actions ?? [], submitted, stage)
+    const worked = withLostShares(summaryOfStage(stage, record), stage, planned?.dueObjects, { record, status })
+    const figures = withActions(worked, planned?.actions ?? [], submitted, stage)
     return withTimeline(figures, stage, planned, record.outline.targets ?? [])
   })
 

@@ -34,7 +34,7 @@ export interface Effects {
   readonly isUnknown?: true
 }
 
-export const receiptSchema = resultSchema.pick({ taken: true, forInventory: true }).extend({
+export const receiptSchema = resultSchema.pick({ taken: true, forInventory: true, madeUp: true }).extend({
   isFinished: z.boolean(),
   /** These two are missing if only the end of the agent's work is known. */
   hasErrors: z.boolean().exactOptional(),
@@ -80,4 +80,12 @@ export function haveWrittenAll(agents: readonly string[], { receipts }: Outcome)
   return agents
     .map((agent) => receipts.get(agent))
     .every((one) => one?.isFinished && one.hasErrors === false && one.hasKeptObjects === false)
+}
+
+/** The lost agents whose shares of a set the others have finished. `sharers`: the agents that see this set. */
+export function madeUpAmong(sharers: readonly string[], { receipts }: Outcome): readonly string[] {
+  const reported = [...receipts.values()].filter(({ madeUp }) => madeUp !== undefined).length
+  const parts = sharers.flatMap((agent) => receipts.get(agent)?.madeUp ?? [])
+  const isWhole = parts.every(({ isDone, helpers }) => isDone && helpers === reported)
+  return isWhole ? (parts[0]?.lost ?? []) : []
 }

@@ -125,7 +125,7 @@ export const EMPTY_INVENTORY: Inventory = {
 
 /** The agent whose inventory it is, and the agents that work in a stage. It needn't be one of them. */
 export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
-  Partial<Pick<StageContext, 'sequence'>>
+  Partial<Pick<StageContext, 'sequence' | 'makeUp'>>
 
 export function isGone({ state }: Lot): boolean {
   return state === 'deleted' || state === 'cleaned'

@@ -19,6 +19,7 @@ export function leftoversOf(
   work: CleanupWork,
   crew: Crew & Pick<StageContext, 'heirOf'>,
 ): Leftovers[] {
+  const { makeUp } = crew
   const sets = setsIn(work)
   // An earlier run may have left the objects that a later stage will prepare.
   const { lots } = assuming(assuming(inventory, setsInUse(work)), sets, 'unsure')
@@ -26,12 +27,23 @@ export function leftoversOf(
 
   const own = sets.map((set): Leftovers => {
     const all = bySet.get(set) ?? []
-    const agents = sharersIn(crew, work.sharing, set.sharers)
+    const agents = sharersIn({ ...crew, agents: makeUp?.began ?? crew.agents }, work.sharing, set.sharers)
     const isShared = isOneStorage(set, all, agents, inventory, work)
-    const shares = isShared ? all : all.map((lot) => ({ ...lot, numbers: shareOfLot(lot, crew.agent, agents) }))
+    const ownPart = (lot: Lot): Selection => {
+      if (makeUp === undefined) return shareOfLot(lot, crew.agent, agents)
+
+      const lost = makeUp.lost.filter((agent) => agents.includes(agent))
+      const orphans = lost.map((agent) => shareOfLot(lot, agent, agents)).reduce(union, NO_NUMBERS)
+      return dealtTo(crew.agent, sharersIn(crew, work.sharing, set.sharers), orphans)
+    }
+    const shares = isShared ? all : all.map((lot) => ({ ...lot, numbers: ownPart(lot) }))
 
     const there = numbersOf(shares.filter(({ state }) => state === 'there'))
     const unsure = numbersOf(shares.filter((lot) => (isGone(lot) ? lot.mayRemain : lot.state === 'unsure')))
+    // Nobody knows how far the lost agents have come.
+    if (makeUp !== undefined)
+      return { isShared, all: numbersOf(shares), there: NO_NUMBERS, unsure: union(there, unsure) }
+
     const copies = isShared ? NO_NUMBERS : copiesOf(all, crew.agent)
 
     return {
@@ -42,10 +54,17 @@ export function leftoversOf(
     }
   })
 
+  if (work.sharing !== 'isolated') return own
+
   // Only a lost agent knew what was left in its own folder.
-  const heirs = work.sharing === 'isolated' ? (crew.heirOf ?? []) : []
-  return [...own, ...heirs.flatMap(() => own.map((one) => ({ ...one, there: NO_NUMBERS, unsure: one.all })))]
+  const inherited = own.map((one) => ({ ...one, there: NO_NUMBERS, unsure: one.all }))
+  return [
+    ...(makeUp === undefined ? own : own.map(() => NOTHING_LEFT)),
+    ...(crew.heirOf ?? []).flatMap(() => inherited),
+  ]
 }
+
+const NOTHING_LEFT: Leftovers = { isShared: true, all: NO_NUMBERS, there: NO_NUMBERS, unsure: NO_NUMBERS }
 
 const numbersOf = (lots: readonly Lot[]): Selection => lots.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
 
@@ -100,6 +119,10 @@ function shareOfLot(lot: Lot, agent: string, agents: readonly string[]): Selecti
   const orphans =
     lot.makers.agents.length === 0 ? lot.numbers : lost.map((maker) => madeBy(maker, lot)).reduce(union, NO_NUMBERS)
 
+  return union(madeBy(agent, lot), dealtTo(agent, agents, orphans))
+}
+
+function dealtTo(agent: string, agents: readonly string[], numbers: Selection): Selection {
   const seat = { agentIndex: agents.indexOf(agent), agents: agents.length }
-  return union(madeBy(agent, lot), atPositions(orphans, shareOf(seat, 0, 0, orphans.count)))
+  return atPositions(numbers, shareOf(seat, 0, 0, numbers.count))
 }

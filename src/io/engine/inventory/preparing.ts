@@ -4,11 +4,11 @@ import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { mayMatch } from '../../shared/objects/amounts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { allBelow, intersection, NO_NUMBERS, type Selection, without } from '../../shared/objects/selection.ts'
-import { modulo, shareOf } from '../../shared/objects/shares.ts'
+import { modulo, type SetShare, type Share, shareOf, stretchOf } from '../../shared/objects/shares.ts'
 import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../../shared/types.ts'
 import { takesAway } from './choices.ts'
-import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
+import { haveWrittenAll, madeUpAmong, type Outcome, troubledAmong } from './effects.ts'
 import {
   type Crew,
   changed,
@@ -78,11 +78,14 @@ export function assuming(inventory: Inventory, sets: readonly PreparedSet[], sta
 
 /** The numbers of a lot that one of its makers has created. */
 export function madeBy(agent: string, { set, numbers, makers }: Pick<Lot, 'set' | 'numbers' | 'makers'>): Selection {
-  const agentIndex = makers.agents.indexOf(agent)
-  if (agentIndex < 0) return NO_NUMBERS
+  const share = shareOfMaker(agent, set, makers)
+  return share.count === 0 ? NO_NUMBERS : intersection(numbers, { ...share, table: null })
+}
 
-  const share = shareOf({ agentIndex, agents: makers.agents.length }, makers.rotation, 0, collectionOf(set).count)
-  return intersection(numbers, { ...share, table: null })
+function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Makers): Share {
+  const agentIndex = agents.indexOf(agent)
+  if (agentIndex < 0) return NO_NUMBERS
+  return shareOf({ agentIndex, agents: agents.length }, rotation, 0, collectionOf(set).count)
 }
 
 /** A hollow file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
@@ -101,7 +104,8 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   let lots = inventory.lots.map((lot) => (overwrites || lot.variant !== 0 ? { ...lot, variant: UNKNOWN_VARIANT } : lot))
   const makers = makersIn(inventory, work, outcome.crew)
   for (const [at, set] of setsIn(work).entries()) {
-    lots = withMade(lots, newLot(set, makers[at] as Makers), overwrites, outcome)
+    const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
+    lots = withMade(lots, newLot(set, makers[at] as Makers), overwrites, outcome, madeUp)
   }
   return { ...inventory, lots: joined(lots) }
 }
@@ -124,11 +128,43 @@ export function makersIn({ lots }: Inventory, work: Preparation, crew: Crew): Ma
   })
 }
 
-function withMade(lots: readonly Lot[], made: Lot, overwrites: boolean, outcome: Outcome): Lot[] {
+/** What these agents were given when a prepare began, of the sets that the crew's own agent sees. No share is empty. */
+export function sharesOfMakers(
+  agents: readonly string[],
+  inventory: Inventory,
+  work: Preparation,
+  crew: Crew,
+): SetShare[] {
+  const makers = makersIn(inventory, work, { ...crew, agents: crew.makeUp?.began ?? crew.agents })
+  return setsIn(work)
+    .flatMap((set, index) => agents.map((agent) => ({ ...shareOfMaker(agent, set, makers[index] as Makers), index })))
+    .filter(({ count }) => count > 0)
+}
+
+/** What one agent of a prepare creates: its own share, or in a make-up its piece of each lost share. */
+export function sharesToCreate(inventory: Inventory, work: Preparation, crew: Crew): SetShare[] {
+  if (crew.makeUp === undefined) return sharesOfMakers([crew.agent], inventory, work, crew)
+
+  const sets = setsIn(work)
+  return sharesOfMakers(crew.makeUp.lost, inventory, work, crew).flatMap(({ index, ...share }) => {
+    const helpers = sharersIn(crew, work.sharing, sets[index]?.sharers)
+    const piece = stretchOf(share, helpers.indexOf(crew.agent), helpers.length, true)
+    return piece.count === 0 ? [] : { ...piece, index }
+  })
+}
+
+/** `madeUp`: the makers whose shares the others have finished. */
+function withMade(
+  lots: readonly Lot[],
+  made: Lot,
+  overwrites: boolean,
+  outcome: Outcome,
+  madeUp: readonly string[],
+): Lot[] {
   const { set, makers } = made
   const isWritten = haveWrittenAll(makers.agents, outcome)
   const variant = overwrites ? outcome.variant : 0
-  const troubled = troubledAmong(makers.agents, outcome)
+  const troubled = troubledAmong(makers.agents, outcome).filter((agent) => !madeUp.includes(agent))
 
   const replace = (old: Lot | null, numbers: Selection): Lot[] => {
     const former = old === null || (isGone(old) && !old.mayRemain) ? null : old

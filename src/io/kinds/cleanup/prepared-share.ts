@@ -5,9 +5,9 @@ import { type Collection, collectionsIn } from '../../shared/objects/collections
 import { type Owned, ownedPrepared } from '../../shared/objects/ownership.ts'
 import { commonStart, type Section, sectionsOf } from '../../shared/objects/sections.ts'
 import { has, type Selection } from '../../shared/objects/selection.ts'
-import { isIn, objectsIn, type Share, seatAmong, stretchOf } from '../../shared/objects/shares.ts'
+import { isIn, objectsIn, type Seat, type Share, seatAmong, stretchOf } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
-import type { CleanupWork } from '../../shared/types.ts'
+import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 
 /** What one agent deletes. */
@@ -36,9 +36,7 @@ export function preparedShareOf(
       return [{ start: commonStart(collection), shares: isShared ? ofFiles.shares.slice(at, at + 1) : [all] }]
     if (work.sharing === 'isolated' || !isShared) return sectionsOf(collection)
 
-    // With the same order for each collection, the first agent would get the objects of all that have only one.
-    const { agentIndex, agents } = seatAmong(collection.sharers, context)
-    return sectionsIn(collection, stretchOf(all, (agentIndex + at) % agents, agents, false))
+    return sectionsIn(collection, stretchesOf(collection, at, context))
   })
   const trees = ofFiles.trees.filter(({ collection: at }) => isOnObjects[at] !== true && leftovers[at]?.isShared)
 
@@ -57,17 +55,37 @@ export function rangeOf(collection: Collection, at: number, { start, shares }: S
   return { ...ownedPrepared(collection, at, includes), start }
 }
 
+/** The agent's stretch of the collection number `at`, or in a make-up its piece of the stretch of each lost agent. */
+function stretchesOf({ count, sharers }: Collection, at: number, context: StageContext): Share[] {
+  // With the same order for each collection, the first agent would get the objects of all that have only one.
+  const pieceOf = (whole: Share, { agentIndex, agents }: Seat): Share =>
+    stretchOf(whole, (agentIndex + at) % agents, agents, false)
+
+  const { makeUp } = context
+  const all = { first: 0, step: 1, count }
+  const seat = seatAmong(sharers, context)
+  if (makeUp === undefined) return [pieceOf(all, seat)]
+
+  const began = makeUp.began.filter((agent) => sharers?.includes(agent) ?? true)
+  return began.flatMap((agent, agentIndex) =>
+    makeUp.lost.includes(agent) ? pieceOf(pieceOf(all, { agentIndex, agents: began.length }), seat) : [],
+  )
+}
+
 /**
  * On object storage, an agent deletes names that follow each other, so it only lists those to find their versions and what is left.
- * `stretch`: positions among the objects of all sections.
+ * `stretches`: positions among the objects of all sections.
  */
-function sectionsIn(collection: Collection, stretch: Share): Section[] {
+function sectionsIn(collection: Collection, stretches: readonly Share[]): Section[] {
   let before = 0
   const cut = ({ first, step, count }: Share): Share[] => {
-    const from = Math.max(0, stretch.first - before)
-    const end = Math.min(count, stretch.first + stretch.count - before)
+    const pieces = stretches.flatMap((stretch) => {
+      const from = Math.max(0, stretch.first - before)
+      const end = Math.min(count, stretch.first + stretch.count - before)
+      return from < end ? { first: first + from * step, step, count: end - from } : []
+    })
     before += count
-    return from < end ? [{ first: first + from * step, step, count: end - from }] : []
+    return pieces
   }
 
   return sectionsOf(collection)

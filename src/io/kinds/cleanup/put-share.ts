@@ -64,7 +64,9 @@ export class PutShare {
     const sharers = new Set(work.putSharers ?? context.agents)
     const members = context.agents.filter((agent) => sharers.has(agent))
     this.#tags = new Set([this.#ownTag, ...members.map((agent) => putNames(context, agent).agentTag)])
-    this.#seat = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : seatAmong(work.putSharers, context)
+    // Object storage confirms each delete, so helpers that all took the same orphans would count them several times.
+    const takesAll = work.sharing === 'isolated' && (context.makeUp === undefined || !work.putUris.some(isRemote))
+    this.#seat = takesAll ? { agentIndex: 0, agents: 1 } : seatAmong(work.putSharers, context)
 
     this.#hasManyShards = (work.putShards ?? 1) > LISTED_SHARDS_MAX
     this.#dirs = new Set(['', ...(this.#hasManyShards ? [] : shardFolders(work.putShards))])

@@ -11,7 +11,7 @@ import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { checkAllowed, narrowed } from '../../shared/containment.ts'
-import { withRemoved } from '../../shared/results/result.ts'
+import { asMadeUp, withRemoved } from '../../shared/results/result.ts'
 import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { cursorsFor } from './listing.ts'
@@ -43,7 +43,8 @@ export const cleanup: Runner<CleanupWork> = {
           [...runtime.states.values()].flatMap((state) => state.remove?.(options.signal, context) ?? []),
         )
         const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
-        return complete(await run(amending(options, complete)))
+        const result = complete(await run(amending(options, complete)))
+        return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)
       },
     }
   },

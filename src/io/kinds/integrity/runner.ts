@@ -97,6 +97,8 @@ class IntegrityStages {
   /** Both are by the ID of a run. `#missed` has the loads before this process came back. */
   readonly #missed = new Map<string, IntegrityWork>()
   readonly #removable = new Map<string, Removable>()
+  /** The runs whose own part this agent has removed. */
+  readonly #cleaned = new Map<string, IntegrityWork>()
   /** Only the latest load is kept. The audit of earlier runs has their ledgers. */
   #latest: { readonly run: string; readonly load: Load } | null = null
   /** Loads on a raw device: how many the plan has, and the sequences of those so far. Each has its own slice. */
@@ -394,12 +396,13 @@ class IntegrityStages {
     const silent = new Set<string>()
     let deleted = 0
     let failure: string | undefined
-    for (const removable of this.#removable.values()) {
+    for (const removable of context.makeUp === undefined ? this.#removable.values() : this.#inherited(context)) {
       const { work, run, writers, evidence } = removable
       const uri = work.bases[0] + folderOf(run)
       this.#removable.delete(run)
       if (work.device !== undefined) continue
-      this.#tellChecked(removable, context, true)
+      this.#cleaned.set(run, work)
+      if (context.makeUp === undefined) this.#tellChecked(removable, context, true)
       // The evidence also names objects on the storage of other hosts.
       const kept = [...evidence].filter((name) => writers.length === 0 || writers.includes(writerOf(name) ?? ''))
       if (kept.length > 0) notes.push(causeOf('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
@@ -411,12 +414,21 @@ class IntegrityStages {
         deleted += await this.#remove(removable, signal)
       } catch (error) {
         if (now() - from >= SILENCE_MS) silent.add(work.bases.join())
-        // The former process may have removed the folder.
-        else if (context.lateByMs !== undefined && codeOf(error) === 'NOT_REACHABLE') continue
+        // The former process, or the pass before this one, may have removed the folder.
+        else if ((context.lateByMs ?? context.makeUp) !== undefined && codeOf(error) === 'NOT_REACHABLE') continue
         failure ??= `Could not clean up ${uri}: ${describeReason(error)}`
       }
     }
     return { deleted, notes, failure }
+  }
+
+  /** What agents that were lost in this cleanup had to remove, as their audits have told. */
+  #inherited({ makeUp, heirOf = [] }: StageContext): Removable[] {
+    return this.#channel.snapshot(checkedTopic).flatMap(({ run, agent, writers, evidence, isCut }) => {
+      const work = this.#cleaned.get(run)
+      if (work === undefined || isCut || !heirOf.includes(agent) || !makeUp?.lost.includes(agent)) return []
+      return { run, work, writers, evidence: new Set(evidence), untouched: [] }
+    })
   }
 
   /** Through every endpoint, because they may have diverged. One that works is enough. */

@@ -19,7 +19,7 @@ import { loadParts, type OwnPart, ownParts, pointIn, TAKEN_AT_ONCE } from '../..
 import { codeOf, describeOpError } from '../../shared/errors.ts'
 import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
-import { creationShares, objectsIn, type Share } from '../../shared/objects/shares.ts'
+import { objectsIn, type SetShare } from '../../shared/objects/shares.ts'
 import { OPS } from '../../shared/operations.ts'
 import type { PrepareWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
@@ -57,17 +57,15 @@ const FAILURES_MAX = 50
 const PUT = OPS.indexOf('put')
 
 /** The shares that lanes take whole objects from, and those whose files all lanes write together. */
-function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: Share[]; large: Share[] } {
+function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; whole: SetShare[]; large: SetShare[] } {
+  const { shares = [] } = job
   const collections = collectionsIn(work, job.context)
-  const shares = creationShares(work.sharing, collections, job.context, job.rotations)
-  const isSplit = (share: Share, index: number): boolean => {
-    const collection = collections[index]
+  const isSplit = (share: SetShare): boolean => {
+    const collection = collections[share.index]
     const writesFiles = job.remote === null && (work.forceOverwrite || !work.skipVerification)
-    return writesFiles && collection !== undefined && isLarge({ ...share, collection, index }, job.lanes)
+    return writesFiles && collection !== undefined && isLarge({ ...share, collection }, job.lanes)
   }
-  const only = (split: boolean): Share[] =>
-    shares.map((share, index) => (isSplit(share, index) === split ? share : { ...share, count: 0 }))
-  return { collections, whole: only(false), large: only(true) }
+  return { collections, whole: shares.filter((share) => !isSplit(share)), large: shares.filter(isSplit) }
 }
 
 const SHUFFLE_SEED = 0
@@ -202,10 +200,15 @@ export class PrepareLane implements Script {
     this.#count = 0
   }
 
-  /** An incomplete file would be read as a good one later. */
+  /** An incomplete file would be read as a good one later. But if this agent was stopped by its exclusion, others may have made it whole. */
   tidy(): void {
     if (this.#lane.seat.index > 0) return
-    for (const { store, ref } of this.#large.incomplete) if (store instanceof FileStore) store.discard(ref)
+
+    const mayBeMadeUp = this.#lane.job.context.mayFallBehind === true && this.#work.sharing !== 'isolated'
+    for (const { store, ref, error } of this.#large.incomplete) {
+      const hasFailed = error !== undefined && codeOf(error) !== 'CANCELLED'
+      if (store instanceof FileStore && (hasFailed || !mayBeMadeUp)) store.discard(ref)
+    }
   }
 
   end(op: Operation): number {

@@ -2,18 +2,18 @@
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { amending } from '../../engine/editor.ts'
-import { makersIn, mustOverwrite } from '../../engine/inventory/preparing.ts'
+import { mustOverwrite, sharesToCreate } from '../../engine/inventory/preparing.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { Runner } from '../../engine/runtime.ts'
 import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
-import { creationShares, objectsIn } from '../../shared/objects/shares.ts'
+import { objectsIn } from '../../shared/objects/shares.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import { failResult } from '../../shared/results/result.ts'
+import { asMadeUp, failResult } from '../../shared/results/result.ts'
 import type { PrepareWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { checkOneStorage, reachedBy } from './reach.ts'
 import { surveyMemory } from './survey.ts'
 
 export const prepare: Runner<PrepareWork> = {
@@ -25,7 +25,7 @@ export const prepare: Runner<PrepareWork> = {
   },
   locks: locksOfObjects,
   takeUp: (work) => work,
-  // The others do without a missing share of common objects. An agent's own objects are all that it has, so it creates them now.
+  // The others finish a lost share of common objects. Nobody else reaches an agent's own objects, so it creates them now.
   async recall({ work, context, isFinished }, runtime, later) {
     if (work.sharing !== 'isolated' || isFinished || later.some((one) => runtime.effectsOf(one).cleans)) return
 
@@ -36,23 +36,29 @@ export const prepare: Runner<PrepareWork> = {
     runtime.inventory.noteMadeUp(context)
   },
   arm(planned, context, runtime, inventory) {
-    const work = { ...planned, forceOverwrite: mustOverwrite(inventory, planned) }
+    const { makeUp } = context
+    const work = { ...planned, forceOverwrite: mustOverwrite(inventory, planned) && makeUp?.hadFinished !== true }
     const stage = new LaneStage(context, runtime)
     return stage.arm(async () => {
       await stage.connect(work, { createsBuckets: true })
       const variant = work.forceOverwrite ? runtime.inventory.variantFor(context) : 0
-      const rotations = makersIn(inventory, work, context).map(({ rotation }) => rotation)
-      const count = objectsIn(creationShares(work.sharing, collectionsIn(work, context), context, rotations))
+      const shares = sharesToCreate(inventory, work, context)
+      const count = objectsIn(shares)
+      if (makeUp !== undefined && count > 0) await checkOneStorage(inventory, work, context, runtime)
+
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
-      const launched = await stage.launch(work, () => ({ variant, cursors, rotations }))
+      const launched = await stage.launch(work, () => ({ variant, cursors, shares }))
+      const complete = (result: StageResult): StageResult => {
+        const { created, existed } = result.objects
+        return { ...judged(work, result), objectsToDo: Math.max(0, count - created - existed) }
+      }
       return async (options) => {
-        const inner = amending(options, (soFar) => judged(work, soFar))
-        const watched = await stage.watch(launched, inner, { done: () => objectsDone(launched.boards, count) })
-        const result = judged(work, watched)
+        const done = (): number | null => objectsDone(launched.boards, count)
+        const result = complete(await stage.watch(launched, amending(options, complete), { done }))
         // This gives the storage time to show new objects, and isn't included in the results.
         if (result.status === 'ok' && result.objects.created > 0)
           await sleep(work.postDelayMs, options.signal).catch(() => {})
-        return result
+        return makeUp === undefined ? result : asMadeUp(result, makeUp, reachedBy(work, makeUp))
       }
     })
   },

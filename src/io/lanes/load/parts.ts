@@ -1,7 +1,7 @@
 /** The objects that an agent works on: its shares of collections, and the names of listings. */
 
 import type { Collection, ObjectPath } from '../../shared/objects/collections.ts'
-import type { Share } from '../../shared/objects/shares.ts'
+import type { SetShare, Share } from '../../shared/objects/shares.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Names, ObjectRef, Store } from '../../stores/types.ts'
@@ -19,12 +19,9 @@ export interface CollectionStores {
 /** The objects of a collection that an agent creates or deletes. */
 export type OwnPart = CollectionStores & Share
 
-/** Combines stores with the agent's share of each, without empty shares. */
-export function ownParts(stores: readonly CollectionStores[], shares: readonly Share[]): OwnPart[] {
-  return stores.flatMap((from, at) => {
-    const share = shares[at]
-    return share === undefined || share.count === 0 ? [] : [{ ...from, ...share }]
-  })
+/** Combines the agent's shares with their stores. */
+export function ownParts(stores: readonly CollectionStores[], shares: readonly SetShare[]): OwnPart[] {
+  return shares.map((share) => ({ ...(stores[share.index] as CollectionStores), ...share }))
 }
 
 /** Points to an object of the agent's share, and returns its store. */
@@ -46,11 +43,11 @@ export function pointIn(parts: readonly OwnPart[], turn: number, ref: ObjectRef)
 export const TAKEN_AT_ONCE = 1024
 
 /** The agent's shares of the collections as parts of a load. */
-export function loadParts(collections: readonly Collection[], shares: readonly Share[]): LoadPart[] {
-  return collections.flatMap((collection, index) => {
+export function loadParts(collections: readonly Collection[], shares: readonly SetShare[]): LoadPart[] {
+  return shares.map(({ index, ...share }) => {
+    const collection = collections[index] as Collection
     const naming = { kind: 'numbered', collection, index, isSized: true } as const
-    const part = newPart(naming, [collection.data], shares[index], { isHollow: collection.isHollow })
-    return part.count === 0 ? [] : [part]
+    return newPart(naming, [collection.data], share, { isHollow: collection.isHollow })
   })
 }
 

@@ -11,6 +11,9 @@ export interface Share {
   readonly count: number
 }
 
+/** `index`: the position of its collection among those of the stage. */
+export type SetShare = Share & { readonly index: number }
+
 /** The position of an agent among those that share objects, and the number of these agents. */
 export interface Seat {
   readonly agentIndex: number
@@ -31,23 +34,6 @@ export function seatAmong(sharers: readonly string[] | undefined, context: Membe
 }
 
 type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
-
-/**
- * The objects of each collection that this agent creates. Together, the agents that share a collection create each object once.
- * `rotations`: for each collection, a number that the first agent creates. Default: 0.
- */
-export function creationShares(
-  sharing: SharingMode,
-  collections: readonly Shared[],
-  context: Members,
-  rotations: readonly number[] = [],
-): Share[] {
-  return collections.map(({ count, sharers }, at) => {
-    const seat = seatAmong(sharers, context)
-    if (sharing === 'concurrent') return shareOf(seat, rotations[at] ?? 0, 0, count)
-    return { first: 0, step: 1, count: sharing === 'isolated' || seat.agentIndex === 0 ? count : 0 }
-  })
-}
 
 /** The objects of each collection that this agent deletes. All agents take part, even if one of them created everything. */
 export function deletionShares(sharing: SharingMode, collections: readonly Shared[], context: Members): Share[] {

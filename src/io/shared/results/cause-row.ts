@@ -27,7 +27,8 @@ interface Meaning {
 interface Wording {
   /**
    * A function of the values, or a template: `{name}` stands for a value, `{name:}` for "1,000", and `{name:lane}` for "1 lane" or
-   * "3 lanes". `{agents}` stands for the agents of the cause, and `{was}` agrees with them.
+   * "3 lanes". `{name:it|them}` is only the word that agrees with the value.
+   * `{agents}` stands for the agents of the cause, and `{was}` agrees with them.
    */
   readonly text: string | ((values: never) => string)
   /** A template that says what to do. */
@@ -96,9 +97,11 @@ export function knownValues(read: Readonly<Record<string, unknown>>): Record<str
 
 /** Puts values into the text or the advice of a row. */
 export function fillIn(template: string, values: CauseValues): string {
-  return template.replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name: string, noun: string | undefined) => {
+  return template.replace(/\{(\w+)(?::([\w |]*))?\}/g, (_, name: string, noun: string | undefined) => {
     const value = values[name] ?? ''
     if (noun === undefined) return String(value)
+    if (noun.includes('|')) return noun.split('|')[value === 1 ? 0 : 1] ?? ''
+
     const count = value.toLocaleString('en-US')
     return noun === '' ? count : `${count} ${noun}${value === 1 ? '' : 's'}`
   })

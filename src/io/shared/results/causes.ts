@@ -61,12 +61,16 @@ export const IO_CAUSES = {
     tells: 'errors',
     text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault, or for the overload at the end of a load curve',
   },
-  LANES_ABANDONED: { ...missing, text: '{count} lanes hang in an operation and were abandoned' },
+  LANES_ABANDONED: {
+    ...missing,
+    text: '{count} {count:lane hangs|lanes hang} in an operation and {count:was|were} abandoned',
+  },
   SHARE_UNFINISHED: {
     ...missing,
     tells: 'absence',
     text: '{agent} did not finish its share of the prepared objects, so some may be missing',
   },
+  MAKE_UP_FAILED: { ...missing, text: 'Could not finish the share of {lost}: {reason}' },
   OBJECTS_RAN_OUT: {
     ...missing,
     text: '{op} ran out of objects before the stage ended',
@@ -209,7 +213,10 @@ export const IO_CAUSES = {
     severity: 'warning',
     text: 'least_connections: {uri} has no other host with the same bucket; using round robin',
   },
-  OBJECTS_ASSUMED: { severity: 'note', text: '{count} objects were assumed to exist (skip_verification)' },
+  OBJECTS_ASSUMED: {
+    severity: 'note',
+    text: '{count} {count:object was|objects were} assumed to exist (skip_verification)',
+  },
 
   LANES_IDLE: {
     ...ofClient,
@@ -267,7 +274,7 @@ export const IO_CAUSES = {
   OBJECTS_STAY: {
     ...limit,
     shown: 'for_run',
-    text: '{count} objects stay in {folder}, because this run did not create them: {examples}',
+    text: '{count} {count:object stays|objects stay} in {folder}, because this run did not create {count:it|them}: {examples}',
   },
 
   MORE_WARNINGS: { severity: 'note', when: 'A report has no room for all warnings of its agent', text: '{text}' },

@@ -164,6 +164,18 @@ const forInventory = z.object({
   log: z.object({ puts: z.boolean(), changes: z.array(loggedChange) }).exactOptional(),
 })
 
+/** The last pass of an agent that has helped to finish the shares of lost agents. */
+const madeUp = z.object({
+  lost: z.array(text(1000)),
+  /** Those of them for whose whole share this agent's storage is the place. A cleanup looks for the objects of all. */
+  reached: z.array(text(1000)),
+  /** How many agents have divided the work. */
+  helpers: count,
+  isDone: z.boolean(),
+  /** Of this agent's part. */
+  objectsToDo: count.exactOptional(),
+})
+
 export const resultSchema = z.object({
   ...KIND_RESULTS,
   status: z.enum(['ok', 'failed']),
@@ -197,6 +209,9 @@ export const resultSchema = z.object({
   /** Only with deletes: how many objects each op has taken, so that all agents know which ones are gone. */
   taken: z.array(count).max(STATS_MAX).exactOptional(),
   forInventory: forInventory.exactOptional(),
+  /** Only of a prepare: the objects of the agent's own share that it has neither found nor created. */
+  objectsToDo: count.exactOptional(),
+  madeUp: madeUp.exactOptional(),
   /** Only on raw devices: what the agent found, so that a process that replaces this one notices another disk under the same name. */
   rawDevices: z.array(seenDevice).max(STATS_MAX).exactOptional(),
   /** Missing if the devices of the workload's files are unknown. */

@@ -1,7 +1,7 @@
 /** Builds results of stages. Pure. */
 
 import { causeCodeOf, codeOf, IoError, messageOf } from '../errors.ts'
-import type { Measuring, StageResult } from '../types.ts'
+import type { MakeUpCrew, Measuring, StageResult } from '../types.ts'
 import { type AgentCause, withCauses } from './causes.ts'
 
 const REASON_CHARS_MAX = 2000
@@ -76,4 +76,12 @@ export function withRemoved(result: StageResult, { deleted, notes = [], failure 
   const objects = { ...result.objects, deleted: result.objects.deleted + deleted }
   const cleaned = withCauses({ ...result, objects }, notes)
   return failure === undefined ? cleaned : failResult(cleaned, new IoError('CLEANUP_INCOMPLETE', failure))
+}
+
+/** Marks the final result of a make-up. `reached`: see the schema. */
+export function asMadeUp(result: StageResult, { lost, helpers }: MakeUpCrew, reached: readonly string[]): StageResult {
+  const { status, stats, objectsToDo } = result
+  const isDone = status === 'ok' && stats.every(({ errors }) => errors === 0)
+  const toDo = objectsToDo === undefined ? {} : { objectsToDo }
+  return { ...result, madeUp: { lost, reached, helpers: helpers.length, isDone, ...toDo } }
 }

@@ -21,12 +21,14 @@ const GATHER_MS = 100
 
 /** An edition as it travels, and as a line in a result folder. */
 export const toldEditionSchema = z.object({
-  /** These two are the key, because a process works only once in a stage. */
+  /** These two are the key, because a process has one report of a stage. */
   sequence: z.number().int().min(1).max(barrierLimits.stagesMax),
   peer: z.string().max(256),
   name: z.string().max(256),
   /** Missing in the final report. */
   serial: z.number().int().min(0).optional(),
+  /** Only from a helper of a make-up. A later pass replaces all of an earlier one, and tells its samples anew. */
+  pass: z.number().int().min(1).optional(),
   status: z.enum(['ok', 'failed']),
   payload: z.string().max(barrierLimits.payloadCharsMax),
   /** Missing if the payload contains all samples. */
@@ -52,11 +54,20 @@ export class Editions {
   #gathering: NodeJS.Timeout | undefined
 
   /** Ignores an edition that is older than the one it has. */
-  add({ sequence, peer, name, serial, status, payload, samples: news }: ToldEdition): void {
-    const report = { sequence, peer, name, status, payload, ...(serial === undefined ? {} : { serial }) }
-    const known = this.get(report)
-    if (this.#isCarried(report)) return
+  add({ sequence, peer, name, serial, pass, status, payload, samples: news }: ToldEdition): void {
+    const report = {
+      sequence,
+      peer,
+      name,
+      status,
+      payload,
+      ...(serial === undefined ? {} : { serial }),
+      ...(pass && { pass }),
+    }
+    const held = this.get(report)
+    if (this.#isCarried(report) || (pass ?? 0) < (held?.report.pass ?? 0)) return
 
+    const known = held?.report.pass === pass ? held : undefined
     if (news !== undefined) known?.samples?.add(news)
     // With equal ranks, a whole report wins: it may have samples that were missed here, or the outcomes of more commands.
     const isAsNew = known === undefined || rankOf(report) >= rankOf(known.report)

@@ -1,0 +1,54 @@
+/** Says whose objects a finished cleanup may have missed. What is unknown counts as missed. Pure. */
+
+import { effectsOf, foldersOf } from '../../io/mod.ts'
+import type { Plan } from '../plan/mod.ts'
+import type { RunSummary, StageSummary } from '../results/mod.ts'
+
+/** `server:/export`, `//server/share`, or the URL of an object storage. */
+const ON_SERVER = /:\/|^\/\//
+const ON_OWN_HOST = /(^|\/\/)(localhost|127\.[\d.]+|\[::1\])([:/]|$)/
+
+/** `cleanupAt`: the position of that cleanup in the summary's stages. */
+export function unreachedAgents(plan: Plan, summary: RunSummary, cleanupAt: number): string[] {
+  const stages = summary.stages.slice(0, cleanupAt + 1)
+  const rows = stages.at(-1)?.agents ?? []
+  const cleaners = rows.filter(({ status, partial }) => status === 'ok' && !partial).map(({ name }) => name)
+  const writing = stages.filter(({ sequence }) => {
+    const planned = plan.stages[sequence - 1]
+    return !planned?.cleans && !planned?.validates
+  })
+
+  return summary.agents
+    .filter((agent) => !cleaners.includes(agent))
+    .filter((agent) => writing.some((stage) => mayWorkOn(agent, stage)) || !isReached(agent, cleaners, plan, summary))
+}
+
+/** Nothing holds an agent that `best_effort` has lost without a proof of its end. */
+function mayWorkOn(name: string, { policy, unseen = [] }: StageSummary): boolean {
+  return (
+    policy === 'best_effort' &&
+    unseen.some(({ agent, why }) => agent === name && ['worked_on', 'no_report'].includes(why))
+  )
+}
+
+/** Whether the plan, or what the agents have said about their hosts, shows that one of `others` has the storage of this agent. */
+export function isReached(agent: string, others: readonly string[], plan: Plan, summary: RunSummary): boolean {
+  const cleanup = plan.stages.findLast(({ cleans }) => cleans)
+  if (cleanup !== undefined && effectsOf(cleanup.workFor(agent)).cleans?.isShared === true) return true
+
+  const placesOf = (name: string): string => foldersOf(plan.claimFor(name)).join()
+  const hostOf = (name: string): string | undefined => summary.machines.find((one) => one.name === name)?.host
+  const devicesOf = (name: string): string[] =>
+    summary.storage.filter(({ agents }) => agents.includes(name)).map(({ device }) => device)
+
+  // An agent that is lost in its first stage has described no storage. It has that of the others if they agree.
+  const alike = others.filter((other) => placesOf(other) === placesOf(agent))
+  const devices = devicesOf(agent).length > 0 ? devicesOf(agent) : alike.flatMap(devicesOf)
+  const areOnServers = devices.length > 0 && devices.every((one) => ON_SERVER.test(one) && !ON_OWN_HOST.test(one))
+  const isFromAnyHost = areOnServers && plan.claimFor(agent).sharing !== 'isolated'
+
+  return alike.some((other) => {
+    const own = devicesOf(other)
+    return devices.every((one) => own.includes(one)) && (isFromAnyHost || hostOf(other) === hostOf(agent))
+  })
+}
