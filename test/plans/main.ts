@@ -1,4 +1,4 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure]: plays generated plans, by default through real nodes. */
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'
@@ -21,6 +21,8 @@ const { values: flags } = parseArgs({
     // A run mostly waits: for its election, and for each common start.
     jobs: { type: 'string', default: '4' },
     pure: { type: 'boolean', default: false },
+    // Leaves out the seeds in which no agent is lost.
+    losses: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
   },
 })
@@ -68,10 +70,11 @@ async function playSeed(seed: number): Promise<string | undefined> {
   return first.kind
 }
 
-const seeds =
+const chosen =
   flags.seed === undefined
     ? Array.from({ length: numberOf('count') }, (_, at) => numberOf('from') + at)
     : [numberOf('seed')]
+const seeds = chosen.filter((seed) => !flags.losses || generate(seed).loss !== undefined)
 const jobs = numberOf('jobs')
 const waiting = seeds.values()
 const wrong: { seed: number; kind: string }[] = []

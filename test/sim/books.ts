@@ -55,6 +55,8 @@ export interface ProcBook {
   /** If it has been in this plan before: the number of slots that it knew then. */
   slotsBefore: number
   lastDecision: Decision | null
+  /** What `lastDecision` was when it last began to help. */
+  helpedIn: Decision | null
   position: number
   /** The sequence before its first stage; null while it records the decisions from before its admission. */
   enteredAt: number | null
@@ -97,6 +99,7 @@ export class Books {
       slots: 0,
       slotsBefore: 0,
       lastDecision: null,
+      helpedIn: null,
       position: 0,
       enteredAt: null,
       running: false,
@@ -179,8 +182,15 @@ export function changesIn(book: PlanBook, sequence: number): ReleaseDecision[] {
 }
 
 /** Without those that a release only repeats from the changes of its stage. */
-export function newlyExcluded(decision: Exclude<Decision, { kind: 'start' }>): readonly Exclusion[] {
-  return decision.excluded.filter(({ backAt }) => isChange(decision) || backAt === undefined)
+export function newlyExcluded(book: PlanBook, decision: Exclude<Decision, { kind: 'start' }>): readonly Exclusion[] {
+  if (isChange(decision)) return decision.excluded
+  const dropped = makeUpsBefore(book, decision).flatMap(({ excluded }) => excluded.map(({ peer }) => peer))
+  return decision.excluded.filter(({ peer, backAt }) => backAt === undefined && !dropped.includes(peer))
+}
+
+/** Those of the same stage. */
+export function makeUpsBefore(book: PlanBook, decision: Decision): ReleaseDecision[] {
+  return changesIn(book, decision.sequence).filter((one) => one.makeUp !== undefined && slotOf(one) < slotOf(decision))
 }
 
 /** The processes that a change admits. */

@@ -12,6 +12,7 @@ export const rareWithEditions = [
   'editions replaced by a newer one',
   'editions replaced by a final report',
   'deposits carried',
+  'make-ups',
   'stopped reports carried',
   'decisions after another leader had collected',
 ]
@@ -24,7 +25,11 @@ export function withEditions(scenario: Scenario): Scenario {
     (one): Trigger => ({ ...one, on: prng.pick(moments), where: 'any', skip: prng.int(0, 3) }),
   )
   const longMs = prng.pick([0, 3000, 9000])
-  return { ...scenario, longMs, triggers: [...scenario.triggers, ...triggers.slice(0, 2)] }
+  const submits = scenario.submits.map((one) => {
+    const stages = one.spec.stages.map((stage) => ({ ...stage, isMadeUp: prng.chance(0.5) }))
+    return { ...one, spec: { ...one.spec, stages } }
+  })
+  return { ...scenario, longMs, submits, triggers: [...scenario.triggers, ...triggers.slice(0, 2)] }
 }
 
 /** Each edition reaches other witnesses, so that they hold different ones. */

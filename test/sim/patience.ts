@@ -29,8 +29,9 @@ export class PatienceRule implements Watcher {
     if (output.type === 'leader_elected') this.#leaderless.delete(proc)
     if (output.type === 'leader_lost') this.#leaderless.set(proc, this.#ownNow(proc))
     if (output.type === 'plan_finished' && output.status === 'quorum_lost') this.#givesUp(proc, output.plan.uid)
-    if (output.type !== 'decided' || !output.unilateral) return
-    const { uid } = output.decision.plan
+    // A peer that is left alone may finish the shares of the others before it releases itself.
+    const { plan: uid, unilateral } = this.#books.ofPeer(proc)
+    if (!unilateral || uid === null) return
     if (this.#alone.get(proc) !== uid) this.#givesUp(proc, uid)
     this.#alone.set(proc, uid)
   }

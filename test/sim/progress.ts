@@ -61,7 +61,11 @@ function dueOf(cluster: Cluster, checker: Checker, book: PlanBook, sequence: num
   const times = readies.filter((ready) => ready !== undefined).map(({ at }) => at)
   if (times.length === 0) return undefined
   const timeoutMs = book.stages[sequence - 1]?.barrier.barrierTimeoutMs ?? 0
-  const timeoutAt = Math.min(...readies.flatMap((ready) => (ready?.isIdle === false ? ready.at : []))) + timeoutMs
+  const firstReadyAt = Math.min(...readies.flatMap((ready) => (ready?.isIdle === false ? ready.at : [])))
+  // A make-up starts the timer anew, on each member when that learns of it.
+  const last = book.slots.get(book.slots.size - 1)
+  const reopenedAt = last !== undefined && 'makeUp' in last.decision ? Math.max(last.at, checker.books.healedAt) : 0
+  const timeoutAt = Math.max(firstReadyAt, reopenedAt) + timeoutMs
   const allReady = times.length === there.length
   if (!allReady && cluster.now < timeoutAt) return undefined
   const due = allReady ? Math.min(timeoutAt, Math.max(...times)) : timeoutAt

@@ -28,7 +28,7 @@ export class Stages {
     proc.stage = stage
     this.#leases.delete(proc)
     const run = this.#options.stage(proc, plan, sequence)
-    if (run.loadArmMs === undefined) return this.#work(proc, output, run)
+    if (run.loadArmMs === undefined || output.makeUp !== undefined) return this.#work(proc, output, run)
     this.#armed.set(proc, (startAt) => this.#work(proc, { ...output, startAt }, run))
     this.#world.after(run.loadArmMs, () => {
       if (proc.stage === stage) this.#world.arrive(proc, { type: 'load_armed', ...stage })
@@ -65,14 +65,14 @@ export class Stages {
         return
       }
       proc.stage = null
-      const payload = isIdle ? '' : payloadOf(proc, plan, sequence).padEnd(chars, '.')
+      const payload = isIdle ? '' : payloadOf(proc, output).padEnd(chars, '.')
       this.#world.feed(proc, { type: 'ready', plan, sequence, status: isIdle ? 'ok' : status, payload })
     }
     this.#world.at(isIdle ? this.#world.now : startAt + leftMs, finish)
   }
 }
 
-/** A peer's results of a stage, unique for each peer and stage. */
-function payloadOf(proc: Proc, plan: PlanRef, sequence: number): string {
-  return `${proc.member.peer}/${proc.member.incarnation}/${plan.uid}/${sequence}`
+/** A peer's results of a stage, unique for each peer, stage and pass. */
+function payloadOf(proc: Proc, { plan, sequence, makeUp }: Extract<Output, { type: 'run_stage' }>): string {
+  return `${proc.member.peer}/${proc.member.incarnation}/${plan.uid}/${sequence}${makeUp ? ` pass ${makeUp.pass}` : ''}`
 }

@@ -75,6 +75,7 @@ export class Tally {
   chosen(decision: Decision): void {
     if (decision.kind === 'start') this.add('plans started')
     if (decision.kind === 'abort') this.add(decision.sequence === 0 ? 'starts given up' : 'plans aborted')
+    if ('makeUp' in decision) this.add(decision.makeUp?.pass === 1 ? 'make-ups' : 'make-ups after another loss')
     if (decision.kind !== 'release' || isChange(decision)) return
     this.add(`releases ${decision.policy}`)
     for (const { peer, reason } of decision.excluded) {

@@ -18,6 +18,8 @@ export interface WitnessOptions {
 type Work = Pick<StageReport, 'sequence' | 'peer' | 'incarnation'>
 
 const DEPOSIT_MS = 2000
+/** The serials of a make-up begin after its pass times this, so that one number orders all editions. */
+export const SERIALS_PER_PASS = 1_000_000
 
 /** Each payload starts with the name of its work, so the rules can tell whose it is. */
 export function nameOfWork(plan: PlanRef, { peer, incarnation, sequence }: Work): string {
@@ -49,7 +51,9 @@ export class Witnesses implements Watcher {
   fed(): void {}
 
   carried(proc: Proc, output: Output): void {
-    if (output.type === 'run_stage' && output.late?.mayWork !== false) this.#publish(proc, 0)
+    if (output.type === 'run_stage' && output.late?.mayWork !== false) {
+this.#publish(proc, output.makeUp === undefined ? 0 : output.makeUp.pass * SERIALS_PER_PASS + 1)
+}
     if (output.type === 'editions_wanted') this.#answer(proc, output)
     if (output.type === 'stop_stage') this.#stop(proc)
     if (output.type === 'deposited') this.#cluster.after(0, () => this.#endings.get(proc)?.())
@@ -105,7 +109,8 @@ export class Witnesses implements Watcher {
     if (serial < 0) return null
     const { peer, name, incarnation, sequence } = work
     const payload = `${nameOfWork(plan, work)} ${serial} `.padEnd(this.#options.chars ?? 0, '.')
-    return { peer, name, incarnation, sequence, serial, status: 'ok', payload }
+    const pass = Math.floor(serial / SERIALS_PER_PASS)
+    return { peer, name, incarnation, sequence, serial, status: 'ok', payload, ...(pass > 0 && { pass }) }
   }
 
   #stop(proc: Proc): void {

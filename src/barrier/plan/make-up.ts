@@ -89,6 +89,7 @@ export function help(step: Step, plan: PlanState, { pass, helpers, members, ...s
   const lost = began.map(({ name }) => name).filter((name) => !members.some((member) => member.name === name))
 
   plan.running = true
+  plan.runningSince = step.now
   plan.workedAt = null
   step.emit({ type: 'run_stage', plan: plan.ref, sequence, ...start, members: began, makeUp: { pass, helpers, lost } })
   emitStop(step, plan)

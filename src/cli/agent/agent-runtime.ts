@@ -336,7 +336,7 @@ export class AgentRuntime {
       const heirOf = gone.filter((_, at) => helpers[at % helpers.length] === this.agent)
 
       const armed = await engine.arm(work, { ...context, heirOf, makeUp: { began, lost, helpers, hadFinished } })
-      return withTimeLimit(armed, planned.timeoutMs)
+      return withTimeLimit(armed, planned.timeoutMs, this.lease)
     })
     arming.catch(() => {})
     this.#armed = null

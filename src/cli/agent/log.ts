@@ -106,6 +106,8 @@ function describeEvent(event: LogEvent): string {
       return describeProgress(event)
     case 'barrier.released':
       return describeReleased(event)
+    case 'share.taken':
+      return `stage ${event.sequence} ${event.stage}: helps to finish the share of ${event.agents.join(', ')}`
     case 'agent.returned':
       return `${event.name} is back, since barrier ${event.sequence}`
     case 'barrier.aborted':

@@ -33,6 +33,7 @@ export function continuing(earlier: StageResult, lost: readonly string[], arming
       const result = await onStageClock(stage, startAt - earlier.startedAt).run({
         ...inner,
         startAt,
+        hasMissedStart: false,
         onProgress: ({ ops, bytes, errors, ...progress }) =>
           options.onProgress?.({
             ...progress,

@@ -6,6 +6,21 @@ const file = 'editions.long.test.ts'
 
 export const liesOfEditions: readonly Mutation[] = [
   {
+    name: 'make-up: a ready of an earlier pass counts',
+    edits: [edit('plan/member.ts', '!isOfLastPass(plan.log, { ...note, peer: from })', 'false')],
+    withEditions: true,
+  },
+  {
+    name: 'make-up: helpers stay ready',
+    edits: [edit('plan/make-up.ts', 'held?.delete(peer)', 'held?.has(peer)')],
+    withEditions: true,
+  },
+  {
+    name: 'make-up: a second loss gets none',
+    edits: [edit('plan/make-up.ts', 'helpers.length === 0', 'helpers.length === 0 || plan.openSlot > sequence')],
+    withEditions: true,
+  },
+  {
     name: 'editions: the first one that arrives counts',
     edits: [edit('plan/reports.ts', 'rankOf(report) > rankOf(held.get(key))', '!held.has(key)')],
     withEditions: true,

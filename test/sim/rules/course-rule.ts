@@ -166,9 +166,10 @@ export class CourseRule {
     const { plan, sequence, startAt } = output
     const name = proc.member.peer
     if (own.plan !== plan.uid) violated('2 no early start', `${name} runs a stage of ${plan.uid}, which it is not in`)
+    if (output.makeUp !== undefined) return this.#helps(proc, output)
     if (sequence !== own.position + 1) violated('3 order', `${name} runs stage ${sequence} after ${own.position}`)
     const book = this.#books.ofPlan(plan.uid)
-    if (sequence - 1 !== own.enteredAt && !book.readies.has(readyKey(sequence - 1, proc.member.peer))) {
+    if (own.running) {
       violated('2 no early start', `${name} runs stage ${sequence} before it finished the one before`)
     }
     if (!own.unilateral) {
@@ -191,6 +192,24 @@ export class CourseRule {
     own.position = sequence
     own.running = true
     own.isArmed = false
+  }
+
+  /** A helper has finished its own share. Without a decision, it only helps where it may go on alone. */
+  #helps(proc: Proc, { plan, sequence }: Extract<Output, { type: 'run_stage' }>): void {
+    const own = this.#books.ofPeer(proc)
+    const name = proc.member.peer
+    if (own.running || sequence !== own.position) violated('3 order', `${name} helps in stage ${sequence} out of turn`)
+
+    const last = own.lastDecision
+    const helpers = last?.kind === 'release' && last !== own.helpedIn ? (last.makeUp?.helpers ?? []) : []
+    if (!helpers.some((member) => isSame(member, proc.member))) {
+      const { barrier } = this.#books.ofPlan(plan.uid).stages[sequence - 1] ?? {}
+      if (barrier?.policy !== 'best_effort') violated('2 no early start', `${name} helps without a decision`)
+      this.#mustHaveWaited(proc, barrier.barrierTimeoutMs)
+      own.unilateral = true
+    }
+    own.helpedIn = last
+    own.running = true
   }
 
   /** It joins the stage in which it was admitted, and works only on a share that nobody else has or had reported. */

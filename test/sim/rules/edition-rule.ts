@@ -8,7 +8,7 @@ import type { Checker } from '../checker.ts'
 import type { Cluster } from '../cluster.ts'
 import { violated } from '../failure.ts'
 import type { Proc, Watcher } from '../proc.ts'
-import { isDeposit, nameOfWork, type Witnesses } from '../witnesses.ts'
+import { isDeposit, nameOfWork, SERIALS_PER_PASS, type Witnesses } from '../witnesses.ts'
 
 type Outcome = Exclude<Decision, { kind: 'start' }>
 
@@ -23,8 +23,8 @@ interface Question {
 /** A leader that proposes sooner after its question has had all answers. */
 const LEAST_WAIT_MS = barrierLimits.collectMs - barrierLimits.stopMs - 1
 
-function rankOf({ serial }: StageReport): number {
-  return serial ?? Number.POSITIVE_INFINITY
+function rankOf({ serial, pass = 0 }: StageReport): number {
+  return Math.max(serial ?? Number.POSITIVE_INFINITY, pass * SERIALS_PER_PASS)
 }
 
 export class EditionRule implements Watcher {
@@ -92,7 +92,8 @@ export class EditionRule implements Watcher {
     for (const report of decision.reports) {
       const work = nameOfWork(decision.plan, report)
       const before = ranks.get(work) ?? -1
-      if (!report.payload.startsWith(rankOf(report) >= LAST_SERIAL ? work : `${work} ${report.serial} `)) {
+      const wasFinal = rankOf(report) >= LAST_SERIAL || (report.serial === 0 && report.pass !== undefined)
+      if (!report.payload.startsWith(wasFinal ? work : `${work} ${report.serial} `)) {
         violated('7 honesty', `${showDecision(decision)} passes off another report as ${work}`)
       }
       if (decision.reports.some((other) => other !== report && nameOfWork(decision.plan, other) === work)) {

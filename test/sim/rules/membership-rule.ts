@@ -42,7 +42,8 @@ export class MembershipRule implements Watcher {
     const { ballot, decision } = output.message
     if (decision.kind === 'start' || !sameBallot(ballot, decision.ballot) || this.#checked.has(decision)) return
     this.#checked.add(decision)
-    for (const exclusion of newlyExcluded(decision)) this.#check(proc, decision, exclusion)
+    const book = this.#checker.books.ofPlan(decision.plan.uid)
+    for (const exclusion of newlyExcluded(book, decision)) this.#check(proc, decision, exclusion)
   }
 
   #check(leader: Proc, decision: Decision, { peer, reason }: Exclusion): void {

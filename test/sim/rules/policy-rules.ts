@@ -1,5 +1,6 @@
 /** Checks chosen decisions against the policy table and against what the members really did. */
 
+import { checkMakeUp } from './make-up-rule.ts'
 import {
   type AbortDecision,
   type Decision,
@@ -19,6 +20,7 @@ import {
   idOf,
   isChange,
   isSame,
+  makeUpsBefore,
   newlyExcluded,
   type PlanBook,
   readyKey,
@@ -51,16 +53,17 @@ export function checkPolicy(chosen: ChosenCase): void {
     return
   }
   if (stage === undefined) violated('3 order', `a release without a stage: ${showDecision(decision)}`)
-  checkExclusions(chosen, newlyExcluded(decision), stage)
-  if (isChange(decision)) return checkChange(chosen, decision, stage)
+  checkExclusions(chosen, newlyExcluded(book, decision), stage)
+  if (isChange(decision) && decision.makeUp === undefined) return checkChange(chosen, decision, stage)
   checkReady(chosen, decision, stage)
   checkWaited(chosen, decision)
-  checkAwaited(chosen, decision, stage)
-  checkRepeated(chosen, decision)
+  if (makeUpsBefore(book, decision).length === 0) checkAwaited(chosen, decision, stage)
+  if (decision.makeUp === undefined) checkRepeated(chosen, decision)
   if (stage.barrier.policy !== decision.policy) violated('4 policy', `released by another policy than the plan's`)
   if (decision.policy === 'all_or_nothing') checkAll(chosen, decision)
   else if (decision.policy === 'majority') checkMajority(chosen, decision, stage)
   else checkBestEffort(chosen, decision, stage)
+  checkMakeUp(book, decision, stage)
 }
 
 /** The roster must be what the plan asked for, with unique names. */
@@ -110,6 +113,7 @@ function checkReady({ book, members }: ChosenCase, decision: ReleaseDecision, st
     }
     if (
       !given.isIdle &&
+      decision.makeUp === undefined &&
       !readiesIn(decision).some((report) => report.peer === peer && report.sequence === decision.sequence)
     ) {
       violated('6 nothing lost', `${showDecision(decision)} lacks the results of ${peer}`)
@@ -123,7 +127,7 @@ function checkReady({ book, members }: ChosenCase, decision: ReleaseDecision, st
   }
   const next = new Set(stay.map((member) => member.peer))
   for (const { peer } of members) {
-    const out = newlyExcluded(decision).some((excluded) => excluded.peer === peer)
+    const out = newlyExcluded(book, decision).some((excluded) => excluded.peer === peer)
     if (next.has(peer) === out) violated('4 policy', `${showDecision(decision)} neither keeps nor excludes ${peer}`)
   }
 }
@@ -137,7 +141,8 @@ function checkChange({ book, members }: ChosenCase, change: ReleaseDecision, { b
     const isFree = change.members.filter(({ name }) => name === member.name).length === 1
     const isKnown = book.chosen.get(0)?.decision.members.some(({ name }) => name === member.name)
     const isNew = !inStage.some((other) => isSame(member, other))
-    if (barrier.rejoinMs === undefined || !isFree || !isKnown || !isNew || !book.armed.has(idOf(member))) {
+    const isOpen = barrier.rejoinMs !== undefined && makeUpsBefore(book, change).length === 0
+    if (!isOpen || !isFree || !isKnown || !isNew || !book.armed.has(idOf(member))) {
       violated('4 policy', `${showDecision(change)} admits ${member.peer}, which may not return`)
     }
   }
@@ -163,7 +168,8 @@ function checkChange({ book, members }: ChosenCase, change: ReleaseDecision, { b
 /** A release tells of all changes of its stage, because only releases are in the results. */
 function checkRepeated({ book }: ChosenCase, decision: ReleaseDecision): void {
   const changes = changesIn(book, decision.sequence)
-  const replaced = decision.excluded.filter(({ backAt }) => backAt !== undefined).map(({ peer }) => peer)
+  const fresh = newlyExcluded(book, decision)
+  const replaced = decision.excluded.filter((one) => !fresh.includes(one)).map(({ peer }) => peer)
   const back = changes.flatMap(returnedBy).filter((one) => decision.members.some((member) => isSame(member, one)))
   const isWhole = areEqual(
     replaced,
@@ -181,7 +187,7 @@ function areEqual(some: readonly string[], others: readonly string[]): boolean {
 function checkAwaited(chosen: ChosenCase, decision: ReleaseDecision, { barrier }: StageSpec): void {
   const { book } = chosen
   const openMs = waitedSince(chosen, book.chosenAt.get(decision.sequence - 1))
-  for (const { peer, reason } of newlyExcluded(decision)) {
+  for (const { peer, reason } of newlyExcluded(book, decision)) {
     const hasFailed = book.readies.get(readyKey(decision.sequence, peer))?.status === 'failed'
     if (hasFailed || reason === 'straggler' || enough(chosen, openMs, barrier.rejoinMs ?? 0)) continue
     violated('4 policy', `${showDecision(decision)} did not wait for ${peer} to return (${openMs.toFixed(0)} ms)`)
@@ -229,7 +235,7 @@ function checkMajority(chosen: ChosenCase, decision: ReleaseDecision, stage: Sta
     if (!decision.ready.includes(peer))
       violated('4 policy', `${showDecision(decision)} keeps ${peer}, which is not ready`)
   }
-  if (!decision.excluded.some(({ reason }) => reason === 'straggler')) return
+  if (!newlyExcluded(chosen.book, decision).some(({ reason }) => reason === 'straggler')) return
   const times = readyTimes(chosen, decision)
   const grace = waitedSince(chosen, times[needed - 1])
   const whole = waitedSince(chosen, firstReadyAt(chosen))
