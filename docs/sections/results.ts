@@ -108,6 +108,7 @@ function withNames(template: string): string {
       .replace('{was}', 'was')
       // Some values bring their own space. Markdown would join two names that touch.
       .replace(/(?<=[\w})])\{/g, ' {')
+      .replace(/\{\w+:[\w ]*\|([\w ]*)\}/g, '$1')
       .replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name, noun) => `\`${name}\`${noun ? ` ${noun}s` : ''}`)
   )
 }

@@ -133,7 +133,7 @@ export class SteadyRule implements Watcher {
     const { uid } = decision.plan
     if (decision.kind === 'start' || !this.#calm(proc.host) || !this.#calm(uid)) return
     const members = votersAt(this.#checker.books.plans.get(uid) ?? violated('3 order', uid), slotOf(decision))
-    for (const { peer, reason } of newlyExcluded(decision)) {
+    for (const { peer, reason } of newlyExcluded(this.#checker.books.ofPlan(decision.plan.uid), decision)) {
       const member = members?.find((one) => one.peer === peer)
       if (reason !== 'dead' || member === undefined || !this.#inTouch(proc, member, uid)) continue
       violated('4 policy', `${showDecision(decision)} calls ${peer} dead, to which nothing happened`)

@@ -52,8 +52,8 @@ export class Witnesses implements Watcher {
 
   carried(proc: Proc, output: Output): void {
     if (output.type === 'run_stage' && output.late?.mayWork !== false) {
-this.#publish(proc, output.makeUp === undefined ? 0 : output.makeUp.pass * SERIALS_PER_PASS + 1)
-}
+      this.#publish(proc, output.makeUp === undefined ? 0 : output.makeUp.pass * SERIALS_PER_PASS + 1)
+    }
     if (output.type === 'editions_wanted') this.#answer(proc, output)
     if (output.type === 'stop_stage') this.#stop(proc)
     if (output.type === 'deposited') this.#cluster.after(0, () => this.#endings.get(proc)?.())

@@ -42,7 +42,8 @@ export function makeUpBefore({ now }: Step, plan: PlanState, release: ReleaseDec
   const kept = new Set(keptReports(plan, sequence))
   const carried = (report: StageReport): StageReport[] => {
     if (kept.has(report)) return []
-    if (!members.some(({ peer, incarnation }) => peer === report.peer && incarnation === report.incarnation)) return [report]
+    if (!members.some(({ peer, incarnation }) => peer === report.peer && incarnation === report.incarnation))
+      return [report]
 
     // A helper's work goes on, so its final report becomes the first edition of this pass.
     const isOfHelper = report.sequence === sequence && helpers.some(({ peer }) => peer === report.peer)

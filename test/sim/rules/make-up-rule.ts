@@ -7,7 +7,8 @@ import { violated } from '../failure.ts'
 /** For each chosen release and make-up. Call it last: after a make-up, its helpers aren't ready any more. */
 export function checkMakeUp(book: PlanBook, decision: ReleaseDecision, { isMadeUp = false }: StageSpec): void {
   const { sequence, members, ready, reports, makeUp } = decision
-  const isDue = isMadeUp && newlyExcluded(book, decision).length > 0 && members.every(({ peer }) => ready.includes(peer))
+  const isDue =
+    isMadeUp && newlyExcluded(book, decision).length > 0 && members.every(({ peer }) => ready.includes(peer))
   const helpers = members.filter(({ peer }) => {
     const given = book.readies.get(readyKey(sequence, peer))
     return isDue && given?.status === 'ok' && !given.isIdle

@@ -1,6 +1,5 @@
 /** Checks chosen decisions against the policy table and against what the members really did. */
 
-import { checkMakeUp } from './make-up-rule.ts'
 import {
   type AbortDecision,
   type Decision,
@@ -28,6 +27,7 @@ import {
 } from '../books.ts'
 import { violated } from '../failure.ts'
 import { isDeposit } from '../witnesses.ts'
+import { checkMakeUp } from './make-up-rule.ts'
 
 export interface ChosenCase {
   readonly book: PlanBook

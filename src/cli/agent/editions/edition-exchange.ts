@@ -52,7 +52,8 @@ export class EditionExchange {
 
   /** `recent`: the samples that no earlier edition has brought. `pass`: that of a make-up. */
   publish(sequence: number, report: ReportContent, recent: readonly ToldSample[], pass = 0): void {
-    if (sequence !== this.#own.sequence) this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }
+    if (sequence !== this.#own.sequence)
+      this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }
     if (pass !== this.#own.pass) this.#own = { ...this.#own, pass, samples: 0 }
     const own = this.#own
     own.serial += 1
