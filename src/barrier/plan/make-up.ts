@@ -8,11 +8,10 @@ import { limits } from '../limits.ts'
 import { stageAt } from '../membership.ts'
 import type { ReleaseDecision, StageReport } from '../protocol/decisions.ts'
 import type { Member, StageSpec } from '../protocol/plans.ts'
-import { makeUpsAt } from '../protocol/slots.ts'
+import { changesAt, makeUpsAt } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
-import { changesSoFar } from './changes.ts'
 import { keptReports, onlyWaits } from './reports.ts'
 
 /** Once a make-up has dealt the shares, the barrier admits nobody, and so doesn't wait for lost members either. */
@@ -38,7 +37,9 @@ export function makeUpBefore({ now }: Step, plan: PlanState, release: ReleaseDec
   if (helpers.length === 0) return release
 
   const pass = makeUpsAt(plan.log, sequence).length + 1
-  const excluded = release.excluded.slice(changesSoFar(plan, members).excluded.length)
+  // A release begins with the exclusions of earlier changes.
+  const repeated = changesAt(plan.log, sequence).flatMap((change) => change.excluded)
+  const excluded = release.excluded.slice(repeated.length)
   const kept = new Set(keptReports(plan, sequence))
   const carried = (report: StageReport): StageReport[] => {
     if (kept.has(report)) return []

@@ -180,7 +180,8 @@ describe('shares', () => {
       objectSet(`null://${at}/`, { count, ...(sharers && { sharers }) }),
     )
     const shares = sharesToCreate(EMPTY_INVENTORY, { ...prepare(sets), sharing }, crew)
-    return sets.map((_, at) => shares.find(({ index }) => index === at) ?? { first: 0, step: 1, count: 0 })
+    const filled = sets.filter(({ count }) => count > 0)
+    return sets.map((set) => shares.find(({ index }) => filled[index] === set) ?? { first: 0, step: 1, count: 0 })
   }
   const both = { creationShares, deletionShares }
 

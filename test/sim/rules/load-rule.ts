@@ -68,10 +68,11 @@ export class LoadRule implements Watcher {
     if (decision.kind !== 'release') return
     const { plan, sequence, changes = 0, members } = decision
     const key = `${plan.uid} ${sequence + changes}`
-    if (this.#seen.has(key) || this.#checker.books.ofPlan(plan.uid).stages[sequence - 1]?.isLeased !== true) return
+    const book = this.#checker.books.ofPlan(plan.uid)
+    if (this.#seen.has(key) || book.stages[sequence - 1]?.isLeased !== true) return
     this.#seen.add(key)
 
-    const lost = newlyExcluded(decision).flatMap(({ peer, reason }) => (reason === 'dead' ? peer : []))
+    const lost = newlyExcluded(book, decision).flatMap(({ peer, reason }) => (reason === 'dead' ? peer : []))
     for (const proc of this.#cluster.live()) {
       const isAtWork = proc.stage?.plan.uid === plan.uid && proc.stage.sequence === sequence
       if (!isAtWork || !lost.includes(proc.member.peer) || members.some((one) => isSame(one, proc.member))) continue

@@ -37,5 +37,8 @@ export function joinPasses(earlier: StageResult, later: StageResult): StageResul
     errorSamples: errorSamples.slice(0, FAILURES_MAX),
     failures: [...earlier.failures, ...later.failures].slice(0, FAILURES_MAX),
   }
-  return withCauses(joined, later.diagnostics ?? [])
+  return withCauses(
+    joined,
+    both.flatMap((result) => result.diagnostics ?? []),
+  )
 }
