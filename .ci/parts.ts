@@ -44,6 +44,7 @@ export const GATE_SUITES = {
     // Lost agents, Ctrl-C and failing storage.
     'e2e/kill',
     'e2e/partial-results',
+    'e2e/resume/curve',
     'e2e/failed-operations',
     'io/engine/late-start.long',
     // Long listings, and which objects a path means.

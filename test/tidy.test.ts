@@ -133,6 +133,7 @@ describe('imports go down only', () => {
       'record',
       'tables',
       'folder',
+      'resume',
       'mod.ts',
     ]
     const stepOf = (name: string): string | undefined => /^src\/cli\/results\/([^/]+)/.exec(name)?.[1]

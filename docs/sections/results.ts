@@ -3,6 +3,7 @@ import {
   absenceSchema,
   agentSchema,
   answerSchema,
+  attemptSchema,
   CAUSES,
   CHECKS,
   type CheckRule,
@@ -26,6 +27,7 @@ import { joinedRows, markdownList, titledLists } from './table.ts'
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>])[] = [
   ['The run', summarySchema.shape],
   ['away[]', absenceSchema.shape],
+  ['resumed[]', attemptSchema.shape],
   ['disturbances[]', runDisturbanceSchema.shape],
   ['answers[]', answerSchema.shape],
   ['checks[]', checkSchema.shape],

@@ -38,6 +38,8 @@ export const limits = {
   /** Members that get the leader's own report at once: the first in line to replace it. */
   successors: 7,
   planCharsMax: 1024 * 1024,
+  /** With the plan, it must fit into one request of a client. */
+  noteCharsMax: 3 * 1024 * 1024,
   membersMax: 4096,
   /** In one decision: the members that it excludes, and those that changes have replaced during its stage. */
   exclusionsMax: 16_384,

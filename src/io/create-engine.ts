@@ -7,11 +7,12 @@ import type { Inventory } from './engine/inventory/inventory.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { withLease } from './engine/leased-stage.ts'
 import { untilCommonEnd } from './engine/missed-start.ts'
+import { checkNeeded, checkServers } from './engine/objects/needed-objects.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
-import { IoError } from './shared/errors.ts'
+import { IoError, isIoErrorCode } from './shared/errors.ts'
 import { describeAgentCause } from './shared/results/causes.ts'
 import { plainResult } from './shared/results/result.ts'
 import type {
@@ -19,6 +20,7 @@ import type {
   ArmedStage,
   Containment,
   PastStage,
+  Resumption,
   RunOptions,
   StageContext,
   StageResult,
@@ -50,6 +52,10 @@ class PlanEngine implements AgentEngine {
   constructor(containment: Containment, options: EngineOptions) {
     this.#runtime = new PlanRuntime(containment, options, runnerOf, this.#closing.signal, HANDED_OVER)
     this.#targets = new TargetLog(this.#runtime)
+    for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
+      []) {
+      runnerOf(work).noteInterrupted?.(work, context, this.#runtime)
+    }
     // If a preparation fails, the stage that needs it reports that.
     this.#arming = Promise.allSettled((options.works ?? []).map((work) => runnerOf(work).ahead?.(work, this.#runtime)))
   }
@@ -57,6 +63,34 @@ class PlanEngine implements AgentEngine {
   recall(stages: readonly PastStage[]): void {
     // Only for a stage that is armed from now on.
     this.#arming = this.#arming.then(() => this.#past.push(...stages))
+  }
+
+  checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void> {
+    const checked = this.#arming.then(() => this.#checkResumed(resumption, context, signal))
+    this.#arming = checked.catch(() => {})
+    return checked
+  }
+
+  async #checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void> {
+    const runtime = this.#runtime
+    const { later, validation } = resumption
+    await checkServers(resumption, runtime)
+    await untilAnswering(context.targets ?? [], MOUNT_WAIT_MS, signal)
+    // It must see the targets before the validation creates their folders.
+    await this.#targets.watch(context.targets ?? [], runtime.endpoint, validation?.store)
+    for (const { work } of later.slice(0, 1)) await this.#recallBefore(work, true)
+
+    if (validation !== null) {
+      const armed = await runnerOf(validation).arm(
+        validation,
+        context,
+        runtime,
+        await runtime.inventory.before(context),
+      )
+      const { status, code, reason } = await armed.run({ startAt: now(), signal })
+      if (status !== 'ok') throw new IoError(isIoErrorCode(code) ? code : 'FAILED', reason)
+    }
+    await checkNeeded(resumption, context, runtime, { signal })
   }
 
   /** One failure doesn't keep the later stages from being recalled. Throws the first. */

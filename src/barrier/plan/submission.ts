@@ -237,13 +237,14 @@ export function wantedPeers(
   )
   const present = [state.self, ...here.flatMap(({ member, plan }) => (plan === null ? [member] : []))]
   present.sort((a, b) => compareText(a.name, b.name) || compareText(a.peer, b.peer))
-  const { wanted } = gathering.spec
-  const members = choose(state.self, present, wanted)
+  const { wanted, seats } = gathering.spec
+  const members =
+    (seats && choose(state.self, present, { kind: 'names', names: seats })) ?? choose(state.self, present, wanted)
   // The plan's limits for silence apply from its proposal on, and leave no time to connect.
   const unheard =
     state.crowd.connectMs === 0 ? [] : (members ?? []).filter(({ peer }) => state.peers.get(peer)?.hasSpoken === false)
   if (unheard.length > 0) return { kind: 'missing', detail: () => unheardText(unheard) }
-  if (members !== undefined) return { kind: 'roster', members: uniquelyNamed(members) }
+  if (members !== undefined) return { kind: 'roster', members: seated(uniquelyNamed(members), seats) }
   const busy = () => here.flatMap(({ member, plan }) => (plan === null ? [] : [member.name]))
   return { kind: 'missing', detail: () => missingText(wanted, present, busy()) }
 }
@@ -282,6 +283,15 @@ function uniquelyNamed(members: readonly Member[]): Member[] {
     taken.add(name)
     return name === member.name ? member : { ...member, name }
   })
+}
+
+function seated(members: Member[], seats: PlanSpec['seats']): Member[] {
+  const names = new Set(seats)
+  if (names.size !== members.length) return members
+
+  const byName = new Map(members.map((member) => [member.name, member]))
+  const others = members.filter(({ name }) => !names.has(name))
+  return [...names].map((name) => byName.get(name) ?? { ...(others.shift() as Member), name })
 }
 
 function missingText(wanted: Wanted, present: readonly Member[], others: readonly string[]): string {

@@ -68,6 +68,8 @@ const spec = z.strictObject({
   yaml: z.string().max(limits.planCharsMax),
   stages: z.array(stage).max(limits.stagesMax),
   wanted,
+  seats: z.array(name).max(limits.membersMax).optional(),
+  note: z.string().max(limits.noteCharsMax).optional(),
   agentReadyTimeoutMs: duration,
   group: z.strictObject({ size: z.number().int().min(1).max(limits.membersMax), isOpen: z.boolean() }).optional(),
 })

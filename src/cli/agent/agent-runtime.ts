@@ -16,9 +16,11 @@ import {
 import {
   type AgentEngine,
   type ArmedStage,
+  type Attempt,
   allowPlan,
   type Containment,
   createAgentEngine,
+  type Interruption,
   Lease,
   now,
   type PastStage,
@@ -29,15 +31,18 @@ import {
   type StageWork,
   untilAnswering,
   uriFault,
+  type ValidationWork,
   withCommands,
 } from '../../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
+import { attemptsBefore, beginsAttempt, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { continuing } from './make-up.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { Releases } from './releases.ts'
-import { withSameVersion } from './same-version.ts'
+import { attemptsOf, forRest, interruptionOf } from './resume/earlier-attempts.ts'
+import { checkVersionOfRun, withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
 import { TurnWatch } from './turn-watch.ts'
@@ -93,6 +98,8 @@ export class AgentRuntime {
   readonly agent: string
   /** This process takes the place of a lost one. */
   readonly isReturned: boolean
+  /** The first stage that this attempt runs. It is 1 unless the plan was resumed. */
+  readonly firstSequence: number
   readonly channelEnd: ChannelEnd
   readonly lease: Lease = new Lease()
   readonly #options: AgentRuntimeOptions
@@ -116,6 +123,8 @@ export class AgentRuntime {
   #kept: readonly StageReport[] = []
   /** The last make-up that this agent has helped in. It takes the place of its stage. */
   #makeUp: { readonly sequence: number; readonly stage: ArmedStage } | null = null
+  /** None unless the plan was resumed. */
+  #attempts: readonly Attempt[] = []
 
   constructor(options: AgentRuntimeOptions) {
     const { self, start } = options
@@ -124,10 +133,15 @@ export class AgentRuntime {
     this.agent = start.members.find(({ peer }) => peer === self.peer)?.name ?? self.name
     this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
     this.isReturned = options.wasMember === true || !start.members.some(({ peer }) => peer === self.peer)
-    this.#missed = this.isReturned ? [] : null
+    this.firstSequence = firstSequenceOf(start.spec)
+    this.#missed = this.isReturned || this.firstSequence > 1 ? [] : null
     this.#releases = new Releases(start)
     this.#prepared = this.#prepare()
-    if (!this.isReturned) this.arm(1, start.members)
+    // The engine starts later, and then needs the steps and members of the earlier attempts.
+    const past = this.firstSequence > 1 ? inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }) : []
+    for (const { decision } of past) this.#note(decision)
+
+    if (this.#missed === null) this.arm(1, start.members)
     else this.#prepared.catch(() => {})
   }
 
@@ -150,11 +164,14 @@ export class AgentRuntime {
     const { channel } = this.channelEnd
     const noDirect = await findNoDirect(plan, this.agent, containment, answerMs)
     const own = noDirect === null ? plan : parsePlan(plan.yaml, 'the plan', new Map(), [], null, noDirect.path)
+    const stages = own.stages.map((stage) => stage.workFor(this.agent))
+    this.#attempts = attemptsOf(this.start, stages)
     const engine = createAgentEngine(containment, {
       endpoint,
       channel,
       works: own === plan ? works : worksOf(own),
-      stages: own.stages.map((stage) => stage.workFor(this.agent)),
+      stages,
+      interruptions: this.#interruptionsOf(own),
       ...(own.objects && {
         inventory: own.objects.beforeRun(
           this.agent,
@@ -173,14 +190,43 @@ export class AgentRuntime {
     return { agreed: plan, plan: own, noDirect, containment, engine }
   }
 
+  #interruptionsOf(plan: Plan): Interruption<Part>[] {
+    return attemptsBefore(this.start.spec).map((ended, at) => {
+      const attempts = this.#attempts.slice(0, at + 1)
+
+      return interruptionOf(ended, attempts[at] as Attempt, (sequence) => {
+        if (sequence > plan.stages.length || this.reasonToSkip(sequence) !== undefined) return null
+        const part = this.#partIn(plan, sequence, this.start.members)
+        return { ...part, context: { ...part.context, attempts } }
+      })
+    })
+  }
+
+  /** Call it once when a resumed plan has started. Throws if the plan can't go on. */
+  async checkResumed(signal: AbortSignal): Promise<void> {
+    const { spec, members } = this.start
+    checkVersionOfRun(noteOf(spec)?.origin.version)
+    this.enter(true)
+    const { plan, engine } = await this.#prepared
+    await this.#recalled
+
+    const partOf = ({ position }: PlanStage): Part => this.#partIn(plan, position, members)
+    const later = plan.stages.slice(this.firstSequence - 1).map(partOf)
+    const validated = plan.stages.slice(0, this.firstSequence - 1).findLast(({ validates }) => validates)
+    const works = later.map(({ work }) => work)
+    const validation = validated === undefined ? null : forRest(partOf(validated).work as ValidationWork, works)
+
+    const servers = pastOf(spec).servers.filter(({ agents }) => agents.includes(this.agent))
+    await engine.checkResumed({ later, validation, servers }, (later[0] as Part).context, signal)
+  }
+
   /**
    * Resolves when the first stage is armed. If that failed, the stage reports why when it runs. `openSequence`: for an agent that
    * comes back, the stage in which it will probably be admitted.
    */
   async ready(openSequence = 0): Promise<void> {
-    await Promise.allSettled([
-      this.isReturned ? this.#rehearse(Math.max(1, openSequence)) : this.arm(1, this.start.members),
-    ])
+    if (this.isReturned) await Promise.allSettled([this.#rehearse(Math.max(this.firstSequence, openSequence))])
+    else await Promise.allSettled([this.firstSequence > 1 ? this.#prepared : this.arm(1, this.start.members)])
   }
 
   /** The first arming starts threads, loads code and probes the storage. The one after the admission is then as quick as on other agents. */
@@ -204,18 +250,27 @@ export class AgentRuntime {
 
   /** Call for each decision, before the next stage runs. */
   note(decision: Decision): void {
-    this.channelEnd.note(decision)
-    if (decision.kind === 'abort') return
+    if (decision.kind === 'start') this.channelEnd.inherit(pastOf(decision.spec).states)
+    if (this.firstSequence === 1 || decision.sequence >= this.firstSequence) this.#note(decision)
+  }
+
+  #note(agreed: Decision): void {
+    this.channelEnd.note(agreed)
+    if (agreed.kind === 'abort') return
+
+    const decision = beginsAttempt(this.start.spec, agreed.sequence + 1)
+      ? { ...agreed, members: this.start.members }
+      : agreed
     this.#missed?.push(decision)
     this.#steps.noteMembers(decision.sequence + 1, decision.members.length)
-    this.#steps.note(decision)
+    this.#steps.note(agreed, decision.members)
     this.#turns.note(decision)
     this.#incarnationsAt.set(decision.sequence + 1, this.#incarnations)
     this.#kept = []
-    if (decision.kind === 'start') return
+    if (agreed.kind === 'start') return
 
-    this.#unfinished.set(decision.sequence, unfinishedIn(decision))
-    this.#releases.note(decision)
+    this.#unfinished.set(agreed.sequence, unfinishedIn({ ...agreed, members: decision.members }))
+    this.#releases.note(agreed, decision.members)
   }
 
   /** See `InventoryOptions.released`. */
@@ -392,6 +447,7 @@ export class AgentRuntime {
       unfinished: this.#unfinished.get(sequence - 1) ?? [],
       mayFallBehind: names.length > 1 && planned.spec.barrier.policy !== 'all_or_nothing',
       isNewRun: RANDOM_RUN_ID.test(runId),
+      ...(this.#attempts.length > 0 && { attempts: this.#attempts }),
       // Depends only on the plan, so that a repeated run makes the same random choices.
       seed: Number.parseInt(plan.hash.slice(0, 8), 16),
       targets: plan.targetsFor(agent),
@@ -428,11 +484,11 @@ export class AgentRuntime {
 /** Under some policies, members continue although they were late or their stage failed. One that is back may only have waited. */
 function unfinishedIn({ sequence, members, ready, reports, returned = [] }: ReleaseDecision): string[] {
   const own = reports.filter((report) => report.sequence === sequence && isFinal(report))
-  const failed = own.filter(({ status }) => status === 'failed').map(({ peer }) => peer)
+  const failed = own.filter(({ status }) => status === 'failed').map(({ name }) => name)
   return members.flatMap(({ peer, name }) => {
     const isDone = returned.some((one) => one.peer === peer)
       ? own.some((report) => report.name === name && report.status === 'ok')
-      : ready.includes(peer) && !failed.includes(peer)
+      : ready.includes(peer) && !failed.includes(name)
     return isDone ? [] : [name]
   })
 }

@@ -20,6 +20,7 @@ import { exitOf, NO_OUTLINE } from '../model/mod.ts'
 import {
   EarlyPosts,
   EditionJournal,
+  inWholeRun,
   Journal,
   markOwner,
   type Observation,
@@ -281,12 +282,13 @@ class PlanWork {
     })
   }
 
-  record({ decision, unilateral }: Event<'decided'>): void {
+  record(decided: Event<'decided'>): void {
+    const { decision } = decided
     if (decision.plan.uid !== this.#start.plan.uid) return
     this.#runtime.note(decision)
     this.exchange.note(decision)
     this.#write(`decision ${decision.sequence}`, async (results) => {
-      await results.record(decision, unilateral)
+      await results.recordAll(inWholeRun(this.#start, decided))
       this.#editionJournal?.recorded(decision.sequence)
     })
   }
@@ -342,7 +344,8 @@ class PlanWork {
 
   async #close({ status, reason, unilateral, reports, ...end }: AgentEnd): Promise<number> {
     const { editions } = this.exchange
-    for (const report of reports) editions.add(report)
+    // The check of a resumed plan is no stage.
+    for (const report of reports) if (report.sequence >= this.#runtime.firstSequence) editions.add(report)
     await this.stages.ended()
     const undelivered = editions.reports(this.#start)
     if (undelivered.length > 0) this.#options.observers.undelivered(this.#start.plan, undelivered)

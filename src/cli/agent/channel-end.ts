@@ -103,6 +103,14 @@ export class ChannelEnd {
     this.channel.receive(topic, post.message, line.name)
   }
 
+  /** For the states that an earlier attempt has left. */
+  inherit(states: readonly Post[]): void {
+    for (const post of states) {
+      const topic = topicOf(post)
+      if (topic !== undefined) this.channel.receive(topic, post.message, topic.authorOf?.(post.message) ?? '')
+    }
+  }
+
   note(decision: Decision): void {
     this.#passOn()
     this.#reports = decision.kind === 'release' ? decision.reports.filter(isFinal).map(({ payload }) => payload) : []

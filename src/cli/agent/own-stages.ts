@@ -21,6 +21,7 @@ import { continuedReport } from './make-up.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
+import { passBarrier } from './resume/passing.ts'
 import { runFrom } from './stage-run.ts'
 import { hasBegun, hasSatOut, type Start, startOf } from './stage-start.ts'
 import { SubmitterCommands } from './submitter-commands.ts'
@@ -108,6 +109,8 @@ export class OwnStages {
     const { plan, sequence, members, late } = event
     const { mesh, beforeReady } = this.#options
     if (event.makeUp !== undefined) return await this.#help(event, event.makeUp, signal)
+    if (sequence < this.#runtime.firstSequence)
+      return await passBarrier({ event, runtime: this.#runtime, mesh, signal })
     if (late !== undefined) this.#runtime.enter(late.mayWork)
     if (late?.mayWork === false) return this.#onlyWait(event)
     if (late !== undefined) this.#tell(sequence, NOT_BEGUN)

@@ -17,7 +17,8 @@ export class Releases {
     this.#members = members
   }
 
-  note({ sequence, members, ready, reports }: ReleaseDecision): void {
+  /** `next`: the members of the next stage. */
+  note({ sequence, members, ready, reports }: ReleaseDecision, next: readonly Member[] = members): void {
     // A host that is lost may take writes with it that it has reported, so its work counts as unfinished.
     const names = new Set(members.map(({ name }) => name))
     const finals = reports.filter((report) => report.sequence === sequence && isFinal(report))
@@ -29,7 +30,7 @@ export class Releases {
     const done = new Set([...ready, ...finals.map(({ peer }) => peer)])
     const late = members.filter(({ peer }) => !done.has(peer)).map(({ name }) => name)
     this.#bySequence.set(sequence, { members: this.#members, receipts: new Map(receipts), late })
-    this.#members = members
+    this.#members = next
   }
 
   /** Undefined while the barrier is open. */

@@ -20,3 +20,12 @@ export function withSameVersion(
     },
   }
 }
+
+/** `version`: of the earlier attempts of a resumed plan. Throws a PacelineError. */
+export function checkVersionOfRun(version: string | undefined): void {
+  const own = ownAbout().version
+  if (version === own) return
+
+  const message = `This agent runs Paceline ${own}, but the run used ${version}: install that version everywhere`
+  throw new PacelineError('OTHER_VERSION', message)
+}

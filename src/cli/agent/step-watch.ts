@@ -61,6 +61,8 @@ export class StepWatch {
   #order: readonly string[] = []
   /** Who began the iteration that is running. */
   #began: Pick<ReleaseDecision, 'members' | 'leader'> | undefined
+  /** How many begin the next one. */
+  #nextMembers = 0
   /** For searches. By curve: its steps. By step: its rate, except for the first. */
   readonly #tried = new Map<string, readonly Tried[]>()
   readonly #searched = new Map<string, number>()
@@ -79,9 +81,10 @@ export class StepWatch {
     )
   }
 
-  /** Call for the start and for each release, in order. */
-  note(decision: StartDecision | ReleaseDecision): void {
-    const { sequence, members, leader } = decision
+  /** Call for the start and for each release, in order. `members`: of the next iteration. */
+  note(decision: StartDecision | ReleaseDecision, members: StartDecision['members'] = decision.members): void {
+    const { sequence, leader } = decision
+    this.#nextMembers = members.length
     if (decision.kind !== 'start' && (this.mayEndAfter(sequence) || this.mayEndAfter(sequence + 1))) {
       const loads: ProcessLoad[] = []
       for (const report of decision.reports) {
@@ -164,7 +167,7 @@ export class StepWatch {
   #search(iteration: Iteration, { sequence, members, returned = [] }: ReleaseDecision, runs: readonly Run[]): void {
     const { curve, step, stopWhen } = iteration
     const isWithin = outsideOf(runs, (stopWhen?.p99AboveMs ?? 0) * 1000) === null
-    const agents = workingIn(iteration, members.length)
+    const agents = workingIn(iteration, this.#nextMembers)
     // If an agent was lost, the storage surely carried the load of the others, and at most that of all.
     const stayed = workingIn(iteration, members.length - returned.length)
     const total = (this.rateOf(sequence) ?? 0) * (isWithin ? stayed : (runs[0]?.agents ?? agents))

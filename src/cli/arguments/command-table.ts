@@ -55,6 +55,18 @@ export { AGENTS_MAX, OUT_DEFAULT, PORT_DEFAULT, type Rule } from './common-flags
 
 export const QUICKSTART = fileURLToPath(new URL('../../../examples/quickstart.yaml', import.meta.url))
 
+const resume = optional(
+  'RESULTS',
+  path,
+  "go on with the plan of this result folder, which didn't finish; needs no plan",
+)
+const resumesAlone = {
+  given: ['resume'],
+  with: ['plan', 'attach', 'cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
+  error:
+    '--resume: the folder has the plan, so it takes no plan, --attach, --cleanup-run or flags that leave out stages',
+} as const
+
 export const run = command({
   name: 'run',
   summary: 'run a plan on this machine or on other hosts, and show the results',
@@ -74,6 +86,7 @@ export const run = command({
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
     cleanupRun,
+    resume,
     kill: kill(
       'kill the leader, or the agent with this name, with SIGKILL while it waits at the barrier of this stage',
     ),
@@ -95,6 +108,7 @@ export const run = command({
   },
   rules: [
     lingerAlone,
+    resumesAlone,
     skipsPrepare,
     {
       given: ['cleanupRun'],
@@ -235,9 +249,11 @@ const submit = command({
   options: {
     plan: optional('PLAN.yaml', path),
     ...client,
+    runId: flag('ID', peerName.default(''), 'name of the run; needed unless --resume is given'),
     agents: agents('agents to wait for (default: those in the plan, else all peers)'),
     ...skips,
     cleanupRun,
+    resume,
     detach: toggle('return as soon as the plan is accepted'),
     attach: toggle(
       'without PLAN.yaml: follow the plan that runs, or fetch the results of the last one; Ctrl-C leaves it running',
@@ -246,7 +262,12 @@ const submit = command({
     out: optional('DIR', path, 'folder for the results (default: ./results); none with --detach'),
   },
   rules: [
-    { without: ['plan', 'attach'], error: 'PLAN.yaml: a plan is needed, or --attach for the one that the run has' },
+    { without: ['runId', 'resume'], error: 'submit needs --run-id ID' },
+    resumesAlone,
+    {
+      without: ['plan', 'attach', 'resume'],
+      error: 'PLAN.yaml: a plan is needed, or --attach for the one that the run has',
+    },
     {
       given: ['attach'],
       with: ['plan', 'agents', 'detach'],

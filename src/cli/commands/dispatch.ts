@@ -91,6 +91,7 @@ async function dispatch(command: CommandLine): Promise<number> {
 }
 
 async function runPlan(command: Options<'run'>): Promise<number> {
+  if (command.resume !== null) return await (await import('../launch/resume.ts')).resumeRun(command, command.resume)
   if (command.attach === null) return await (await import('../launch/launch.ts')).launch(command)
   return await (await import('../launch/remote/attach-hosts.ts')).attachToRun(command, command.attach)
 }

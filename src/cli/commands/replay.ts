@@ -19,5 +19,9 @@ export async function replayLog(command: Options<'replay'>): Promise<number> {
   // With --allow, the peers must also be allowed to read the log.
   const allow = command.allow.length === 0 ? [] : [...command.allow, `file://${file}`]
   const asRun = { ...run.schema.parse({}).options, ...command, plan: 'replay.yaml', allow }
-  return await launch(asRun, { text: planOfLog(file, settings, isTrace), inputs: isHere ? [file] : [] })
+  return await launch(asRun, {
+    text: planOfLog(file, settings, isTrace),
+    inputs: isHere ? [file] : [],
+    isResumable: true,
+  })
 }

@@ -3,20 +3,27 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { hasOwnCommands } from '../control/timed-commands.ts'
-import { localPeerNames, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../plan/mod.ts'
+import { localPeerNames, type Plan, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../plan/mod.ts'
 import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
+import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
+import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
 
-type Task = Pick<SessionOptions, 'plan' | 'agents' | 'attachedTo'>
+type Task = Pick<SessionOptions, 'plan' | 'agents' | 'attachedTo' | 'noted'>
 
-export async function submitPlan(command: Options<'submit'>): Promise<number> {
+export async function submitPlan(given: Options<'submit'>): Promise<number> {
+  const unfinished =
+    given.resume === null ? null : await readUnfinished(given.resume, { ...given, runId: given.runId || null })
+  if (unfinished !== null) await checkFolderIsQuiet(unfinished)
+  const command = { ...given, runId: unfinished?.summary.run ?? given.runId }
+
   const task = command.plan === null ? null : await readTask(command.plan, command)
   const out = command.out ?? OUT_DEFAULT
   if (!command.detach) await checkOut(out)
@@ -28,7 +35,8 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
     await followSession({
       mesh,
       runId: command.runId,
-      ...(task ?? (await attachedTask(mesh, command.runId))),
+      ...(task ??
+        (await (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command)))),
       detach: command.detach,
       out,
       quiet: command.json,
@@ -55,10 +63,7 @@ export async function submitPlan(command: Options<'submit'>): Promise<number> {
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
   await checkAnswering(file)
   const plan = await readPlanFile(file, skippedTypes(command), command.cleanupRun)
-  if (command.detach && hasOwnCommands(plan)) {
-    const advice = 'leave out --detach, or name an agent for each with "on"'
-    throw new PacelineError('USAGE', `--detach: nobody would run the commands in "during": ${advice}`, { exitCode: 2 })
-  }
+  checkDetach(plan, command)
   if (plan.needsNames === true) {
     const advice = 'give each one an id in distributed.agents, or start the plan with "paceline run"'
     throw new PacelineError('USAGE', `The agents of this plan take turns, so it needs their names: ${advice}`, {
@@ -69,6 +74,23 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
   const checked = hasUnknownAgents ? withAnyAgents(plan) : withAgents(plan, localPeerNames(plan, command.agents))
   tellNotices({ plan: checked }, command.agents)
   return { plan, agents: command.agents, attachedTo: null }
+}
+
+function checkDetach(plan: Plan, { detach }: Options<'submit'>): void {
+  if (!detach || !hasOwnCommands(plan)) return
+
+  const advice = 'leave out --detach, or name an agent for each with "on"'
+  throw new PacelineError('USAGE', `--detach: nobody would run the commands in "during": ${advice}`, { exitCode: 2 })
+}
+
+async function resumedTask(mesh: Mesh, unfinished: Unfinished, command: Options<'submit'>): Promise<Task> {
+  const { agents } = unfinished.summary
+  checkDetach(unfinished.plan, command)
+  tellUnknown(unfinished, await checkNodes(mesh, unfinished))
+
+  const { plan, ...noted } = nextAttempt(unfinished)
+  tellNotices({ plan: withAgents(plan, agents) }, agents.length)
+  return { plan, noted, agents: agents.length, attachedTo: null }
 }
 
 async function attachedTask(mesh: Mesh, runId: string): Promise<Task> {

@@ -26,6 +26,8 @@ const requestSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('submit'),
     yaml: z.string().max(barrierLimits.planCharsMax),
+    /** See results/reports/plan-note.ts. */
+    note: z.string().max(barrierLimits.noteCharsMax).optional(),
     /** Overrides the number of agents that the plan wants. */
     agents: z.number().int().min(1).max(barrierLimits.membersMax).nullable(),
     /** Unique. Submitting it again after a lost connection doesn't start a second plan. */

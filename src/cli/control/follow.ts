@@ -41,6 +41,7 @@ export interface FollowOptions {
 
 export interface FollowedPlan {
   readonly yaml: string
+  readonly note?: string
   readonly agents: number | null
   readonly submission: string
   /** It was submitted earlier, and is only followed. */

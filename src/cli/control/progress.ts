@@ -55,6 +55,8 @@ export interface PlanView {
   /** 0 until the plan is accepted. */
   readonly plan: number
   readonly stages: readonly StageView[]
+  /** Before the start, the agents of a resumed plan check the storage. */
+  readonly isResuming?: boolean
   /** 0 before the start, k while stage k runs, stages.length + 1 when all are done. */
   readonly sequence: number
   /** When this stage began, own clock, ms. */

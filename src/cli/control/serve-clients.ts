@@ -4,7 +4,7 @@ import type { SubmitOutcome } from '../../barrier/mod.ts'
 import type { CommandNews } from '../../io/mod.ts'
 import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
 import { parsePlan, toPlanSpec } from '../plan/mod.ts'
-import { startSpreadOf } from '../results/mod.ts'
+import { startSpreadOf, withNote } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
 import { describeFailure } from '../shared/failure.ts'
 import {
@@ -125,7 +125,11 @@ async function obey(
 }
 
 /** True if the client now follows the plan. */
-async function submit(channel: ClientChannel, request: SubmitRequest, { mesh, feed }: ServeOptions): Promise<boolean> {
+async function submit(
+  channel: ClientChannel,
+  request: SubmitRequest,
+  { mesh, feed, version }: ServeOptions,
+): Promise<boolean> {
   const known = feed.bySubmission(request.submission)
   if (known !== null) {
     await send(channel, { type: 'outcome', outcome: { status: 'accepted', plan: known.plan } })
@@ -135,7 +139,8 @@ async function submit(channel: ClientChannel, request: SubmitRequest, { mesh, fe
   let outcome: SubmitOutcome
   let alive: NodeJS.Timeout | undefined
   try {
-    const spec = toPlanSpec(parsePlan(request.yaml, 'the plan'), request.submission, request.agents)
+    const plain = toPlanSpec(parsePlan(request.yaml, 'the plan'), request.submission, request.agents)
+    const spec = withNote(plain, request.note, version)
     alive = setInterval(() => {
       send(channel, { type: 'alive', leaderless: null, gathering: gatheringOf(spec, mesh) }).catch(() => {})
     }, ALIVE_INTERVAL_MS)

@@ -30,6 +30,10 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   readonly ends?: string
   /** Settings that `steps` may change. `env` stands for every `env.NAME`, and `agents` also allows `agent`. */
   readonly varies?: readonly string[]
+  /** It only runs a command of the user. Default: false. */
+  readonly isCommand?: boolean
+  /** A run that has ended in it can't be resumed, because a repetition would hide what it should find. Default: false. */
+  readonly isUnrepeatable?: boolean
   /** Programs that must be installed on every host. */
   readonly programs?: readonly string[]
   /** True if the plan doesn't own what this iteration has written, so that no cleanup deletes it. Default: false. */

@@ -49,7 +49,7 @@ export interface PeerSet {
 }
 
 /** The command line, or a program. */
-export interface Caller extends Pick<SessionOptions, 'stopReason' | 'onView'> {
+export interface Caller extends Pick<SessionOptions, 'stopReason' | 'onView' | 'noted'> {
   readonly signals: SessionOptions['signals'] & Partial<StopSignals>
   readonly onEnd?: (end: SessionEnd, runId: string) => void
 }

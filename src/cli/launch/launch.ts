@@ -3,10 +3,13 @@
 import { stat } from 'node:fs/promises'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import { PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import { kinds } from '../kinds/mod.ts'
+import { type Plan, PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import type { Origin } from '../results/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { PacelineError } from '../shared/errors.ts'
+import { ownVersion } from '../shared/version.ts'
 import { shellWord } from '../shared/width.ts'
 import { runWithLauncher } from './launchers.ts'
 import { fittedExample } from './quickstart.ts'
@@ -16,25 +19,60 @@ interface Generated {
   readonly text: string
   /** Folders that only this run uses. The hosts of a launcher remove them at the end. */
   readonly ownFolders: readonly string[]
+  /** `--resume` may go on with it, although the command has made it. */
+  readonly isResumable: boolean
 }
 
 /** Returns the exit code. */
 export async function launch(
   command: Options<'run'>,
-  { text, inputs = [], tell = tellEnd, ownFolders = [], announcement }: Partial<Omit<Launch, 'plan'> & Generated> = {},
+  {
+    text,
+    inputs = [],
+    tell = tellEnd,
+    ownFolders = [],
+    announcement,
+    isResumable = text === undefined,
+  }: Partial<Omit<Launch, 'plan'> & Generated> = {},
 ): Promise<number> {
-  const isTask = isSlurmTask(command)
-  if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
-  if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
-    throw usage('--port needs --hosts, --slurm or --kubernetes')
-  }
+  checkFlags(command)
   if (text === undefined) await refuseTarget(command.plan)
   const own = text ?? (await fittedExample(command))
   const skipped = skippedTypes(command)
   const plan =
     own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
-  const launched = { plan, inputs, tell, announcement }
-  if (isTask) return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
+  const noted = { note: { origin: originOf(command, plan, isResumable) } }
+  return await launchPlan(command, { plan, inputs, tell, announcement, noted }, ownFolders)
+}
+
+/** The rules for flags that depend on the environment. */
+export function checkFlags(command: Options<'run'>): void {
+  const isTask = isSlurmTask(command)
+  if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
+  if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
+    throw usage('--port needs --hosts, --slurm or --kubernetes')
+  }
+}
+
+function originOf(command: Options<'run'>, { stages }: Plan, isResumable: boolean): Origin {
+  const usesFio = stages.some(({ type }) => kinds[type].programs?.includes('fio'))
+  const worksHere = usesFio && command.allow.length === 0 && !hasLauncher(command) && !isSlurmTask(command)
+
+  return {
+    version: ownVersion(),
+    ...(command.endpoint !== null && { endpoint: command.endpoint }),
+    ...(worksHere && { workingFolder: process.cwd() }),
+    ...(!isResumable && { isGenerated: true }),
+  }
+}
+
+/** For a plan that has been read. Returns the exit code. */
+export async function launchPlan(
+  command: Options<'run'>,
+  launched: Launch,
+  ownFolders: readonly string[] = [],
+): Promise<number> {
+  if (isSlurmTask(command)) return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
   return await runWithLauncher(command, launched, ownFolders)
 }
 

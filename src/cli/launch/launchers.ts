@@ -68,7 +68,7 @@ function chosenBy(command: Options<'run'>): Row | undefined {
 /** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
 export async function runWithLauncher(
   command: Options<'run'>,
-  { plan, inputs, tell, announcement }: Launch,
+  { plan, inputs, tell, announcement, noted }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
@@ -83,7 +83,7 @@ export async function runWithLauncher(
   }
   await checkOut(command.out)
   const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })
-  return (await runOnPeers(peers, start, { signals, onEnd })).exit
+  return (await runOnPeers(peers, start, { signals, onEnd, noted })).exit
 }
 
 export async function launcherOfSaved({ run, site }: RunState): Promise<Launcher> {

@@ -5,7 +5,7 @@ import { type MeshEvent, now } from '../../mesh/mod.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import * as views from '../control/progress.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../model/mod.ts'
-import { observationOf, type ResultFolder, ResultsSoFar } from '../results/mod.ts'
+import { inWholeRun, observationOf, type ResultFolder, ResultsSoFar } from '../results/mod.ts'
 import { StageSamples } from './live-samples.ts'
 
 /** `results`: also a new leader or a lost agent. `progress`: news of the running stage. */
@@ -105,7 +105,9 @@ export class WatchedPlan {
   /** Returns true if the report changes. */
   take(event: MeshEvent, now: number): boolean {
     if (event.type === 'decided' && event.decision.plan.uid === this.uid) {
-      this.unread.push((results) => results.add(event.decision, event.unilateral, event.waitedMs))
+      this.unread.push((results) => {
+        for (const one of inWholeRun(results.start, event)) results.add(one.decision, one.unilateral, one.waitedMs)
+      })
       this.view = views.withDecision(this.view, event.decision, event.unilateral, now)
       this.samples = new StageSamples()
       this.changedAt.clear()

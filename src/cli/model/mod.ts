@@ -3,6 +3,7 @@
 export { FINDINGS, joinFindings, KIND_FILES, type KindValues } from '../kinds/findings.ts'
 export * from './advice.ts'
 export * from './answer-schema.ts'
+export * from './attempt-schema.ts'
 export * from './bottlenecks.ts'
 export { type Cause, type Sentence, withAdvice, withPhrases } from './causes/cause.ts'
 export * from './causes/limits.ts'

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { KIND_FIELDS } from '../kinds/findings.ts'
 import { aboutSchema } from '../shared/about.ts'
 import { answerSchema, verdictSchema } from './answer-schema.ts'
+import { attemptSchema } from './attempt-schema.ts'
 import { bottleneckSchema } from './bottlenecks.ts'
 import { checkSchema } from './check-schema.ts'
 import { outlineSchema } from './outline.ts'
@@ -67,6 +68,7 @@ export const summarySchema = z.object({
   unilateral: z.boolean().describe('this peer continued or stopped alone, without a quorum'),
   agents: names.describe('agents that began the run'),
   away: z.array(absenceSchema).optional().describe('with `rejoin`: each time that an agent was [away](#away)'),
+  resumed: z.array(attemptSchema).optional().describe('if the run was [resumed](resume.md): its earlier attempts'),
   answers: z.array(answerSchema).default([]).describe('one for each measured stage'),
   checks: z.array(checkSchema).default([]),
   bottlenecks: z

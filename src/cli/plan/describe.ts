@@ -18,6 +18,7 @@ import { printable } from '../shared/width.ts'
 import { memoriesOf } from './memory.ts'
 import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
+import { describeRepeated, stagesLeft } from './stages/left.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, rejoinNotice, wantedAgents } from './wanted.ts'
 import { dueObjectsIn, onlyOpsIn, otherWorkIn } from './work-groups.ts'
@@ -210,9 +211,11 @@ function runOf({ part, steps, repeat }: IterationOutline, all: readonly Iteratio
 }
 
 /** Everything that the stages write, delete and run. `shares`: for each iteration. */
-function effectsOf({ outline, stages, cleanupRun }: Plan, shares: readonly Shares[]): string[] {
+function effectsOf(plan: Plan, shares: readonly Shares[]): string[] {
+  const { stages, cleanupRun, resumesAt = 1 } = plan
+  const left = stagesLeft(plan)
   const lastCleanup = stages.findLast(({ cleans }) => cleans)?.position ?? 0
-  const all = outline.stages.map(({ type, iterations, steady }) => {
+  const all = left.map(({ type, iterations, steady }) => {
     const isCleaned = (iterations[0]?.sequence ?? 0) < lastCleanup
     const effects = kinds[type as StageType].effects({
       iterations: iterations.map(({ sequence }) => shares[sequence - 1] ?? []),
@@ -223,8 +226,10 @@ function effectsOf({ outline, stages, cleanupRun }: Plan, shares: readonly Share
     const writes = (effects.writes ?? []).map((one) => ({ ...one, places: one.places.filter(isStored) }))
     return { ...effects, isCleaned, writes: writes.filter(({ places }) => places.length > 0) }
   })
-  const commands = stages.flatMap(({ name, during = [] }) => during.map((one) => describeCommand(name, one)))
-  const searches = outline.stages.flatMap(({ name, iterations }) => {
+  const commands = stages
+    .slice(resumesAt - 1)
+    .flatMap(({ name, during = [] }) => during.map((one) => describeCommand(name, one)))
+  const searches = left.flatMap(({ name, iterations }) => {
     const first = stages[(iterations[0]?.sequence ?? 0) - 1]
     return first === undefined ? [] : searchText(name, first)
   })
@@ -235,10 +240,16 @@ function effectsOf({ outline, stages, cleanupRun }: Plan, shares: readonly Share
       : 'What it writes after its cleanup stays there.'
   const written = writesText(
     all.flatMap(({ writes }) => writes),
-    preparesTwice(shares),
+    preparesTwice(shares) || plan.resumesAt !== undefined,
   )
   const first = written === '' ? [] : [`This plan writes ${written}.${stays ? ` ${why}` : ''}`]
-  return [...first, ...new Set(all.flatMap(({ sentences }) => sentences ?? [])), ...searches, ...commands]
+  return [
+    ...describeRepeated(plan, shares),
+    ...first,
+    ...new Set(all.flatMap(({ sentences }) => sentences ?? [])),
+    ...searches,
+    ...commands,
+  ]
 }
 
 /** Whether a prepare may keep objects of an earlier one. */

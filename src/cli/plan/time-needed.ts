@@ -27,11 +27,12 @@ export function timeNeeded(plan: Plan, agents: readonly string[]): TimeNeeded {
   for (const stage of plan.stages.filter(({ validates }) => validates !== true)) {
     const works = different.map((name) => stage.workFor(name, agents))
     const [part, seconds] = timeOf(stage, works, agents.length)
-    if (seconds === null) needed.unknown.push(stage.name)
-    else needed[part] += seconds
+    const isLeft = stage.position >= (plan.resumesAt ?? 1)
+    if (isLeft && seconds === null) needed.unknown.push(stage.name)
+    else if (isLeft) needed[part] += seconds ?? 0
 
     if (stage.cleans) {
-      if (part === 'estimatedSeconds') needed[part] += putSeconds
+      if (isLeft && part === 'estimatedSeconds') needed[part] += putSeconds
       putSeconds = 0
     } else if (works.some(createsObjects)) putSeconds += seconds ?? 0
   }

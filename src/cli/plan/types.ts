@@ -112,6 +112,8 @@ export interface Plan {
   readonly cleanupRun?: string
   /** It leaves out all that `--prepare-only` does, so its objects are its result. */
   readonly onlyPrepares?: boolean
+  /** For `--resume`: the position of the first iteration that is left. */
+  readonly resumesAt?: number
   /** Hosts of the agents, for `run --ssh`. */
   readonly hosts: readonly string[]
   /** How to reach them; null: as the user's own SSH configuration says. */

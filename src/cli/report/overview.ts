@@ -6,6 +6,7 @@ import { FINDINGS, inCapitals, type RunSummary, type StageSummary, VERDICTS, ver
 import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import { absencesTable } from './absences.ts'
+import { interruptedTable, resumedLines } from './attempts.ts'
 import type { Part } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
 import { headlineLine, partsWithLines } from './headlines.ts'
@@ -61,6 +62,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     tables: [
       ...FINDINGS.flatMap((kind) => kind.table?.(ran) ?? []),
       absencesTable(summary),
+      interruptedTable(summary),
       actionsTable(ran),
       endpointsTable(chosen),
       firstByteTable(chosen),
@@ -70,7 +72,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),
       summary,
     ),
-    facts: [...storageLines(summary), ...reachedLines(parts)],
+    facts: [...resumedLines(summary), ...storageLines(summary), ...reachedLines(parts)],
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
     remarks: remarks.map(warningText),
   }

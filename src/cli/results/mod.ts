@@ -66,10 +66,22 @@ export type * from './folder/types.ts'
 export { openResults } from './folder/writer.ts'
 export { type JudgedRow, type JudgedRun, type JudgedStep, judgeRun } from './record/judge-run.ts'
 export { type Requirement, requirementsOf } from './record/requirements.ts'
+export {
+  attemptsBefore,
+  beginsAttempt,
+  firstSequenceOf,
+  noteOf,
+  type Origin,
+  type PlanNote,
+} from './reports/plan-note.ts'
 export { type DecisionLine, PlanRecord } from './reports/plan-record.ts'
 export { EDITION_BITS, roundedEdition } from './reports/smaller-reports.ts'
 export { isKilled, loadIn, type Outage, skippedIn, stepIn } from './reports/stage-report.ts'
 export type { StepLoad } from './reports/step-load-schema.ts'
+export { type Decided, inWholeRun, pastOf, withNote } from './resume/course.ts'
+export { type Past, packPast, withoutFigures } from './resume/past.ts'
+export { type ReadAttempt, readAttempt } from './resume/read-attempt.ts'
+export { type PlannedWork, standingCauses } from './resume/standing.ts'
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export { safeName } from './tables/safe-name.ts'

@@ -14,7 +14,9 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
   await writeReport(dir, summary)
   const { plan, status, reason, unilateral } = summary
   const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => ''))
+  const [start] = await readDecisions(dir).catch(() => [])
   const end = {
+    isGenerated: start?.note?.origin.isGenerated,
     plan,
     unilateral,
     results: { dir },

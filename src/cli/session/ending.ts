@@ -11,10 +11,11 @@ import { printJson } from '../terminal/json.ts'
 import { fitted, lookOf, say, sayVerdict } from '../terminal/say.ts'
 import { describeKilled } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
-import type { SessionEnd } from './session.ts'
+import { describeResuming } from './resume/offer.ts'
+import type { SessionEnd, SessionOptions } from './session.ts'
 
 /** A plan that a command starts. */
-export interface Launch {
+export interface Launch extends Pick<SessionOptions, 'noted'> {
   readonly plan: Plan
   /** Absolute paths of local files that the agents read. */
   readonly inputs: readonly string[]
@@ -54,6 +55,7 @@ export function tellEnd(
   }
   const why = whyLines(end, lookOf(process.stderr))
   for (const line of [...why, ...advice, ...describeLeftovers(end, runId, command, savePlan)]) say(line)
+  for (const line of describeResuming(end, runId, command)) say(line)
   if (!json && (end.summary !== null || why.length > 0)) process.stdout.write('\n')
   // The causes of a diagnosis are its answer. A verdict below them would contradict its exit code.
   if (isBrief && exit === 0 && end.summary?.bottlenecks !== undefined) {

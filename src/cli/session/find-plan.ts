@@ -10,6 +10,8 @@ const ANSWER_TIMEOUT_MS = 5000
 export interface FoundPlan {
   readonly plan: Plan
   readonly submission: string
+  /** Tells this run of the plan from all others. */
+  readonly id: string
 }
 
 /** The newest plan that any peer knows. Throws a PacelineError with code `NO_PLAN` if there is none. */
@@ -40,5 +42,5 @@ export async function findPlan(mesh: AskedMesh, runId: string): Promise<FoundPla
 function planIn(document: NodeDocument): FoundPlan | null {
   if (document.type !== 'decision' || document.decision.kind !== 'start') return null
   const { yaml, submission } = document.decision.spec
-  return { plan: parsePlan(yaml, 'the plan'), submission }
+  return { plan: parsePlan(yaml, 'the plan'), submission, id: document.decision.plan.uid }
 }

@@ -53,8 +53,10 @@ function leftToUser(
   const isDevice = (place: string): boolean => devices.some(({ uri }) => localPath(uri) === place)
   return [...Map.groupBy(uncleaned, (stage) => leavesOf(stage, summary))].flatMap(([leaves, own]) => {
     const all = own.flatMap((stage) =>
-      summary.agents.flatMap(
-        (agent) => leaves?.places(stage.workFor(agent, summary.agents), planId, stage.position) ?? [],
+      summary.agents.flatMap((agent) =>
+        plansThatRan(stage.position, planId, summary).flatMap(
+          (id) => leaves?.places(stage.workFor(agent, summary.agents), id, stage.position) ?? [],
+        ),
       ),
     )
     const places = [...new Set(all)].filter((place) => outlives(place) && !isDevice(place))
@@ -68,6 +70,15 @@ function leftToUser(
           `${leaves?.what} ${isUnsure || isRefused ? 'may stay' : 'stay'}: ${places.length > NAMED_MAX ? someOf(places) : places.join(', ')}. Delete them by hand.`,
         )
   })
+}
+
+/** Their IDs. In a resumed run, several attempts may have begun one iteration. */
+function plansThatRan(position: number, planId: string, { resumed = [] }: RunSummary): string[] {
+  const attempts = [...resumed, { id: planId, sequence: Number.POSITIVE_INFINITY }]
+  const ran = attempts.filter(
+    ({ sequence }, at) => (resumed[at - 1]?.sequence ?? 1) <= position && position <= sequence,
+  )
+  return ran.map(({ id }) => id)
 }
 
 function leavesOf(stage: Plan['stages'][number], { agents }: RunSummary): StageKind['leaves'] {

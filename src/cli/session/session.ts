@@ -26,12 +26,16 @@ import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import type { OpenFolder } from '../results/mod.ts'
 import {
+  type Decided,
   EarlyPosts,
   EditionJournal,
   Editions,
+  noteOf,
   type Observation,
   openResults,
+  type Past,
   type PlanEnd,
+  type PlanNote,
   type PlanResults,
   ResultsSoFar,
   type RunSummary,
@@ -45,6 +49,7 @@ import { PacelineError } from '../shared/errors.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
+import { ownVersion } from '../shared/version.ts'
 import { printable } from '../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
@@ -52,12 +57,15 @@ import { isWatched, say } from '../terminal/say.ts'
 import type { Killed } from './kill.ts'
 import { longestRunMs } from './longest-run.ts'
 import { LostQuorum } from './lost-quorum.ts'
+import { ResumeCheck } from './resume/checking.ts'
 import type { StopSignals } from './signals.ts'
 
 export interface SessionOptions {
   readonly mesh: Mesh
   readonly runId: string
   readonly plan: Plan
+  /** What the agents are told beside the plan, and for a resumed plan its whole past. Default: this version. */
+  readonly noted?: { readonly note: PlanNote; readonly past?: Past } | undefined
   readonly agents: number | null
   /** Names of the agents that were started for this plan. */
   readonly names?: readonly string[]
@@ -84,8 +92,6 @@ export interface SessionOptions {
   readonly onStarted: () => void
 }
 
-type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
-
 export interface SessionEnd {
   readonly status: PlanStatus | 'accepted' | 'rejected' | 'lost' | 'interrupted'
   readonly plan: number
@@ -104,6 +110,8 @@ export interface SessionEnd {
   readonly source?: Plan
   /** Tells this run of the plan from all others. Missing if it never started. */
   readonly planId?: string | undefined
+  /** See `Origin`. */
+  readonly isGenerated?: boolean | undefined
   /** A cause of the end that only the launcher knows, such as the time limit of a job. `reason` includes it. */
   readonly launcherCause?: string
   /** Only with `--kill`. Null if nobody was killed. */
@@ -124,7 +132,7 @@ export const QUIT_BY_HAND: SessionEnd = {
 
 export async function followSession(options: SessionOptions): Promise<SessionEnd> {
   const session = new Session(options)
-  return { ...(await session.run()), source: options.plan, planId: session.planId }
+  return { ...(await session.run()), source: options.plan, planId: session.planId, isGenerated: session.isGenerated }
 }
 
 class Session {
@@ -139,7 +147,8 @@ class Session {
   readonly #contact: Contact
   readonly #lostQuorum: LostQuorum
   readonly #commands: TimedCommands
-  #decisions: DecisionDocument[] = []
+  #decisions: Decided[] = []
+  readonly #resumeCheck: ResumeCheck
   readonly #submission: string
   /** No stage will start any more. */
   readonly #isOver = Promise.withResolvers<void>()
@@ -157,6 +166,7 @@ class Session {
   constructor(options: SessionOptions) {
     this.#options = options
     this.#submission = options.attachedTo ?? newSubmission(process.env)
+    this.#resumeCheck = new ResumeCheck(options.noted?.past)
     this.#contact = new Contact(options.mesh)
     this.#lostQuorum = new LostQuorum(options.plan)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
@@ -176,9 +186,10 @@ class Session {
       this.#commands.cancel()
       abort.abort(this.#options.stopReason ?? (signal === 'SIGINT' ? QUIT_BY_HAND.reason : 'cancelled by a signal'))
     })
+    const note = JSON.stringify(this.#options.noted?.note ?? { origin: { version: ownVersion() } })
     const following = followPlan({
       mesh,
-      plan: { yaml: plan.yaml, agents, submission: this.#submission, isAccepted: attachedTo !== null },
+      plan: { yaml: plan.yaml, note, agents, submission: this.#submission, isAccepted: attachedTo !== null },
       ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
       neverGivesUp: onHeard !== undefined,
       detach,
@@ -254,19 +265,7 @@ class Session {
         }
         return
       case 'decision':
-        this.#accepted = document.decision.plan.number
-        this.#decisions.push(document)
-        this.#editions.settle(document.decision)
-        // The process that submitted the plan may have run some of them already.
-        if (this.#options.attachedTo === null) this.#commands.decided(document.decision)
-        if (document.decision.kind === 'start') {
-          // Only the names of the agents say which of them have the same work.
-          const outline = describedOutline(this.#options.plan, document.decision.members)
-          this.#view = { ...this.#view, stages: stageViews(outline) }
-        }
-        this.#show(withDecision(this.#view, document.decision, document.unilateral, now))
-        this.#write(document)
-        return
+        return this.#takeDecision(document, now)
       case 'members':
         return this.#show(withMembers(this.#view, document))
       case 'other_release':
@@ -295,6 +294,26 @@ class Session {
       default:
         return
     }
+  }
+
+  #takeDecision(decided: Decided, now: number): void {
+    const { decision, unilateral } = decided
+    const toRecord = this.#resumeCheck.take(decided)
+    this.#accepted = decision.plan.number
+    if (decision.kind === 'start') {
+      // Only the names of the agents say which of them have the same work.
+      const outline = describedOutline(this.#options.plan, decision.members)
+      this.#view = { ...this.#view, stages: stageViews(outline) }
+      if (toRecord.length === 0) this.#show({ ...this.#view, isResuming: true })
+    }
+    if (toRecord.length === 0) return
+
+    this.#decisions.push(...toRecord)
+    this.#editions.settle(decision)
+    // The process that submitted the plan may have run some of them already.
+    if (this.#options.attachedTo === null) this.#commands.decided(decision)
+    this.#show(withDecision(this.#view, decision, unilateral, now))
+    for (const one of toRecord) this.#write(one)
   }
 
   #observe(observation: Observation): void {
@@ -367,7 +386,7 @@ class Session {
     })
   }
 
-  #write(document: DecisionDocument): void {
+  #write(document: Decided): void {
     const { decision } = document
     // Agents on this host may be starting the next stage: leave them the disk and CPU.
     const notBefore = performance.now() + barrierLimits.startLeadMaxMs
@@ -409,6 +428,11 @@ class Session {
     return this.#decisions[0]?.decision.plan.uid
   }
 
+  get isGenerated(): boolean | undefined {
+    const start = this.#decisions[0]?.decision
+    return start?.kind === 'start' ? noteOf(start.spec)?.origin.isGenerated : undefined
+  }
+
   /** The same results without a folder. */
   #inMemory(end: PlanEnd): RunSummary | null {
     const start = this.#decisions[0]?.decision
@@ -432,6 +456,9 @@ class Session {
     const plan = this.#accepted
     const { unilateral } = this.#view
     const nothing = { plan, unilateral, results: this.#results, isWhole: false, summary: null }
+    const { refusal } = this.#resumeCheck
+    if (refusal !== null) return { ...nothing, status: 'rejected', reason: refusal, exit: 1 }
+
     switch (end.kind) {
       case 'accepted':
         return { ...nothing, status: 'accepted', reason: '', exit: 0 }
@@ -503,6 +530,6 @@ class Session {
   }
 }
 
-async function record(results: PlanResults, { decision, unilateral, waitedMs }: DecisionDocument): Promise<void> {
+async function record(results: PlanResults, { decision, unilateral, waitedMs }: Decided): Promise<void> {
   await results.recordDecision(decision, { unilateral, waitedMs })
 }

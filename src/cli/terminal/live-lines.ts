@@ -7,7 +7,7 @@ import { textLines } from '../report/mod.ts'
 import { formatCount, formatNanoseconds, formatSeconds } from '../shared/format.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { clip, columnsOf, printable } from '../shared/width.ts'
-import { AFTER_THE_LAST, ratesOf, slowIn } from './plain-lines.ts'
+import { AFTER_THE_LAST, beforeStart, ratesOf, slowIn } from './plain-lines.ts'
 import { spinnerAt } from './spinner.ts'
 
 const BAR_WIDTH_MAX = 40
@@ -26,7 +26,7 @@ export interface RenderOptions {
 /** Stage and progress bar, numbers, agents by state, leader: four lines if the window is wide enough. */
 export function renderBlock(view: PlanView, options: RenderOptions): string[] {
   if (view.sequence === 0) {
-    return [clip(`${spinnerAt(options.now)} ${view.runId}: waiting for agents`, options.width)]
+    return [clip(`${spinnerAt(options.now)} ${view.runId}: ${beforeStart(view)}`, options.width)]
   }
   if (view.sequence > view.stages.length) return [clip(AFTER_THE_LAST, options.width)]
   const totals = totalsOf(view, options.now)

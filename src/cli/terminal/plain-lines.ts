@@ -83,9 +83,13 @@ export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: T
   return [`${formatRate(opsPerSecond)} IOPS`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
 }
 
+export function beforeStart({ isResuming }: PlanView): string {
+  return isResuming ? 'checking the storage, and the objects that the plan still needs' : 'waiting for agents'
+}
+
 /** One line about the running stage. */
 export function plainStatus(view: PlanView, now: number): string {
-  if (view.sequence === 0) return 'waiting for agents'
+  if (view.sequence === 0) return beforeStart(view)
   if (view.sequence > view.stages.length) return AFTER_THE_LAST
   const totals = totalsOf(view, now)
   const parts = [formatSeconds((now - view.openedAt) / 1000)]

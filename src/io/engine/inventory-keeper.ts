@@ -2,12 +2,14 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { LaneWork } from '../lanes/jobs.ts'
+import { attemptOf } from '../shared/attempts.ts'
 import { collectionOf, setsIn } from '../shared/objects/collections.ts'
 import { hashNumbers, hashText } from '../shared/random.ts'
 import type { StageContext, StageResult, StageWork } from '../shared/types.ts'
 import { crewOf } from './attendance.ts'
 import { after } from './inventory/after.ts'
 import { type Effects, type Receipt, receiptOf } from './inventory/effects.ts'
+import type { Interruption, StageEffects } from './inventory/interruption.ts'
 import { EMPTY_INVENTORY, type Inventory } from './inventory/inventory.ts'
 import { mayRewrite, withoutVariants } from './inventory/rewrites.ts'
 import { compute, type Threads } from './tasks/run-task.ts'
@@ -30,7 +32,11 @@ export interface ReleasedStage {
   readonly late: readonly string[]
 }
 
+type Stage = Pick<ReleasedStage, 'work' | 'context'>
+
 export interface InventoryOptions {
+  /** For a resumed plan: how its earlier attempts have ended, in order. */
+  readonly interruptions?: readonly Interruption<Stage>[]
   /** The work of each sequence from 1 on. Unlike `works`, it includes stages that may be left out. */
   readonly stages?: readonly StageWork[]
   /** What exists before the first stage. Default: the objects that a workload names as prepared. */
@@ -74,12 +80,15 @@ export class InventoryKeeper {
   /** The variants of ended stages. A program may give all its stages the same sequence, and each must write new bytes. */
   readonly #used = new Map<number, number>()
   #lastRewrite: number | undefined
+  /** Those that the inventory doesn't contain yet. */
+  readonly #interruptions: Interruption<Stage>[]
 
   /** `commandsIn`: the sequences of the stages that have commands of `during`. */
   constructor(host: Host, options: InventoryOptions, commandsIn: readonly number[] = []) {
     this.#host = host
     this.#options = options
     this.#commandsIn = commandsIn
+    this.#interruptions = [...(options.interruptions ?? [])]
     this.#inventory = options.inventory ?? EMPTY_INVENTORY
   }
 
@@ -89,10 +98,11 @@ export class InventoryKeeper {
   }
 
   /** For a stage that writes each byte once. It is the same on all agents, and differs from stage to stage and from run to run. */
-  variantFor({ sequence, makeUp }: StageContext): number {
+  variantFor(context: StageContext): number {
+    const { sequence, makeUp } = context
     const used = this.#used.get(sequence)
     if (makeUp !== undefined && used !== undefined) return used
-    return hashNumbers(hashText(this.#host.channel.id), sequence, used ?? 0) || 1
+    return hashNumbers(hashText(attemptOf(context)?.id ?? this.#host.channel.id), sequence, used ?? 0) || 1
   }
 
   /** Undefined unless this process has run the stage. */
@@ -118,9 +128,11 @@ export class InventoryKeeper {
   async before(context: StageContext): Promise<Inventory> {
     this.#takeReleased(context)
     for (let [stage] = this.#unfolded; stage !== undefined; [stage] = this.#unfolded) {
+      await this.#foldInterruptions(stage.context)
       this.#inventory = await this.#after(stage)
       this.#unfolded.shift()
     }
+    await this.#foldInterruptions(context)
     // A make-up divides the objects as its stage did.
     if (context.makeUp !== undefined) return this.#inventory
 
@@ -147,6 +159,24 @@ export class InventoryKeeper {
     )
   }
 
+  /** Those that came before this run of the stage. */
+  async #foldInterruptions({ sequence }: StageContext): Promise<void> {
+    const withEffects = (stage: Stage): StageEffects => ({
+      effects: this.#effectsOf(stage),
+      crew: crewOf(stage.context),
+    })
+
+    for (const one of this.#interruptions.filter((each) => each.sequence <= sequence)) {
+      const interruption = { ...one, begun: one.begun.map(withEffects), next: one.next && withEffects(one.next) }
+      this.#inventory = await compute(this.#host, 'afterInterruption', this.#inventory, interruption)
+      this.#interruptions.shift()
+    }
+  }
+
+  #effectsOf({ work, context }: Stage): Effects {
+    return { ...this.#host.effectsOf(work), ...(this.#commandsIn.includes(context.sequence) && { isUnknown: true }) }
+  }
+
   #takeReleased(next: StageContext): void {
     const { released } = this.#options
     if (released === undefined) return
@@ -168,10 +198,7 @@ export class InventoryKeeper {
 
   async #after({ work, context, receipts, late, variant }: Unfolded): Promise<Inventory> {
     const { sequence, agent } = context
-    const effects: Effects = {
-      ...this.#host.effectsOf(work),
-      ...(this.#commandsIn.includes(sequence) && { isUnknown: true }),
-    }
+    const effects = this.#effectsOf({ work, context })
     const outcome = {
       crew: crewOf(context),
       receipts: this.#madeUp.has(sequence) ? new Map([[agent, { isFinished: true }]]) : receipts,

@@ -62,7 +62,7 @@ function onFileSystem(uri: string, created: boolean): TargetStorage {
 }
 
 /** None if the settings are wrong: the stage itself reports that. */
-async function onServer(uri: string, endpoint: string | null, options?: StoreOptions): Promise<TargetStorage[]> {
+export async function onServer(uri: string, endpoint: string | null, options?: StoreOptions): Promise<TargetStorage[]> {
   // Only the profiles of the tenants below the target may name the endpoint.
   const owned = options?.owners?.map(({ folder }) => folder).filter((folder) => folder.startsWith(uri)) ?? []
   const folders = owned.length > 0 ? owned : [uri]

@@ -10,6 +10,8 @@ export const IO_ERROR_CODES = {
   BAD_JOB: 'a fio job cannot be read, or uses an option that cannot work on several hosts',
   BAD_LOG: 'an operation log cannot be read, or has nothing to repeat',
   NO_OBJECTS: 'a pattern matched no object',
+  OBJECTS_GONE: 'a resumed plan needs objects that are gone, although it has not removed them',
+  OTHER_ENDPOINT: 'a resumed plan would use another server than before',
   NOT_REACHABLE: 'a target does not exist or does not answer',
   NOT_WRITABLE: 'a target refuses to be written',
   NOT_DELETABLE: 'a bucket keeps what is written, but the plan promises a cleanup or deletes objects',

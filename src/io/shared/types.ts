@@ -1,6 +1,7 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
 import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
+import type { Attempt } from './attempts.ts'
 import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
@@ -364,6 +365,8 @@ export interface StageContext {
   readonly mayFallBehind?: boolean
   /** The ID of the run is random, so no earlier run has put objects with the same names. Default: unknown. */
   readonly isNewRun?: boolean
+  /** Only in a resumed plan: its attempts, the last of which runs this stage. */
+  readonly attempts?: readonly Attempt[]
   /** Seed for choosing objects: the same on all members and in each run of the plan. Sizes and prepared contents only depend on names. */
   readonly seed: number
   /** URIs at which this agent's paths begin. Results say what they are stored on. */
@@ -509,6 +512,16 @@ export interface PastStage<Work extends StageWork = StageWork> {
   ownResult(): StageResult | null
 }
 
+/** What a new attempt checks before its first stage. */
+export interface Resumption {
+  /** The stages that are left, in order. */
+  readonly later: readonly Pick<PastStage, 'work' | 'context'>[]
+  /** Null if the plan has had no validation so far. */
+  readonly validation: ValidationWork | null
+  /** Where this agent's targets on object storage were. */
+  readonly servers: readonly { readonly uri: string; readonly device: string }[]
+}
+
 /** Runs the stages of one plan. Its lanes are kept from stage to stage. */
 export interface Engine {
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>
@@ -518,6 +531,8 @@ export interface Engine {
 export interface AgentEngine extends Engine {
   /** For an agent that comes back: the next `arm` first learns what these stages have left. */
   recall(stages: readonly PastStage[]): void
+  /** Call it after `recall`, with the context of the first stage that is left. Throws IoError if the plan can't go on. */
+  checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void>
   /**
    * For an agent that comes back: how long after the start of the running stage its load began, ms. Infinite if it hasn't yet. That
    * time doesn't count for `lateByMs`. Only ask once the other agents hear this process.

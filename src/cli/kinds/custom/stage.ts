@@ -35,6 +35,7 @@ export const custom = stageKind({
   completion: 'script_exit',
   isExternal: true,
   ends: 'with its command; to limit the time, use timeout',
+  isCommand: true,
   varies: ['env', 'agents'],
   read({ command, args, env, timeout: timeoutMs = null }) {
     const work = (on: Scene): CustomWork => ({ type: 'custom', command, args, env: environmentOf(on, env), timeoutMs })

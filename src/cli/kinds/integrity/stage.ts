@@ -104,6 +104,7 @@ export const integrity = stageKind({
       ...(device === undefined && { bytes: 2 * objects * size * members.count }),
     }
   },
+  isUnrepeatable: true,
   leaves: {
     what: 'Objects of the integrity stage',
     places: ({ phase, bases, device }, planId, sequence) =>

@@ -72,6 +72,9 @@ interface Started {
   readonly exited: Promise<NodeJS.Signals | null>
 }
 
+/** Starts the name of the peers' folder in the temp folder. */
+export const SCRATCH_PREFIX = 'paceline-run-'
+
 export class LocalPeers {
   /** Folder for the peers' logs and result folders. */
   readonly scratch: string
@@ -88,7 +91,7 @@ export class LocalPeers {
     this.#options = options
     this.scratch = path.join(
       tmpdir(),
-      `paceline-run-${options.runId}${options.task === undefined ? '' : `-${options.task.name}`}-${process.pid}`,
+      `${SCRATCH_PREFIX}${options.runId}${options.task === undefined ? '' : `-${options.task.name}`}-${process.pid}`,
     )
   }
 

@@ -45,8 +45,6 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const toLeave = peers.map((peer): PeerToLeave => {
     const { at } = peer
     const { host, folder } = at
-    const own = `results/*/${agentFolder(at.name)}`
-    const logs = ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`]
     return {
       target: host.target,
       async stop() {
@@ -61,7 +59,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
         )
       },
       hasResults: () => hasResults(at),
-      fetch: (dir) => twice(() => fetchFiles(at, logs, placeIn(dir, at))),
+      fetch: (dir) => twice(() => fetchFiles(at, ownFilesOf(at), placeIn(dir, at))),
       remove: () => twice(() => removeFolder(host, folder)),
     }
   })
@@ -104,6 +102,12 @@ function tellUnstopped(targets: readonly string[], runId: string, { end }: Leavi
 /** If a connection breaks, the second attempt gets a new one. */
 async function twice(step: () => Promise<void>): Promise<void> {
   await step().catch(step)
+}
+
+/** Patterns of the files that no other peer has. */
+export function ownFilesOf({ name }: PeerFolder): string[] {
+  const own = `results/*/${agentFolder(name)}`
+  return ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`]
 }
 
 /** Where a file from the folder of a peer belongs in a result folder. */

@@ -79,7 +79,7 @@ export async function runAsTask(given: Options<'run'>, { tell, announcement, ...
     if (notice !== null) say(notice)
     await checkOut(command.out)
     const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
-      ...{ signals: watchSignals(), task },
+      ...{ signals: watchSignals(), task, noted: launched.noted },
       // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
       onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
       onEnd: (end, run) => tell(end, run, given),

@@ -1,13 +1,14 @@
 /** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
 
-import type { Failure } from '../../../io/mod.ts'
+import { type Failure, isRemote } from '../../../io/mod.ts'
 import { type Cause, causeOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { heardIn } from '../reports/format-5.ts'
+import { attemptsBefore } from '../reports/plan-note.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
 /** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
-export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): Cause[] {
+export function wrongDataIn(stage: StageRecord, { stages, start }: PlanRecord): Cause[] {
   const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
     result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
   )
@@ -19,8 +20,15 @@ export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): Cause[]
     before.some(({ objects }) => objects.created > 0) &&
     before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
   const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
-  const isProof = ({ origin, code }: Failure): boolean => {
+  // A prepare syncs nothing, so a power cut may have damaged its files.
+  const preparedIn = earlier.find((one) => newestProcesses(one).some(({ result }) => result.objects.created > 0))
+  const hasCrashedSince = attemptsBefore(start.spec).some(
+    ({ isClean, sequence }) => !isClean && sequence > (preparedIn?.sequence ?? 0) && sequence <= stage.sequence,
+  )
+
+  const isProof = ({ origin, code, object = '' }: Failure): boolean => {
     if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll
+    if (origin === 'prepared' && hasCrashedSince && !isRemote(object)) return false
     return origin === 'recognized' || (origin === 'prepared' && hasPreparedAll)
   }
   return [...Map.groupBy(reads, isProof)].map(([isSure, own]) => {

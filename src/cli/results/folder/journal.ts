@@ -92,6 +92,16 @@ export class Journal {
 
   /** Call it in order of sequences, and wait for each call. Throws ResultsError. */
   async record(decision: Decision, unilateral: boolean): Promise<void> {
+    await this.recordAll([{ decision, unilateral }])
+  }
+
+  /** If the disk is full, all of them wait for the next call. */
+  async recordAll(all: readonly { readonly decision: Decision; readonly unilateral: boolean }[]): Promise<void> {
+    for (const { decision, unilateral } of all) this.#add(decision, unilateral)
+    await this.#save()
+  }
+
+  #add(decision: Decision, unilateral: boolean): void {
     const line = decisionLine(this.#start, decision, unilateral)
     if (decision.kind === 'release') for (const { peer, name } of decision.returned ?? []) this.#names.set(peer, name)
     for (const one of decision.kind === 'start' ? [] : decision.reports) {
@@ -102,7 +112,6 @@ export class Journal {
     const ready = decision.kind === 'release' ? decision.ready.flatMap((peer) => this.#names.get(peer) ?? []) : []
     this.#journal.waiting.push({ decision: { ...line, ready } })
     this.#decisionLog.waiting.push(line)
-    await this.#save()
   }
 
   /** It is written with the next decision, or at the end. */
@@ -189,7 +198,7 @@ export async function reportsInJournal(dir: string, sequence: number): Promise<R
 }
 
 /** Null if the folder has no journal with a start. */
-async function initOf(dir: string): Promise<ResultsInit | null> {
+export async function initOf(dir: string): Promise<ResultsInit | null> {
   let runId = ''
   for await (const { run, decision } of entriesIn(dir)) {
     runId = run ?? runId

@@ -111,6 +111,19 @@ export function restoredFrom(
   return { end, init: { out: path.dirname(dir), runId: end.run, start, outline } }
 }
 
+/** Gives `results` all that a whole folder has, and returns how its plan ended. It writes nothing. Throws ResultsError. */
+export async function restoreInMemory(results: ResultsSoFar, dir: string, found: Inspected): Promise<ResultsEnd> {
+  const { init, end } = restoredFrom(dir, found)
+  if (!found.hasJournal) return await restore(results, dir, found, init.start).then(() => end)
+
+  const played = await play(dir, init, results)
+  // `report --join` may have added these.
+  for (const files of found.reports.values()) {
+    for (const one of await readReports(dir, files)) if (one.undelivered) results.addUndelivered(stageReport(one))
+  }
+  return played.end
+}
+
 async function rebuild(
   dir: string,
   found: Inspected,

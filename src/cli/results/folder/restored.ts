@@ -18,7 +18,9 @@ function membersOf(names: readonly string[]): Member[] {
 
 export function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
   if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
-  return { ...baseOf(line), kind: 'start', sequence: 0, spec, startAt: line.startAt ?? 0, armMs: 0 }
+
+  const noted = line.note === undefined ? spec : { ...spec, note: JSON.stringify(line.note) }
+  return { ...baseOf(line), kind: 'start', sequence: 0, spec: noted, startAt: line.startAt ?? 0, armMs: 0 }
 }
 
 /** If this version couldn't read the plan of an old folder, the decisions still name its stages. */
@@ -55,7 +57,7 @@ const NO_TIMES = {
 
 function baseOf(line: DecisionLine) {
   return {
-    plan: { number: line.plan, uid: '' },
+    plan: { number: line.plan, uid: line.id ?? '' },
     sequence: line.sequence,
     ballot: { term: line.term, peer: line.leader },
     leader: line.leader,

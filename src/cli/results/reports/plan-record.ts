@@ -17,6 +17,7 @@ import type { Outline } from '../../model/mod.ts'
 import { FORMAT, KIND_FILES } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
+import { beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'
 import { type AgentStage, joinProcesses, processesOf } from './processes.ts'
 import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
@@ -82,6 +83,9 @@ export const decisionLineSchema = z.object({
   waitedMs: z.number().nullable().default(null),
   /** Of the start, from format 4 on: SHA-256 of plan.yaml. */
   hash: z.string().max(64).optional(),
+  /** Of the start, from format 7 on: the unique ID of the plan, and what `--resume` needs. */
+  id: z.string().max(1000).optional(),
+  note: keptNoteSchema.optional(),
   reason: z.string().optional(),
   unilateral: z.literal(true).optional(),
 })
@@ -224,17 +228,19 @@ export class PlanRecord {
     if (known !== undefined) return known
     const spec = this.start.spec.stages[sequence - 1]
     const planned = this.outline.stages.flatMap(({ iterations }) => iterations).find((one) => one.sequence === sequence)
+    // The mesh has other rules for the barriers that a resumed plan only passes.
+    const ofPast = sequence < firstSequenceOf(this.start.spec) ? planned : undefined
     const stage: StageRecord = {
       sequence,
       name: spec?.name ?? `stage-${sequence}`,
-      optional: spec?.optional ?? false,
-      policy: spec?.barrier.policy ?? 'all_or_nothing',
+      optional: ofPast?.optional ?? spec?.optional ?? false,
+      policy: ofPast?.policy ?? spec?.barrier.policy ?? 'all_or_nothing',
       hasActions: Boolean(planned?.actions?.length),
       plannedSeconds: planned?.expectedSeconds ?? null,
       isBeforeEditions: this.format < 6,
       reports: [],
       agents: [],
-      members: this.#members,
+      members: beginsAttempt(this.start.spec, sequence) ? this.start.members.map(({ name }) => name) : this.#members,
       decision: null,
       unilateral: false,
       waitedMs: 0,
@@ -344,6 +350,11 @@ function exclusionOf({ name, reason, lostAt, backAt, dueAt }: Exclusion): Decisi
   }
 }
 
+function notedIn({ plan, spec }: StartDecision): Pick<DecisionLine, 'id' | 'note'> {
+  const note = noteOf(spec)
+  return note === undefined ? {} : { id: plan.uid, note: keptNoteSchema.parse(note) }
+}
+
 /** One line of decisions.jsonl. It only depends on the decision, so that every peer writes the same line. */
 export function decisionLine(start: StartDecision, decision: Decision, unilateral: boolean): DecisionLine {
   const spec = start.spec.stages[decision.sequence - 1]
@@ -367,7 +378,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
       }),
     startAt: decision.kind === 'abort' ? null : decision.startAt,
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
-    ...(decision.kind === 'start' ? { hash: decision.spec.hash } : {}),
+    ...(decision.kind === 'start' ? { hash: decision.spec.hash, ...notedIn(decision) } : {}),
     ...(decision.kind === 'abort' ? { reason: decision.reason } : {}),
     ...(unilateral ? { unilateral } : {}),
   }

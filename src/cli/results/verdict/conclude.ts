@@ -29,6 +29,7 @@ import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
 import { describeUnsteady } from '../figures/steady.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
 import { type AnswerRules, answerOf } from './answers.ts'
+import { standingIn } from './earlier-attempts.ts'
 
 /** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
 const USUAL_METRICS = ['ops', 'throughput', 'p99']
@@ -45,6 +46,7 @@ interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
   /** Its expectations can't be judged again. */
   readonly isRecorded: boolean
   readonly targets: readonly string[]
+  readonly resumed: NonNullable<RunSummary['resumed']>
   readonly away: NonNullable<RunSummary['away']>
 }
 
@@ -62,6 +64,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     latency: run.format < 4 ? 'mean' : 'p99',
     targets: run.outline.targets ?? [],
     away: run.away ?? [],
+    resumed: run.resumed ?? [],
   }
 
   const unverified = lastLoadIfUnverified({ ...run, stages })
@@ -128,7 +131,13 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const excused = eventful.map((iteration) => excuseIteration(iteration, answered, run))
 
   // 4. All other causes make the checks, and the worst check makes the verdict.
-  const checks = checksOfStage({ stage, iterations: excused, lacking, expected: [...expected, ...limited] })
+  const standing = standingIn(stage, run.resumed, excused)
+  const checks = checksOfStage({
+    stage,
+    iterations: excused,
+    lacking,
+    expected: [...expected, ...limited, ...standing],
+  })
   const answers = answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }, run)
 
   return { answers, checks, disturbances: excused.flatMap(({ disturbances }) => disturbances) }

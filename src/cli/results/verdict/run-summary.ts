@@ -6,6 +6,7 @@ import { withActions } from '../figures/command-results.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
 import { withLostShares } from '../figures/lost-shares.ts'
 import { storageOf } from '../figures/target-storage.ts'
+import { attemptsBefore } from '../reports/plan-note.ts'
 import type { PlanRecord } from '../reports/plan-record.ts'
 import { withTimeline } from '../timeline/timeline.ts'
 import { conclude } from './conclude.ts'
@@ -27,6 +28,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     return withTimeline(figures, stage, planned, record.outline.targets ?? [])
   })
 
+  const resumed = [...attemptsBefore(start.spec)]
   const run = conclude({
     format: record.format,
     run: runId,
@@ -37,6 +39,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     unilateral,
     agents,
     ...absencesOf(record.lines, record.stages, stages),
+    ...(resumed.length > 0 && { resumed }),
     stages,
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
     leaders: leadersOf(record),

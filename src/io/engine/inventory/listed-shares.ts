@@ -1,6 +1,7 @@
 /** Divides listed names among the entries of a stage and among their agents, by the rules of prepared objects. Pure. */
 
 import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
+import { planTagOf } from '../../shared/attempts.ts'
 import { agentFolder, putNames, withoutPutFolder } from '../../shared/objects/collections.ts'
 import { pathsOf, stateIn } from '../../shared/objects/glob.ts'
 import { hashText } from '../../shared/random.ts'
@@ -157,7 +158,9 @@ function makersOf(found: Found, agents: readonly string[]): (string | undefined)
 
     const end = from + agentTag.length
     const maker = byTag.get(name.slice(from, end))
-    return maker !== context.agent && name.startsWith(`${context.plan}_${context.sequence}_`, end) ? TOO_NEW : maker
+    return maker !== context.agent && name.startsWith(`${planTagOf(context)}_${context.sequence}_`, end)
+      ? TOO_NEW
+      : maker
   })
 }
 

@@ -2,6 +2,7 @@
 
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
+import { isTrustedPut, planTagOf } from '../../shared/attempts.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { putSizeOf, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
 import type { ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
@@ -26,7 +27,7 @@ interface Maker {
 }
 
 /** The parts of a name that a put of this plan gives. */
-type OwnName = Record<'laneTag' | 'agentTag' | 'sequence' | 'lane' | 'number', string>
+type OwnName = Record<'laneTag' | 'agentTag' | 'plan' | 'sequence' | 'lane' | 'number', string>
 
 export class ListedPuts {
   readonly #op: WorkloadOp
@@ -47,7 +48,7 @@ export class ListedPuts {
     this.#tally = tallyFor(op, written, work)
 
     const agentTag = `(?<agentTag>${putNames(context, context.agent).runTag}[0-9a-f]+_)`
-    const laneTag = `(?<laneTag>${agentTag}${context.plan}_(?<sequence>\\d+)_(r\\d+_)?(?<lane>\\d+)_)`
+    const laneTag = `(?<laneTag>${agentTag}(?<plan>\\d+)_(?<sequence>\\d+)_(r\\d+_)?(?<lane>\\d+)_)`
     this.#ownName = new RegExp(`${laneTag}(?<number>\\d+)$`)
 
     this.#makers = new Map(
@@ -57,9 +58,16 @@ export class ListedPuts {
     this.#here = [...this.#makers.values()].filter((maker) => this.#isOnThisStorage(maker))
   }
 
+  /** The puts of an interrupted stage are in no tally, so they must not make up for lost ones. */
   #nameAt(names: ListedNames, number: number): OwnName | undefined {
     this.#stage.reader.beat()
-    return this.#ownName.exec(names.pathOf(number))?.groups as OwnName | undefined
+    const name = this.#ownName.exec(names.pathOf(number))?.groups as OwnName | undefined
+    if (name === undefined) return undefined
+
+    const { context } = this.#stage
+    const tag = Number(name.plan)
+    const sequence = Number(name.sequence)
+    return tag === planTagOf(context, sequence) && isTrustedPut(context, tag, sequence) ? name : undefined
   }
 
   #countByMaker(): void {

@@ -2,6 +2,7 @@
 
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
 import { after } from '../inventory/after.ts'
+import { afterInterruption, needsOf } from '../inventory/interruption.ts'
 import { leftoversOf } from '../inventory/leftovers.ts'
 import { listingOps } from '../inventory/outlook.ts'
 import { resolve } from '../inventory/resolve.ts'
@@ -19,6 +20,8 @@ export const TASKS = {
   hasForeignObject,
   measureEpoch,
   after,
+  afterInterruption,
+  needsOf,
   leftoversOf,
   listingOps,
   resolve,

@@ -5,6 +5,7 @@ import { AFTER_SAMPLE_MS } from '../../engine/editor.ts'
 import { forTimeLeft } from '../../engine/late-start.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
+import { attemptOf } from '../../shared/attempts.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
@@ -45,6 +46,7 @@ export const consistency: Runner<ConsistencyWork> = {
   timeLeft: forTimeLeft,
   effects: ({ bases }) => ({ fills: bases }),
   recall: ({ work, context }, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
+  noteInterrupted: (work, context, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   arm: (work, context, runtime) => runtime.stateOf(ConsistencyStages).arm(work, context),
 }
 
@@ -66,8 +68,8 @@ class ConsistencyStages {
     this.#runtime = runtime
   }
 
-  recall(work: ConsistencyWork, { sequence }: StageContext): void {
-    this.#removable.set(runOf(this.#runtime.channel.id, sequence), work)
+  recall(work: ConsistencyWork, context: StageContext): void {
+    this.#removable.set(runOf(attemptOf(context)?.id ?? this.#runtime.channel.id, context.sequence), work)
   }
 
   async arm(work: ConsistencyWork, context: StageContext): Promise<Armed> {

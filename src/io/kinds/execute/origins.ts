@@ -2,6 +2,7 @@
 
 import { WrongByte } from '../../lanes/compare-contents.ts'
 import type { Job } from '../../lanes/jobs.ts'
+import { isTrustedPut } from '../../shared/attempts.ts'
 import { contentKey, copySuffix } from '../../shared/contents/content-key.ts'
 import { classOf } from '../../shared/errors.ts'
 import { isRenamed, putNames } from '../../shared/objects/collections.ts'
@@ -17,8 +18,8 @@ export function originOf({ ref, region, error }: Operation, job: Job): Failure['
   if (job.readsMixedFiles === true) return 'unknown'
   if (error instanceof WrongByte && error.followsRightOnes) return 'recognized'
   if (ref.collection !== null) return 'prepared'
-  const [, plan] = /^\w+?_(\d+)_/.exec(ref.file.split(putNames(job.context, '').runTag)[1] ?? '') ?? []
+  const [, plan, sequence] = /^\w+?_(\d+)_(\d*)/.exec(ref.file.split(putNames(job.context, '').runTag)[1] ?? '') ?? []
   // A copy or a renamed file may be of any object.
   const isCopy = ref.file.endsWith(copySuffix(contentKey('', ref.file))) || isRenamed(ref.file)
-  return Number(plan) === job.context.plan && !isCopy ? 'written' : 'unknown'
+  return isTrustedPut(job.context, Number(plan), Number(sequence)) && !isCopy ? 'written' : 'unknown'
 }

@@ -7,6 +7,7 @@ import { forTimeLeft } from '../../engine/late-start.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
+import { attemptOf, isRepeated } from '../../shared/attempts.ts'
 import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
 import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
@@ -114,9 +115,10 @@ class IntegrityStages {
     return this.#latest?.run === run ? this.#latest.load : undefined
   }
 
-  recall(work: IntegrityWork, { sequence }: StageContext): void {
+  recall(work: IntegrityWork, context: StageContext): void {
+    const { sequence } = context
     if (work.phase !== 'load') return
-    this.#missed.set(runOf(this.#channel.id, sequence), work)
+    this.#missed.set(runOf(attemptOf(context)?.id ?? this.#channel.id, sequence), work)
     if (work.device !== undefined) this.#onDevice.sequences.add(sequence)
   }
 
@@ -392,6 +394,8 @@ class IntegrityStages {
   /** Deletes what the audits so far have found right. */
   async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     this.#catchUp(context)
+    // A former process or attempt, or the pass before this one, may have removed the folders.
+    const mayBeGone = (context.lateByMs ?? context.makeUp) !== undefined || isRepeated(context)
     const notes: AgentCause[] = []
     const silent = new Set<string>()
     let deleted = 0
@@ -414,8 +418,7 @@ class IntegrityStages {
         deleted += await this.#remove(removable, signal)
       } catch (error) {
         if (now() - from >= SILENCE_MS) silent.add(work.bases.join())
-        // The former process, or the pass before this one, may have removed the folder.
-        else if ((context.lateByMs ?? context.makeUp) !== undefined && codeOf(error) === 'NOT_REACHABLE') continue
+        else if (mayBeGone && codeOf(error) === 'NOT_REACHABLE') continue
         failure ??= `Could not clean up ${uri}: ${describeReason(error)}`
       }
     }

@@ -1,5 +1,6 @@
 /** Which variant of its contents each put and write of a lane gets: see shared/contents/variants.ts. */
 
+import { planTagOf } from '../../shared/attempts.ts'
 import { formOf } from '../../shared/contents/content.ts'
 import { anyVariant } from '../../shared/contents/variants.ts'
 import { hashNumbers, hashText, mix32 } from '../../shared/random.ts'
@@ -33,7 +34,7 @@ export function rewritesOf(entry: LoadEntry, { context, work, variant }: Job, { 
     order === 'stretch'
       ? entry.stretchOf(peers.index, peers.count).count
       : parts.reduce((sum, part) => sum + bytesIn(part), 0) / entry.block / lanes
-  const seed = hashNumbers(hashText(context.run), context.plan, context.sequence)
+  const seed = hashNumbers(hashText(context.run), planTagOf(context), context.sequence)
   return { seed, period: Math.max(1, Math.round(pass)) }
 }
 

@@ -3,6 +3,7 @@
  * (`prepared-00000042.dat`) and trees. The names are those of sai3-bench. Pure.
  */
 
+import { planTagOf } from '../attempts.ts'
 import { hashHex, hashText } from '../random.ts'
 import type {
   CleanupWork,
@@ -242,12 +243,12 @@ export function putNames({ run }: Pick<StageContext, 'run'>, agent: string): Put
   return { runTag, agentTag: `${runTag}${hashHex(agent)}_` }
 }
 
-type Tagged = Pick<StageContext, 'run' | 'plan' | 'sequence' | 'agent' | 'incarnation' | 'lateByMs'>
+type Tagged = Pick<StageContext, 'run' | 'plan' | 'attempts' | 'sequence' | 'agent' | 'incarnation' | 'lateByMs'>
 
 /** Starts the names of the objects that one writer puts in one stage of one plan. */
 export function stageTag(context: Tagged): string {
   const number = writerNumber(context)
-  return `${putNames(context, context.agent).agentTag}${context.plan}_${context.sequence}_${number === 0 ? '' : `r${number}_`}`
+  return `${putNames(context, context.agent).agentTag}${planTagOf(context)}_${context.sequence}_${number === 0 ? '' : `r${number}_`}`
 }
 
 /** Starts the names of the objects that one lane puts in one stage of one plan. A number follows. */

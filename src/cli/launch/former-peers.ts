@@ -1,0 +1,122 @@
+/** Looks for the peers of a run that is resumed: whether they have ended, and what only their folders know. */
+
+import { lstat, readdir } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { someOf } from '../../barrier/mod.ts'
+import { ownAbout } from '../agent/own-about.ts'
+import type { Options } from '../arguments/command-table.ts'
+import { joinAsClient } from '../session/mesh-options.ts'
+import { checkNodes } from '../session/resume/former-agents.ts'
+import { cannotResume, stillRunning } from '../session/resume/refusals.ts'
+import { ofSameAttempt, type Unfinished } from '../session/resume/resumed-run.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { say } from '../terminal/say.ts'
+import { launcherOfRun } from './launchers.ts'
+import { SCRATCH_PREFIX } from './local/local-peers.ts'
+import { findRun } from './remote/find-run.ts'
+import { attachCommand, type Launcher } from './remote/launcher.ts'
+import { ownFilesOf, placeIn } from './remote/leave-hosts.ts'
+import { fetchFiles, type PeerFolder, removeFolder } from './remote/remote-peer.ts'
+import { loadRun } from './remote/run-state.ts'
+
+export interface FormerPeers {
+  /** The agents that are known not to run the plan. */
+  readonly stopped: readonly string[]
+  /** Result folders on this machine that may be theirs. */
+  readonly folders: readonly string[]
+  /** Moves their logs into this folder, and removes their files from the hosts. */
+  moveTo?(dir: string): Promise<void>
+}
+
+/** How long a peer on this machine may take to answer. */
+const ANSWER_MS = 3000
+
+/** Throws STILL_RUNNING. */
+export async function formerHere(unfinished: Unfinished, { secretFile }: Options<'run'>): Promise<FormerPeers> {
+  const { run, machines } = unfinished.summary
+  const flags = { runId: run, secretFile, noMdns: true, peer: [], wait: 0, busyPeerMs: ANSWER_MS }
+
+  const askedAt = performance.now()
+  const mesh = await joinAsClient(flags).catch((error: unknown) => {
+    if (describeFailure(error).code !== 'NO_PEER') throw error
+    return null
+  })
+  // The search only takes this long if the process of a peer exists, and may be suspended.
+  const isSilent = mesh === null && performance.now() - askedAt >= ANSWER_MS
+  if (mesh !== null) await checkNodes(mesh, unfinished).finally(() => mesh.close())
+
+  const folders = (await ofSameAttempt(unfinished, await leftInTemp())).map(({ dir }) => dir)
+  const wasHere = !isSilent && (await loadRun(run)) === null
+  const stopped = machines.filter(({ host }) => wasHere && host === ownAbout().host).map(({ name }) => name)
+  return { stopped, folders }
+}
+
+/** The result folders of local peers whose commands were killed. Those of other users aren't trusted. */
+async function leftInTemp(): Promise<string[]> {
+  const entriesOf = async (dir: string): Promise<string[]> =>
+    (await readdir(dir).catch(() => [])).map((name) => path.join(dir, name))
+
+  const folders: string[] = []
+  for (const scratch of await entriesOf(tmpdir())) {
+    if (!path.basename(scratch).startsWith(SCRATCH_PREFIX)) continue
+    if ((await lstat(scratch).catch(() => null))?.uid !== process.getuid?.()) continue
+
+    for (const out of await entriesOf(path.join(scratch, 'results'))) folders.push(...(await entriesOf(out)))
+  }
+  return folders
+}
+
+/** Only asks the hosts that the flags name. `draft`: an empty folder for copies of their results. Throws STILL_RUNNING. */
+export async function formerOnHosts(
+  unfinished: Unfinished,
+  command: Options<'run'>,
+  draft: string,
+): Promise<FormerPeers> {
+  const { dir, summary, plan } = unfinished
+  const saved = await loadRun(summary.run)
+  const listed = command.ssh ? { ...command, hosts: plan.hosts.join(',') } : command
+  const site = saved?.site ?? (plan.ssh && { kind: 'ssh' as const, ...plan.ssh })
+  const launcher = await launcherOfRun(listed, summary.run, site)
+
+  // A scheduler may have forgotten the job.
+  const found = await findRun(launcher, summary.run, null).catch(() => null)
+  if (found === null) return { stopped: [], folders: [] }
+
+  try {
+    const working = found.peers.filter(({ state }) => state === 'working').map(({ target }) => target)
+    if (working.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(working)}`)
+
+    const ended = found.peers.filter(({ hasFiles }) => hasFiles).map(({ at }) => at)
+    if (ended.length > 0 && command.kubernetes) {
+      const attach = attachCommand(summary.run, launcher.flagsFor(found.targets), command.out)
+      throw cannotResume(dir, `its pods still exist. "${attach}" removes them, and prints the folder to resume`)
+    }
+
+    const copyOf = ({ name }: PeerFolder): string => path.join(draft, name)
+    await Promise.all(ended.map((at) => fetchFiles(at, ['results/*/*'], placeIn(copyOf(at), at))))
+    const folders = (await ofSameAttempt(unfinished, ended.map(copyOf))).map((one) => one.dir)
+    const own = ended.filter((at) => folders.includes(copyOf(at)))
+
+    return { stopped: ended.map(({ name }) => name), folders, moveTo: (to) => moveFiles(launcher, own, to) }
+  } finally {
+    await Promise.all(found.hosts.map((host) => host.close()))
+  }
+}
+
+/** It connects again, because the resumed plan may have run for hours. */
+async function moveFiles(launcher: Launcher, peers: readonly PeerFolder[], dir: string): Promise<void> {
+  const move = async (former: PeerFolder): Promise<void> => {
+    const at = { ...former, host: await launcher.connect(former.host.target) }
+    try {
+      await fetchFiles(at, ownFilesOf(at), placeIn(dir, at))
+      await removeFolder(at.host, at.folder)
+    } finally {
+      await at.host.close()
+    }
+  }
+  const warn = ({ folder, host }: PeerFolder, error: unknown): void =>
+    say(`warning: ${folder} stays on ${host.target}: ${describeFailure(error).message}`)
+
+  await Promise.all(peers.map((former) => move(former).catch((error: unknown) => warn(former, error))))
+}

@@ -1,0 +1,94 @@
+/** `paceline run --resume`: starts the next attempt of a plan, on the hosts that its own flags name. */
+
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { serversOf } from '../../io/mod.ts'
+import type { Options } from '../arguments/command-table.ts'
+import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { tellEnd } from '../session/ending.ts'
+import { checkFolderIsQuiet, tellUnknown } from '../session/resume/former-agents.ts'
+import { cannotResume } from '../session/resume/refusals.ts'
+import {
+  checkAgents,
+  hasEndedCleanly,
+  nextAttempt,
+  readUnfinished,
+  type Unfinished,
+  withNewsOf,
+} from '../session/resume/resumed-run.ts'
+import { type FormerPeers, formerHere, formerOnHosts } from './former-peers.ts'
+import { checkFlags, launchPlan } from './launch.ts'
+import { loadRun } from './remote/run-state.ts'
+import { listedHosts } from './ssh/maker.ts'
+
+/** Returns the exit code. */
+export async function resumeRun(given: Options<'run'>, dir: string): Promise<number> {
+  checkFlags(given)
+  const read = await readUnfinished(dir, { runId: given.runId, agents: given.agents ?? given.nodes })
+  const command = await flagsFor(read, given)
+  await checkFolderIsQuiet(read)
+
+  const { former, unfinished } = await lookBack(read, command)
+  tellUnknown(unfinished, former.stopped)
+  const { plan, note, past } = nextAttempt(unfinished)
+
+  const written: string[] = []
+  const tell: typeof tellEnd = (end, ...rest) => {
+    if (end.results !== null && end.isWhole) written.push(end.results.dir)
+    tellEnd(end, ...rest)
+  }
+  const exit = await launchPlan(command, { plan, inputs: [], tell, noted: { note, past } })
+
+  for (const folder of written) await former.moveTo?.(path.join(folder, `attempt-${note.attempts?.length}`))
+  return exit
+}
+
+/** Adds what the run keeps. Throws if a flag contradicts it. */
+async function flagsFor(unfinished: Unfinished, given: Options<'run'>): Promise<Options<'run'>> {
+  const { dir, origin, summary } = unfinished
+
+  // A file of hosts may be a pipe, which can only be read once.
+  const hosts = await listedHosts(given)
+  const leavesHostsOut = unfinished.plan.wanted.kind === 'names' && (hosts?.length ?? 0) > summary.agents.length
+  if (hosts !== null && !leavesHostsOut) checkAgents(unfinished, hosts.length)
+
+  if (origin.endpoint !== undefined && (given.endpoint ?? origin.endpoint) !== origin.endpoint) {
+    throw cannotResume(dir, `the run keeps its endpoint, ${origin.endpoint}. Leave out --endpoint`)
+  }
+  if (!hasLauncher(given) && (origin.workingFolder ?? process.cwd()) !== process.cwd()) {
+    throw cannotResume(dir, `its fio jobs work in ${origin.workingFolder}. Run this command there`)
+  }
+
+  const endpoint = given.endpoint ?? origin.endpoint ?? (await formerServer(unfinished))
+  return { ...given, runId: summary.run, endpoint, hosts: hosts?.join(',') ?? null, hostsFile: null }
+}
+
+/** The one S3 server that the environment had named, unless it still does. The agents refuse any other change of servers. */
+async function formerServer({ past: { servers }, plan }: Unfinished): Promise<string | null> {
+  const [first] = servers
+  const isOne = servers.every(({ uri, device }) => uri.startsWith('s3:') && device === first?.device)
+  if (first === undefined || !isOne || !URL.canParse(first.device)) return null
+
+  const present = await serversOf(first.uri, null, plan.store).catch(() => [])
+  return present.some(({ url }) => url === first.device) ? null : first.device
+}
+
+async function lookBack(
+  read: Unfinished,
+  command: Options<'run'>,
+): Promise<{ readonly former: FormerPeers; readonly unfinished: Unfinished }> {
+  // This machine forgets a run once it has stopped all its peers.
+  const areHostsLeft = hasEndedCleanly(read.summary) && (await loadRun(read.summary.run)) === null
+  if (isSlurmTask(command) || (hasLauncher(command) && areHostsLeft)) {
+    return { former: { stopped: [], folders: [] }, unfinished: read }
+  }
+
+  const draft = await mkdtemp(path.join(tmpdir(), 'paceline-resume-'))
+  try {
+    const former = await (hasLauncher(command) ? formerOnHosts(read, command, draft) : formerHere(read, command))
+    return { former, unfinished: await withNewsOf(read, former.folders) }
+  } finally {
+    await rm(draft, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,32 @@
+/** Says that a run was resumed, and shows the iterations that were interrupted. Pure. */
+
+import type { RunSummary } from '../model/mod.ts'
+import { formatCount, formatMicroseconds, formatRate, formatSeconds } from '../shared/format.ts'
+import type { Row, Table } from './shown.ts'
+import { textColumns } from './tables.ts'
+
+export function resumedLines({ resumed = [], outline }: RunSummary): string[] {
+  const iterations = outline.stages.flatMap((stage) => stage.iterations)
+
+  return resumed.map(({ sequence, folder, reason }) => {
+    const name = iterations.find((one) => one.sequence === sequence)?.name ?? ''
+    const why = reason === '' ? 'was killed' : `ended early: ${reason}`
+    return `The run was resumed at stage ${sequence} (${name}) from ${folder}, which ${why}`
+  })
+}
+
+export function interruptedTable({ resumed = [] }: RunSummary): Table {
+  const rows = resumed
+    .flatMap(({ interrupted }) => interrupted)
+    .flatMap(({ sequence, name, seconds, ops }) =>
+      ops.map(({ op, count, errors, opsPerSecond, p99Us, maxUs }): Row => {
+        const latencies = [p99Us, maxUs].map((us) => (count === 0 ? '-' : formatMicroseconds(us)))
+        const counts = [formatCount(count), formatCount(errors), formatRate(opsPerSecond)]
+        const texts = [`${sequence} ${name}`, op, formatSeconds(seconds), ...counts, ...latencies]
+        return { cells: texts.map((text) => ({ text })) }
+      }),
+    )
+
+  const columns = textColumns('interrupted', 'op', 'time', 'count', 'errors', 'ops/s', 'p99', 'max')
+  return { title: 'Interrupted iterations, which are in no answer', isExact: true, columns, rows }
+}

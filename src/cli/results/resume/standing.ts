@@ -1,0 +1,149 @@
+/** The causes of an attempt that no repetition can undo: resuming is no second chance. Pure. */
+
+import { type IoErrorCode, timedIn } from '../../../io/mod.ts'
+import {
+  type Cause,
+  causeOf,
+  causesOfCheck,
+  type IterationOutline,
+  interruptedName,
+  isNarrow,
+  type MetricExpectation,
+  metricOf,
+  type RunSummary,
+  resultOf,
+  type StageOutline,
+  type StageSummary,
+  type StandingCause,
+  weightOf,
+} from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { judgeLimitAtStep } from '../checks/expectations.ts'
+
+/** What the plan says about an interrupted iteration. */
+export interface PlannedWork {
+  /** False for a validation or a command, whose failures are those of the set-up. */
+  readonly testsStorage: boolean
+  /** The most operations of all agents together; infinite without a fixed rate or count. */
+  readonly opsMax: number
+}
+
+/** Other failures come from the plan, the agent's rights or its host. */
+const STORAGE_FAILURES: readonly string[] = [
+  'TOO_MANY_ERRORS',
+  'PREPARE_INCOMPLETE',
+  'CLEANUP_INCOMPLETE',
+  'LANE_LOST',
+  'TIMED_OUT',
+  'NOT_REACHABLE',
+  'NOT_WRITABLE',
+  'NOT_FOUND',
+  'TRUNCATED',
+  'CORRUPT',
+  'THROTTLED',
+  'STORE_REFUSED',
+  'CONNECTION_LOST',
+] satisfies IoErrorCode[]
+
+const PERCENTILES = ['p50', 'p90', 'p95', 'p99', 'p999']
+
+/** `first`: the sequence of the first iteration without a release. */
+export function standingCauses(
+  run: RunSummary,
+  first: number,
+  workIn: (sequence: number) => PlannedWork,
+): StandingCause[] {
+  return run.outline.stages.flatMap((stage) => {
+    const counted = run.checks.filter((check) => check.stage === stage.name).flatMap(causesOfCheck)
+
+    return stage.iterations.flatMap((planned) => {
+      const { sequence, name } = planned
+      const result = run.stages.find((one) => one.sequence === sequence)
+      if (result === undefined) return []
+
+      const own = counted.filter(({ iterations = [] }) => iterations.includes(name))
+      // An agent that was cut off may have told of wrong data after the release. No decision has that report.
+      if (sequence < first) return own.filter(isLoss).map((cause) => standing(cause, sequence, name))
+
+      const work = workIn(sequence)
+      const ofStage = counted.filter(({ iterations = [] }) => iterations.length === 0)
+      const causes = [
+        ...[...own, ...ofStage].filter((cause) => isAboutStorage(cause, stage)),
+        ...(work.testsStorage ? storageFailures(result, planned) : []),
+        ...brokenLimits(stage, planned, result, work),
+      ]
+      return causes.map((cause) => standing(cause, sequence, interruptedName(name)))
+    })
+  })
+}
+
+function standing(cause: Cause, sequence: number, iteration: string): StandingCause {
+  const { code, agents, values, check = 'complete', limit, value, unit } = cause
+  return { code, agents, iterations: [iteration], values, limit, value, unit, check, sequence }
+}
+
+function isLoss(cause: Cause): boolean {
+  return weightOf(cause) === 'data_lost'
+}
+
+function isAboutStorage(cause: Cause, { promises = [] }: StageOutline): boolean {
+  if (isLoss(cause) || cause.code === 'WRONG_DATA_UNSURE' || cause.code === 'OBJECTS_MISSING') return true
+  return resultOf(cause) === 'broken' && ['no_errors', 'no_pause', ...promises].includes(cause.check ?? '')
+}
+
+/** They weigh as much as they would have at the barrier. */
+function storageFailures({ agents, members }: StageSummary, { optional, policy }: IterationOutline): Cause[] {
+  const failed = agents.filter(({ status, code = '' }) => status === 'failed' && STORAGE_FAILURES.includes(code))
+  const tolerated = { all_or_nothing: 0, majority: (members.length - 1) / 2, best_effort: members.length - 1 }[policy]
+  const code = optional || failed.length <= tolerated ? 'AGENT_FAILED' : 'STORAGE_HAD_FAILED'
+
+  return failed.map(({ name, reason }) => causeOf(code, { reason }, { agents: [name] }))
+}
+
+/** The limits that the iteration would have missed, however well its rest had gone. */
+function brokenLimits(
+  stage: StageOutline,
+  planned: IterationOutline,
+  result: StageSummary,
+  work: PlannedWork,
+): Cause[] {
+  if (planned.role === 'setup') return []
+
+  const { part, steps } = planned
+  const point = { part, steps, isWhole: true, metrics: result.metrics, results: [result], all: [result] }
+  const missed = (limit: MetricExpectation): Cause[] =>
+    judgeLimitAtStep(limit, point, stage.iterations).filter((cause) => resultOf(cause) === 'broken')
+
+  const runs = stage.iterations.filter(
+    (one) => one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps),
+  )
+  const isFinished = result.counted.length === result.members.length
+
+  const isForGood = (limit: MetricExpectation): boolean => {
+    const { takesWorst, atLeast, tail } = metricOf(limit.metric) ?? {}
+    // Pauses count in every round. Other figures only count in the answer, and there the median may outvote one run.
+    if (atLeast === undefined && planned.role !== 'answer') return false
+    if (!takesWorst && runs.length > 1) return false
+    if (isFinished) return true
+    if (limit.side === 'above') return false
+    if (takesWorst && (limit.metric !== 'errors' || limit.limit === 0)) return true
+
+    const share = isNarrow(limit) ? 0 : shareDone(result, limit, work)
+    if (share === 0 || (tail === undefined && limit.metric !== 'errors')) return false
+    if (!PERCENTILES.includes(limit.metric)) return missed({ ...limit, limit: limit.limit / share }).length > 0
+
+    // After a fifth of the operations, a slow p90 means that over 2 % of all are slow, which breaks a limit for the p99.
+    const telling = PERCENTILES.filter((metric) => (metricOf(metric)?.tail ?? 0) * share > (tail ?? 0))
+    return telling.some((metric) => missed({ ...limit, metric }).length > 0)
+  }
+
+  const limits = [...stage.expect, ...(stage.limits ?? []).filter(isNarrow)]
+  const causes = limits.filter(isForGood).flatMap(missed)
+  return causes.map((cause) => ({ ...cause, values: { ...cause.values, part: interruptedName(planned.name) } }))
+}
+
+/** The least share of a limit's operations that were done, 0..1. */
+function shareDone({ ops }: StageSummary, { op, metric }: MetricExpectation, { opsMax }: PlannedWork): number {
+  const own = ops.filter((one) => (op ?? one.op) === one.op)
+  return Math.min(1, sum(own, (one) => (metric === 'errors' ? one.count + one.errors : timedIn(one))) / opsMax)
+}

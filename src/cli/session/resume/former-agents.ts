@@ -1,0 +1,59 @@
+/** Finds out whether agents of an earlier attempt are still at work. */
+
+import { readdir, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { someOf } from '../../../barrier/mod.ts'
+import { type AskedMesh, askPeers } from '../../control/ask-peers.ts'
+import { shellWord } from '../../shared/width.ts'
+import { say } from '../../terminal/say.ts'
+import { findPlan } from '../find-plan.ts'
+import { cannotResume, stillRunning } from './refusals.ts'
+import { hasEndedCleanly, type Unfinished } from './resumed-run.ts'
+
+/** A folder gets editions each second while its plan runs. */
+const QUIET_MS = 2500
+
+/** Throws STILL_RUNNING if a process still writes the folder. */
+export async function checkFolderIsQuiet({ dir, summary }: Unfinished): Promise<void> {
+  if (summary.status !== 'running') return
+
+  // The agents of a killed command need a moment to end, and may write once more.
+  for (let looks = 0; looks < 2; looks++) {
+    const changedAt = await lastChangeIn(dir)
+    await sleep(Math.max(0, Math.min(QUIET_MS, changedAt + QUIET_MS - Date.now())))
+    if ((await lastChangeIn(dir)) === changedAt) return
+  }
+  throw stillRunning(dir, summary.run, 'its folder still changes')
+}
+
+async function lastChangeIn(dir: string): Promise<number> {
+  const logs = (await readdir(dir)).filter((name) => name.endsWith('.jsonl'))
+  const all = await Promise.all(logs.map((name) => stat(path.join(dir, name)).catch(() => null)))
+  return Math.max(0, ...all.map((stats) => stats?.mtimeMs ?? 0))
+}
+
+/** Returns the names of the nodes that have answered. Throws if one runs a plan, or has got further than the folder. */
+export async function checkNodes(mesh: AskedMesh, { dir, id, summary, past }: Unfinished): Promise<string[]> {
+  const rows = (await askPeers(mesh)).filter(({ status }) => status !== null)
+  const busy = rows.filter(({ status }) => status?.plan?.status === 'running').map(({ name }) => name)
+  if (busy.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(busy)}`)
+
+  const decided = past.releases.length + (summary.status === 'aborted' ? 1 : 0)
+  const isAhead = rows.some(({ status }) => (status?.plan?.starts.length ?? 0) > decided)
+  if (isAhead && (await findPlan(mesh, summary.run)).id === id) {
+    const attach = `paceline submit --attach --run-id ${shellWord(summary.run)}`
+    throw cannotResume(dir, `the nodes have got further than this folder. "${attach}" fetches their results; use those`)
+  }
+  return rows.map(({ name }) => name)
+}
+
+/** `stopped`: the former agents that are known not to run the plan. */
+export function tellUnknown({ summary }: Unfinished, stopped: readonly string[]): void {
+  const aborted = hasEndedCleanly(summary) ? (summary.stages.at(-1)?.members ?? []) : []
+  const unknown = summary.agents.filter((name) => !stopped.includes(name) && !aborted.includes(name))
+  if (unknown.length === 0) return
+
+  const advice = 'Make sure that they have ended: their load would be in no figure'
+  say(`note: Paceline can't know whether former agents still run the plan: ${someOf(unknown)}. ${advice}`)
+}

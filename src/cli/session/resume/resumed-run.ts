@@ -1,0 +1,207 @@
+/** Turns the result folder of a plan that didn't finish into the next attempt. */
+
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import { barrierLimits } from '../../../barrier/mod.ts'
+import { effectsOf } from '../../../io/mod.ts'
+import { kinds } from '../../kinds/mod.ts'
+import type { EndedAttempt, RunSummary } from '../../model/mod.ts'
+import { type Plan, type PlanStage, parsePlan } from '../../plan/mod.ts'
+import {
+  agentFolder,
+  type Origin,
+  type Past,
+  type PlanNote,
+  type PlannedWork,
+  packPast,
+  type ReadAttempt,
+  readAttempt,
+  readDecisions,
+  standingCauses,
+  withoutFigures,
+} from '../../results/mod.ts'
+import { plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import { ownVersion } from '../../shared/version.ts'
+import { shellWord } from '../../shared/width.ts'
+import { say } from '../../terminal/say.ts'
+import { checkAnswering } from '../mounts.ts'
+import { cannotResume, firstUnreleased, whyNotRepeatable } from './refusals.ts'
+
+/** The leader sends the note to each agent itself, and keeps all copies in memory meanwhile. */
+const COPIES_CHARS_MAX = 128 * 1024 * 1024
+/** An edition may be this much older than the end of its process. */
+const UNSEEN_SECONDS = 2
+
+/** A run that may be resumed, as far as its folder shows. */
+export interface Unfinished extends ReadAttempt {
+  /** As the user has named it. */
+  readonly dir: string
+  readonly id: string
+  readonly origin: Origin
+  readonly plan: Plan
+}
+
+export interface ResumedRun {
+  readonly plan: Plan
+  readonly note: PlanNote
+  /** With all figures, which the note may lack. */
+  readonly past: Past
+}
+
+interface Flags {
+  readonly runId: string | null
+  readonly agents: number | null
+}
+
+/** Throws a PacelineError that says what to do instead. */
+export async function readUnfinished(dir: string, { runId, agents }: Flags): Promise<Unfinished> {
+  await checkAnswering(dir)
+  const read = await readAttempt(dir)
+  const { summary, start } = read
+  const origin = start.note?.origin
+
+  if (start.id === undefined || origin?.version !== ownVersion()) {
+    const anew = `"paceline run ${shellWord(path.join(dir, 'plan.yaml'))}" runs the plan from its start`
+    const writer = origin === undefined ? 'an earlier release' : `Paceline ${origin.version}`
+    throw cannotResume(dir, `${writer} has written it, and only the same release can go on. ${anew}`)
+  }
+  if (origin.isGenerated) {
+    throw cannotResume(dir, 'it is a run of profile, check, diagnose or accept. Run that command again')
+  }
+  if (isOfExcludedAgent(dir, summary)) {
+    const advice = 'Use the folder of the submitter, or of an agent that stayed to the end'
+    throw cannotResume(dir, `its agent was excluded or has left, so the others may have gone on. ${advice}`)
+  }
+
+  const plan = parsePlan(read.yaml, path.join(dir, 'plan.yaml'))
+  const unfinished = { ...read, dir, id: start.id, origin, plan }
+  checkRepeatable(unfinished)
+
+  if (runId !== null && runId !== summary.run) {
+    throw cannotResume(dir, `the run keeps its ID, ${summary.run}. Leave out --run-id ${runId}`)
+  }
+  if (agents !== null) checkAgents(unfinished, agents)
+  return unfinished
+}
+
+export function checkAgents({ dir, summary }: Unfinished, count: number): void {
+  const { length } = summary.agents
+  if (count === length) return
+  throw cannotResume(
+    dir,
+    `it needs ${plural(length, 'agent')} as before, not ${count}. Use as many, or start a new run`,
+  )
+}
+
+function checkRepeatable({ dir, plan, summary }: Unfinished): void {
+  const first = firstUnreleased(summary)
+  const before = summary.resumed?.at(-1)
+  if (before !== undefined && first < before.sequence) {
+    throw cannotResume(dir, `it ended before it had copied the earlier results. Resume ${before.folder} again`)
+  }
+
+  const begun = summary.stages.map(({ sequence }) => sequence).filter((sequence) => sequence > first)
+
+  for (const sequence of [first, ...begun]) {
+    const why = whyNotRepeatable(plan, sequence, dir)
+    if (why !== null) throw cannotResume(dir, why)
+  }
+}
+
+/** All agents leave if their command is killed. `run --attach` then takes the folder that knows most, and adds the agents' logs. */
+function isOfExcludedAgent(dir: string, { status, agents }: RunSummary): boolean {
+  const logged = agents.filter((name) => existsSync(path.join(dir, agentFolder(name), 'events.jsonl')))
+  return status === 'excluded' && 2 * logged.length <= agents.length
+}
+
+/** Those of these folders that have the same attempt, each with the number of its agreed decisions. The furthest comes first. */
+export async function ofSameAttempt(
+  { id }: Unfinished,
+  folders: readonly string[],
+): Promise<{ readonly dir: string; readonly agreed: number }[]> {
+  const same: { dir: string; agreed: number }[] = []
+  for (const dir of folders) {
+    const lines = await readDecisions(dir).catch(() => [])
+    if (lines[0]?.id === id) same.push({ dir, agreed: lines.filter(({ unilateral }) => !unilateral).length })
+  }
+  return same.sort((a, b) => b.agreed - a.agreed)
+}
+
+/** A command that is killed may not have saved the last decision, or the last editions. `folders` may be those of its agents. */
+export async function withNewsOf(unfinished: Unfinished, folders: readonly string[]): Promise<Unfinished> {
+  const [furthest, ...others] = (await ofSameAttempt(unfinished, [unfinished.dir, ...folders])).map(({ dir }) => dir)
+  if (furthest === undefined || others.length === 0) return unfinished
+
+  // After a power cut, the folders of the agents may be damaged.
+  const read = await readAttempt(furthest, others).catch(() => unfinished)
+  const newer = { ...unfinished, ...read }
+  checkRepeatable(newer)
+  return newer
+}
+
+/** Whether all agents of the last iteration have stopped in good order. */
+export function hasEndedCleanly({ status, unilateral, stages }: RunSummary): boolean {
+  const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason === 'dead' || reason === 'unreachable') ?? []
+  const isCutOff = stages.at(-1)?.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
+  return status === 'aborted' && !unilateral && losses.length === 0 && !isCutOff
+}
+
+/** Throws a PacelineError if the results so far are too large. */
+export function nextAttempt(unfinished: Unfinished): ResumedRun {
+  const { dir, summary, origin, past } = unfinished
+  const { agents, resumed = [] } = summary
+  const ended = endedAttempt(unfinished)
+  const note = { origin, attempts: [...resumed, ended], agents }
+
+  const room = barrierLimits.noteCharsMax - 2 * JSON.stringify(note).length - Buffer.byteLength(unfinished.yaml)
+  const whole = packPast(past, Math.min(room, COPIES_CHARS_MAX / agents.length))
+  const packed = whole ?? packPast(withoutFigures(past), room)
+  if (packed === null) {
+    const advice = 'Remove the finished stages from the plan, and run it with --skip-prepare and the same --run-id'
+    throw cannotResume(dir, `it has too many reports to send them to the agents. ${advice}`)
+  }
+  if (whole === null) say("note: the figures so far are too large to be sent. The agents' folders will lack them")
+
+  const wanted = { kind: 'names', names: agents } as const
+  const plan = { ...unfinished.plan, wanted, needsNames: false, resumesAt: ended.sequence }
+  return { plan, note: { ...note, past: packed }, past }
+}
+
+function endedAttempt({ dir, id, summary, plan }: Unfinished): EndedAttempt {
+  const sequence = firstUnreleased(summary)
+  const interrupted = summary.stages.filter((stage) => stage.sequence >= sequence)
+
+  const last = interrupted.at(-1)
+  const plannedSeconds = plan.stages[(last?.sequence ?? sequence) - 1]?.expectedSeconds ?? 0
+  const workedSeconds = Math.max(0, ...(last?.agents ?? []).map((one) => (one.endedAt - one.startedAt) / 1000))
+  const workIn = (one: number): PlannedWork => plannedWork(plan.stages[one - 1] as PlanStage, summary)
+
+  return {
+    folder: path.basename(path.resolve(dir)),
+    plan: summary.plan,
+    id,
+    status: summary.status,
+    reason: summary.reason,
+    isClean: hasEndedCleanly(summary),
+    sequence,
+    mayHaveGoneOn: last?.outcome !== 'aborted' && workedSeconds + UNSEEN_SECONDS >= plannedSeconds,
+    interrupted: interrupted.map(({ sequence, name, seconds, ops }) => ({ sequence, name, seconds, ops })),
+    causes: standingCauses(summary, sequence, workIn),
+  }
+}
+
+function plannedWork({ workFor, validates, type, position }: PlanStage, { agents, stages }: RunSummary): PlannedWork {
+  const searched = stages.find(({ sequence }) => sequence === position)?.ioRate
+
+  const opsMaxOf = (agent: string): number => {
+    const { loads } = effectsOf(workFor(agent, agents, searched))
+    if (loads === undefined) return Number.POSITIVE_INFINITY
+
+    const rates = new Set(loads.ops.map(({ rate = loads.rate }) => rate))
+    const perSecond = sum([...rates], ({ opsPerSecond }) => opsPerSecond ?? Number.POSITIVE_INFINITY)
+    const byRate = loads.durationMs === null ? Number.POSITIVE_INFINITY : (perSecond * loads.durationMs) / 1000
+    return Math.min(byRate || Number.POSITIVE_INFINITY, loads.opsMax ?? Number.POSITIVE_INFINITY)
+  }
+  return { testsStorage: validates !== true && kinds[type].isCommand !== true, opsMax: sum(agents, opsMaxOf) }
+}

@@ -1,0 +1,127 @@
+/** What the early end of an attempt does to the inventory, and which objects the rest of the plan needs. Pure. */
+
+import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
+import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { isOnRawDevice } from '../../shared/objects/glob.ts'
+import { intersection, NO_NUMBERS, union, without } from '../../shared/objects/selection.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { after } from './after.ts'
+import { type Choice, choicesOf, takesAway } from './choices.ts'
+import type { Effects } from './effects.ts'
+import { type Crew, distinct, type Inventory, type Lot, NO_TALLY } from './inventory.ts'
+import { needsNames } from './outlook.ts'
+import { alsoIn } from './places.ts'
+import { madeBy } from './preparing.ts'
+import type { LotToList, ToList } from './resolve.ts'
+import { countIn, tallyFor, withTallies } from './tallies.ts'
+
+export interface StageEffects {
+  readonly effects: Effects
+  readonly crew: Crew
+}
+
+export interface Interruption<Stage> {
+  /** Of the first stage without a release. */
+  readonly sequence: number
+  /** The stages that had begun and have no release, in order. */
+  readonly begun: readonly Stage[]
+  /** The stage after them, if it may have begun without a trace. */
+  readonly next: Stage | null
+  /** All agents were stopped, and none has crashed. */
+  readonly isClean: boolean
+  /** See `Attempt`. */
+  readonly unsynced: readonly number[]
+}
+
+export function afterInterruption(before: Inventory, interruption: Interruption<StageEffects>): Inventory {
+  const { begun, next, isClean, unsynced } = interruption
+  // The repeated stage must not see the objects of a later prepare, nor miss those of a later cleanup.
+  const changing = begun.filter(({ effects }, at) => at === 0 || (effects.prepares ?? effects.cleans) === undefined)
+
+  let inventory = changing.reduce<Inventory>(afterUnreported, { ...before, late: [] })
+  if (next !== null) inventory = afterPossibleWrites(inventory, next)
+  return isClean ? inventory : afterPowerCut(inventory, unsynced)
+}
+
+/** As if all agents had been lost. The sizes of its puts stay apart from those of its repetition, which has the same sequence. */
+function afterUnreported(inventory: Inventory, { effects, crew }: StageEffects): Inventory {
+  const outcome = { crew: { ...crew, sequence: 0 }, receipts: new Map(), late: [], variant: UNKNOWN_VARIANT }
+  return after(inventory, effects, outcome)
+}
+
+/** A stage that has probably not begun excuses other contents, but no missing object. */
+function afterPossibleWrites(inventory: Inventory, { effects: { loads }, crew }: StageEffects): Inventory {
+  if (loads === undefined || loads.replay != null) return inventory
+
+  const effects = { loads: { ...loads, ops: loads.ops.filter((op) => !takesAway(op)) } }
+  const { lots, putsVariant } = afterUnreported(inventory, { effects, crew })
+  return { ...inventory, lots, putsVariant }
+}
+
+/** Object storage has all that it has acknowledged. Files and devices may have lost what wasn't synced. */
+function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inventory {
+  const lots = inventory.lots.map((lot) =>
+    lot.set.baseUris.every(isRemote) ? lot : { ...lot, variant: UNKNOWN_VARIANT },
+  )
+  const devices = { fills: inventory.devices.fills.filter(({ op }) => op.syncs), variant: UNKNOWN_VARIANT }
+
+  return withTallies({ ...inventory, lots, devices }, ({ sizes, tally }) =>
+    unsynced.some((sequence) => sequence in sizes) ? NO_TALLY : tally,
+  )
+}
+
+/** A listing that shows whether objects are still there. */
+export interface Need<Wanted extends ToList = ToList> {
+  readonly work: ExecuteWork
+  readonly wanted: Wanted
+}
+
+/** The objects that these stages use and don't make themselves. Each agent looks for the prepared ones that it has made. */
+export function needsOf(inventory: Inventory, later: readonly StageEffects[]): Need[] {
+  const ofLots = new Map<Lot, Need<LotToList>>()
+  const ofPuts = new Map<string, Need>()
+  const remade: PreparedSet[] = []
+
+  const addLot = (work: ExecuteWork, op: WorkloadOp, { lot, set, numbers }: Choice, { agent }: Crew): void => {
+    const own = lot.makers.agents.length === 0 ? numbers : intersection(numbers, madeBy(agent, lot))
+    const needed = remade.reduce((left, one) => without(left, alsoIn(one, lot)), own)
+    const all = union(ofLots.get(lot)?.wanted.all ?? NO_NUMBERS, needed)
+    const wanted = { op, set, all, numbers: NO_NUMBERS, missingMax: 0, otherSizes: null }
+    if (lot.state === 'there' && all.count > 0) ofLots.set(lot, { work, wanted })
+  }
+
+  for (const { effects, crew } of distinct(later.map((one) => ({ ...one, crew: crewOnly(one.crew) })))) {
+    const { prepares, loads, cleans } = effects
+    if (cleans !== undefined) break
+    if (prepares !== undefined && (prepares.forceOverwrite || !prepares.skipVerification))
+      remade.push(...setsIn(prepares))
+    if (loads === undefined || loads.replay != null || loads.ops.some(isOnRawDevice)) continue
+
+    for (const [at, choices] of choicesOf(inventory, loads, crew).entries()) {
+      const entry = loads.ops[at] as WorkloadOp
+      if (entry.op === 'put' || entry.uris.every((uri) => kindOf(uri) === 'nothing')) continue
+
+      const op = lookLike(entry)
+      const work = { ...loads, ops: [op], isEpoch: false }
+      for (const choice of choices) addLot(work, op, choice, crew)
+
+      const usesPuts = choices.length === 0 && needsNames(entry, loads)
+      if (usesPuts && countIn(tallyFor(entry, inventory.written, loads)) > 0) {
+        ofPuts.set(op.uris.join(), { work, wanted: { op, onlyPuts: true, hasEachMade: false, isThinned: false } })
+      }
+    }
+  }
+  return [...ofLots.values(), ...ofPuts.values()]
+}
+
+/** Without the sequence, so that the runs and rounds of a stage are equal. */
+function crewOnly({ agent, agents }: Crew): Crew {
+  return { agent, agents }
+}
+
+/** An entry of all agents that only needs the names at the same path. */
+function lookLike({ agents: _, ...entry }: WorkloadOp): WorkloadOp {
+  return { ...entry, op: 'stat', rangeBytes: null }
+}

@@ -1,0 +1,109 @@
+/** Resuming is no second chance, and the interruption itself is no fault of the storage. */
+
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import type { Fault } from './bucket.ts'
+import { CLEAN, FILL, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
+
+const read = (more = ''): string =>
+  `{ name: read, type: execute, duration: 4s, io_rate: { iops: 50 }, workload: [{ op: get, path: "data/*" }], ${more} }`
+const put = (name: string, more = ''): string =>
+  `{ name: ${name}, type: hybrid, expected_tasks: 20, io_rate: { iops: 20 }, workload: [{ op: put, path: new/, size: 8KiB, ${more} }] }`
+const back = (folder: string): string =>
+  `{ name: back, type: execute, epochs: 1, workload: [{ op: get, path: "${folder}/*" }] }`
+
+/** For the next gets of objects. */
+function plant({ bucket }: Runs, fault: Fault, count = 1): void {
+  let left = count
+  bucket.faultOf = (method, url) =>
+    method === 'GET' && /\/(prepared|obj_)[^?]*$/.test(url) && left-- > 0 ? fault : null
+}
+
+it('DATA LOST stays after a kill, after a second interruption, and in a rebuilt folder', async () => {
+  await using runs = await Runs.create()
+  plant(runs, 'corrupt')
+  const first = runs.start(planOf([FILL, read(), CLEAN]))
+  await first.says('(read): started')
+  await until(() => runs.bucket.served('get', 'data/').length > 100)
+  await until(async () => (await runs.soFar())?.summary.verdict === 'data_lost')
+  await runs.killAt(first, () => true)
+
+  runs.bucket.log.length = 0
+  const second = runs.resume()
+  await until(() => runs.bucket.served('get', 'data/').length > 10)
+  second.kill('SIGINT')
+  await runs.end(second, 8)
+
+  runs.bucket.log.length = 0
+  const run = await runs.end(runs.command(offeredIn(second.stderr)), 8)
+  expect(run).toMatchObject({ status: 'completed', verdict: 'data_lost' })
+  expect(run.resumed?.map(({ interrupted }) => interrupted[0]?.name)).toEqual(['read', 'read'])
+  expect(run.stages[2]?.ops).toMatchObject([{ count: runs.bucket.served('get', 'data/').length, errors: 0 }])
+  expect(runs.bucket.names()).toEqual([])
+
+  for (const file of ['summary.json', 'outline.json']) rmSync(path.join(runs.newest, file))
+  await runs.command(['report', runs.newest]).ended
+  expect(JSON.parse(readFileSync(path.join(runs.newest, 'summary.json'), 'utf8')).checks).toEqual(run.checks)
+})
+
+it('a limit that was broken for good stays broken, and one that could still be met does not', async () => {
+  await using runs = await Runs.create()
+  // Of 400 gets, 16 slow ones break the p99 for good. The median of the first 20 says nothing.
+  plant(runs, { delayMs: 2000 }, 16)
+  const limits = 'concurrency: 8, expect: { max_below: 1500ms, p99_below: 1500ms, p50_below: 900ms, ops_above: 50 }'
+  const first = runs.start(planOf([FILL, read(limits), CLEAN]))
+  await until(() => runs.bucket.served('get', 'data/').length > 20)
+  first.kill('SIGINT')
+  await runs.end(first, 130)
+
+  const { checks } = await runs.end(runs.resume(), 7)
+  expect(
+    checks
+      .filter(({ verdict }) => verdict === 'not_met')
+      .map(({ name }) => name)
+      .sort(),
+  ).toEqual(['max_below', 'p99_below'])
+})
+
+it('a failure of the storage stays', async () => {
+  await using runs = await Runs.create()
+  plant(runs, 'error', 20)
+  await runs.end(runs.start(planOf([FILL, back('data'), CLEAN])), 1)
+
+  runs.bucket.faultOf = () => null
+  const run = await runs.end(runs.resume(), 1)
+  expect(run).toMatchObject({ status: 'completed', verdict: 'failed' })
+  expect(objections(run)).toContain('STORAGE_HAD_FAILED')
+})
+
+it('finds lost and changed puts of the first attempt, although the interrupted stage has left more', async () => {
+  await using runs = await Runs.create()
+  const first = runs.start(planOf([put('early'), put('late'), back('new'), CLEAN]))
+  await runs.killAt(first, () => runs.bucket.served('put', 'new/').length === 60)
+  const [lost, changed] = runs.bucket.served('put', 'new/').map(({ name }) => name)
+
+  const second = runs.resume()
+  runs.bucket.onServed = ({ op, name }) => op === 'put' && name.startsWith('new/obj_') && runs.bucket.lose(lost ?? '')
+  runs.bucket.faultOf = (method, url) => (method === 'GET' && url.endsWith(`/${changed}`) ? 'corrupt' : null)
+  expect(objections(await runs.end(second, 8))).toEqual(expect.arrayContaining(['OBJECTS_MISSING', 'WRONG_DATA']))
+})
+
+it.each([
+  ['prepared files', FILL, 'data', 'WRONG_DATA_UNSURE'],
+  ['puts', put('early'), 'new', 'WRONG_DATA_UNSURE'],
+  ['synced puts', put('early', 'sync: true'), 'new', 'WRONG_DATA'],
+])('after a crash, zeros in %s', async (_, writing, folder, cause) => {
+  await using runs = await Runs.create()
+  const wait = '{ name: wait, type: custom, command: sleep, args: ["2"] }'
+  const first = runs.start(planOf([writing, wait, back(folder)], runs.cluster.target))
+  await first.says('(wait): started')
+  await until(async () => (await runs.soFar())?.past.releases.length === 2)
+  killAll(first)
+
+  const dir = path.join(runs.cluster.folder, 'data', folder)
+  const file = path.join(dir, readdirSync(dir).find((name) => !name.startsWith('.')) ?? '')
+  writeFileSync(file, readFileSync(file).fill(0))
+  const { checks } = await runs.end(runs.resume(), cause === 'WRONG_DATA' ? 8 : 1)
+  expect(checks.find(({ name }) => name === 'no_corruption')?.causes[0]?.code).toBe(cause)
+})
