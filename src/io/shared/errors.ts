@@ -28,7 +28,7 @@ export const IO_ERROR_CODES = {
   TRUNCATED: 'an object is shorter than it should be',
   CORRUPT: 'an object does not contain what was written',
   FORBIDDEN: 'the storage denied access',
-  THROTTLED: 'the storage was too busy (503 or 429)',
+  THROTTLED: 'the storage was too busy (such as 503 or 429)',
   STORE_REFUSED: 'the storage answered with another error',
   CONNECTION_LOST: 'the connection failed, or closed before an answer arrived',
   TOO_MANY_ERRORS: 'a workload reached the number of errors that its plan allows',
@@ -46,6 +46,11 @@ export const ERROR_CLASSES = ['busy', 'denied', 'missing', 'unreachable', 'no_an
 
 /** Why an operation failed, in the same terms for every storage. */
 export type ErrorClass = (typeof ERROR_CLASSES)[number]
+
+/** Whether too much load can explain such an error. */
+export function isOverload(errorClass: ErrorClass | undefined): boolean {
+  return errorClass === 'busy' || errorClass === 'no_answer'
+}
 
 /** Codes of the system and of IoError. A store that knows better gives its error a class itself. */
 const CODES_BY_CLASS: Readonly<Record<Exclude<ErrorClass, 'other'>, string>> = {

@@ -9,8 +9,27 @@ import { type Fault, parseFault } from './xml.ts'
 
 const MESSAGE_CHARS_MAX = 200
 
-/** The storage is too busy, whatever the HTTP status is. */
-const THROTTLES = new Set(['SlowDown', 'SlowDownRead', 'SlowDownWrite', 'Throttling', 'RequestLimitExceeded'])
+/** The storage is too busy, whatever the HTTP status is. AWS may send its codes with 400, and Azure sends `OperationTimedOut` with 500. */
+const BUSY_CODES = new Set([
+  'SlowDown',
+  'SlowDownRead',
+  'SlowDownWrite',
+  'Throttling',
+  'ThrottlingException',
+  'KMS.ThrottlingException',
+  'ThrottledException',
+  'RequestThrottled',
+  'RequestThrottledException',
+  'RequestLimitExceeded',
+  'BandwidthLimitExceeded',
+  'TooManyRequests',
+  'TooManyRequestsException',
+  'ServerBusy',
+  'OperationTimedOut',
+])
+
+/** Google may send this with status 403. */
+const BUSY_REASON = /"reason":\s*"(?:user)?rateLimitExceeded"/i
 
 /** Other codes after which the same request may succeed. `RequestTimeout` comes with status 400. */
 const PASSING = new Set(['InternalError', 'ServiceUnavailable', 'RequestTimeout'])
@@ -103,9 +122,9 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   // With this cause, it gets no advice about missing objects.
   if (status === 404)
     return new IoError('NOT_FOUND', `${MISSING_BUCKETS.get(code)} (${what})${advice}`, { cause: { code } })
-  const kind = kindOf(status, code)
+  const kind = kindOf(answer, code)
   const told = hint === undefined && words !== '' ? `: ${words}` : advice
-  const Class = kind === 'THROTTLED' || isRateLimit(code, text) ? Busy : IoError
+  const Class = kind === 'THROTTLED' ? Busy : IoError
   const error = new Class(kind, `${SENTENCES[kind]} (${what})${told}`, {
     ...(kind !== 'THROTTLED' && code.includes('Quota') && { cause: { code: BUCKET_QUOTA } }),
     ...((status === 408 || status === 504 || code === 'RequestTimeout') && NO_ANSWER),
@@ -113,11 +132,6 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   })
   if (error instanceof Busy) error.pauseMs = pauseAsked(answer)
   return error
-}
-
-/** At the limit of an account, Azure may answer 500 and Google 403. */
-function isRateLimit(code: string, text: string): boolean {
-  return code === 'OperationTimedOut' || /"reason":\s*"(?:user)?rateLimitExceeded"/i.test(text)
 }
 
 /** What the header `Retry-After` asks for, ms: seconds, or a date. */
@@ -147,19 +161,22 @@ const SENTENCES = {
   STORE_REFUSED: 'the storage answered with an error',
 } as const
 
-function kindOf(status: number, code: string): keyof typeof SENTENCES {
-  if (isThrottle(status, code)) return 'THROTTLED'
+function kindOf(answer: FailedAnswer, code: string): keyof typeof SENTENCES {
+  if (isBusy(answer, code)) return 'THROTTLED'
+
+  const { status } = answer
   if (status === INSUFFICIENT_STORAGE) return 'NO_SPACE'
   return status === 401 || status === 403 ? 'FORBIDDEN' : 'STORE_REFUSED'
 }
 
-export function isThrottle(status: number, code = ''): boolean {
-  return status === 503 || status === 429 || THROTTLES.has(code)
+/** The one meaning of "busy": for the retries of a workload, the waits of a prepare, and the overload of a search. */
+export function isBusy({ status, text }: FailedAnswer, code: string): boolean {
+  return status === 503 || status === 429 || BUSY_CODES.has(code) || BUSY_REASON.test(text)
 }
 
 /** Whether the same request may succeed later. */
-export function isPassing(status: number, code: string): boolean {
-  return [408, 500, 502, 504].includes(status) || PASSING.has(code) || isThrottle(status, code)
+export function isPassing(answer: FailedAnswer, code: string): boolean {
+  return [408, 500, 502, 504].includes(answer.status) || PASSING.has(code) || isBusy(answer, code)
 }
 
 const NO_TLS =

@@ -11,8 +11,8 @@ import { type BodyStream, type Connection, type Receiver, UnsentBody } from './c
 import type { Connections } from './connections.ts'
 import {
   answerError,
+  isBusy,
   isPassing,
-  isThrottle,
   isUnconnected,
   NO_ANSWER,
   pauseAsked,
@@ -286,7 +286,7 @@ export class Operation implements Receiver {
         : ''
     const wrong = (status < 300 && code === '' ? falseSuccess(this.request.kind, answer) : null) ?? this.#wrong
     if ((status >= 300 || code !== '') && this.request.tolerates?.(status, code) !== true) {
-      if (isPassing(status, code) && this.#repeat(isThrottle(status, code), false, pauseAsked(answer))) return
+      if (isPassing(answer, code) && this.#repeat(isBusy(answer, code), false, pauseAsked(answer))) return
       const error = answerError(answer, (words) => this.#host.redact(words))
       if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
       else this.#fail(error)

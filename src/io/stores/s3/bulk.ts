@@ -94,7 +94,7 @@ export class Bulk {
       const status = STATUSES[code] ?? 500
       const answer = { status, headers: {}, text: `<Error>${element}</Error>` }
       const error = answerError(answer, (words) => this.#endpoint.redact(words))
-      failures.set(textOf(element, 'Key') ?? '', { error, mayPass: isPassing(200, code) })
+      failures.set(textOf(element, 'Key') ?? '', { error, mayPass: isPassing({ ...answer, status: 200 }, code) })
     }
     return failures
   }

@@ -35,9 +35,10 @@ export async function deleteInBatch(
 
     const answer = { status, headers: {}, text: rest.slice(rest.indexOf('\r\n\r\n')).trim() }
     const refusal = answerError(answer, (words) => endpoint.redact(words))
-    const waits = refusal instanceof Busy && endpoint.persistence !== undefined
-    if (!waits && (status >= 500 || status === 429)) {
-      endpoint.onRepeat(status === 503 || status === 429)
+    const isBusy = refusal instanceof Busy
+    const waits = isBusy && endpoint.persistence !== undefined
+    if (!waits && (isBusy || status >= 500)) {
+      endpoint.onRepeat(isBusy)
       await endpoint.request(request).catch((error: IoError) => failures.set(name, error))
     } else failures.set(name, refusal)
   }
