@@ -44,6 +44,7 @@ export {
 export {
   addKindCounts,
   countedRounds,
+  countedRoundsAfter,
   countWays,
   ROUNDS_NEEDED,
   roundKindsOf,
@@ -69,7 +70,7 @@ export * from './public.ts'
 export type { Attempt } from './shared/attempts.ts'
 export { dedupRatio } from './shared/contents/repeats.ts'
 export { userEnvironment } from './shared/environment.ts'
-export { ERROR_CLASSES, type ErrorClass, isFull, orElse } from './shared/errors.ts'
+export { ERROR_CLASSES, type ErrorClass, isFull, isOverload, orElse } from './shared/errors.ts'
 export {
   EDITION_MS,
   KEPT_LISTINGS_BYTES,

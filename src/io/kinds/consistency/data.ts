@@ -97,7 +97,15 @@ export const violationSchema = z.object({
 })
 export type Violation = Data<typeof violationSchema>
 
-const kindCountSchema = z.object({ kind: z.enum(ROUND_KINDS), contested: count, across: count })
+const timesSchema = z.array(amount).max(100)
+
+const kindCountSchema = z.object({
+  kind: z.enum(ROUND_KINDS),
+  contested: count,
+  across: count,
+  /** When the last rounds of each count began, ms after the start: as many as a promise needs. Only if the stage may have faults. */
+  lastMs: z.object({ contested: timesSchema, across: timesSchema }).exactOptional(),
+})
 export type KindCount = Data<typeof kindCountSchema>
 
 /** The rounds that one agent has led and judged. No round is in two tallies, so those of all agents add up. */

@@ -21,13 +21,31 @@ export function roundKindsOf(promise: PromiseName, isOnFiles: boolean): readonly
   }
 }
 
+type RoundTimes = NonNullable<KindCount['lastMs']>
+
+/** A count of a report or of a summary. */
+interface Counted extends Omit<KindCount, 'lastMs'> {
+  readonly lastMs?: RoundTimes | undefined
+}
+
+/** The last times are enough to tell whether a promise had its rounds after any moment. */
+export function lastOf(times: readonly number[]): number[] {
+  return times.toSorted((a, b) => a - b).slice(-ROUNDS_NEEDED)
+}
+
 /** One count for each kind, from those of several agents or runs. */
-export function addKindCounts(counts: readonly KindCount[]): KindCount[] {
-  return [...Map.groupBy(counts, ({ kind }) => kind)].map(([kind, own]) => ({
-    kind,
-    contested: own.reduce((sum, { contested }) => sum + contested, 0),
-    across: own.reduce((sum, { across }) => sum + across, 0),
-  }))
+export function addKindCounts(counts: readonly Counted[]): Counted[] {
+  return [...Map.groupBy(counts, ({ kind }) => kind)].map(([kind, own]) => {
+    const times = own.flatMap(({ lastMs }) => lastMs ?? [])
+    const last = (key: keyof RoundTimes): number[] => lastOf(times.flatMap((one) => one[key]))
+
+    return {
+      kind,
+      contested: own.reduce((sum, { contested }) => sum + contested, 0),
+      across: own.reduce((sum, { across }) => sum + across, 0),
+      ...(times.length > 0 && { lastMs: { contested: last('contested'), across: last('across') } }),
+    }
+  })
 }
 
 /** The number of different mounts or endpoints. */
@@ -38,6 +56,12 @@ export function countWays(reports: readonly Report[]): number {
 /** With several mounts or endpoints, only rounds between them count: one mount has one cache and one table of locks. */
 export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, ways: number): number {
   return ways > 1 ? rounds.across : rounds.contested
+}
+
+/** The same for the rounds that began after this time, up to ROUNDS_NEEDED. */
+export function countedRoundsAfter({ lastMs }: Counted, ways: number, afterMs: number): number {
+  const after = (times: readonly number[] = []): number => times.filter((ms) => ms > afterMs).length
+  return countedRounds({ contested: after(lastMs?.contested), across: after(lastMs?.across) }, ways)
 }
 
 /** A writer and a reader that missed its names, unless some agent has seen them linked, also over other ways. */
@@ -55,12 +79,18 @@ export function waysApart(reports: readonly Report[]): readonly [Way, Way] | und
   return reports.flatMap(({ apart = [] }) => apart).find(([one, other]) => rootOf(one) !== rootOf(other))
 }
 
-/** The kinds of rounds that are worth more time, for each promise that has any. `reports`: the newest one of each agent. */
-export function roundsWanted(reports: readonly Report[]): Map<PromiseName, RoundKind[]> {
+/**
+ * The kinds of rounds that are worth more time, for each promise that has any. `reports`: the newest one of each agent. `afterMs`: only
+ * later rounds count.
+ */
+export function roundsWanted(reports: readonly Report[], afterMs?: number): Map<PromiseName, RoundKind[]> {
   const wanted = new Map<PromiseName, RoundKind[]>()
   if (waysApart(reports) !== undefined) return wanted
 
   const ways = countWays(reports)
+  const counted = (count: Counted): number =>
+    afterMs === undefined ? countedRounds(count, ways) : countedRoundsAfter(count, ways, afterMs)
+
   const allTallies = reports.flatMap(({ tallies }) => tallies)
   for (const [promise, tallies] of Map.groupBy(allTallies, ({ promise }) => promise)) {
     // One round is enough to break a promise.
@@ -70,7 +100,7 @@ export function roundsWanted(reports: readonly Report[]): Map<PromiseName, Round
     const isRefused = tallies.some(({ refusal }) => refusal !== '')
     if (isRefused && counts.some(({ contested }) => contested === 0)) continue
 
-    const lacking = counts.filter((count) => countedRounds(count, ways) < ROUNDS_NEEDED).map(({ kind }) => kind)
+    const lacking = counts.filter((count) => counted(count) < ROUNDS_NEEDED).map(({ kind }) => kind)
     if (lacking.length > 0) wanted.set(promise, lacking)
   }
   return wanted

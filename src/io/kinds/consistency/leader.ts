@@ -61,6 +61,8 @@ export interface LeaderOptions {
   readonly tag: string
   /** How much of the stage's time had passed before this leader. Default: 0. */
   readonly lateByMs?: number | undefined
+  /** Whether the stage has had a fault that the user asked for. Undefined if it can't have any. */
+  readonly hasFaults?: (() => boolean) | undefined
   readonly run: string
   readonly agent: string
   readonly agents: readonly string[]
@@ -99,8 +101,12 @@ export class Leader {
     const folder = `${folderOf(run)}${peers.own.folder}/`
     const isOnFiles = accesses[0]?.storage !== 'objects'
     this.#kinds = new Map(work.promises.map((promise) => [promise, roundKindsOf(promise, isOnFiles)]))
+    const mayHaveFaults = options.hasFaults !== undefined
     this.#scores = new Map(
-      [...this.#kinds].map(([promise, kinds]) => [promise, new Score(promise, kinds, `${folder}${promise}/${tag}`)]),
+      [...this.#kinds].map(([promise, kinds]) => [
+        promise,
+        new Score(promise, kinds, `${folder}${promise}/${tag}`, mayHaveFaults),
+      ]),
     )
     this.#random = new Random(hashText(`${run} ${peers.own.name}`))
     this.#startedAt = clock.now() - lateByMs
@@ -151,12 +157,14 @@ export class Leader {
 
   /** Resolves when no more rounds begin: after the duration, as soon as none are wanted or the extra time is used up. */
   async #useExtraTime(): Promise<void> {
-    const { run, clock, heard, tell } = this.#options
+    const { run, clock, heard, tell, hasFaults } = this.#options
 
     for (let at = this.#dueAt; await this.#waitUntil(at); at = clock.now() + PING_MS) {
       const own = this.report()
       const others = heard().filter((one) => one.run === run && one.agent !== own.agent)
-      this.#kinds = roundsWanted([own, ...others])
+      // Only the results of all agents show when a fault was over. Rounds after the duration are late enough for any that ended in it.
+      const afterMs = hasFaults?.() ? this.#dueAt - this.#startedAt : undefined
+      this.#kinds = roundsWanted([own, ...others], afterMs)
       if (this.#kinds.size > 0) continue
 
       this.#endsAt = at

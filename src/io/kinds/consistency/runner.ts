@@ -162,6 +162,7 @@ class ConsistencyStages {
       heard,
       onRoundsEnd,
       lateByMs,
+      hasFaults: options.hasFaults,
     })
     this.#removable.set(run, work)
     const complete = (measured: StageResult, report: Report): StageResult => {

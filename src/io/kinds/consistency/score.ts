@@ -10,6 +10,7 @@ import {
   TEXT_CHARS_MAX,
   type Violation,
 } from './data.ts'
+import { lastOf } from './enough-rounds.ts'
 import type { Pair, Reply, Verdict } from './verdict.ts'
 
 const ANSWERS = {
@@ -30,6 +31,13 @@ export interface PlayedRound {
   readonly beganMs: number
 }
 
+interface KindScore {
+  readonly kind: RoundKind
+  contested: number
+  across: number
+  lastMs?: Readonly<Record<'contested' | 'across', readonly number[]>>
+}
+
 export class Score {
   /** The names that the examples are about. */
   readonly evidence = new Set<string>()
@@ -39,16 +47,18 @@ export class Score {
   readonly #prefix: string
   readonly #examples: Violation[] = []
   readonly #latestMs = { contested: 0, across: 0 }
-  readonly #kinds: { readonly kind: RoundKind; contested: number; across: number }[]
+  readonly #kinds: KindScore[]
   #error = ''
   #refusal = ''
   /** Why the held rounds don't count yet. Empty if they do. */
   #lacks = ''
   #times: { readonly bins: Uint32Array; count: number; longestMs: number; never: number } | null = null
 
-  constructor(promise: PromiseName, kinds: readonly RoundKind[], prefix: string) {
+  constructor(promise: PromiseName, kinds: readonly RoundKind[], prefix: string, mayHaveFaults = false) {
+    const times = mayHaveFaults ? { lastMs: { contested: [], across: [] } } : {}
+
     this.#promise = promise
-    this.#kinds = kinds.map((kind) => ({ kind, contested: 0, across: 0 }))
+    this.#kinds = kinds.map((kind) => ({ kind, contested: 0, across: 0, ...times }))
     this.#prefix = prefix
   }
 
@@ -71,6 +81,7 @@ export class Score {
         counts[key]++
         ofKind[key]++
         this.#latestMs[key] = Math.max(this.#latestMs[key], Math.round(beganMs))
+        ofKind.lastMs &&= { ...ofKind.lastMs, [key]: lastOf([...ofKind.lastMs[key], Math.round(beganMs)]) }
       }
       if (hasRival && rivals.length > 0) count('contested')
       if (hasRival && rivals.some(isAcross)) count('across')

@@ -45,6 +45,15 @@ export function countsOf(
   return counts
 }
 
+/**
+ * Whether a latency is that of the last counter, also of a coarse histogram. The true one may then be any longer. A value above that
+ * counter doesn't come from a histogram, and is exact.
+ */
+export function isCapped(ns: number): boolean {
+  const first = (COARSE_LENGTH - 1) << 3
+  return ns >= lowestAt(first) && ns <= lowestAt(first + 8)
+}
+
 /** Lowest value of a counter. */
 export function lowestAt(index: number): number {
   const shift = Math.max(0, (index >> HALF_BITS) - 1)

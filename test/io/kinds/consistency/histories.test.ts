@@ -79,6 +79,15 @@ it('does not count a round that hangs through a fault as contested after it', as
   expect(latestMs).toBeCloseTo(200, -2)
 })
 
+it('uses its extra time for 20 rounds after a fault, however many it had before', async () => {
+  const setting = { agents: 2, durationMs: 3000, extraMs: 20_000, opsPerSecond: 200, hasCommands: true }
+  const played = await play({ ...setting, promises: ['flock'], pauseMs: [2500, 2990] })
+  const times = talliesOf(played).flatMap(({ kinds }) => kinds?.[0]?.lastMs?.across ?? [])
+
+  expect(times.filter((ms) => ms > 2990).length).toBeGreaterThanOrEqual(20)
+  expect(played.ms).toBeLessThan(10_000)
+})
+
 it('does not blame the races for stale reads', async () => {
   const promises = ['exclusive_create', 'compare_and_swap'] as const
   const played = await play({ lie: 'reads 500 ms late', storage: 'objects', promises, durationMs: 1200 })

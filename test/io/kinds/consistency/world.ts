@@ -26,6 +26,8 @@ export interface Setting extends Faults {
   readonly promises?: readonly PromiseName[]
   readonly durationMs?: number
   readonly extraMs?: number
+  /** The stage has `during`. */
+  readonly hasCommands?: boolean
   readonly opsPerSecond?: number
   /** Share of messages that are lost. */
   readonly loss?: number
@@ -110,6 +112,7 @@ export async function play(setting: Setting): Promise<Played> {
       tell: (report) => told.push(report),
       heard: () => [...new Map(told.map((one) => [one.agent, one])).values()],
       onRoundsEnd: () => {},
+      hasFaults: setting.hasCommands ? () => true : undefined,
     })
     void leader.run().then(() => {
       const finished = leader.finish()

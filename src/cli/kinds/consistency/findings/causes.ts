@@ -1,7 +1,7 @@
 /** The rows of consistency stages in the table of causes. */
 
 import { causeMakerOf, rowsAbout } from '../../../model/findings.ts'
-import { describeBroken, describeHeld, whyUnchecked } from './sentences.ts'
+import { describeBroken, describeHeld, whyNotRetested, whyUnchecked } from './sentences.ts'
 
 /** `promise` stands for the check of each promise. */
 const { held, unchecked, broken } = rowsAbout('promise')
@@ -9,8 +9,8 @@ const open = { ...unchecked, text: whyUnchecked }
 
 const untested = {
   ...unchecked,
-  text: '{name} is unchecked: no round was contested after the storage had recovered from "{fault}"',
-  advice: 'Make sure that it recovers, and let the stage run longer',
+  text: whyNotRetested,
+  advice: 'Make sure that it recovers, and let the stage run longer, or set max_duration',
 } as const
 
 export const causes = {
@@ -35,7 +35,11 @@ export const causes = {
     verdict: 'doubtful',
     when: 'No round broke the promise, but this kind of mount is known to break it',
   },
-  PROMISE_NOT_RETESTED: { ...untested, verdict: 'doubtful', when: 'No round was contested after the last fault' },
+  PROMISE_NOT_RETESTED: {
+    ...untested,
+    verdict: 'doubtful',
+    when: 'It had too few rounds of some kind after the last fault',
+  },
   NAMED_PROMISE_NOT_RETESTED: { ...untested, verdict: 'not_met', when: 'The same, for a promise that the plan names' },
   ALL_PROMISES_UNCHECKED: { ...open, verdict: 'failed', when: 'No promise of the stage could be checked' },
   STORAGE_NOT_SHARED: { ...open, verdict: 'failed', when: "The agents don't seem to share one storage" },

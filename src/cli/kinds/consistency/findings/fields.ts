@@ -7,6 +7,16 @@ import type { ValuesIn } from '../../../model/findings.ts'
 const text = z.string().max(100_000)
 const number = z.number()
 
+const times = z.array(number).readonly()
+
+const kindSchema = z.object({
+  kind: z.enum(ROUND_KINDS),
+  contested: number,
+  across: number,
+  /** When the last 20 rounds of each count began, ms after the start. Only with `during` or `rejoin`, and since format 7. */
+  lastMs: z.object({ contested: times, across: times }).optional(),
+})
+
 const promiseSchema = z.object({
   name: z.enum(PROMISES),
   /** Rounds with a verdict. `contested` and `broken` are among them. */
@@ -15,7 +25,7 @@ const promiseSchema = z.object({
   /** Contested rounds between different mounts or endpoints. */
   across: number,
   /** The same two counts for each kind of round. Missing in formats 4 and 5. */
-  kinds: z.array(z.object({ kind: z.enum(ROUND_KINDS), contested: number, across: number })).optional(),
+  kinds: z.array(kindSchema).optional(),
   /** When the last round of `contested` and of `across` began, ms after the start. Missing in format 4. */
   latestMs: z.object({ contested: number, across: number }).optional(),
   /** Only races that no round broke: a fault in more than 1 of this many contested rounds would have shown. */

@@ -58,7 +58,7 @@ function testedIn({ promise, examples, kinds, ...counts }: Tally): Tested {
     calls: calls.map((call) => ({ ...call, at: new Date(Math.min(call.at, 8e15)).toISOString() })),
   }))
   // Rounds that never got their last look have no verdict.
-  const decided = kinds?.map((count) => (counts.rounds > 0 ? count : { ...count, contested: 0, across: 0 }))
+  const decided = kinds?.map((count) => (counts.rounds > 0 ? count : { kind: count.kind, contested: 0, across: 0 }))
 
   return { name: promise, ...counts, kinds: decided, examples: shown }
 }

@@ -1,11 +1,11 @@
 /**
  * Says of each promise whether it held, is broken or is unchecked. Pure.
  *
- * One round breaks a promise. To hold, it needs enough rounds of each kind in all runs together, and in each run a contested round
- * after the last fault.
+ * One round breaks a promise. To hold, it needs enough rounds of each kind in all runs together, and as many after the last
+ * fault of each run.
  */
 
-import { countedRounds, ROUNDS_NEEDED } from '../../../../io/mod.ts'
+import { countedRounds, countedRoundsAfter, ROUNDS_NEEDED } from '../../../../io/mod.ts'
 import type { Cause, StageFacts, StageWith } from '../../../model/findings.ts'
 import { knownLimitOf, type MountFacts } from '../known-limits.ts'
 import { causeOf } from './causes.ts'
@@ -45,9 +45,11 @@ export function judgePromises(iterations: readonly StageWith<Own>[], { type, isC
     hasAnswer: tried.some((promise) => promise.broken > 0 || shortfallOf(promise, ways) === undefined),
   }
 
+  const notOffered = tried.filter(isNotOffered).map(({ name }) => name)
+
   return [
     ...tried.map((promise) => (promise.broken > 0 ? judgeBroken(promise, all) : judgeUnbroken(promise, all))),
-    ...iterations.flatMap((iteration) => gapsOfRun(iteration, type)),
+    ...iterations.flatMap((iteration) => gapsOfRun(iteration, type, notOffered)),
   ]
 }
 
@@ -60,10 +62,17 @@ function wasTried(promise: Tested, ways: number): boolean {
   return promise.broken > 0 || (promise.contested > 0 && countedRounds(promise, ways) > 0)
 }
 
-/** Undefined if the promise has enough rounds. Formats 4 and 5 don't count kinds, so they keep the results that they were released with. */
-function shortfallOf({ kinds = [] }: Tested, ways: number): Shortfall | undefined {
+/**
+ * Undefined if the promise has enough rounds. `afterMs`: only later rounds count. Formats 4 and 5 don't count kinds, so they keep the
+ * results that they were released with.
+ */
+function shortfallOf({ kinds = [] }: Tested, ways: number, afterMs?: number): Shortfall | undefined {
   return kinds
-    .map((count) => ({ kind: count.kind, counted: countedRounds(count, ways), needed: ROUNDS_NEEDED }))
+    .map((count) => ({
+      kind: count.kind,
+      counted: afterMs === undefined ? countedRounds(count, ways) : countedRoundsAfter(count, ways, afterMs),
+      needed: ROUNDS_NEEDED,
+    }))
     .sort((a, b) => a.counted - b.counted)
     .find(({ counted, needed }) => counted < needed)
 }
@@ -105,6 +114,7 @@ function judgeUnbroken(promise: Tested, all: AllRuns): Cause {
 function gapsOfRun(
   { consistency: run, name: iteration, outcome, windows = [] }: StageWith<Own>,
   type: string,
+  notOffered: readonly string[],
 ): Cause[] {
   if (run === undefined || run.promises.length === 0) {
     const isSilent = type === 'consistency' && outcome === 'complete'
@@ -113,6 +123,8 @@ function gapsOfRun(
 
   const isAborted = outcome === 'aborted'
   const circumstances = { isAborted, areNamed: run.areNamed, hasAnswer: hasTriedAny(run) }
+  const overMs = Math.max(...windows.map(({ untilMs }) => untilMs ?? Number.POSITIVE_INFINITY))
+  const last = windows.findLast(({ untilMs }) => untilMs === overMs)
 
   return run.promises.flatMap((promise) => {
     const { name } = promise
@@ -126,12 +138,15 @@ function gapsOfRun(
     // Rounds before a fault say nothing about the storage after it.
     const latestMs = promise.latestMs?.[run.ways === 1 ? 'contested' : 'across'] ?? Number.MAX_VALUE
     const fault = windows.findLast(({ untilMs }) => untilMs === null || untilMs >= latestMs)?.name
-    if (fault === undefined) return []
-    return causeOf(
-      run.areNamed && !isAborted ? 'NAMED_PROMISE_NOT_RETESTED' : 'PROMISE_NOT_RETESTED',
-      { name, fault },
-      where,
-    )
+    const code = run.areNamed && !isAborted ? 'NAMED_PROMISE_NOT_RETESTED' : 'PROMISE_NOT_RETESTED'
+    if (fault !== undefined) return causeOf(code, { name, fault }, where)
+
+    // Formats 5 and 6 only know their last round.
+    const hasTimes = promise.kinds?.some(({ lastMs }) => lastMs !== undefined)
+    if (last === undefined || !hasTimes || notOffered.includes(name)) return []
+
+    const shortfall = shortfallOf(promise, run.ways, overMs)
+    return shortfall === undefined ? [] : causeOf(code, { name, fault: last.name, ...shortfall }, where)
   })
 }
 
@@ -142,9 +157,12 @@ function codeIfUnchecked(promise: Tested, { isAborted, areNamed, hasAnswer }: Ci
   if (!hasAnswer) return 'ALL_PROMISES_UNCHECKED'
   if (promise.kinds === undefined) return 'PROMISE_UNCHECKED'
 
-  // A refusal doesn't outweigh contested rounds: a server that restarts may refuse locks for a while.
-  const isNotOffered = promise.refusal !== '' && promise.kinds.some(({ contested }) => contested === 0)
-  return isNotOffered ? 'PROMISE_UNCHECKED' : 'PROMISE_LACKS_ROUNDS'
+  return isNotOffered(promise) ? 'PROMISE_UNCHECKED' : 'PROMISE_LACKS_ROUNDS'
+}
+
+/** A refusal doesn't outweigh contested rounds: a server that restarts may refuse locks for a while. */
+function isNotOffered({ refusal, kinds = [] }: Tested): boolean {
+  return refusal !== '' && kinds.some(({ contested }) => contested === 0)
 }
 
 function countsOf(

@@ -87,6 +87,14 @@ export function whyUnchecked(values: Counts | NonNullable<Consistency['apart']>)
   return `${name} is unchecked: no round was contested. Raise the duration, or use more agents`
 }
 
+export function whyNotRetested(values: Pick<Tested, 'name'> & Partial<Shortfall> & { readonly fault: string }): string {
+  const { name, fault, kind = 'plain', counted, needed } = values
+  const after = `after the storage had recovered from "${fault}"`
+  if (needed === undefined) return `${name} is unchecked: no round was contested ${after}`
+
+  return `${name} is unchecked: it needs ${needed} contested rounds${KIND_WORDS[kind] ?? ''} ${after}, and had ${counted}`
+}
+
 export function describeHeld({ name, contested, across, undecided, refusal, way, longestMs, reach }: Counts): string {
   const between = `, ${across === contested ? 'all' : formatCount(across)} between ${way}s`
   const within = way === 'mount' ? ' on one mount' : ''
