@@ -99,7 +99,7 @@ export {
 export { type Edition, toldSamplesSchema, withSamples } from './shared/results/editions.ts'
 export * from './shared/results/evidence.ts'
 export { type Burst, type Failing, failingSchema, GAPS_KEPT } from './shared/results/failing.ts'
-export { coarsened, coarsenedShare, totalOf } from './shared/results/histogram.ts'
+export { coarsened, coarsenedShare, isCapped, totalOf } from './shared/results/histogram.ts'
 export { halved } from './shared/results/measuring.ts'
 export { classOfOldText, failuresInOldSamples } from './shared/results/old-errors.ts'
 export { outageSchema } from './shared/results/outages.ts'

@@ -188,7 +188,7 @@ function resultOf(work: Work, startAt: number): StageResult {
   }
 }
 
-function perfOf(seconds: number, ops: number): StageResult['perf'] {
+export function perfOf(seconds: number, ops: number): StageResult['perf'] {
   return Array.from({ length: Math.ceil(seconds) }, (_, index) => ({
     second: Math.min(index + 1, seconds),
     ops,

@@ -13,6 +13,7 @@ import {
   leftOutOf,
   medianOf,
   outsideOf,
+  overloadIn,
   reasonToStop,
   type StepLoad,
   type StepRate,
@@ -21,6 +22,7 @@ import {
   stepLoadOf,
   stepRateOf,
   type Tried,
+  wasCarried,
 } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { plural } from '../shared/format.ts'
@@ -52,6 +54,8 @@ export class StepWatch {
   readonly #rates = new Map<string, readonly Rate[]>()
   /** The last iteration of a curve or a series that ended early, and why. */
   readonly #ended = new Map<string, { readonly sequence: number; readonly reason: string }>()
+  /** The curves that have had a good step. */
+  readonly #carried = new Set<string>()
   readonly #members = new Map<number, number>()
   /** By series. */
   readonly #runs = new Map<string, readonly Run[]>()
@@ -123,11 +127,16 @@ export class StepWatch {
       this.#search(iteration, decision, counted(all))
       return
     }
+
+    const overload = this.#carried.has(curve) ? overloadIn(counted(all)) : null
+    if (wasCarried(counted(all))) this.#carried.add(curve)
+
     const leftOut = stopWhen.p99AboveMs === null ? null : leftOutOf(counted(all), stopWhen.p99AboveMs * 1000)
     const rate = runs.length === 0 ? null : medianRate(counted(runs), steps[0]?.setting === 'agents')
-    const reason = leftOut
+    const ofRule = leftOut
       ? describeOutside(outsideValues(leftOut))
       : rate && reasonToStop(stopWhen, this.#add(curve, rate))
+    const reason = overload === null ? ofRule : describeOutside(outsideValues(overload))
     if (reason !== null)
       this.#ended.set(curve, { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` })
   }
@@ -157,6 +166,8 @@ export class StepWatch {
     return {
       p99Us: p99Ns === undefined ? null : p99Ns / 1000,
       errorShare: errors / (errors + sum(loads, ({ ops }) => ops)) || 0,
+      hasOtherErrors: loads.some((load) => load.hasOtherErrors),
+      exceedsErrorShare: loads.some((load) => load.exceedsErrorShare),
       isBelowRate: loads.some((load) => load.isBelowRate),
       workers,
       agents: working.length,

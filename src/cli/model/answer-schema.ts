@@ -52,6 +52,8 @@ const pointSchema = z.object({
   isWhole: z.boolean(),
   /** The answer of the stage is made from this point. */
   isChosen: z.boolean(),
+  /** The answer misses a lower limit on the rate, but this step meets all limits. So such limits are judged here. */
+  provesRate: z.boolean().optional(),
   /** From this step on, more load mostly raises the latency. */
   isKnee: z.boolean(),
   metrics: z.array(readingSchema),
@@ -102,7 +104,7 @@ export const answerSchema = z.object({
   points: z
     .array(pointSchema)
     .describe(
-      'one for each step and part, so three for `concurrency: [1, 8, 64]`. `counted` lists the iterations that its metrics come from. `isChosen` marks the points that give the answer: the best step of a curve, or all turns (`isTurn`), of which the worst counts. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
+      'one for each step and part, so three for `concurrency: [1, 8, 64]`. `counted` lists the iterations that its metrics come from. `isChosen` marks the points that give the answer: the best step of a curve, or all turns (`isTurn`), of which the worst counts. `provesRate`: lower limits on the rate judge this step instead. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
     ),
 })
 

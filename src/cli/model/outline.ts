@@ -77,7 +77,11 @@ const stageOutlineSchema = z.object({
   metrics: z.array(text),
   /** The last `window` rounds are steady if they differ by at most `range` and drift by at most `slope` of their mean. */
   steady: z.object({ window: number, range: number, slope: number }).nullable(),
-  /** From `stop_when.p99_above`. In a search, the values of the first setting only number its steps: results have their rates, in `rateUnit` or ops/s. */
+  /** What its steps are. Missing without steps, and before format 7. */
+  stepKind: z.enum(['turns', 'search', 'list']).optional(),
+  /** Only in a search: the plan writes a `max_error_share`, so overload doesn't excuse more errors than that. */
+  hasErrorShare: z.boolean().optional(),
+  /** From `stop_when.p99_above`. `isSearch`: with `io_rate: auto`, the values of the first setting only number its steps: results have their rates, in `rateUnit` or ops/s. */
   limit: z.object({ p99Us: number, isSearch: z.boolean(), rateUnit: text.optional() }).optional(),
   /** `stop_when` or `auto` may end its steps, although it has no `limit`. Missing before format 6. */
   mayStopEarly: z.boolean().optional(),
@@ -110,6 +114,7 @@ export const outlineSchema = z.object({
 
 export type Outline = z.infer<typeof outlineSchema>
 export type StageOutline = z.infer<typeof stageOutlineSchema>
+export type StepKind = NonNullable<StageOutline['stepKind']>
 export type IterationOutline = z.infer<typeof iterationSchema>
 export type MetricExpectation = z.infer<typeof expectationSchema>
 
@@ -127,6 +132,11 @@ export function pathOfLimit({ entry, isOfEachAgent, op, metric, side }: MetricEx
 /** Whether a limit is about one entry or each agent, and not about the whole stage. */
 export function isNarrow({ entry, isOfEachAgent }: MetricExpectation): boolean {
   return entry !== undefined || isOfEachAgent === true
+}
+
+/** `ops_above` or `throughput_above`, of any operation, entry or agent. One step of a list or a search is enough for such a limit. */
+export function demandsRate({ metric, side }: MetricExpectation): boolean {
+  return side === 'above' && (metric === 'ops' || metric === 'throughput')
 }
 
 /** Stands for a plan that this version can't read. Its results still open. */

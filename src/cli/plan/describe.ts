@@ -15,6 +15,7 @@ import { nowhere } from '../language/storage.ts'
 import type { IterationOutline, Outline, StageOutline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
+import { describeSteps } from './describe-steps.ts'
 import { memoriesOf } from './memory.ts'
 import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
@@ -58,6 +59,8 @@ export interface PlanDescription {
   readonly memoryNotes?: readonly string[]
   /** What the steps of each load curve are, and what ends them. */
   readonly curves: readonly string[]
+  /** For each stage with steps: whether they are turns, a search or a list, and which of them the limits judge. */
+  readonly steps?: readonly string[]
   /** Sentences: what the plan writes, what its cleanup deletes, and what it runs. */
   readonly effects: readonly string[]
   readonly notices: readonly string[]
@@ -108,6 +111,7 @@ export function describePlan(
     memoryBytes: largest.bytes,
     memoryNotes: memoryNotes(largest.entriesBytes, Math.max(0, ...memories.map(({ threads }) => threads))),
     curves: curvesOf(plan),
+    steps: describeSteps(plan.outline),
     notices: [...plan.notices.map(({ message }) => message), ...ofAgents, ...cached].filter((text) => text !== ''),
   }
 }
@@ -351,6 +355,7 @@ export function renderPlanDescription(description: PlanDescription): string {
   lines.push(...description.needs.map((need) => `needs: ${need}`))
   lines.push(...description.effects)
   lines.push(...description.curves.map((curve) => `load curve: ${curve}`))
+  lines.push(...(description.steps ?? []))
   lines.push(...description.notices.map((notice) => `note: ${notice}`))
   return `${lines.map(printable).join('\n')}\n`
 }

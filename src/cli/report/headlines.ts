@@ -59,7 +59,7 @@ export function headlineLine(part: Part, notes: readonly Line[]): Headline {
     rate: speed === undefined ? '' : named(speed).text,
     p99: p99 === undefined ? '' : formatValue(p99.value, p99.unit),
     tone: VERDICTS[verdict].tone,
-    notes: [...notes, ...answersIn(chosen.all), ...(hasSpeed ? failuresIn(results) : []), ...whoseWork(results)],
+    notes: [...notes, ...answersOf(part), ...(hasSpeed ? failuresIn(results) : []), ...whoseWork(results)],
   }
 }
 
@@ -94,11 +94,19 @@ export function isNoteOfStage({ code }: Cause): boolean {
   return row?.severity === 'note' && row.shown === 'as_answer'
 }
 
-/** For example, how long the storage took to recover, or how many reads were verified. */
-function answersIn(all: readonly StageSummary[]): Line[] {
-  const notes = all.flatMap(({ sequence, causes }) =>
-    causes.filter(isNoteOfStage).map((cause) => ({ ...cause, sequence })),
-  )
+/** The verified reads of all steps count. Other notes, such as how long the storage took to recover, are about the chosen step. */
+function answersOf({ chosen, points }: Part): Line[] {
+  const ofAllSteps = [...new Set(points.flatMap(({ all }) => all))]
+  const isTotal = ({ code }: Cause): boolean => code === 'VERIFIED'
+
+  return [
+    ...answersIn(chosen.all, (cause) => isNoteOfStage(cause) && !isTotal(cause)),
+    ...answersIn(ofAllSteps, isTotal),
+  ]
+}
+
+function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boolean): Line[] {
+  const notes = all.flatMap(({ sequence, causes }) => causes.filter(isWanted).map((cause) => ({ ...cause, sequence })))
 
   return [...topicsOf(notes, all).values()].map(({ told }) => {
     const { text } = mergedSentence(told, all[0]?.members ?? [])

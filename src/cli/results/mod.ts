@@ -27,6 +27,7 @@ export {
   isRefuted,
   leftOutOf,
   outsideOf,
+  overloadIn,
   reasonToStop,
   SAME_RATE,
   type StepRate,
@@ -34,6 +35,7 @@ export {
   stepLoadOf,
   stepRateOf,
   type Tried,
+  wasCarried,
 } from './figures/step-load.ts'
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/atomic-files.ts'

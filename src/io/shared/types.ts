@@ -263,7 +263,7 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly retries?: RetrySpec | null
   /** The stage has failed if more than this share of its operations did, 0..1; by default no share fails it. */
   readonly errorShareMax?: number
-  /** More errors than that only give the cause ERROR_SHARE_EXCEEDED, because an overload on purpose may explain them. */
+  /** More timeouts and "busy" answers than that only give the cause ERROR_SHARE_EXCEEDED, because a search may explain them. */
   readonly mayOverload?: boolean
   readonly perfLogIntervalMs: number
   /** What S3 puts are sent with. If omitted: as the environment says. */

@@ -59,7 +59,7 @@ describe('steps over the size', () => {
 
 it.each([
   [[], undefined],
-  [['stop_when: { gain_below: 5% }'], undefined],
+  [['stop_when: { gain_below: 5% }'], true],
   [['stop_when: { p99_above: 5ms }'], true],
   [['stop_when: { p99_above: 5ms }', 'error_handling: { max_error_share: 0.2 }'], undefined],
 ])('listed rates with %j may overload the storage: %s', (lines, mayOverload) => {

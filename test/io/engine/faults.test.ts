@@ -85,10 +85,9 @@ describe('storage that misbehaves', () => {
       failures: [{ op: 'get', reason: 'does not exist (ENOENT)', count: errors }],
     })
 
-    // In a load curve, only the results of all steps show whether an overload explains the errors.
+    // The overload of a search doesn't explain missing objects.
     const step = await runStage(engine, { ...gets(0.1), mayOverload: true })
-    expect(step.status).toBe('ok')
-    expect(JSON.stringify(step)).toContain('ERROR_SHARE_EXCEEDED')
+    expect(step.code).toBe('TOO_MANY_ERRORS')
 
     expect((await runStage(engine, gets(0.5))).status).toBe('ok')
     expect((await runStage(engine, gets())).status).toBe('ok')

@@ -84,7 +84,8 @@ export function contractOf(seed: number): Contract {
       random.chance(0.75) ? ['direct', 'synced'] : ['synced at the end', 'merged until the end', 'buffered'],
     ),
     hasFixedRate,
-    searches: lanes.length > 1 && random.chance(0.3),
+    // A missed rate would end a search. steps.ts has such cases.
+    searches: lanes.length > 1 && random.chance(0.3) && !hasFixedRate,
     warmup: passOf(0.3, false),
     steps: lanes.map((own, at) => ({
       lanes: own,

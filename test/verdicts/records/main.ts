@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util'
 import { recordInTerminal, shownRecord } from '../../../src/cli/report/mod.ts'
 import { contractOf } from './contract.ts'
+import { mistakeInClaim } from './judge-claim.ts'
 import { recordOfContract } from './reports.ts'
 import { mistakeIn } from './truth.ts'
 
@@ -28,6 +29,12 @@ while (total.all < runs && !(values.bail && total.wrong > 0)) {
   const record = recordOfContract(contract)
   if (values.seed !== undefined) say(recordInTerminal(shownRecord(record)))
   if (record.isAccepted) total.accepted++
+
+  const ofClaim = mistakeInClaim(contract.seed)
+  if (ofClaim !== null) {
+    total.wrong++
+    say(`WRONG seed=${contract.seed} ${ofClaim}`)
+  }
 
   const mistake = mistakeIn(record, contract)
   if (mistake === null) continue

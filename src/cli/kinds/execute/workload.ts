@@ -59,7 +59,7 @@ type WrittenLoad = Written<typeof workloadKeys>
 
 export const workloadSettings = ['concurrency', 'io_rate', 'size', 'block_size', 'agents', 'threads', 'endpoint']
 
-/** A search overloads the storage on purpose, so its steps only fail if hardly any operation succeeds. */
+/** The default of `max_error_share` with `io_rate: auto`, which goes on below a rate at which operations fail. */
 const SEARCH_ERROR_SHARE_MAX = 0.99
 
 /** The stage's own operations, or those of the plan. */
@@ -158,7 +158,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: rateIn(on, written.io_rate),
-    ...(on.searched === undefined ? {} : { errorShareMax: SEARCH_ERROR_SHARE_MAX }),
+    ...(on.mayOverload && on.searched !== undefined ? { errorShareMax: SEARCH_ERROR_SHARE_MAX } : {}),
     ...(on.mayOverload ? { mayOverload: true } : {}),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),

@@ -108,6 +108,13 @@ function open(why: string) {
   return { ...expected.unchecked, when: why, text }
 }
 
+/** By the value `why`. */
+const NOT_MEASURED = {
+  stage: open('this stage did not measure it'),
+  range: open('latencies are only told apart up to one hour. Limit the mean instead'),
+  rate: open('{iteration} missed its io_rate, so the load was lighter than planned'),
+}
+
 type CurveValues = Where & { p99Us: number }
 
 const wanted = ({ p99Us }: CurveValues): string => `p99 below ${withoutZeros(formatMicroseconds(p99Us))}`
@@ -164,7 +171,12 @@ export const LIMIT_CAUSES = {
   LIMIT_MISSED: { ...expected.broken, ...judged, when: 'The value is beyond the limit' },
   RECORDED_MET: { ...expected.held, ...recorded, when: 'A folder of format 1 or 2 says that the limit was met' },
   RECORDED_MISSED: { ...expected.broken, ...recorded, when: "A folder of format 1 or 2 says that it wasn't met" },
-  LIMIT_NOT_MEASURED: open('this stage did not measure it'),
+  LIMIT_NOT_MEASURED: {
+    ...expected.unchecked,
+    when: 'this stage did not measure it: not at all, not beyond one hour (`why` is `range`), or not under the planned load (`rate`)',
+    text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
+      (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
+  },
   LIMIT_NO_SUCCESS: open('no {failedOp} succeeded'),
   LIMIT_NO_OPERATION: open('there was no {op}'),
   LIMIT_NO_STEP: open('no step was within the limit of stop_when'),

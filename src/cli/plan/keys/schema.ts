@@ -108,7 +108,7 @@ const errorHandling = z.strictObject({
   max_error_share: amount(0, 1)
     .prefault(0.1)
     .describe(
-      'Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors in the window of a fault are left out. So is the overload at the end of a curve with p99_above, unless you write this key.',
+      'Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors in the window of a fault are left out. So is the overload at the end of a search, unless you write this key.',
     ),
   error_rate_threshold: amount(0.001, 1_000_000)
     .optional()

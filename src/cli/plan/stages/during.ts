@@ -58,23 +58,6 @@ function commandLine({ command, args }: Pick<PlannedCommand, 'command' | 'args'>
   return [command, ...args].map(shellWord).join(' ')
 }
 
-/**
- * The settings of `steps` that only tell the commands whose turn it is, such as env.HOST. `read`: the variables that the stage's own
- * work reads; null if it may read any, as a custom command does. Then a command must name the variable.
- */
-export function turnsAmong(
-  settings: readonly string[],
-  commands: readonly Pick<PlannedCommand, 'args'>[],
-  read: readonly string[] | null,
-): string[] {
-  return settings.filter((setting) => {
-    if (!/^env\.\w+$/.test(setting) || commands.length === 0) return false
-    const name = setting.slice('env.'.length)
-    if (read !== null) return !read.includes(name)
-    return commands.some(({ args }) => args.some((text) => new RegExp(`\\$\\{?${name}\\b`).test(text)))
-  })
-}
-
 /** For the announcement of what a run does. */
 export function describeCommand(stage: string, command: PlannedCommand): string {
   const where = command.on === null ? 'where the plan is submitted' : `on ${command.on}`

@@ -17,6 +17,7 @@ import { anyRate, count, size } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
 import type { IterationOutline } from '../../model/mod.ts'
+import type { ClassifiedSteps } from './step-kinds.ts'
 import { readTurns, type Turns } from './turns.ts'
 
 /** The remaining steps are left out if one of these is true for a step. Null: never. */
@@ -50,7 +51,8 @@ export interface Repeats extends Omit<Turns, 'values'> {
   /** The first one changes from step to step of a curve. With a second one, there is a curve for each of its values. */
   readonly settings: readonly { readonly setting: string; readonly values: readonly string[]; readonly isTurn?: true }[]
   readonly stopWhen: StopRule | null
-  /** Its listed steps go on until the load is too much for the storage. */
+  readonly stepKind: ClassifiedSteps['kind']
+  /** It is a search, and the plan writes no `max_error_share`. So an overloaded step may have any number of errors. */
   readonly mayOverload: boolean
   readonly rounds: { readonly count: number; readonly ms: number; readonly steady: SteadyRule } | null
   readonly runs: number | null
@@ -79,13 +81,12 @@ export function curveName({ part, steps: [, other] }: Pick<Iteration, 'part' | '
   return other === undefined ? part : `${part}-${valueName(other.value)}`
 }
 
-/** `forCommands`: the settings that only the commands of `during` use. */
 export function readRepeats(
   written: WrittenRepeats,
   type: string,
   kind: StageKind,
   at: Reading,
-  forCommands: readonly string[],
+  { kind: stepKind, turns }: ClassifiedSteps,
 ): Repeats {
   const { source, keys } = at
   const { steps, stop_when: rule, repeat: runs = null } = written
@@ -96,18 +97,19 @@ export function readRepeats(
       'must have one or two settings: concurrency, threads, io_rate, size, block_size, agents, agent, endpoint or env.NAME',
     )
   }
-  // A rule that ends the steps asks for a curve, and would leave out turns.
-  const mayEnd = rule !== undefined || Object.values(steps ?? {}).includes('auto')
-  const turns = mayEnd ? [] : forCommands
   let ofAgents: Omit<Turns, 'values'> = {}
   const settings = Object.entries(steps ?? {}).map(([setting, listed]): Repeats['settings'][number] => {
     const path = [...keys, 'steps', setting]
     const possible = kind.varies ?? []
+    const isTurn = turns.includes(setting)
+    if (isTurn && stepKind === 'search') {
+      source.problem(path, 'must run for every value: remove stop_when, and use lists instead of auto')
+    }
+
     if (
       (setting === 'agent' && possible.includes('agents')) ||
       (setting === 'endpoint' && possible.includes(setting))
     ) {
-      if (mayEnd) source.problem(path, 'must run for every value: remove stop_when, and use lists instead of auto')
       const { values, ...more } = readTurns(setting, listed, at)
       ofAgents = { ...ofAgents, ...more }
       return { setting, values, isTurn: true }
@@ -116,12 +118,10 @@ export function readRepeats(
       source.problem(path, `can't be ${listed} in a stage of type ${type}: use a list of values`)
       return { setting, values: [] }
     }
-    if (listed !== 'auto' && turns.includes(setting)) {
-      return { setting, values: readValues(source, setting, listed, path), isTurn: true }
+    if (isTurn && setting.startsWith('env.')) {
+      return { setting, values: listed === 'auto' ? [] : readValues(source, setting, listed, path), isTurn }
     }
-    if (forCommands.includes(setting) && !possible.includes('env')) {
-      source.problem(path, 'must run for every value: remove stop_when, and use lists instead of auto')
-    } else if (!possible.includes(setting.replace(/\..*/, ''))) {
+    if (!possible.includes(setting.replace(/\..*/, ''))) {
       const names = possible.flatMap((one) =>
         one === 'accelerators' || one === 'endpoint' ? [] : one.replace(/^env$/, 'env.NAME'),
       )
@@ -159,16 +159,11 @@ export function readRepeats(
     ...ofAgents,
     settings,
     stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written, settings[0]?.setting),
-    mayOverload: mayOverload(written, at),
+    stepKind,
+    mayOverload: stepKind === 'search' && !source.has(['error_handling', 'max_error_share']),
     rounds: readRounds(written, at),
     runs,
   }
-}
-
-/** A `max_error_share` that the plan writes applies to overloaded steps too. A search has its own share. */
-function mayOverload({ steps, stop_when: rule }: WrittenRepeats, { source }: Reading): boolean {
-  if (steps?.io_rate === 'auto') return false
-  return rule?.p99_above !== undefined && !source.has(['error_handling', 'max_error_share'])
 }
 
 /** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
@@ -193,12 +188,9 @@ function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { sourc
       ': auto needs a limit to search for. Add stop_when: { p99_above: 5ms }',
     )
   }
-  for (const path of [
-    [...keys, 'stop_when', 'gain_below'],
-    ['error_handling', 'max_error_share'],
-  ]) {
-    if (source.has(path)) source.notice(path, 'has no effect on a stage with io_rate: auto')
-  }
+
+  const gain = [...keys, 'stop_when', 'gain_below']
+  if (source.has(gain)) source.notice(gain, 'has no effect on a stage with io_rate: auto')
 
   const limit = { ...NEVER, p99AboveMs: rule?.p99_above ?? null }
   const { opsPerSecond, throughput } = own ?? plan.settings.rate

@@ -17,8 +17,9 @@ import { isNarrow, type MetricExpectation, pathOfLimit } from '../../model/mod.t
 import { type WrittenPlan, withoutInherited } from '../keys/schema.ts'
 import { defaultsOf, type WrittenCommon, type WrittenConfig, type WrittenStage } from '../keys/schema-stages.ts'
 import type { PlannedCommand } from '../types.ts'
-import { readDuring, turnsAmong } from './during.ts'
+import { readDuring } from './during.ts'
 import { type Repeats, readRepeats } from './iterations.ts'
+import { classifySteps } from './step-kinds.ts'
 
 /** What the user wrote as one stage. */
 export interface Stage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
@@ -140,8 +141,12 @@ function readStage(
   const own = { name: common.name ?? type, path, keys, timeoutMs: common.timeout_secs ?? null }
   const at: Reading = { ...around, ...own, varied: Object.keys(config.steps ?? {}) }
   const draft = kind.read({ ...config }, at)
-  const mayRead = draft.variables ?? (kind.varies?.includes('env') ? null : [])
-  const repeats = readRepeats(config, type, kind, at, turnsAmong(at.varied, common.during ?? [], mayRead))
+  const steps = classifySteps(config, {
+    hasCommands: (common.during ?? []).length > 0,
+    takesVariables: kind.varies?.includes('env') === true,
+    variables: draft.variables ?? [],
+  })
+  const repeats = readRepeats(config, type, kind, at, steps)
   const time = draft.parts[0]?.time
   const lengthMs = time === undefined ? null : (repeats.rounds?.ms ?? time.durationMs) + time.warmupMs
   return {

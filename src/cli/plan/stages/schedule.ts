@@ -175,6 +175,7 @@ export class Schedule {
       type: stage.type,
       metrics: [...stage.metrics],
       steady: stage.repeats.rounds?.steady ?? null,
+      ...kindOfSteps(stage),
       ...limitOf(stage),
       expect: [...stage.expect],
       ...(stage.limits.some((one, at) => one !== stage.expect[at]) && { limits: [...stage.limits] }),
@@ -204,6 +205,11 @@ function sameWorkloadOf(stage: Stage, all: readonly Stage[]): Pick<StageOutline,
 
   const first = all.find((one) => haveOneWorkload(one, stage)) ?? stage
   return { sameWorkloadAs: first.name }
+}
+
+function kindOfSteps({ repeats: { stepKind, mayOverload } }: Stage): Pick<StageOutline, 'stepKind' | 'hasErrorShare'> {
+  if (stepKind === null) return {}
+  return stepKind === 'search' && !mayOverload ? { stepKind, hasErrorShare: true } : { stepKind }
 }
 
 function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {

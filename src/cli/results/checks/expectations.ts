@@ -20,6 +20,7 @@ import {
   metricOf,
   pathOfLimit,
   readingIn,
+  rowOf,
   type StageSummary,
   stepValues,
   valuesOfLimit,
@@ -92,7 +93,7 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
   const parts = new Set(concerned.map(({ part }) => part))
   const needed = chosen.filter((point) => parts.has(point.part) || !wasFinishedByAny(point))
   const missed = expectation.isOfEachAgent ? missedTurn(expectation.op, gaps.iterations, concerned) : undefined
-  const unfinished = unfinishedCause(iterationsOf(needed), gaps) ?? missed
+  const unfinished = unfinishedCause(iterationsOf(needed), gaps) ?? missed ?? lighterLoad(gaps.iterations)
 
   return concerned.map((point) => {
     const evidence = evidenceWithGaps(expectation, point, gaps, unfinished)
@@ -104,8 +105,16 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
   })
 }
 
+/** A pause of 2 s under a tenth of the planned load says nothing about the whole load. Neither does the audit that follows it. */
+function lighterLoad(iterations: readonly Iteration[]): LimitCause | undefined {
+  const lighter = iterations.find(({ result }) =>
+    result.causes.some(({ code, values }) => rowOf(code)?.voidsLimits && values.fault === undefined),
+  )
+  return lighter && { code: 'LIMIT_NOT_MEASURED', values: { why: 'rate', iteration: lighter.name } }
+}
+
 /** Whether a point has the limit's operation or metric. */
-function isAbout({ metric, op }: MetricExpectation, { metrics, all }: Chosen): boolean {
+export function isAbout({ metric, op }: MetricExpectation, { metrics, all }: Chosen): boolean {
   if (readingIn(metrics, metric, op) !== undefined) return true
 
   // If all its gets failed, a point has no latency of gets. It still has their `errors`.

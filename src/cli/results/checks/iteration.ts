@@ -19,7 +19,7 @@ export interface Checked extends Losses {
   readonly targets: readonly string[]
   /** Its figures are shown as results: it doesn't only set up or clean up. */
   readonly isMeasured: boolean
-  /** The answer of the stage is made from it. */
+  /** The answer of the stage is made from it, or it proves the stage's rate. */
   readonly isChosen: boolean
   /** Its causes that have no excuse. */
   readonly causes: readonly Cause[]

@@ -1,6 +1,6 @@
 /** Finds the value that a limit is compared with, and says if the measurement itself can't be trusted. Pure. */
 
-import { countsInTotals, timedIn } from '../../../io/mod.ts'
+import { countsInTotals, isCapped, timedIn } from '../../../io/mod.ts'
 import {
   type AnswerPoint,
   type Figures,
@@ -14,6 +14,7 @@ import {
 import { listed } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { agentsOfStep } from '../figures/curves.ts'
+import { isMedianCapped } from '../figures/step-load.ts'
 import { withReplaced } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { agentsAt, isIdleByPlan } from './workers.ts'
@@ -80,6 +81,9 @@ function ofReading(expectation: MetricExpectation, { metrics, results }: Measure
   const { value, worstIn } = reading
   const timedOut = results.find((run) => timeoutsHideLatency(run, metric, op))
   if (timedOut !== undefined) return asTimedOut({ value, worstIn }, timedOut.name)
+
+  const ofEachRun = results.flatMap((run) => readingIn(run.metrics, metric, op)?.value ?? [])
+  if (isBeyondRange(expectation, value, ofEachRun)) return asBeyondRange({ value, worstIn })
 
   // The run without a value may have been the worst.
   const empty = results.find((run) => readingIn(run.metrics, metric, op) === undefined)
@@ -184,6 +188,8 @@ function ofRuns(
   const timedOut = runs.find(({ hasTimedOut }) => hasTimedOut)
   if (timedOut !== undefined) return asTimedOut(evidence, timedOut.iteration)
 
+  if (value !== undefined && isBeyondRange(expectation, value, values)) return asBeyondRange(evidence)
+
   const empty = runs.find((run) => run.value === undefined)
   return {
     ...evidence,
@@ -248,6 +254,22 @@ function timeoutsHideLatency(
 
 function asTimedOut(evidence: Evidence, iteration: string): Evidence {
   return { ...evidence, isLowerBound: true, uncheckedBy: { code: 'LIMIT_TIMED_OUT', values: { iteration } } }
+}
+
+/** A histogram counts five hours as one, so its p99 doesn't meet `p99_below: 2h`. The mean comes from an exact sum. */
+function isBeyondRange(
+  { metric, side, limit }: MetricExpectation,
+  value: number,
+  ofEachRun: readonly number[],
+): boolean {
+  const { unit, takesWorst } = metricOf(metric) ?? {}
+  if (unit !== 'us' || metric === 'mean' || (side === 'above' && value > limit)) return false
+
+  return takesWorst ? ofEachRun.some((us) => isCapped(1000 * us)) : isMedianCapped(ofEachRun)
+}
+
+function asBeyondRange(evidence: Evidence): Evidence {
+  return { ...evidence, isLowerBound: true, uncheckedBy: { code: 'LIMIT_NOT_MEASURED', values: { why: 'range' } } }
 }
 
 /** Editions and very large reports have coarser histograms. A p99 of 10.2 ms that may be 3.2 % too high is on either side of 10 ms. */

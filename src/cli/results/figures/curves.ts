@@ -4,6 +4,7 @@ import {
   type AnswerPoint,
   describeOutside,
   type IterationOutline,
+  isCurve,
   metricOf,
   type Outside,
   outsideValues,
@@ -12,7 +13,16 @@ import {
   type StageSummary,
   turnsIn,
 } from '../../model/mod.ts'
-import { isBelowRate, isRefuted, outsideOf, type StepRun } from './step-load.ts'
+import { isOnlyBusy } from './failures.ts'
+import {
+  exceedsErrorShare,
+  isBelowRate,
+  isRefuted,
+  outsideOf,
+  overloadIn,
+  type StepRun,
+  wasCarried,
+} from './step-load.ts'
 
 /** Fewer steps have no shape. */
 const KNEE_STEPS_MIN = 3
@@ -27,6 +37,7 @@ export interface Point extends AnswerPoint {
 
 export interface CurveRules {
   readonly limit: StageOutline['limit']
+  readonly stepKind: StageOutline['stepKind']
   /** The metric by which the knee judges the latency. */
   readonly latency: 'p99' | 'mean'
   /** Agents whose work nobody expects in an iteration. Null for older formats, which judge a step by the agents that reported. */
@@ -43,14 +54,34 @@ export function chooseAmong(
   const wanted = comparesBytes && metrics[0] === 'ops' ? ['throughput', ...metrics] : metrics
   const headline = wanted.find((name) => points.some((point) => valueAt(point, name) !== undefined)) ?? ''
 
-  markStepsOutside(points, rules)
+  if (rules.limit !== undefined) markStepsOutside(points, rules.limit.p99Us, rules)
+  else if (rules.stepKind === 'search') markOverload(points, rules)
 
   // Every part and every turn must meet the limits, so each has a point that answers for it.
-  const groups = Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, turnsIn(steps)]))
+  const groups = Map.groupBy(points, answerKeyOf)
   for (const group of groups.values()) markAnswer(group, headline, rules)
 
   addScaling(points)
   return wanted
+}
+
+/** Outlines before format 7 don't say what their steps are. The oldest only show it by steps that were left out. */
+export function isSearch({ stepKind, limit, mayStopEarly }: StageOutline, points: readonly AnswerPoint[]): boolean {
+  if (stepKind !== undefined) return stepKind === 'search'
+  if (limit !== undefined || mayStopEarly === true) return true
+
+  return points.some(({ steps, ended }) => isCurve(steps) && ended !== '')
+}
+
+/** The same for all points among which one answer is chosen. */
+export function answerKeyOf({ part, steps }: AnswerPoint): string {
+  return JSON.stringify([part, turnsIn(steps)])
+}
+
+/** These answers, each replaced by the step that meets the lower limits on the rate in its place, if there is one. */
+export function stepsForRate<P extends AnswerPoint>(answers: readonly P[], points: readonly P[]): P[] {
+  const proofs = points.filter(({ provesRate }) => provesRate)
+  return answers.map((answer) => proofs.find((one) => answerKeyOf(one) === answerKeyOf(answer)) ?? answer)
 }
 
 /**
@@ -91,17 +122,30 @@ function curvesIn(points: readonly Point[]): Point[][] {
 }
 
 /** Marks the steps that are outside the limit of `stop_when`. */
-function markStepsOutside(points: readonly Point[], rules: CurveRules): void {
-  if (rules.limit === undefined) return
-
+function markStepsOutside(points: readonly Point[], limitUs: number, rules: CurveRules): void {
   for (const point of points.filter(({ isWhole }) => isWhole)) {
     const runs = point.results.map((result) => stepRunOf(result, point, rules))
-    const outside = outsideOf(runs, rules.limit.p99Us)
+    const outside = outsideOf(runs, limitUs)
     if (outside !== null) markOutside(point, outside)
   }
 
   if (!endsWithAnswer(rules)) return
   for (const search of curvesIn(points)) markRefuted(search)
+}
+
+/** For a search without a limit on the latency: marks the overloaded steps that follow a good one. */
+function markOverload(points: readonly Point[], rules: CurveRules): void {
+  for (const curve of curvesIn(points.filter(({ isWhole, role }) => isWhole && role === 'answer'))) {
+    let hasGoodStep = false
+
+    for (const point of curve) {
+      const runs = point.results.map((result) => stepRunOf(result, point, rules))
+      const overload = overloadIn(runs)
+      if (hasGoodStep && overload !== null) markOutside(point, overload)
+
+      hasGoodStep ||= wasCarried(runs)
+    }
+  }
 }
 
 function markOutside(point: Point, outside: Outside): void {
@@ -142,6 +186,8 @@ function stepRunOf(result: StageSummary, { steps }: Point, { excusedIn }: CurveR
     }),
     p99Us: readingIn(result.metrics, 'p99')?.value ?? null,
     errorShare: (readingIn(result.metrics, 'errors')?.value ?? 0) / 100,
+    hasOtherErrors: !isOnlyBusy(result.failures),
+    exceedsErrorShare: exceedsErrorShare(result.causes),
     isBelowRate: isBelowRate(result.causes),
   }
 }

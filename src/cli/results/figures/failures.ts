@@ -1,6 +1,6 @@
 /** What failed in a stage, by operation, with the most frequent reasons. Pure. */
 
-import { type Failure, failuresInOldSamples, isFull, type StageResult } from '../../../io/mod.ts'
+import { type Failure, failuresInOldSamples, isFull, isOverload, type StageResult } from '../../../io/mod.ts'
 import type { Cause, OpFailures } from '../../model/mod.ts'
 import { causeOf } from '../../model/mod.ts'
 import { formatShare } from '../../shared/format.ts'
@@ -33,6 +33,11 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
       ...(own.some(({ code }) => isFull(code)) && { isFull: true }),
     }
   })
+}
+
+/** Whether too much load explains all of them. */
+export function isOnlyBusy(failures: readonly OpFailures[]): boolean {
+  return failures.every(({ classes }) => classes.every(isOverload))
 }
 
 function failuresIn({ failures, errorSamples }: AgentResult['result']): readonly Failure[] {

@@ -3,6 +3,8 @@
 import {
   countsInTotals,
   decodeHistogram,
+  isCapped,
+  isOverload,
   type StageResult,
   timedIn,
   totalOf,
@@ -21,6 +23,11 @@ export function isBelowRate(causes: readonly { readonly code: string }[]): boole
   return causes.some((cause) => checksOf(cause).includes('rate_reached'))
 }
 
+/** Whether an agent with these causes had more errors than `max_error_share`. */
+export function exceedsErrorShare(causes: readonly { readonly code: string }[]): boolean {
+  return causes.some(({ code }) => code === 'ERROR_SHARE_EXCEEDED')
+}
+
 /** Undefined if no operation succeeded, failed or waited. */
 export function stepLoadOf(result: StageResult): StepLoad | undefined {
   const { stats, seconds, measuring } = result
@@ -35,9 +42,16 @@ export function stepLoadOf(result: StageResult): StepLoad | undefined {
     histogram: all.histogram,
     ...(busy === undefined ? {} : { busy, consumers }),
     ...(all.errors === 0 ? {} : { errors: all.errors }),
+    ...(all.errors > 0 && !isOnlyOverloaded(result) ? { hasOtherErrors: true } : {}),
+    ...(exceedsErrorShare(result.diagnostics ?? []) ? { exceedsErrorShare: true } : {}),
     ...(isBelowRate(result.diagnostics ?? []) ? { isBelowRate: true } : {}),
     ...(measuring.hungMs === undefined ? {} : { hungMs: measuring.hungMs }),
   }
+}
+
+/** A command only counts its errors, so nobody knows their reasons. */
+function isOnlyOverloaded({ failures }: StageResult): boolean {
+  return failures.length > 0 && failures.every((one) => isOverload(one.class))
 }
 
 export interface StepRate {
@@ -102,6 +116,10 @@ export interface StepRun {
   readonly p99Us: number | null
   /** Of all operations, 0..1. */
   readonly errorShare: number
+  /** Some errors were neither timeouts nor "busy" answers. */
+  readonly hasOtherErrors?: boolean
+  /** One agent had more errors than `max_error_share`. */
+  readonly exceedsErrorShare?: boolean
   readonly isBelowRate: boolean
   /** The agents that were to work, except those whose loss the user asked for. */
   readonly workers: readonly Worker[]
@@ -128,14 +146,46 @@ const ERROR_SHARE_MAX = 0.01
 
 /** Why a step is outside the limit; null if it is within. Of several runs, the median counts. Members and summaries both use this. */
 export function outsideOf(runs: readonly StepRun[], limitUs: number): Outside | null {
+  return tooManyErrors(runs) ?? leftOutOf(runs, limitUs) ?? missedRate(runs) ?? tooSlow(runs, limitUs)
+}
+
+/** Why a step was too much for the storage, whatever its search looks for; null if it wasn't. */
+export function overloadIn(runs: readonly StepRun[]): Outside | null {
+  const errors = runs.some((run) => run.hasOtherErrors) ? null : tooManyErrors(runs)
+  return errors ?? missedRate(runs)
+}
+
+/** Whether the storage did what a step asked for. Only overload after such a step shows that the load was the reason. */
+export function wasCarried(runs: readonly StepRun[]): boolean {
+  return (tooManyErrors(runs) ?? missedRate(runs)) === null
+}
+
+function tooManyErrors(runs: readonly StepRun[]): Outside | null {
   const errorShare = medianOf(runs.map((run) => run.errorShare))
   if (errorShare > ERROR_SHARE_MAX) return { why: 'errors', errorShare }
-  const leftOut = leftOutOf(runs, limitUs)
-  if (leftOut !== null) return leftOut
-  if (2 * runs.filter((run) => run.isBelowRate).length >= runs.length) return { why: 'rate' }
-  const p99Us = medianOf(runs.map((run) => run.p99Us ?? Number.POSITIVE_INFINITY))
+
+  // At the storage's limit, it may refuse only one of three runs, or one of 20 agents. That must not fail the search either.
+  const refused = runs.find((run) => run.exceedsErrorShare)
+  return refused === undefined ? null : { why: 'errors', errorShare: refused.errorShare }
+}
+
+function missedRate(runs: readonly StepRun[]): Outside | null {
+  return 2 * runs.filter((run) => run.isBelowRate).length >= runs.length ? { why: 'rate' } : null
+}
+
+function tooSlow(runs: readonly StepRun[], limitUs: number): Outside | null {
+  const latencies = runs.map((run) => run.p99Us ?? Number.POSITIVE_INFINITY)
+  const p99Us = medianOf(latencies)
   if (!Number.isFinite(p99Us)) return { why: 'no_latency' }
-  return p99Us > limitUs ? { why: 'p99', reachedP99Us: p99Us } : null
+  if (p99Us > limitUs) return { why: 'p99', reachedP99Us: p99Us }
+
+  return isMedianCapped(latencies) ? { why: 'no_latency' } : null
+}
+
+/** Whether the true median may be higher, because a histogram has capped some of these latencies. */
+export function isMedianCapped(latenciesUs: readonly number[]): boolean {
+  const highest = latenciesUs.map((us) => (isCapped(1000 * us) ? Number.MAX_SAFE_INTEGER : us))
+  return medianOf(highest) > medianOf(latenciesUs)
 }
 
 /** The rates of a search are rounded, so two that differ by less than this factor are the same. */

@@ -15,6 +15,7 @@ import {
   type Check,
   causeOf,
   checkResultSchema,
+  demandsRate,
   isCurve,
   isExpectation,
   isRequirement,
@@ -24,11 +25,12 @@ import {
   type StageSummary,
   verdictOf,
 } from '../../model/mod.ts'
+import { isSearch, stepsForRate } from '../figures/curves.ts'
 import { doubtAboutWrites } from './buffered-writes.ts'
 import { type DirectedDoubt, doubtOf, doubtsAbout, doubtsIn, spoilsRun } from './doubts.ts'
 import { remarksOn } from './remarks.ts'
 import { type Requirement, requirementsOf } from './requirements.ts'
-import { checkOfStep, isAbout, isSearch, type MeasuredPoint, mustMeet, pointsOf } from './steps.ts'
+import { checkOfStep, isAbout, type MeasuredPoint, mustMeet, pointsOf } from './steps.ts'
 
 export interface Judged {
   readonly result: Check['result']
@@ -115,7 +117,8 @@ function remarksOfRow({ limit, result }: JudgedRow, { stage, points }: StageFact
   if (limit === null || result !== 'held') return []
 
   const isListed = !isSearch(stage, points)
-  const judged = points.filter((point) => (point.isChosen ? isAbout(limit, point) : isListed && mustMeet(point, limit)))
+  const behind = pointsBehind(limit, points)
+  const judged = points.filter((point) => behind.includes(point) || (isListed && mustMeet(point, limit)))
   return judged.flatMap((point) => remarksOn(stage, limit, point))
 }
 
@@ -180,8 +183,17 @@ function iterationsBehind(limit: MetricExpectation, { points, iterations }: Stag
   // It compares all steps.
   if (limit.metric === 'efficiency') return iterations
 
-  const chosen = points.filter((point) => point.isChosen && isAbout(limit, point))
+  const chosen = pointsBehind(limit, points)
   return chosen.length === 0 ? iterations : chosen.flatMap(({ results }) => results)
+}
+
+/** A step only proves the rate because it meets the other limits too, so its doubts touch all of them. */
+function pointsBehind(limit: MetricExpectation, points: readonly MeasuredPoint[]): MeasuredPoint[] {
+  const answers = points.filter(({ isChosen }) => isChosen)
+  const forRate = stepsForRate(answers, points)
+  const behind = demandsRate(limit) ? forRate : [...new Set([...answers, ...forRate])]
+
+  return behind.filter((point) => isAbout(limit, point))
 }
 
 /** A doubt touches all operations of its iteration: if a cache answers the reads, the writes have the storage to themselves. */

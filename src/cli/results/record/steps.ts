@@ -4,7 +4,6 @@ import {
   type AnswerPoint,
   type Check,
   checksFrom,
-  isCurve,
   type MetricExpectation,
   type RunSummary,
   readingIn,
@@ -26,12 +25,6 @@ export function pointsOf(stage: StageOutline, iterations: readonly StageSummary[
     .flatMap(({ points }) => points)
     .filter(({ sequences }) => sequences.some((one) => answering.has(one)))
     .map((point) => ({ ...point, results: among(point.counted), all: among(point.sequences) }))
-}
-
-/** A search overloads the storage on purpose. Older outlines lack `mayStopEarly`, but their steps say why later ones were left out. */
-export function isSearch(stage: StageOutline, points: readonly MeasuredPoint[]): boolean {
-  if (stage.limit !== undefined || stage.mayStopEarly === true) return true
-  return points.some(({ steps, ended }) => isCurve(steps) && ended !== '')
 }
 
 /** False for a limit on gets at a step or in a part that has only puts. */

@@ -14,6 +14,9 @@ export const stepLoadSchema = z.object({
   consumers: z.number().optional(),
   /** Failed operations. Missing if there are none. */
   errors: z.number().optional(),
+  /** See `StepRun`. */
+  hasOtherErrors: z.boolean().optional(),
+  exceedsErrorShare: z.boolean().optional(),
   isBelowRate: z.boolean().optional(),
   /** See `Measuring`. */
   hungMs: z.number().optional(),

@@ -12,7 +12,9 @@ import {
   type StageSummary,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { isOnlyBusy } from '../figures/failures.ts'
 import { absencesIn } from './absent.ts'
+import { RATE_SHARE_MIN } from './missed-rates.ts'
 
 /** The agents whose loss the user asked for, as one iteration sees them. */
 export interface Losses {
@@ -36,12 +38,6 @@ export interface Circumstances extends Losses {
   /** It is a step beyond the limit of its curve. Its window is the whole iteration. */
   readonly isOverloaded: boolean
 }
-
-/**
- * A load had its fixed rate before a fault if it reached this share of it, less three standard deviations of the count.
- * If 400 operations were due, that is 360 - 3 * 20 = 300.
- */
-const RATE_BEFORE_SHARE = 0.9
 
 /** `eventful`: the iterations of the run that have `killed` or `returned`, in order. */
 export function lossesIn(result: StageSummary, eventful: readonly StageSummary[]): Losses {
@@ -139,8 +135,11 @@ function excuseOfPause(cause: Cause, stage: StageSummary, given: Circumstances):
 }
 
 /** A missed rate or a retry has no time of its own, so the whole iteration must show that the fault led to it. */
-function excuseOfSlowness({ values }: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
+function excuseOfSlowness({ code, values }: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
   if (given.isOverloaded) return 'overload'
+
+  // missed-rates.ts has looked at the samples.
+  if (rowOf(code)?.voidsLimits) return values.fault === undefined ? undefined : 'fault'
 
   const { disturbances = [], windows = [] } = stage
   const hasRecovered = windows.length > 0 && windows.every(({ untilMs }) => untilMs !== null)
@@ -163,9 +162,6 @@ function hadRateBefore({ actions, counted, partial }: StageSummary, planned: num
   if (first?.before === undefined) return true
   const seconds = first.atMs / 1000
   const due = planned * (counted.length + partial.length) * seconds
-  return first.before.opsPerSecond * seconds >= RATE_BEFORE_SHARE * due - 3 * Math.sqrt(due)
-}
-
-function isOnlyBusy(failures: StageSummary['failures']): boolean {
-  return failures.every(({ classes }) => classes.every((one) => one === 'busy' || one === 'no_answer'))
+  // Random gaps get three standard deviations. If 400 operations were due, 360 - 3 * 20 = 300 are enough.
+  return first.before.opsPerSecond * seconds >= RATE_SHARE_MIN * due - 3 * Math.sqrt(due)
 }

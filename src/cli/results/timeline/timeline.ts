@@ -15,6 +15,7 @@ import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } fr
 import { knownSpanOf } from '../reports/processes.ts'
 import { faultCauses, interruptionCauses } from './causes.ts'
 import { leftOpenIn } from './left-open.ts'
+import { withFaultsOfRates } from './missed-rates.ts'
 import { type Recovery, recoveriesOf, slowLoadOf } from './recovery.ts'
 import { lagOf, loadEndOf, SLACK_MS, seenIn, startOf } from './seen.ts'
 import { type Fault, windowsOf } from './windows.ts'
@@ -65,7 +66,8 @@ export function withTimeline(
   }
 
   const outlasting = commands.filter(({ endMs }) => endMs > loadEndMs).map(({ name }) => name)
-  const causes = [...interruptionCauses(timed, agents, loadEndMs), ...stage.causes, ...faultCauses(timed, outlasting)]
+  const reported = withFaultsOfRates(timed, figuredAgents(record), loadEndMs)
+  const causes = [...interruptionCauses(timed, agents, loadEndMs), ...reported, ...faultCauses(timed, outlasting)]
   return { ...timed, causes, metrics: metricsOf(timed) }
 }
 

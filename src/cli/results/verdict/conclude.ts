@@ -5,9 +5,11 @@ import {
   causeOf,
   checksFrom,
   countsWaiting,
+  demandsRate,
   FINDINGS,
   isMeasurement,
   isNarrow,
+  type MetricExpectation,
   type RunSummary,
   resultOf,
   rowOf,
@@ -21,12 +23,21 @@ import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
+import { markRateSteps } from '../checks/rate-steps.ts'
 import { checksOfStage, concernsAnswer } from '../checks/stage-checks.ts'
 import { withinLimit } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
-import { answersOfEachSize, type CurveRules, chooseAmong, type Point } from '../figures/curves.ts'
+import {
+  answersOfEachSize,
+  type CurveRules,
+  chooseAmong,
+  isSearch,
+  type Point,
+  stepsForRate,
+} from '../figures/curves.ts'
 import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
 import { describeUnsteady } from '../figures/steady.ts'
+import { exceedsErrorShare } from '../figures/step-load.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
 import { type AnswerRules, answerOf } from './answers.ts'
 import { standingIn } from './earlier-attempts.ts'
@@ -102,15 +113,15 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const results = iterations.map(({ result }) => result).filter(({ skipped }) => skipped === '')
 
   // 1. Join the runs of each step into a point, and choose the points that answer for the stage.
-  const { limit } = stage
+  const { limit, stepKind } = stage
   const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations, run.countsWaiting)
   const wanted = chooseAmong(points, metrics, {
     limit,
+    stepKind,
     latency: run.latency,
     excusedIn: run.countsWaiting ? excusedIn : null,
   })
-  for (const point of points) addCausesOfPoint(point, stage, run)
 
   // 2. Compare the answer with the limits of the plan.
   const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0)
@@ -123,6 +134,8 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     isUnanswered,
     scaled: scaledIn(stage, points),
   }
+  if (stepKind === 'list' || stepKind === 'search') markRateSteps(points, limitsOf(stage), wanted[0] ?? '', gaps)
+  for (const point of points) addCausesOfPoint(point, stage, run)
   const expected = run.isRecorded ? recordedCauses(stage.expect, results) : judgeInto(results, stage, points, gaps)
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.
@@ -159,11 +172,15 @@ function addCausesOfPoint(point: Point, stage: StageOutline, run: Run): void {
     addCauses(last, [causeOf('NOT_STEADY', { rounds: last.steady.rounds, reason: describeUnsteady(point.steady) })])
   }
 
-  if (!point.isChosen) return
+  if (!isJudged(point)) return
   for (const result of point.results) {
     const ofKinds = FINDINGS.flatMap((kind) => kind.causesOfChosen?.(result) ?? [])
     addCauses(result, ofKinds)
   }
+}
+
+function isJudged({ isChosen, provesRate = false }: Point): boolean {
+  return isChosen || provesRate
 }
 
 function hasAllRounds({ sequences }: Point, { iterations }: StageOutline, run: Run): boolean {
@@ -200,12 +217,14 @@ function excuseIteration(
   const hasFigures = points.some(({ sequences }) => sequences.includes(result.sequence))
   const role = {
     isMeasured: hasFigures && isMeasurement(result) && !onlyCleans(stage, result),
-    isChosen: points.some(({ isChosen, results }) => isChosen && results.includes(result)),
+    isChosen: points.some((point) => isJudged(point) && point.results.includes(result)),
     ...(overload && { overload }),
   }
 
   result.causes = result.causes.map(({ excuse: _, ...cause }) => {
-    const excuse = concernsAnswer(cause, role) ? excuseOf(cause, result, given) : 'no_answer'
+    // A `max_error_share` that the plan writes applies to overloaded steps too.
+    const own = stage.hasErrorShare && exceedsErrorShare([cause]) ? { ...given, isOverloaded: false } : given
+    const excuse = concernsAnswer(cause, role) ? excuseOf(cause, result, own) : 'no_answer'
     return excuse === undefined ? cause : { ...cause, excuse }
   })
   const hasResults = result.causes.some(({ code, excuse }) => excuse === 'fault' && rowOf(code)?.tells !== 'absence')
@@ -288,15 +307,19 @@ function judgeInto(
   gaps: Gaps,
 ): Cause[] {
   const chosen = points.filter(({ isChosen }) => isChosen)
-  const mayStop = stage.limit !== undefined || stage.mayStopEarly === true
-  const ofEachSize = mayStop ? chosen : answersOfEachSize(points)
+  const stepsFor = (limit: MetricExpectation): Point[] => {
+    if (demandsRate(limit)) return stepsForRate(chosen, points)
+    return appliesToEachStep(limit) && !isSearch(stage, points) ? answersOfEachSize(points) : chosen
+  }
 
-  const judged = [...stage.expect, ...(stage.limits ?? []).filter(isNarrow)].flatMap((limit) =>
-    judgeExpectations([limit], appliesToEachStep(limit) ? ofEachSize : chosen, gaps),
-  )
+  const judged = limitsOf(stage).flatMap((limit) => judgeExpectations([limit], stepsFor(limit), gaps))
   for (const result of results)
     result.expectations = judged.filter(({ into }) => into === result).map(({ entry }) => entry)
   return judged.map(({ cause }) => cause)
+}
+
+function limitsOf({ expect, limits = [] }: StageOutline): MetricExpectation[] {
+  return [...expect, ...limits.filter(isNarrow)]
 }
 
 function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {

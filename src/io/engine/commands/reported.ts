@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { meanBucket } from '../../shared/objects/sizes.ts'
 import { MEASURED_OPS, OPERATIONS } from '../../shared/operations.ts'
-import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
+import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS } from '../../shared/results/histogram.ts'
 import { failResult } from '../../shared/results/result.ts'
 import { mergeStats } from '../../shared/results/stats.ts'
 import type { OpStats, StageResult } from '../../shared/types.ts'
@@ -79,6 +79,8 @@ function parseLine(text: string, number: number): OpStats {
 export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
   const latencies = Object.entries(latency_ns)
   const totalNs = sum(latencies.map(([ns, times]) => Number(ns) * times))
+  const maxNs = latencies.reduce((most, [ns, times]) => (times > 0 ? Math.max(most, Number(ns)) : most), 0)
+
   return {
     op,
     ...meanBucket(ops, bytes),
@@ -86,6 +88,7 @@ export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z
     bytes,
     errors,
     totalNs,
+    ...(maxNs > HISTOGRAM_MAX_NS && { maxNs: Math.min(maxNs, Number.MAX_SAFE_INTEGER) }),
     histogram: encodeHistogram(countsOf(latencies)),
   }
 }

@@ -32,7 +32,7 @@ import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
-import { IoError } from '../../shared/errors.ts'
+import { IoError, isOverload } from '../../shared/errors.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
@@ -359,8 +359,9 @@ class Workload {
     let result = withCauses({ ...watched, ...(verifies ? { verified } : {}) }, loadWarnings(launched, watched, halves))
     result = withWait(result, waitOfLanes(launched, result))
     const tooMany = errorShareFault(result, work.errorShareMax)
+    const isOverloaded = work.mayOverload === true && result.failures.every((one) => isOverload(one.class))
     // A part of a load may have more errors than the whole. Then, as after faults and overloads, the results of all agents decide.
-    const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true || work.mayOverload === true
+    const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true || isOverloaded
     // A stage that allows no error at all lacks work after one.
     if (tooMany !== null && isJudgedLater && work.errorShareMax) {
       // Results judge by this value, so 0.25 must not become 0.3. Only the noise of the multiplication goes.

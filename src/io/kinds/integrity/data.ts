@@ -239,13 +239,12 @@ export const integrityResult = {
   audit: z.array(auditedSchema).exactOptional(),
 }
 
-/** The stage tests data and not speed, so this doesn't lower the verdict. */
+/** The stage makes its claims for the planned load. */
 const missedRate = {
   severity: 'warning',
   checks: ['rate_reached'],
   result: 'broken',
-  direction: 'none',
-  verdict: 'passed',
+  voidsLimits: true,
   tells: 'slow',
   explainedBy: ['PAUSED', 'OUTAGE'],
   advice: 'Raise concurrency, or lower io_rate',

@@ -22,6 +22,8 @@ interface Meaning {
   readonly effect?: 'degraded' | 'failed'
   /** The kind of disturbance that it is about. Only such a cause can be the result of a fault that the user asked for. */
   readonly tells?: 'pause' | 'errors' | 'slow' | 'absence'
+  /** For a missed rate: all limits of the stage are unchecked, unless the rate was only missed in a fault. */
+  readonly voidsLimits?: true
 }
 
 interface Wording {

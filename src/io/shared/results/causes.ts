@@ -59,7 +59,7 @@ export const IO_CAUSES = {
     result: 'broken',
     verdict: 'failed',
     tells: 'errors',
-    text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault, or for the overload at the end of a load curve',
+    text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault, or for the overload at the end of a search',
   },
   LANES_ABANDONED: {
     ...missing,

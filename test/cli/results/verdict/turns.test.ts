@@ -24,12 +24,12 @@ it.each([
   expect(describePlan(plan).curves).toEqual([])
 })
 
-it.each([
-  `type: fio, job: "[j]\\nfilename=/tmp/x/\${HOST}\\nsize=1m", ${DURING}`,
-  'type: custom, command: "true", during: [{ at: 0s, command: sync }]',
-])('stays a load curve if the work may use the variable: %s', (keys) => {
-  expect(describePlan(planWith(`${keys}, ${STEPS}`)).curves).toEqual(['s: env.HOST a, b, c'])
-})
+it.each([`type: fio, job: "[j]\\nfilename=/tmp/x/\${HOST}\\nsize=1m", ${DURING}`, 'type: custom, command: "true"'])(
+  'stays a load curve if the work may use the variable: %s',
+  (keys) => {
+    expect(describePlan(planWith(`${keys}, ${STEPS}`)).curves).toEqual(['s: env.HOST a, b, c'])
+  },
+)
 
 it.each([
   [`type: integrity, ${STEPS}`, 'add commands that use the variable under during'],

@@ -1,0 +1,41 @@
+/** Tells the user of `validate` what the steps of each stage are, and which of them its limits judge. Pure. */
+
+import { type Outline, type StageOutline, turnsIn } from '../model/mod.ts'
+
+export function describeSteps({ stages }: Outline): string[] {
+  return stages.flatMap((stage) => {
+    if (stage.stepKind === undefined) return []
+
+    return `The steps of "${stage.name}" are ${SENTENCES[stage.stepKind](stage).join('. ')}.`
+  })
+}
+
+const SENTENCES = { turns: ofTurns, search: ofSearch, list: ofList }
+
+function ofTurns(): string[] {
+  return ['turns: every step must meet the limits, and the worst one is the answer']
+}
+
+function ofSearch({ limit, hasErrorShare }: StageOutline): string[] {
+  const answer = limit === undefined ? 'the knee, or else the best step' : 'the best step within stop_when'
+
+  return [
+    `a search: limits judge ${answer}`,
+    'A lower limit on the rate is also met by any step within stop_when that meets all limits',
+    `Overload after a good step is no failure${hasErrorShare ? ', up to max_error_share' : ''}`,
+  ]
+}
+
+function ofList({ iterations }: StageOutline): string[] {
+  const steps = iterations[0]?.steps ?? []
+  const [turn] = turnsIn(steps)
+  const hasSizes = steps.some(({ setting }) => setting === 'size')
+
+  return [
+    'a list: limits judge the knee, or else the best step',
+    'A lower limit on the rate is also met by any step that meets all limits',
+    ...(hasSizes ? ['Each size must meet the limits on latency and errors'] : []),
+    ...(turn === undefined ? [] : [`The values of ${turn.setting} are turns, and each has its own list`]),
+    'In an acceptance record, every step must meet the limits on latency, errors and pauses',
+  ]
+}
