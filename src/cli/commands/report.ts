@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Options } from '../arguments/command-table.ts'
-import { type Damage, VERDICTS } from '../model/mod.ts'
+import { besideVerdict, type Damage, VERDICTS } from '../model/mod.ts'
 import { planChanges } from '../plan/mod.ts'
 import {
   compareMany,
@@ -46,7 +46,9 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
   else {
     const look = lookOf(process.stdout)
     const page = shortPath(path.join(dir, 'report.html'))
-    const last = isDiagnosed(summary) ? `report: ${printable(page)}` : verdictLine(summary.verdict, page, look.color)
+    const last = isDiagnosed(summary)
+      ? `report: ${printable(page)}`
+      : verdictLine(summary.verdict, besideVerdict(summary, page), look.color)
     process.stdout.write(`${renderTable(summary, look)}\n\n${last}\n`)
   }
   return exitOfFolders([summary])

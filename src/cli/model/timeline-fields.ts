@@ -48,6 +48,8 @@ const unseenSchema = z.object({
   /** Only for `waiting` and `failing`, and only if they are known: the operation, and the longest that it can have lasted. */
   op: text.optional(),
   atMostMs: number.optional(),
+  /** Only if a fixed rate or count bounds them: the most operations that nobody saw end. */
+  atMostOps: number.optional(),
 })
 
 /** Fields of an entry in `stages`. They are missing if they would be empty. */
@@ -70,6 +72,14 @@ export const timelineFields = {
     .describe(
       'if it was released, and an agent has no final report of the whole stage: [what nobody saw](policies.md#what-nobody-saw); empty if all limits can be judged',
     ),
+  atWorst: z
+    .array(
+      z.object({ agent: text.optional(), entry: text.optional(), op: text.nullable(), values: z.record(text, number) }),
+    )
+    .optional()
+    .describe(
+      'if [a fixed rate or count](policies.md#a-fixed-rate-or-count) bounds the unseen operations: the `values` of metrics if all of them failed or never ended, for the stage, an `entry` or an `agent`',
+    ),
   replaced: z
     .object({
       mayHideMs: number.nullable(),
@@ -86,9 +96,14 @@ export type RunDisturbance = z.infer<typeof runDisturbanceSchema>
 export type Unseen = z.infer<typeof unseenSchema>
 export type FaultWindow = z.infer<typeof windowSchema>
 
+/** Whether the process may have done more operations than its report has. */
+export function mayHaveDoneMore({ why }: Pick<Unseen, 'why'>): boolean {
+  return why === 'no_report' || why === 'worked_on' || why === 'gap'
+}
+
 /** Whether operations are missing from the figures, and not only a detail of them. */
 export function lacksWork({ why }: Unseen): boolean {
-  return why === 'no_report' || why === 'worked_on' || why === 'gap' || why === 'figures'
+  return mayHaveDoneMore({ why }) || why === 'figures'
 }
 
 export function endOf({ fromMs, ms }: Pick<Disturbance, 'fromMs' | 'ms'>): number {

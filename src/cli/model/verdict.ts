@@ -43,6 +43,21 @@ export function inCapitals(verdict: Verdict): string {
   return verdict.replace('_', ' ').toUpperCase()
 }
 
+/** For a run that is NOT MET although nothing was broken: "2 limits are unchecked, none is broken". Otherwise empty. */
+export function onlyUnchecked({ verdict, checks }: Pick<RunSummary, 'verdict' | 'checks'>): string {
+  const unmet = checks.filter((one) => one.verdict === 'not_met')
+  if (verdict !== 'not_met' || unmet.length === 0 || unmet.some(({ result }) => result !== 'unchecked')) return ''
+
+  const noun = unmet.every(isExpectation) ? 'limit' : 'requirement'
+  return `${unmet.length === 1 ? `1 ${noun} is` : `${unmet.length} ${noun}s are`} unchecked, none is broken`
+}
+
+/** What follows the verdict in the last line. `place`: where the results are. */
+export function besideVerdict(run: Pick<RunSummary, 'verdict' | 'checks'> | null, place: string): string {
+  const unchecked = run === null ? '' : onlyUnchecked(run)
+  return unchecked === '' ? place : `${unchecked}   ${place}`
+}
+
 /** Lost data matters more than how the plan ended. Without results, the verdict is `unfinished`. */
 export function exitOf(status: keyof typeof EXIT_OF_STATUS, verdict: Verdict): number {
   return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : EXIT_OF_STATUS[status]
@@ -65,6 +80,8 @@ export function verdictWords(run: Pick<RunSummary, 'status' | 'verdict' | 'unila
   const lowering = checks.filter((one) => one.verdict !== 'passed')
   const unmet = lowering.filter(isExpectation).length
   const hasProblems = lowering.length > unmet
-  const but = unmet === 0 ? '' : `, but ${unmet === 1 ? "an expectation isn't" : `${unmet} expectations aren't`} met`
+  const notMet = unmet === 0 ? '' : `${unmet === 1 ? "an expectation isn't" : `${unmet} expectations aren't`} met`
+  const why = onlyUnchecked(run) || notMet
+  const but = why === '' ? '' : `, but ${why}`
   return `${hasProblems ? 'completed with problems' : end}${alone}${but}`
 }

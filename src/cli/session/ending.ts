@@ -3,7 +3,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { VERDICTS, type Verdict } from '../model/mod.ts'
+import { besideVerdict, VERDICTS, type Verdict } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import { checkLines, describeEnd, overviewOf, renderOverview, type TableOptions } from '../report/mod.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
@@ -62,7 +62,7 @@ export function tellEnd(
     if (!json) process.stdout.write(`report: ${placeOf(end)}\n`)
     return
   }
-  sayVerdict({ verdict: verdictOfEnd(end), detail: placeOf(end), exit, json })
+  sayVerdict({ verdict: verdictOfEnd(end), detail: besideVerdict(end.summary, placeOf(end)), exit, json })
 }
 
 /** For the cleanup command of a run without a result folder. Null if the temp folder can't be written either. */

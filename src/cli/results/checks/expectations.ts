@@ -146,7 +146,7 @@ function evidenceWithGaps(
   if (gain !== undefined) return { ...evidence, isLowerBound: true, uncheckedBy: gain }
 
   const uncheckedBy =
-    unseenCause(expectation, point.all) ?? evidence.uncheckedBy ?? unfinished ?? unwatchedIn(expectation, point.all)
+    unseenCause(expectation, point) ?? evidence.uncheckedBy ?? unfinished ?? unwatchedIn(expectation, point.all)
   return { ...evidence, uncheckedBy }
 }
 

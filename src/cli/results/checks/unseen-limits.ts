@@ -6,6 +6,7 @@ import {
   type LimitCause,
   lacksWork,
   type MetricExpectation,
+  mayHaveDoneMore,
   metricOf,
   type StageSummary,
   tenths,
@@ -13,8 +14,9 @@ import {
 } from '../../model/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { holdsAtWorst } from './at-worst.ts'
 import { unreported } from './iteration.ts'
-import { lacksAgents } from './limit-evidence.ts'
+import { lacksAgents, type Measurements } from './limit-evidence.ts'
 
 /** The metrics that come from the timeline, in seconds. */
 const OF_TIMELINE = ['pause', 'recovery']
@@ -56,8 +58,9 @@ export function unfinishedCause(
 }
 
 /** For what lost processes took with them. Undefined if that couldn't have broken this limit. */
-export function unseenCause(expectation: MetricExpectation, all: readonly StageSummary[]): LimitCause | undefined {
-  return doubtAbout(all, (one, stage) => couldBreak(one, expectation, stage))
+export function unseenCause(expectation: MetricExpectation, { results, all }: Measurements): LimitCause | undefined {
+  const isSafe = holdsAtWorst(expectation, results, all)
+  return doubtAbout(all, (one, stage) => !(isSafe && mayHaveDoneMore(one)) && couldBreak(one, expectation, stage))
 }
 
 /** For a total rate that is too low, and that the work which nobody saw might raise above its limit. */

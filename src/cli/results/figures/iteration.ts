@@ -115,7 +115,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     ...killedAt(stage, record),
     excluded,
     ...returnedAt(decision),
-    ...unseenIn(stage, record.format),
+    ...unseenIn(stage, record.format, planned),
     seconds,
     waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
     startSpreadMs,

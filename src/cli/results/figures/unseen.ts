@@ -1,9 +1,11 @@
 /** The work of a released iteration that no report shows. It only reads decisions, so all result folders say the same. Pure. */
 
 import type { Exclusion } from '../../../barrier/mod.ts'
-import type { StageSummary, Unseen } from '../../model/mod.ts'
+import type { Quota } from '../../../io/mod.ts'
+import { type IterationOutline, mayHaveDoneMore, type StageSummary, type Unseen, workGroupOf } from '../../model/mod.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf } from '../reports/processes.ts'
+import { atWorstIn, type OpenEnd, unseenOpsOf } from './at-worst.ts'
 
 /** A lost process may take this much of its work with it, ms. */
 export const LOST_MS_MAX = 2000
@@ -11,7 +13,11 @@ export const LOST_MS_MAX = 2000
 const DELAY_MS = 1000
 
 /** Nothing if every member has one final report. timeline/left-open.ts adds the disturbances whose end nobody saw. */
-export function unseenIn(stage: StageRecord, format: number): Pick<StageSummary, 'unseen'> {
+export function unseenIn(
+  stage: StageRecord,
+  format: number,
+  planned?: IterationOutline,
+): Pick<StageSummary, 'unseen' | 'atWorst'> {
   const { decision, members } = stage
   if (decision?.kind !== 'release' || stage.isBeforeEditions) return {}
 
@@ -34,11 +40,38 @@ export function unseenIn(stage: StageRecord, format: number): Pick<StageSummary,
     isLong: processes.some(({ result }) => result.pauses !== undefined && knownSpanOf(result).untilMs > LOST_MS_MAX),
   }
   const excluded = format < 7 ? decision.excluded.map(withSuccessorAsProof) : decision.excluded
-  const unseen = eventful.flatMap((agent) => {
+  const found = eventful.flatMap((agent) => {
     const losses = excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
     return unseenOf(byAgent.get(agent) ?? [], losses, load).map((one) => ({ agent, ...one }))
   })
-  return { unseen }
+
+  const ends: OpenEnd[] = []
+  const unseen = found.map(({ known, ...one }): Unseen => {
+    if (!mayHaveDoneMore(one)) return one
+
+    const quota = known?.result.quota ?? quotaOfAlike(one.agent, processes, planned)
+    const end = { agent: one.agent, known, quota, seconds: secondsLeft(stage, one, known) }
+    const atMostOps = unseenOpsOf(end)
+    ends.push(end)
+    return Number.isFinite(atMostOps) ? { ...one, atMostOps } : one
+  })
+  return { unseen, ...atWorstIn(stage, ends) }
+}
+
+/** An edition of the warm-up doesn't show the operations that are overdue, and these may still be measured. */
+function secondsLeft({ plannedSeconds }: StageRecord, { fromMs }: Unseen, known: AgentStage | undefined): number {
+  if (plannedSeconds === null) return Number.POSITIVE_INFINITY
+  return known?.result.seconds === 0 ? plannedSeconds : Math.max(0, plannedSeconds - fromMs / 1000)
+}
+
+/** For a process that has told nothing: agents with the same work have the same rates and tasks, but not the same shares. */
+function quotaOfAlike(agent: string, processes: readonly AgentStage[], planned?: IterationOutline): Quota | undefined {
+  if (planned === undefined) return undefined
+
+  const group = workGroupOf(agent, planned.otherWork)
+  const alike = processes.find((one) => one.result.quota && workGroupOf(one.agent, planned.otherWork) === group)
+  const { share: _, ...quota } = alike?.result.quota ?? {}
+  return quota
 }
 
 /** Format 6 looked for no proof of a death. Its runs took any successor for one, and keep their verdicts. */
@@ -62,7 +95,8 @@ interface Load {
   readonly isLong: boolean
 }
 
-type Found = Omit<Unseen, 'agent'>
+/** `known`: the report after which it begins. */
+type Found = Omit<Unseen, 'agent'> & { readonly known?: AgentStage }
 
 /** The processes and the losses of one agent, each in their order. */
 function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[], { startAt, isLong }: Load): Found[] {
@@ -117,6 +151,6 @@ function lacksOf({ result }: AgentStage): Found[] {
   return (result.soFar?.unknown ?? []).flatMap((why) => (why === 'holes' ? [] : { why, fromMs }))
 }
 
-function from({ result }: AgentStage, why: Unseen['why']): Found {
-  return { why, fromMs: Math.round(knownSpanOf(result).untilMs) }
+function from(known: AgentStage, why: Unseen['why']): Found {
+  return { why, known, fromMs: Math.round(knownSpanOf(known.result).untilMs) }
 }

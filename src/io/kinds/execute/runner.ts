@@ -52,6 +52,7 @@ import { claimsOfWorkload } from './effects.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
+import { quotaOf } from './quota.ts'
 import { checkSupply, withCounts } from './supply.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
@@ -376,6 +377,7 @@ class Workload {
       const puts = this.#script === null && work.ops.some(({ op }) => op === 'put')
       result = { ...result, forInventory: { log: { puts, changes: this.#loggedChanges } } }
     }
+    result = { ...result, ...quotaOf(work, job) }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
     return withCauses(result, [...limits, this.#judgeReads(result)])
   }

@@ -10,7 +10,7 @@ import { networkSchema, nfsSchema, reachSchema, requestsSchema, roomSchema } fro
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { classOfOldText } from './old-errors.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
-import { soFarSchema } from './so-far.ts'
+import { quotaSchema, soFarSchema } from './so-far.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each of their values. */
 export const WARNINGS_MAX = 64
@@ -189,6 +189,8 @@ export const resultSchema = z.object({
   endedAt: amount,
   /** Only in an edition: the stage was still running. */
   soFar: soFarSchema.exactOptional(),
+  /** Only with a fixed rate or count, in a stage that may be released without an agent. */
+  quota: quotaSchema.exactOptional(),
   /** Only for a process that entered the running stage: it began its work this long after `startedAt`. */
   lateByMs: amount.exactOptional(),
   /** Only if its load went on after the planned duration: for how long. */

@@ -43,6 +43,27 @@ export const soFarSchema = z.object({
 
 export interface SoFar extends Data<typeof soFarSchema> {}
 
+/** How many operations a process can do at most. If it is lost, that bounds the work that nobody saw. */
+export const quotaSchema = z.object({
+  /** One for each group of lanes: its operations, the names of its entries, and its fixed rate if it has one. */
+  groups: z
+    .array(
+      z.object({
+        ops: z.array(text(32)).max(64),
+        entries: z.array(text(1000)).exactOptional(),
+        perSecond: amount.exactOptional(),
+        isRandom: z.literal(true).exactOptional(),
+      }),
+    )
+    .exactOptional(),
+  /** From `expected_tasks`. */
+  tasks: count.exactOptional(),
+  /** This agent's part of an epoch, a log or a script. Other agents may have larger ones. */
+  share: count.exactOptional(),
+})
+
+export interface Quota extends Data<typeof quotaSchema> {}
+
 /** `from`: the second at which the sample begins, so that a receiver notices samples that it has missed. */
 export interface ToldSample {
   readonly from: number

@@ -3,9 +3,10 @@
 import { describe, expect, it } from 'vitest'
 import type { Decision, Exclusion } from '../../../../src/barrier/mod.ts'
 import { ResultsSoFar, type RunSummary } from '../../../../src/cli/mod.ts'
+import { besideVerdict, verdictWords } from '../../../../src/cli/model/mod.ts'
 import { reportOf } from '../../../../src/cli/report/data.ts'
 import { sum } from '../../../../src/cli/shared/numbers.ts'
-import type { Pause, StageResult } from '../../../../src/io/mod.ts'
+import type { Pause, Quota, StageResult } from '../../../../src/io/mod.ts'
 import { emptyReading, intervalOf } from '../../../../src/io/shared/results/measuring.ts'
 import { madeUpRun, STARTED_AT, type StageSketch, statsOf, type Work } from '../../samples.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
@@ -283,6 +284,48 @@ describe('an agent that is lost for good', () => {
   ])('judges each limit if it %s', (_, sketch, expected) => {
     const summary = resultsOf(sketch).summary(END)
     expect([summary.verdict, unmet(summary)]).toEqual([expected === '' ? 'doubtful' : 'not_met', expected])
+  })
+
+  describe('in silence, with a fixed rate or count', () => {
+    const KEYS =
+      'expect: { p50_below: 1s, p90_below: 1s, p99_below: 1s, mean_below: 1s, errors_below: 5%, each_agent: { p50_below: 1s } }'
+    const ALL = 'each_agent.p50? errors? mean? p50? p90? p99?'
+    const paced = { ops: ['get'], perSecond: 10 }
+
+    function silentRun(second: number, quota: Quota, keys = KEYS, slowMs = 1): RunSummary {
+      const sketch = losing(second === 0 ? null : worked(0, second, { quota }), { isSilent: true })
+      const works = { b: worked(0, 100, { quota }), c: worked(0, 100, { quota }, slowMs) }
+      return resultsOf({ ...sketch, works }, keys).summary(END)
+    }
+
+    it.each<[number, Quota, number | undefined, string]>([
+      [98, { groups: [paced] }, 21, 'mean?'],
+      [98, { groups: [{ ...paced, isRandom: true }] }, 49, 'mean? p99?'],
+      [80, { groups: [paced] }, 201, 'errors? mean? p99?'],
+      [40, { groups: [paced] }, 601, 'each_agent.p50? errors? mean? p90? p99?'],
+      [0, { groups: [paced] }, 1001, 'each_agent.p50? errors? mean? p90? p99?'],
+      [98, { groups: [paced, { ops: ['put'] }] }, undefined, 'errors? mean? p50? p90? p99?'],
+      [97, { tasks: 1000 }, 30, 'mean?'],
+      [97, { share: 1001 }, 31, 'mean? p99?'],
+      [0, { share: 1000 }, undefined, ALL],
+    ])('from second %i on, %j leaves %s operations open', (second, quota, atMostOps, expected) => {
+      const summary = silentRun(second, quota)
+      expect([summary.stages[0]?.unseen?.[0]?.atMostOps, unmet(summary)]).toEqual([atMostOps, expected])
+    })
+
+    it('counts the slow operations that are known together with the unseen ones', () => {
+      const judged = [60, 40].map((second) => silentRun(second, { groups: [paced] }, 'expect: { p50_below: 5ms }', 9))
+      expect(judged.map(unmet)).toEqual(['', 'p50?'])
+    })
+
+    it('says beside the verdict if limits are only unchecked', () => {
+      const open = silentRun(98, { groups: [paced] })
+      const broken = silentRun(98, { groups: [paced] }, 'expect: { mean_below: 1s, p99_below: 5ms }', 9)
+
+      expect(verdictWords(open)).toBe('completed with problems, but 1 limit is unchecked, none is broken')
+      expect(besideVerdict(open, 'report.html')).toBe('1 limit is unchecked, none is broken   report.html')
+      expect([broken.verdict, besideVerdict(broken, 'report.html')]).toEqual(['not_met', 'report.html'])
+    })
   })
 
   it('misses a rate only if all its work is known', () => {

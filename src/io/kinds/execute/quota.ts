@@ -1,0 +1,47 @@
+/** The fixed rates and counts of a workload. Pure. */
+
+import type { LaunchedJob } from '../../engine/arming/launched.ts'
+import { type LaneGroup, laneGroups } from '../../lanes/lane-plan.ts'
+import { bytesOfMix, bytesOfOp } from '../../shared/objects/amounts.ts'
+import { movesData } from '../../shared/operations.ts'
+import { bytesPerSecondOf } from '../../shared/rates.ts'
+import type { Quota } from '../../shared/results/so-far.ts'
+import type { ExecuteWork, StageResult, WorkloadOp } from '../../shared/types.ts'
+
+/** Nothing if no loss can leave a limit open, or nothing bounds the operations. */
+export function quotaOf(
+  work: ExecuteWork,
+  { context, replay, epochLength }: Pick<LaunchedJob, 'context' | 'replay' | 'epochLength'>,
+): Pick<StageResult, 'quota'> {
+  if (context.mayFallBehind !== true) return {}
+  if (replay !== null) return { quota: { share: replay.own.byteLength / Uint32Array.BYTES_PER_ELEMENT } }
+
+  const groups = laneGroups(work, context).map((group) => quotaOfGroup(group, work))
+  const quota: Quota = {
+    ...(groups.some(({ perSecond }) => perSecond !== undefined) && { groups }),
+    ...(work.opsMax !== null && { tasks: work.opsMax }),
+    ...(epochLength !== undefined && { share: epochLength }),
+  }
+  return Object.keys(quota).length === 0 ? {} : { quota }
+}
+
+function quotaOfGroup(group: LaneGroup, work: ExecuteWork): NonNullable<Quota['groups']>[number] {
+  const mix = group.ops.flatMap((position) => work.ops[position] ?? [])
+  const entries = mix.flatMap(({ name }) => name ?? [])
+  const perSecond = highestRate(group, mix, work)
+
+  return {
+    ops: [...new Set(mix.map(({ op }) => op))],
+    ...(entries.length > 0 && { entries }),
+    ...(Number.isFinite(perSecond) && { perSecond, ...(group.rate.arrivals !== 'fixed' && { isRandom: true }) }),
+  }
+}
+
+/** Operations per second. With a rate in bytes, even the smallest operations get half of the mean gap (shared/schedule.ts). */
+function highestRate({ rate }: LaneGroup, mix: readonly WorkloadOp[], work: ExecuteWork): number {
+  if (rate.throughput === undefined) return rate.opsPerSecond ?? Number.POSITIVE_INFINITY
+
+  const areSizesKnown = mix.every((entry) => !movesData(entry.op) || bytesOfOp(entry, work) !== null)
+  if (!areSizesKnown) return Number.POSITIVE_INFINITY
+  return (2 * bytesPerSecondOf(rate.throughput)) / bytesOfMix(mix, work, 'least')
+}
