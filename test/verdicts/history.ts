@@ -1,6 +1,7 @@
 /** Makes the history of a storage from a seed, with the plan that tests it. Times are ms from the start of a run's load. */
 
 import { Prng } from '../sim/prng.ts'
+import { type CutOff, withCutOff } from './cut-off.ts'
 import { type Kill, withKills } from './kills.ts'
 
 export const STAGES = ['execute', 'integrity', 'consistency'] as const
@@ -58,6 +59,7 @@ export interface History {
   /** The run in which the story happens. */
   readonly eventful: number
   readonly kills: readonly Kill[]
+  readonly cutOff?: CutOff
   readonly takesTurns: boolean
   readonly durationMs: number
   readonly commandAtMs: number | null
@@ -87,6 +89,7 @@ const LIMIT_MS = { wide: 30_000, tight: 1500 }
 const SLOW_MS = 3500
 const MEASURED_EVERY = 7
 const KILLS_EVERY = 5
+const CUT_OFF_EVERY = 13
 const VERY_LATE_EVERY = 101
 const PROMISES = ['exclusive_create', 'compare_and_swap', 'read_after_write', 'list_after_write', 'atomic_replace']
 
@@ -94,6 +97,7 @@ export function historyOf(seed: number): History {
   const history = judgedHistoryOf(seed)
   if (seed % VERY_LATE_EVERY === 0) return veryLate(history)
   if (seed % MEASURED_EVERY === 0) return measured(history)
+  if (seed % CUT_OFF_EVERY === 0 && history.stage === 'execute') return withCutOff(history)
   return seed % KILLS_EVERY === 0 && history.stage === 'execute' ? withKills(history) : history
 }
 
@@ -352,6 +356,7 @@ export function planOf(history: History): string {
     ...(history.isFixed && { io_rate: { iops: history.rate } }),
     ...(during.length > 0 && { during }),
     ...(expect.length > 0 && { expect: Object.fromEntries(expect) }),
+    ...(history.cutOff && { expect: history.cutOff.expect, barrier: { type: 'majority' } }),
     ...(history.takesTurns && { steps: { 'env.HOST': runs.map((_, turn) => `store${turn + 1}`) } }),
     ...(!history.takesTurns && runs.length > 1 && { repeat: runs.length }),
   }
@@ -383,6 +388,7 @@ export function inWords(history: History): string {
     ...(runs.length > 1 ? [`in ${history.takesTurns ? 'turn' : 'run'} ${eventful + 1} of ${runs.length}`] : []),
     commandAtMs === null ? 'no command' : `a command at ${seconds(commandAtMs)} ${ending}`,
     ...(repairAtMs === null ? [] : [`another at ${seconds(repairAtMs)}`]),
+    ...(history.cutOff ? [`${history.cutOff.agent} is cut off at ${seconds(history.cutOff.atMs)}`] : []),
     ...history.kills.map(
       ({ agent, atMs, backAtMs }) =>
         `${agent} is killed at ${seconds(atMs)}${backAtMs === null ? '' : ` and back at ${seconds(backAtMs)}`}`,

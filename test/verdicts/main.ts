@@ -2,6 +2,7 @@
 
 import console from 'node:console'
 import { parseArgs } from 'node:util'
+import { mistakeAfterCut } from './cut-off.ts'
 import { type History, historyOf, inWords, planOf } from './history.ts'
 import { mistakeInTotals } from './kills.ts'
 import { wrongLengthIn } from './lengths.ts'
@@ -29,7 +30,8 @@ const { values } = parseArgs({
   },
 })
 const say = (line: string): boolean => process.stdout.write(`${line}\n`)
-const kindOf = ({ stage, story, kills }: History): string => `${kills.length > 0 ? 'kills' : stage}: ${story}`
+const kindOf = ({ stage, story, kills, cutOff }: History): string =>
+  cutOff ? 'an agent is cut off' : `${kills.length > 0 ? 'kills' : stage}: ${story}`
 // Each failed request makes an error, and its stack costs more than the request.
 if (!values.trace) Error.stackTraceLimit = 0
 const { play } = await loadWorld()
@@ -46,6 +48,13 @@ function wholeNumber(flag: string, text: string): number {
 async function judge(history: History): Promise<Judged> {
   try {
     const played = await play(history)
+    if (history.cutOff !== undefined) {
+      const whole = await play({ ...history, cutOff: { ...history.cutOff, atMs: Number.POSITIVE_INFINITY } })
+      const truth: Truth = { best: 'doubtful', worst: 'failed', unmet: [], why: 'an agent was lost' }
+      const mistake = mistakeAfterCut(history, played.summary, whole.summary) ?? mistakeIn(played.summary, truth)
+      return { mistake, played: { ...played, truth } }
+    }
+
     const truth = truthOf(history, played.hits)
     const mistake =
       mistakeInTotals(history, played.summary, played.served) ??

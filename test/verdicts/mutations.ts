@@ -145,6 +145,13 @@ export const mutations: readonly VerdictMutation[] = [
     "answer.is === 'unknown' && answer.isConflict",
   ),
   bug(
+    'unseen operations count as quick ones',
+    'an agent is cut off',
+    'cli/results/figures/at-worst.ts',
+    'latencies.total + further',
+    'latencies.total',
+  ),
+  bug(
     'a command that failed counts as done',
     'execute: the command fails',
     'io/engine/commands/during.ts',

@@ -126,6 +126,8 @@ class World {
       this.#storage.begin(now() - 1000 * seconds, runs[run]?.faults ?? [], hits)
     }
     const kills = run === null ? [] : this.#history.kills
+    const { cutOff } = this.#history
+    const cut = run !== null && cutOff !== undefined && Number.isFinite(cutOff.atMs) ? cutOff : undefined
     const loadAt = now() + startAt - engineNow()
     const work = async (runtime: AgentRuntime, index: number): Promise<StageReport[]> => {
       const { agent } = runtime
@@ -142,7 +144,11 @@ class World {
       const death = new AbortController()
       if (kill !== undefined) after(loadAt + kill.atMs - now(), () => death.abort())
 
+      const isCutOff = cut?.agent === agent
       const editions: Edition[] = []
+      const onEdition = (one: Edition): void => {
+        if (!isCutOff || now() <= loadAt + cut.atMs) editions.push(one)
+      }
       const armed = await runtime.arm(sequence, members)
       const measured = await armed.run({
         startAt: startAt + (agents[index]?.lateMs ?? 0),
@@ -150,14 +156,14 @@ class World {
         onProgress: ({ seconds }) => onLoad(agent === commandOn || commandAtMs === null ? seconds : 0),
         // Only the first report matters here.
         progressIntervalMs: 60_000,
-        ...(kill && { onEdition: (one: Edition) => void editions.push(one) }),
+        ...((kill || isCutOff) && { onEdition }),
       })
-      if (kill === undefined || !death.signal.aborted) return [reportOf(agent, measured)]
+      if (!isCutOff && !death.signal.aborted) return [reportOf(agent, measured)]
 
       // Of a killed process, only the editions are left. Its successor uses the same engine.
       const samples = editions.flatMap((one) => one.samples)
       const left = editions.slice(-1).map(({ result }) => reportOf(agent, withSamples(result, samples)))
-      if (kill.backAtMs === null) return left
+      if (kill === undefined || kill.backAtMs === null) return left
 
       await wait(Math.max(0, loadAt + kill.backAtMs - LEAD_MS - now()))
       const lateByMs = engineNow() + LEAD_MS - startAt
@@ -173,11 +179,12 @@ class World {
       const back = backAtMs !== null && { backAt: startAt + backAtMs, dueAt: startAt + atMs + 60_000 }
       return { peer: agent, name: agent, reason: 'dead', lostAt: startAt + atMs, ...back }
     })
+    if (cut) excluded.push({ peer: cut.agent, name: cut.agent, reason: 'dead', heardForMs: cut.atMs, isSilent: true })
     const returned = excluded.flatMap(({ name, backAt }) =>
       backAt === undefined ? [] : { peer: `${name}-2`, name, incarnation: '2', at: backAt },
     )
     const returns = returned.length > 0 && { returned, openedAt: startAt }
-    const policy = kills.length > 0 ? 'majority' : 'all_or_nothing'
+    const policy = excluded.length > 0 ? 'majority' : 'all_or_nothing'
     const common = { plan, leader, ballot, sequence, policy, members, excluded, reports } as const
     const failed = reports.find(({ status }) => status === 'failed')
     if (failed !== undefined) return { kind: 'abort', ...common, reason: `${failed.name} failed` }

@@ -3,13 +3,15 @@
 import { z } from 'zod'
 import type { Data } from '../shared/results/result-values.ts'
 import type { StageContext } from '../shared/types.ts'
-import { Asking, type AskingOptions, askingTopic } from './asking.ts'
+import { Asking, type AskingOptions, askingTopic, type NoAnswer, PING_MS } from './asking.ts'
 import type { Channel, Post, Topic } from './channel.ts'
 
 /** This many of the next agents keep what a process knows, for its successor. */
 export const WITNESSES = 3
 /** It asks the next agents, which include all that heard its former process at once. */
-const ASKED_MAX = 7
+export const ASKED_MAX = 7
+/** A question that only needs an answer. */
+const NO_PAGE = Number.MAX_SAFE_INTEGER
 /** A page ends with the state that passes this many characters. */
 const PAGE_CHARS = 50_000
 
@@ -31,6 +33,7 @@ export function nextAgents({ agent, agents }: Members, count: number): string[] 
 
 export class Handover {
   readonly #channel: Channel
+  readonly #clock: AskingOptions<number, Page>['clock']
   readonly #topics: readonly Topic[]
   readonly #asking: Asking<number, Page>
   readonly #additions = new Map<Topic, (message: unknown) => unknown>()
@@ -42,6 +45,7 @@ export class Handover {
   /** From now on, this agent answers with the states of these topics, in this order. */
   constructor(channel: Channel, clock: AskingOptions<number, Page>['clock'], topics: readonly Topic[]) {
     this.#channel = channel
+    this.#clock = clock
     this.#topics = topics
     const answer = (from: number, asker: string): Page => this.#page(from, asker)
     this.#asking = new Asking({ channel, clock, topic: handoverTopic, answer })
@@ -63,12 +67,40 @@ export class Handover {
     await this.#asked
   }
 
-  /** Whether another agent has all that this one has sent to it so far. Messages arrive in order, so any answer shows that. */
-  async isHeard(members: Members, signal: AbortSignal): Promise<boolean> {
-    const answers = nextAgents(members, ASKED_MAX).map(
-      async (other) => (await this.#asking.insist(other, Number.MAX_SAFE_INTEGER, signal)) !== null || Promise.reject(),
-    )
-    return await Promise.any(answers).catch(() => false)
+  /**
+   * Sends a state until `count` of these agents have it. Messages arrive in order, so the answer to a question after it shows that. Resolves
+   * to false at the signal.
+   */
+  async deliver(
+    send: (agent: string) => void,
+    to: readonly string[],
+    count: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const enough = Promise.withResolvers<void>()
+    let holders = 0
+    const isOver = (): boolean => holders >= count || signal.aborted
+
+    const deliverTo = async (agent: string): Promise<void> => {
+      while (!isOver()) {
+        send(agent)
+        const asked = this.#asking.ask(agent, NO_PAGE)
+        let answer: Page | NoAnswer | undefined
+        do {
+          this.#asking.watch([agent])
+          answer = (await Promise.race([asked, this.#clock.sleep(PING_MS)])) ?? undefined
+        } while (answer === undefined && !isOver())
+
+        if (typeof answer === 'object') {
+          holders += 1
+          if (isOver()) enough.resolve()
+          return
+        }
+        await this.#clock.sleep(PING_MS)
+      }
+    }
+    await Promise.race([enough.promise, Promise.all(to.map(deliverTo))])
+    return holders >= count
   }
 
   async #ask(other: string, signal: AbortSignal): Promise<void> {
@@ -89,6 +121,8 @@ export class Handover {
   }
 
   #page(from: number, asker: string): Page {
+    if (from === NO_PAGE) return { posts: [], isLast: true }
+
     const all = (from > 0 && this.#offered.get(asker)) || this.#known()
     this.#offered.set(asker, all)
     const posts: Post[] = []

@@ -9,6 +9,7 @@ import { urisOf } from '../lanes/lane-plan.ts'
 import { describeOpError, IoError } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { seatAmong } from '../shared/objects/shares.ts'
+import { patienceOf } from '../shared/progress.ts'
 import { hashHex } from '../shared/random.ts'
 import { kindOf } from '../shared/schemes.ts'
 import type {
@@ -22,6 +23,7 @@ import type {
 import { asFolder, levelsBelow } from '../shared/uri.ts'
 import type { StorageAccess } from '../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../stores/small-files.ts'
+import { whileMoving } from '../system/answering.ts'
 import { now, sleep, within } from '../system/clock.ts'
 import { neighboursOf } from './inventory/common-folders.ts'
 import type { Mark } from './inventory/effects.ts'
@@ -283,7 +285,7 @@ export class Locks {
 
   /**
    * Call it when a cleanup is armed. A plan without a validation, as with `--cleanup-run`, holds no locks. Its cleanup still has to wait
-   * for those of other runs, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE.
+   * for those of other runs, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE or NOT_REACHABLE.
    */
   async guard(
     work: CleanupWork,
@@ -307,7 +309,8 @@ export class Locks {
     // If the storage fails, the cleanup itself reports that.
     await patiently(Promise.allSettled(looks))
     return async (signal) => {
-      await settleAll(contested.map((folder) => untilFree(folder, context.run, signal)))
+      const { silenceMs } = patienceOf(work)
+      await settleAll(contested.map((folder) => untilFree(folder, context.run, signal, silenceMs)))
     }
   }
 
@@ -348,13 +351,21 @@ async function ownerOf({ files, lock }: Folder): Promise<{ run: string | null; s
   return file && { run: /^[\w.-]+/.exec(file.text ?? '')?.[0] ?? null, stamp: file.stamp }
 }
 
-/** Waits until a lock of another run is gone or proves dead. Returns when the last look began. Throws IoError IN_USE. */
-async function untilFree(folder: Folder, run: string, signal: AbortSignal): Promise<number> {
+/**
+ * Waits until a lock of another run is gone or proves dead. Returns when the last look began. Throws IoError IN_USE, and NOT_REACHABLE if
+ * a look takes `answerMs`. The default is for callers that watch the mounts themselves.
+ */
+async function untilFree(
+  folder: Folder,
+  run: string,
+  signal: AbortSignal,
+  answerMs = Number.POSITIVE_INFINITY,
+): Promise<number> {
   const giveUpAt = now() + SILENT_MS
   const stamps = new Set<string>()
   for (;;) {
     const lookedAt = now()
-    const owner = await ownerOf(folder)
+    const owner = await whileMoving(folder.base, answerMs, () => 0, ownerOf(folder), signal)
     if (owner === null || owner.run === run) return lookedAt
     stamps.add(owner.stamp)
     // Writing a file changes its stamp once, before its text can be read.

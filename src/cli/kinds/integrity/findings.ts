@@ -179,8 +179,7 @@ const causes = {
   WRITER_UNHEARD: {
     ...unsure,
     text: 'Nothing was heard of {agents}, so its writes were not audited',
-    advice:
-      'Run "paceline verify" with the result folder of this agent too. If it was lost as the stage began, repeat the test',
+    advice: 'Run "paceline verify" with the result folder of this agent too. If that folder is gone, repeat the test',
   },
   STALE_READS: {
     severity: 'warning',

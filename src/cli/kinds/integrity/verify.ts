@@ -251,8 +251,12 @@ async function verifyLoad(
   const isCached = results.some((one) => one.isCached)
   const audited = results.flatMap((one) => one.audited)
   const began = decisions.find((line) => line.sequence === sequence - 1)?.members
+  // This folder may have missed a writer. Only the run's own audit knows that it never wrote.
+  const ofAuditors = statesOf(checkedTopic).filter(({ run }) => run === ledgers[0].run)
+  const wasIdle = (name: string): boolean =>
+    ofAuditors.length > 0 && ofAuditors.every(({ idle }) => idle?.includes(name))
   const unheard = (began ?? []).flatMap((name) =>
-    [...all, ...audited].some((one) => one.writer === name) ? [] : { writer: name, until: null },
+    wasIdle(name) || [...all, ...audited].some((one) => one.writer === name) ? [] : { writer: name, until: null },
   )
   const returned = [
     ...(decisions.find((line) => line.sequence === sequence)?.returned ?? []),

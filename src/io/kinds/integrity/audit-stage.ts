@@ -22,6 +22,8 @@ export interface PastLoad {
   readonly run: string
   /** The agents that began the load. The writers that took their places are only known by their ledgers. */
   readonly writers: readonly string[]
+  /** Those of them that have written nothing, because their witnesses have no ledger (announce.ts). Default: none. */
+  readonly idle?: readonly string[]
   /** Missing for an earlier run, and if this agent couldn't begin it or has come back since. */
   readonly load: Pick<Load, 'timesOf' | 'dead'> | undefined
   /** Objects that an earlier audit on this agent has reported already. */
@@ -52,6 +54,8 @@ export interface Checked {
   readonly evidence: ReadonlySet<string>
   /** Those of `writers` whose objects are all evidence. */
   readonly untouched: readonly string[]
+  /** As in `PastLoad`. */
+  readonly idle: readonly string[]
 }
 
 export class AuditStage {
@@ -165,10 +169,10 @@ export class AuditStage {
       const isBack = ledger.run === runs[0].run && context.agents.includes(agentOfWriter(ledger.writer))
       if (isBack && (await audit.isOvertaken(ledger))) overtaken.push(ledger)
     }
-    const audited = runs.flatMap(({ run, writers }, age) =>
+    const audited = runs.flatMap(({ run, writers, idle = [] }, age) =>
       [...new Set([...writers, ...this.#ofRun(run).map(({ writer }) => writer)])].flatMap((writer): Audited | [] => {
         const ledger = this.#ledgers.find((one) => one.run === run && one.writer === writer)
-        if (ledger === undefined) return age === 0 ? unheard(writer) : []
+        if (ledger === undefined) return age === 0 && !idle.includes(writer) ? unheard(writer) : []
         const known = unaudited(ledger)
         const entry = results.find((one) => one.ledger === ledger)?.audited ?? known
         if (age > 0) return asEarlier(run, entry, known)
@@ -183,7 +187,7 @@ export class AuditStage {
         }
       }),
     )
-    const checked = runs.map(({ run, writers, evidence: before }): Checked => {
+    const checked = runs.map(({ run, writers, evidence: before, idle = [] }): Checked => {
       const ofRun = results.filter(({ ledger }) => ledger.run === run)
       const evidence = new Set([...before, ...ofRun.flatMap((one) => [...one.evidence.keys()])])
       const isMajority = writers.length < 2 * context.agents.length
@@ -193,7 +197,7 @@ export class AuditStage {
       const kept = Map.groupBy(evidence, writerOf)
       const untouched = own.filter(({ ledger, audited }) => audited.objects === kept.get(ledger.writer)?.length)
       const names = (all: typeof own): string[] => all.map(({ ledger }) => ledger.writer)
-      return { run, writers: names(own), evidence, untouched: names(untouched) }
+      return { run, writers: names(own), evidence, untouched: names(untouched), idle }
     })
     return { audited, checked }
   }

@@ -19,6 +19,8 @@ export interface BeforeLoad {
   readonly load: Pick<Load, 'cold' | 'isWritingCold'>
   /** The last ledger of each other agent; undefined if there is none yet. */
   others(): readonly (Ledger | undefined)[]
+  /** True while this agent may not write yet. That says nothing about the storage. */
+  isHeldBack?(): boolean
   readonly signal: AbortSignal
 }
 
@@ -26,7 +28,7 @@ export interface BeforeLoad {
  * The meter runs all the time, and starts anew while cold writes succeed. If they stand still, the load has begun at that moment: the
  * pause is then in its figures, and a command of `during` that would end the pause gets its turn. Never rejects.
  */
-export async function untilLoad({ meter, load, others, signal }: BeforeLoad): Promise<void> {
+export async function untilLoad({ meter, load, others, isHeldBack, signal }: BeforeLoad): Promise<void> {
   meter.isReporting = false
   let cold = 0
   let heard = { writes: 0, at: now() }
@@ -36,11 +38,13 @@ export async function untilLoad({ meter, load, others, signal }: BeforeLoad): Pr
     const writing = others().filter((ledger) => ledger === undefined || isWritingCold(ledger))
     const writes = writing.reduce((sum, ledger) => sum + (ledger?.acknowledged ?? 0), 0)
     if (writes !== heard.writes) heard = { writes, at: now() }
+    const isWaiting = isHeldBack?.() === true
+    if (isWaiting) awakeAt = now()
     const ageMs = now() - meter.startedAt
     const awakeMs = now() - awakeAt
     if (Math.min(ageMs, awakeMs) > PAUSE_MS_MIN + RESTART_MS && load.isWritingCold) break
     const isReady = !load.isWritingCold && (writing.length === 0 || Math.min(now() - heard.at, awakeMs) > SILENT_MS)
-    const isGoing = !load.isWritingCold || (load.cold > cold && meter.waitingMs < PAUSE_MS_MIN)
+    const isGoing = isWaiting || !load.isWritingCold || (load.cold > cold && meter.waitingMs < PAUSE_MS_MIN)
     if (isReady || (isGoing && ageMs > RESTART_MS)) meter.restart()
     if (isReady) break
     cold = load.cold

@@ -21,6 +21,7 @@ import { whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { openPlace, type Place, withoutDeviceSlash } from './access.ts'
+import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type Checked, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
 import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region, timesMax } from './data.ts'
@@ -29,7 +30,7 @@ import { leasedReads } from './leased-reads.ts'
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { isOfAgent } from './reach.ts'
-import { isSilent, keepTelling, PROMPT } from './tell.ts'
+import { isSilent, keepTelling } from './tell.ts'
 import { checkedTopic, EVIDENCE_MAX, ledgerTopic } from './topic.ts'
 
 const clock = { now, sleep }
@@ -143,22 +144,32 @@ class IntegrityStages {
 
   /** After a restart, this agent learns what its former processes have written and audited. */
   #catchUp(context: StageContext): void {
-    for (const { run, agent, serial, writers, evidence, isCut, isRemoved } of this.#channel.snapshot(checkedTopic)) {
+    for (const { run, agent, serial, writers, evidence, idle = [], isCut, isRemoved } of this.#channel.snapshot(
+      checkedTopic,
+    )) {
       const work = this.#missed.get(run)
       // The former process's part in this iteration doesn't count: its cleanup is repeated, and its audit was never reported.
       const isOpen = serial === context.sequence ? isRemoved : !isRemoved
       if (work === undefined || agent !== context.agent || !isOpen || this.#removable.has(run)) continue
       // Without all names of the evidence, no object is safe to remove.
-      this.#removable.set(run, { run, work, writers: isCut ? [] : writers, evidence: new Set(evidence), untouched: [] })
+      this.#removable.set(run, {
+        run,
+        work,
+        writers: isCut ? [] : writers,
+        evidence: new Set(evidence),
+        untouched: [],
+        idle,
+      })
     }
   }
 
-  #tellChecked({ run, writers, evidence, untouched }: Checked, context: StageContext, isRemoved: boolean): void {
+  #tellChecked({ run, writers, evidence, untouched, idle }: Checked, context: StageContext, isRemoved: boolean): void {
     const names = [...evidence].filter((name) => writers.includes(writerOf(name) ?? ''))
     this.#channel.send(checkedTopic, {
       ...{ run, agent: context.agent, serial: context.sequence, isRemoved },
       writers: writers.filter((writer) => !untouched.includes(writer)),
       evidence: names.slice(0, EVIDENCE_MAX),
+      ...(idle.length > 0 && { idle }),
       isCut: names.length > EVIDENCE_MAX,
     })
   }
@@ -172,16 +183,6 @@ class IntegrityStages {
     if (running.held !== undefined && former === undefined)
       this.#runtime.devices.checkRecognized(withoutDeviceSlash(work.bases[0] ?? ''))
     return await create(running, former)
-  }
-
-  /** Audits only know a late writer by its ledger, so another agent must have that before the first write. */
-  async #announce(ledger: Ledger, { context, options }: Running): Promise<void> {
-    this.#channel.send(ledgerTopic, { ...ledger, told: PROMPT })
-    if (await this.#runtime.handover.isHeard(context, options.signal)) return
-    throw new IoError(
-      'NOT_REACHABLE',
-      'No other agent answers, so nobody could audit the writes of this one. Check its network',
-    )
   }
 
   async arm(work: IntegrityWork, context: StageContext): Promise<Armed> {
@@ -268,19 +269,27 @@ class IntegrityStages {
     const awaited = lateByMs > 0 ? [] : context.agents.filter((name) => name !== context.agent)
     const others = () => awaited.map(latestOf)
     const stop = new AbortController()
-    const begun = untilLoad({ meter, load, others, signal: AbortSignal.any([stop.signal, options.signal]) })
+    let isAnnouncing = false
+    const isHeldBack = (): boolean => isAnnouncing
+    const begun = untilLoad({ meter, load, others, isHeldBack, signal: AbortSignal.any([stop.signal, options.signal]) })
     const soFar = (): StageResult => {
       const measured = meter.isReporting ? load.pace.complete(meter.soFar(), meter.waitWarning) : beforeLoad()
       // Ledgers travel by themselves. An edition only needs one that shows wrong reads.
       const own = this.#channel.snapshot(ledgerTopic).filter((one) => one.run === run && one.writer === writer)
-      return { ...measured, ledgers: own.filter(({ damaged, stale }) => damaged.length + stale > 0) }
+      return {
+        ...measured,
+        ...quotaOf(work, context, load),
+        ledgers: own.filter(({ damaged, stale }) => damaged.length + stale > 0),
+      }
     }
     options.draft?.show(soFar)
     try {
       // Storage that is frozen at the start gets as long as a write that hangs.
       const created = meter.beforeWrites(this.#create(running))
       load.home = await within(work.durationMs + patienceOf(work).silenceMs, created, options.signal)
-      if (isSuccessor) await this.#announce(load.ledger(), running)
+      isAnnouncing = !isSuccessor
+      await announce(load.ledger(), context, this.#runtime, options.signal)
+      isAnnouncing = false
     } catch (cause) {
       stop.abort()
       const error = new IoError(
@@ -351,14 +360,19 @@ class IntegrityStages {
   async #audit(running: Running): Promise<StageResult> {
     const { work, context, place, startedAt, options } = running
     this.#catchUp(context)
+    const ledgers = this.#channel.snapshot(ledgerTopic)
     const pastOf = (age: number): PastLoad => {
       // Each run has two iterations.
       const sequence = context.sequence - 1 - 2 * age
       const run = runOf(this.#channel.id, sequence)
       const evidence = this.#removable.get(run)?.evidence ?? new Set()
-      return { run, evidence, writers: this.#runtime.attendance.membersOf(sequence).began, load: this.#loadOf(run) }
+      const writers = this.#runtime.attendance.membersOf(sequence).began
+      const heard = new Set(ledgers.flatMap((ledger) => (ledger.run === run ? ledger.writer : [])))
+      const idle = writers.filter(
+        (writer) => this.#channel.isDirect && !heard.has(writer) && hasNeverWritten(writer, writers, context.agents),
+      )
+      return { run, evidence, writers, idle, load: this.#loadOf(run) }
     }
-    const ledgers = this.#channel.snapshot(ledgerTopic)
     for (const ledger of ledgers) this.#loadOf(ledger.run)?.hear(ledger)
     const meter = meterOf(running, () => stage.done)
     const stage: AuditStage = new AuditStage({
@@ -450,6 +464,18 @@ class IntegrityStages {
     await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
     return deleted.size
   }
+}
+
+/** Cold writes have no fixed rate. A read that fails is repeated through each endpoint, in the same turn. */
+function quotaOf(
+  { opsPerSecond, bases }: IntegrityWork,
+  context: StageContext,
+  load: Load,
+): Pick<StageResult, 'quota'> {
+  if (opsPerSecond === null || context.mayFallBehind !== true || load.isWritingCold) return {}
+
+  // Writes come before their turns, so the gaps aren't quite equal.
+  return { quota: { groups: [{ ops: ['read', 'write'], perSecond: opsPerSecond * bases.length, isRandom: true }] } }
 }
 
 /** Rejects if the last operations of a load take too long. */

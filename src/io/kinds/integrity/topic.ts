@@ -39,6 +39,8 @@ const checkedSchema = z.object({
   /** A cleanup removes the objects of these writers, except for the evidence. */
   writers: z.array(writer).max(10_000),
   evidence: z.array(damaged.element).max(EVIDENCE_MAX),
+  /** Agents that were lost before they could write. Missing if there are none. */
+  idle: z.array(writer).max(10_000).exactOptional(),
   /** There is more evidence than the list has room for. */
   isCut: z.boolean(),
   /** This agent's cleanup has begun. */

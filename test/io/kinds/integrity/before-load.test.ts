@@ -15,13 +15,19 @@ afterEach(() => {
 })
 
 /** An agent that has begun its cold writes. `others`: how many agents it hasn't heard of. */
-function begin(others = 0) {
+function begin(others = 0, isHeldBack = () => false) {
   const restart = (): void => {
     meter.startedAt = now()
   }
   const meter = { isReporting: true, startedAt: now(), waitingMs: 0, restart }
   const load = { cold: 0, isWritingCold: true }
-  void untilLoad({ meter, load, others: () => Array(others).fill(undefined), signal: new AbortController().signal })
+  void untilLoad({
+    meter,
+    load,
+    others: () => Array(others).fill(undefined),
+    isHeldBack,
+    signal: new AbortController().signal,
+  })
   return { meter, load }
 }
 
@@ -30,6 +36,13 @@ it('begins the load with the pause if cold writes stand still', async () => {
   const { startedAt } = meter
   await vi.advanceTimersByTimeAsync(1200)
   expect(meter).toMatchObject({ isReporting: true, startedAt })
+})
+
+it('takes the wait for witnesses for no pause of the storage', async () => {
+  const { meter } = begin(0, () => true)
+  await vi.advanceTimersByTimeAsync(5000)
+  expect(meter.isReporting).toBe(false)
+  expect(now() - meter.startedAt).toBeLessThan(200)
 })
 
 it('takes a stall of the agent neither for a pause of the storage, nor for the silence of another agent', async () => {

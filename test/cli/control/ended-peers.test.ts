@@ -1,0 +1,38 @@
+/** What the agents learn from a launcher, over real connections. */
+
+import { expect, it, vi } from 'vitest'
+import { EndedPeers } from '../../../src/cli/control/ended-peers.ts'
+import { PlanFeed } from '../../../src/cli/control/feed.ts'
+import { waitForAgent } from '../../../src/cli/control/follow.ts'
+import { type AgentView, newPlanView } from '../../../src/cli/control/progress.ts'
+import { serveClients } from '../../../src/cli/control/serve-clients.ts'
+import { World } from '../../mesh/helpers.ts'
+
+it('agents hear of the end of a process that the launcher has started, unless it has worked on after its loss', async () => {
+  await using world = await World.create()
+  const { mesh } = await world.peer('a')
+  const client = await world.peer('client', { role: 'client', join: mesh.addrs() })
+  const members = ['b1', 'b2', 'spare'].map((peer) => ({ peer, name: 'b', incarnation: '1' }))
+  const status = { ...mesh.status(), members }
+  vi.spyOn(mesh, 'status').mockReturnValue(status)
+
+  const told: string[] = []
+  mesh.noteEnded = ({ peer }) => void told.push(peer)
+  const unused = { untilWritten: vi.fn(), onCommands: vi.fn(), onRefused: vi.fn(), onDefect: vi.fn() }
+  serveClients({ mesh, feed: new PlanFeed('a', () => null), version: '', runtime: '', ...unused })
+  await waitForAgent(client.mesh, 60_000)
+
+  const ended = new EndedPeers(client.mesh)
+  const see = (peer: string, state: AgentView['state']): void =>
+    ended.see({ ...newPlanView('run', [], 0), agents: [{ peer, name: 'b', state, progress: null }] })
+
+  see('b1', 'dead')
+  await ended.exited('b')
+  expect(told).toEqual([])
+  await ended.replaced('b')
+  expect(told).toEqual(['b1'])
+
+  for (const peer of ['b1', 'b2', 'spare']) see(peer, 'working')
+  await ended.exited('b')
+  expect(told).toEqual(['b1', 'b2'])
+})
