@@ -11,7 +11,7 @@ const LINES_MAX = 10
 export function overviewInMarkdown(overview: Overview, about: string): string {
   const { title, verdict, checks, headlines, stages, answers, tables, hosts, incomplete, remarks } = overview
   const blocks = [
-    `**${escaped(title)}**: ${verdict.word}`,
+    `**${escaped(title)}**: ${verdict.word}${verdict.unchecked === undefined ? '' : ` (${verdict.unchecked})`}`,
     escaped(about),
     listOf(overview.diagnosis?.causes.map(({ cause, text }) => `${cause}: ${text}`) ?? []),
     listOf(checks.toReversed().map(({ mark, text }) => `${mark} ${text}`)),

@@ -2,7 +2,15 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import { REACHED_MIN } from '../../io/mod.ts'
-import { FINDINGS, inCapitals, type RunSummary, type StageSummary, VERDICTS, verdictWords } from '../model/mod.ts'
+import {
+  FINDINGS,
+  inCapitals,
+  onlyUnchecked,
+  type RunSummary,
+  type StageSummary,
+  VERDICTS,
+  verdictWords,
+} from '../model/mod.ts'
 import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import { absencesTable } from './absences.ts'
@@ -51,7 +59,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   }
   const overview: Overview = {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
-    verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), text: wordsBeside(summary), mark, tone },
+    verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), ...wordsBeside(summary), mark, tone },
     checks,
     headlines: partsWithLines(parts).map((part) => headlineLine(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
     agents: summary.agents.length,
@@ -80,9 +88,11 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
 }
 
 /** The page leaves out words that repeat the verdict. Its checks name the problems. */
-function wordsBeside(summary: RunSummary): string {
+function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'unchecked'> {
   const words = verdictWords(summary).replace(' with problems', '')
-  return summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
+  const text = summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
+  const unchecked = onlyUnchecked(summary)
+  return unchecked === '' ? { text } : { text, unchecked }
 }
 
 function endWarnings({ status, unilateral, notReached, damaged, stages }: RunSummary): string[] {

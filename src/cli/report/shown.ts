@@ -107,8 +107,8 @@ export interface ShownDiagnosis {
 export interface Overview {
   /** The plan's name, or else that of the run. */
   readonly title: string
-  /** `word`: "NOT MET". */
-  readonly verdict: Badge & { readonly word: string }
+  /** `word`: "NOT MET". `unchecked`: only if that is all that the run lacks. */
+  readonly verdict: Badge & { readonly word: string; readonly unchecked?: string }
   /** Expectations and promises, every other check that didn't hold, and slow hosts. The weightiest comes last. */
   readonly checks: readonly ShownCheck[]
   readonly diagnosis?: ShownDiagnosis

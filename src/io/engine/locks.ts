@@ -353,19 +353,15 @@ async function ownerOf({ files, lock }: Folder): Promise<{ run: string | null; s
 
 /**
  * Waits until a lock of another run is gone or proves dead. Returns when the last look began. Throws IoError IN_USE, and NOT_REACHABLE if
- * a look takes `answerMs`. The default is for callers that watch the mounts themselves.
+ * a look takes `answerMs`. Without it, the caller must watch the mounts.
  */
-async function untilFree(
-  folder: Folder,
-  run: string,
-  signal: AbortSignal,
-  answerMs = Number.POSITIVE_INFINITY,
-): Promise<number> {
+async function untilFree(folder: Folder, run: string, signal: AbortSignal, answerMs?: number): Promise<number> {
   const giveUpAt = now() + SILENT_MS
   const stamps = new Set<string>()
   for (;;) {
     const lookedAt = now()
-    const owner = await whileMoving(folder.base, answerMs, () => 0, ownerOf(folder), signal)
+    const look = ownerOf(folder)
+    const owner = await (answerMs === undefined ? look : whileMoving(folder.base, answerMs, () => 0, look, signal))
     if (owner === null || owner.run === run) return lookedAt
     stamps.add(owner.stamp)
     // Writing a file changes its stamp once, before its text can be read.

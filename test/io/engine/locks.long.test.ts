@@ -7,6 +7,7 @@ import { Locks } from '../../../src/io/engine/locks.ts'
 import { runnerOf } from '../../../src/io/kinds/table.ts'
 import { resolveContainment, type SharingMode, type StageWork } from '../../../src/io/mod.ts'
 import { agentOf, allowing, cleanup, execute, objectSet, onCleanup, op, prepare, tempFolder } from '../helpers.ts'
+import { bindfs, freeze, hasBindfs } from '../kinds/consistency/bindfs.ts'
 import { keysBelow, startStorage } from '../stores/s3-servers.ts'
 
 let folder: string
@@ -201,4 +202,17 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     await clean('killed')
     expect(await names()).toEqual([])
   })
+})
+
+it.skipIf(!hasBindfs)("a cleanup stops waiting for another run's lock if the mount dies, or at a signal", async () => {
+  vi.useRealTimers()
+  leave('killed')
+  const server = await bindfs(`${folder}/one`, `${folder}/mount`)
+  const work = cleanup([objectSet(`file://${folder}/mount/data/`)], { opTimeoutMs: 1000 })
+  const access = { containment: allowing(folder), endpoint: null }
+  const untilFree = await new Locks(runnerOf).guard(work, agentOf(['a'], 0), access)
+  await freeze(server)
+
+  await expect(untilFree(new AbortController().signal)).rejects.toMatchObject({ code: 'NOT_REACHABLE' })
+  await expect(untilFree(AbortSignal.abort(new Error('Ctrl-C')))).rejects.toThrow('Ctrl-C')
 })

@@ -127,7 +127,9 @@ function unseenOf(processes: readonly AgentStage[], losses: readonly Exclusion[]
 
 /** Whether the loss with this index is that of this process. The first one is that of the process that began the stage. */
 function isLostIn({ result, partial }: AgentStage, index: number, lostMs: number | undefined): boolean {
-  if (result.lateByMs === undefined || index === 0) return result.lateByMs === undefined
+  if (result.lateByMs === undefined) return true
+  // That process is late too if it has missed the common start.
+  if (index === 0) return result.lateByMs > 0 && result.lateByMs <= (lostMs ?? 0)
   return lostMs === undefined ? partial : result.lateByMs <= lostMs
 }
 

@@ -275,6 +275,7 @@ describe('an agent that is lost for good', () => {
     ['died before its first edition', losing(null, { heardForMs: 700 }), 'each_agent.ops?'],
     ['outlived its witnesses', losing(worked(0, 20), { heardForMs: 80_000 }), ALL_BUT_RATE],
     ['began its load late', losing({ ...worked(0, 20), soFar: { ranMs: 30_000 } }, { heardForMs: 30_500 }), ''],
+    ['missed the start, and was killed', losing(worked(5, 20), { heardForMs: 20_500 }), ''],
     ['fell silent', losing(worked(0, 20), { isSilent: true }), ALL_BUT_RATE],
     [
       'ran a command',
