@@ -441,10 +441,10 @@ class IntegrityStages {
 
   /** What agents that were lost in this cleanup had to remove, as their audits have told. */
   #inherited({ makeUp, heirOf = [] }: StageContext): Removable[] {
-    return this.#channel.snapshot(checkedTopic).flatMap(({ run, agent, writers, evidence, isCut }) => {
+    return this.#channel.snapshot(checkedTopic).flatMap(({ run, agent, writers, evidence, isCut, idle = [] }) => {
       const work = this.#cleaned.get(run)
       if (work === undefined || isCut || !heirOf.includes(agent) || !makeUp?.lost.includes(agent)) return []
-      return { run, work, writers, evidence: new Set(evidence), untouched: [] }
+      return { run, work, writers, evidence: new Set(evidence), untouched: [], idle }
     })
   }
 
