@@ -91,7 +91,7 @@ async function writeBundle(bundler, project, dir, places) {
 
 /** Code that a start doesn't need is in separate files and loaded later. */
 async function makeProgram(bundler, project, dir, places) {
-  const { loadLate } = await import('./late.js')
+  const { exportLive, loadLate } = await import('./late.js')
   const { output } = await bundler.build({
     input: path.join(project, 'src/cli/main.ts'),
     platform: 'node',
@@ -100,7 +100,7 @@ async function makeProgram(bundler, project, dir, places) {
     transform: withPageScript(project),
     output: { dir, format: 'cjs', comments: false, codeSplitting: { groups } },
   })
-  changeAll(dir, output, (code) => inAscii(loadLate(code)))
+  changeAll(dir, output, (code) => inAscii(loadLate(exportLive(code))))
   return output.flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
@@ -136,7 +136,8 @@ async function makeThread({ name, entry }, bundler, project, home, places) {
   const names = { entryFileNames: `${name}.js`, chunkFileNames: `${name}-[hash].js` }
   const output = { dir: home, format: 'cjs', comments: false, ...names }
   const made = await bundler.build({ input, platform: 'node', plugins: [ownPlaces(places)], output })
-  changeAll(home, made.output, inAscii)
+  const { exportLive } = await import('./late.js')
+  changeAll(home, made.output, (code) => inAscii(exportLive(code)))
   const file = path.join(home, `${entry}.js`)
   const up = path.relative(path.dirname(file), home) || '.'
   const loader = path.isAbsolute(places.loader) ? places.loader : `${up}/${places.loader}`

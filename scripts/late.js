@@ -24,6 +24,26 @@ export function loadLate(code) {
   return edited(code, edits)
 }
 
+/**
+ * Exports variables that get their values later as getters. The bundler copies some of them while they are still undefined, if a
+ * CommonJS package requires an ES module of another file of the bundle.
+ */
+export function exportLive(code) {
+  const { body } = parseAst(code)
+  const declarations = body.flatMap((statement) => statement.declarations ?? [])
+  const late = new Set(declarations.filter(({ init }) => !init).map(({ id }) => id.name))
+
+  const edits = body.flatMap((statement) => {
+    const { left, right } = statement.expression ?? {}
+    if (left?.object?.name !== 'exports' || right.type !== 'Identifier' || !late.has(right.name)) return []
+
+    const name = JSON.stringify(left.property.name ?? left.property.value)
+    const text = `Object.defineProperty(exports, ${name}, { enumerable: true, get: () => ${right.name} });`
+    return { ...placeOf(statement), text }
+  })
+  return edited(code, edits)
+}
+
 const placeOf = ({ start, end }) => ({ start, end })
 
 const lateLoad = (name, expression) => `let loaded_${name}; const ${name} = () => loaded_${name} ??= ${expression};`

@@ -79,13 +79,16 @@ export {
   THREAD_BYTES,
   THREADS_MAX,
 } from './shared/limits.ts'
+export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
+export { EDITION_MS, KEPT_LISTINGS_BYTES, PERF_SAMPLES_ALL_MAX, THREAD_BYTES, THREADS_MAX } from './shared/limits.ts'
+export { findOption } from './shared/mount-table.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'
 export { isOnRawDevice, parsePattern, placesOf } from './shared/objects/glob.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
 export type { SkewSpec } from './shared/objects/skew.ts'
 export { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, traitsOf, transferOf } from './shared/operations.ts'
-export { isMissingHere, isOfOneHost } from './shared/paths.ts'
+export { isMissingHere } from './shared/paths.ts'
 export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/progress.ts'
 export { bytesPerSecondOf, isFixedRate, opsPerSecondAt } from './shared/rates.ts'
 export * from './shared/results/cause-row.ts'

@@ -23,6 +23,7 @@ import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
 import { RunningLoad } from './lanes/load/running-load.ts'
 import { describeWorkload } from './lanes/load/workload-load.ts'
+import { renewerThrough } from './lanes/renewals.ts'
 import { runRequests } from './lanes/request-lane.ts'
 import { RowLane } from './lanes/row-lane.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
@@ -46,6 +47,7 @@ import type { LaneThreads } from './system/queue.ts'
 
 if (parentPort === null) throw new Error('Only a worker thread can import this file')
 const port = parentPort
+const renew = renewerThrough(port)
 // Later threads use the code that the first one has compiled.
 if ('flushCompileCache' in module) module.flushCompileCache()
 
@@ -240,6 +242,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   const recorder = new Recorder(openBoard(first, slots), slots)
   const signs = new Int32Array(job.control)
   return await openRemote(remote, {
+    renew,
     persistence: isWorkload(work)
       ? undefined
       : persistenceFor(job, giveUp, () => running !== null && lacksLease(running)),

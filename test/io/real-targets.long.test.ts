@@ -142,6 +142,7 @@ it('file systems with caches of their own are named', () => {
       device: '',
       mountPoint: '/',
       options: [],
+      root: '/',
       number: '0:1',
     })
     return afterDrop(['/data'])?.code

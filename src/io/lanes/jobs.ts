@@ -17,8 +17,9 @@ import type {
   StageContext,
 } from '../shared/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
+import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
-import type { RemoteSettings } from '../stores/remote.ts'
+import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 
@@ -226,6 +227,8 @@ export interface Job {
 export type ToThread =
   | Job
   | { readonly kind: 'ping'; readonly sentAt: number }
+  /** `access` null: the renewal has failed. */
+  | { readonly kind: 'renewed'; readonly renewal: number; readonly access: Access | null }
   | { readonly kind: 'stop'; readonly id: number }
   | { readonly kind: 'task'; readonly name: string; readonly args: readonly unknown[] }
 
@@ -250,6 +253,7 @@ export interface ErrorCount extends Failure {
 /** `at`: when it was sent, by the thread's clock, ms. Together with `sentAt` it limits the difference between the clocks. */
 export type FromThread =
   | TaskAnswer
+  | { readonly kind: 'renew'; readonly renewal: number; readonly identity: Identity }
   | { readonly kind: 'pong'; readonly at: number; readonly sentAt: number }
   | { readonly kind: 'ready'; readonly id: number; readonly at: number; readonly receivedAt: number }
   | { readonly kind: 'error'; readonly id: number; readonly lane: number; readonly error: ErrorCount }

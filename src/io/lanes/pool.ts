@@ -4,6 +4,7 @@ import module from 'node:module'
 import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { IoError, messageOf } from '../shared/errors.ts'
+import { renewAccess } from '../stores/remote.ts'
 import { now } from '../system/clock.ts'
 import type { FromThread, Job, TaskAnswer, ThreadFacts, ToThread } from './jobs.ts'
 
@@ -76,6 +77,10 @@ export class LaneThread {
       else this.#up.resolve()
       return
     }
+    if (message.kind === 'renew') {
+      void this.#renew(message)
+      return
+    }
     if (message.kind === 'answer') {
       this.#task?.resolve(message)
       this.#task = null
@@ -94,6 +99,11 @@ export class LaneThread {
       running.ready.resolve()
       running.done.resolve(message)
     }
+  }
+
+  async #renew({ renewal, identity }: Extract<FromThread, { kind: 'renew' }>): Promise<void> {
+    const access = await renewAccess(identity).catch(() => null)
+    if (this.#lost === null) this.#post({ kind: 'renewed', renewal, access })
   }
 
   /** Messages take an unknown time, so each one only gives an upper or a lower limit for the difference of the clocks. */

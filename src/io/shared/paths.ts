@@ -3,7 +3,8 @@
 import { readFileSync, readlinkSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { codeOf, IoError, orElse } from './errors.ts'
-import { unescaped } from './text.ts'
+import { fileSystemKind, isFuse } from './file-systems.ts'
+import { MOUNT_TABLE, mountsIn } from './mount-table.ts'
 
 /** The limit of Linux. */
 const LINKS_MAX = 40
@@ -68,13 +69,11 @@ export function isBlockDevice(place: string): boolean {
 
 /** Throws before it would enter a mount of a server or of FUSE: if that hangs, it would block this thread. */
 function resolveLocally(place: string): string {
-  const served = readFileSync('/proc/self/mountinfo', 'utf8')
-    .split('\n')
-    .flatMap((line) => {
-      const [, , number = '', , folder = ''] = line.split(' ')
-      const isOnDisk = !number.startsWith('0:') && !line.includes(' - fuse')
-      return isOnDisk || / - ((dev)?tmpfs|ramfs|overlay|btrfs|zfs|proc) /.test(line) ? [] : unescaped(folder)
-    })
+  const served = mountsIn(readFileSync(MOUNT_TABLE, 'utf8')).flatMap(({ number, device, fileSystem, mountPoint }) => {
+    const isOnDisk = !number.startsWith('0:') && device.startsWith('/dev/') && !isFuse(fileSystem)
+    const { home } = fileSystemKind(fileSystem)
+    return isOnDisk || home === 'host' || home === 'memory' ? [] : mountPoint
+  })
   return resolveOutside(place, served)
 }
 
@@ -82,7 +81,3 @@ function resolveLocally(place: string): string {
 export function isMissingHere(place: string): boolean {
   return orElse(() => statSync(resolveLocally(place), { throwIfNoEntry: false }) === undefined, false)
 }
-
-/** Whether only one host at a time can mount this kind of file system. */
-export const isOfOneHost = (fileSystem: string): boolean =>
-  /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3|overlay|tmpfs|ramfs)$/.test(fileSystem)

@@ -3,25 +3,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
 import { orElse } from '../shared/errors.ts'
+import { FILE_SYSTEMS, fileSystemKind, isFuse } from '../shared/file-systems.ts'
+import { findOption, MOUNT_TABLE, type Mount, mountsIn } from '../shared/mount-table.ts'
 import { isBlockDevice } from '../shared/paths.ts'
-import { unescaped } from '../shared/text.ts'
 import { deviceNumberAt } from './device/device.ts'
 
-export interface Mount {
-  /** `ext4`, `nfs4`, … */
-  readonly fileSystem: string
-  /** `/dev/sda1`, or `server:/export` for network file systems. */
-  readonly device: string
-  readonly mountPoint: string
-  /** Of the device, as `8:1`; the first number is 0 if the files aren't on one disk. */
-  readonly number: string
-  /** Those of the file system, such as `vers=4.2` and `nolock`. */
-  readonly options: readonly string[]
-}
+export type { Mount }
 
 /** `path`: absolute, without links. Null if the system has no `/proc/self/mountinfo`. */
 export function mountOf(path: string): Mount | null {
-  return orElse(() => findMount(path, readFileSync('/proc/self/mountinfo', 'utf8')), null)
+  return orElse(() => findMount(path, readFileSync(MOUNT_TABLE, 'utf8')), null)
 }
 
 /** `8:16` if the path names a block device. */
@@ -33,7 +24,7 @@ export function rawNumberOf(path: string): string | null {
 export function isOnDevice(path: string): boolean {
   if (rawNumberOf(path) !== null) return true
   const mount = mountOf(resolvePath(path))
-  return mount?.device.startsWith('/dev/') === true && !mount.fileSystem.startsWith('fuse')
+  return mount?.device.startsWith('/dev/') === true && !isFuse(mount.fileSystem)
 }
 
 /** Whether the disk takes all requests through one queue, as SATA disks and many virtual ones do. False if the system doesn't say. */
@@ -43,17 +34,41 @@ export function hasOneQueue(path: string): boolean {
   return [`${disk}/mq`, `${disk}/../mq`].some((queues) => orElse(() => readdirSync(queues).length === 1, false))
 }
 
-/** `mountinfo`: see proc_pid_mountinfo(5). The last of the longest matches hides the others. */
-export function findMount(path: string, mountinfo: string): Mount | null {
+/** The last of the longest matches hides the others. */
+export function findMount(path: string, table: string): Mount | null {
   let found: Mount | null = null
-  for (const line of mountinfo.split('\n')) {
-    const [place = '', source = ''] = line.split(' - ')
-    const [, , number = '', , folder = ''] = place.split(' ')
-    const mountPoint = unescaped(folder)
-    const [fileSystem = '', device = '', options = ''] = source.split(' ')
+  for (const mount of mountsIn(table)) {
+    const { mountPoint } = mount
     const isAbove = mountPoint === '/' || path === mountPoint || path.startsWith(`${mountPoint}/`)
-    if (mountPoint === '' || !isAbove || mountPoint.length < (found?.mountPoint.length ?? 0)) continue
-    found = { fileSystem, device: unescaped(device), mountPoint, number, options: options.split(',') }
+    if (isAbove && mountPoint.length >= (found?.mountPoint.length ?? 0)) found = mount
   }
   return found
+}
+
+/** The options and settings of a mount that its known limits depend on. Others are long, or name users and addresses. */
+export function optionsAboutLimits(mount: Mount, proc = '/proc/fs'): string[] {
+  const limits = Object.values(fileSystemKind(mount.fileSystem).limits ?? {})
+  const nameOf = (option: string): string => option.replace(/=.*/, '')
+  const names = new Set([
+    'vers',
+    ...limits.flatMap((limit) => [limit.with ?? [], limit.unless ?? []].flat().map(nameOf)),
+  ])
+
+  const all = [...mount.options, ...orElse(() => clientSettings(mount, proc), [])]
+  return all.filter((option) => names.has(nameOf(option)) && /^[\w.=]{1,40}$/.test(option))
+}
+
+/** What some clients keep outside the table of mounts, written like options. */
+function clientSettings({ fileSystem, options }: Mount, proc: string): string[] {
+  const kind = fileSystemKind(fileSystem)
+  const read = (file: string): string => readFileSync(`${proc}/${file}`, 'utf8').trim()
+  if (kind === FILE_SYSTEMS.SMB) return [`LookupCacheEnabled=${read('cifs/LookupCacheEnabled')}`]
+  if (kind !== FILE_SYSTEMS.BeeGFS) return []
+
+  // Each mount has a folder there. If several may be this one's, only what they agree on is known.
+  const file = findOption(options, ['cfgFile'])
+  const [first = [], ...others] = readdirSync(`${proc}/beegfs`)
+    .map((client) => read(`beegfs/${client}/config`).replaceAll(' = ', '=').split('\n'))
+    .filter((settings) => file === undefined || settings.includes(file))
+  return first.filter((setting) => others.every((other) => other.includes(setting)))
 }

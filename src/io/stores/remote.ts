@@ -67,6 +67,23 @@ export async function readSettings(
   return settings
 }
 
+/** Whose credentials to renew. Plain data. */
+export type Identity = Pick<RemoteSettings[number], 'scheme' | 'choice'>
+
+/** By identity. All threads of a stage ask at the same moment, and some refresh tokens only work once. */
+const renewals = new Map<string, Promise<Access>>()
+
+export function renewAccess({ scheme, choice }: Identity): Promise<Access> {
+  const key = JSON.stringify([scheme, choice])
+  const running = renewals.get(key)
+  if (running !== undefined) return running
+
+  const reading = CLIENTS[scheme]().then(({ service }) => service.read(choice))
+  const renewal = within(SILENCE_MS, reading).finally(() => renewals.delete(key))
+  renewals.set(key, renewal)
+  return renewal
+}
+
 function explainSilence(error: unknown): never {
   if (codeOf(error) !== 'TIMED_OUT') throw error
 
@@ -174,17 +191,21 @@ export interface Remote {
 interface RemoteOptions extends Partial<Watch> {
   /** False: each request is sent once, so that the caller sees every failure. */
   readonly retries?: boolean
+  /** Default: `renewAccess` on this thread. */
+  readonly renew?: (identity: Identity) => Promise<Access>
   /** Cancels all requests. */
   readonly signal?: AbortSignal
 }
 
 export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
-  const { timeoutMs = null, onRepeat = () => {}, retries = true, signal, ...watch } = options
+  const { timeoutMs = null, onRepeat = () => {}, retries = true, renew = renewAccess, signal, ...watch } = options
   const { ServiceClient } = await import('./http/client.ts')
   const clients: ServiceClient[] = []
   for (const { scheme, choice, access } of settings) {
     const rules = retries ? access : { ...access, attempts: 1 }
-    clients.push(new ServiceClient((await CLIENTS[scheme]()).service, choice, rules, { ...watch, timeoutMs, onRepeat }))
+    const { service } = await CLIENTS[scheme]()
+    const readAgain = (): Promise<Access> => renew({ scheme, choice })
+    clients.push(new ServiceClient(service, choice, rules, { ...watch, timeoutMs, onRepeat }, readAgain))
   }
   const cancel = (): void => {
     for (const client of clients) client.cancel()

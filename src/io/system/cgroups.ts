@@ -1,7 +1,7 @@
 /** The CPU quotas of this process's control group and of its parents, in versions 1 and 2. */
 
 import path from 'node:path'
-import { unescaped } from '../shared/text.ts'
+import { MOUNT_TABLE, mountsIn } from '../shared/mount-table.ts'
 
 /** The text of a file. Empty if it is missing or hidden. */
 export type ReadText = (file: string) => string
@@ -22,7 +22,7 @@ const USUAL_PERIOD_US = 100_000
 
 /** This process's group and the parents that it can see. Null if the system doesn't say. */
 export function cpuGroups(read: ReadText): CpuGroup[] | null {
-  const groups = foldersOf(read('/proc/self/cgroup'), read('/proc/self/mountinfo')).flatMap(
+  const groups = foldersOf(read('/proc/self/cgroup'), read(MOUNT_TABLE)).flatMap(
     (folder) => groupIn(folder, read) ?? [],
   )
   return groups.length === 0 ? null : groups
@@ -34,11 +34,8 @@ function foldersOf(memberships: string, mountinfo: string): string[] {
   const v1 = lines.find(([, controllers = '']) => controllers.split(',').includes('cpu'))
   const own = (v1 ?? lines.find(([, controllers]) => controllers === ''))?.[2]
   if (own === undefined) return []
-  const mounts = mountinfo.split('\n').flatMap((line) => {
-    const [place = '', source = ''] = line.split(' - ')
-    const [, , , root = '', mountPoint = ''] = place.split(' ').map(unescaped)
-    const [fileSystem, , options = ''] = source.split(' ')
-    const hasCpu = v1 ? fileSystem === 'cgroup' && options.split(',').includes('cpu') : fileSystem === 'cgroup2'
+  const mounts = mountsIn(mountinfo).flatMap(({ root, mountPoint, fileSystem, options }) => {
+    const hasCpu = v1 ? fileSystem === 'cgroup' && options.includes('cpu') : fileSystem === 'cgroup2'
     // A container may have only a part of the tree mounted, from `root` down.
     const below = path.posix.relative(root, own)
     return hasCpu && !below.startsWith('..') ? [{ mountPoint, names: below.split('/').filter(Boolean) }] : []

@@ -2,11 +2,11 @@
 
 import { statfsSync } from 'node:fs'
 import { orElse } from '../shared/errors.ts'
+import { FILE_SYSTEM_KINDS } from '../shared/file-systems.ts'
 import { PAGE_BYTES } from '../shared/limits.ts'
 
 /** The smallest sector of any device, bytes. */
 export const SECTOR_MIN = 512
-const [BTRFS, F2FS] = [0x9123683e, 0xf2f52010]
 const WASM_PAGE_BYTES = 65_536
 
 /** Both runtimes have it, but the type libraries of this project don't. */
@@ -20,5 +20,5 @@ export function pageAligned(bytes: number): Buffer {
 /** The alignment to try first if the system names none: see `guess_unit` in native/files.c. */
 export function guessUnit(path: string | Buffer): number {
   const type = orElse(() => statfsSync(path).type >>> 0, 0)
-  return type === BTRFS || type === F2FS ? PAGE_BYTES : SECTOR_MIN
+  return FILE_SYSTEM_KINDS.some(({ buffersUnaligned }) => buffersUnaligned === type) ? PAGE_BYTES : SECTOR_MIN
 }

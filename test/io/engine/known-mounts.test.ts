@@ -4,7 +4,14 @@ import { KnownMounts, mountsTopic } from '../../../src/io/engine/known-mounts.ts
 import { volumeMarks } from '../../../src/io/engine/volume-marks.ts'
 
 const [uri, folder] = ['file:///mnt/data/bench/', '/mnt/data/bench']
-const volume = { mountPoint: '/mnt/data', fileSystem: 'xfs', device: '/dev/made-up-b', number: '8:16', options: [] }
+const volume = {
+  mountPoint: '/mnt/data',
+  fileSystem: 'xfs',
+  device: '/dev/made-up-b',
+  number: '8:16',
+  options: [],
+  root: '/',
+}
 const root = { mountPoint: '/', fileSystem: 'ext4', device: '/dev/made-up-a', number: '8:0', options: [] }
 const other = { ...volume, fileSystem: 'tmpfs' }
 

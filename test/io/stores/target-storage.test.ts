@@ -68,7 +68,11 @@ it('the mount of a path is the last of the longest matches', () => {
     '31 30 0:41 / /mnt/my\\040disk rw shared:1 - nfs4 server:/a\\040b rw,vers=4.2,nocto',
     '32 22 8:1 /sub /mnt rw master:2 - xfs /dev/sda1 rw',
   ].join('\n')
-  const mountOf = (path: string): string => Object.values(findMount(path, mountinfo) ?? {}).join(' ')
+  const mountOf = (path: string): string =>
+    Object.values(findMount(path, mountinfo) ?? {})
+      .slice(0, 5)
+      .join(' ')
+  expect(findMount('/mnt/a', mountinfo)?.root).toBe('/sub')
   expect(mountOf('/home')).toBe('ext4 /dev/root / 254:0 rw')
   expect(mountOf('/mnt')).toBe('xfs /dev/sda1 /mnt 8:1 rw')
   expect(mountOf('/mnt2/a')).toBe('ext4 /dev/root / 254:0 rw')

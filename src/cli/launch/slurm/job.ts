@@ -89,8 +89,9 @@ function isOpenEnded({ estimatedSeconds, unknown }: TimeNeeded): boolean {
 /**
  * The time limit to ask for. `partitions`: the output of `scontrol -o show partition`, or '' if that is unknown. `chosen`: the names in
  * SALLOC_PARTITION. Null leaves the limit to the partition, if its default is longer and the plan doesn't say how long it takes.
+ * `config`: the output of `scontrol show config`, or ''.
  */
-export function minutesToAsk(needed: TimeNeeded, partitions: string, chosen: string): number | null {
+export function minutesToAsk(needed: TimeNeeded, partitions: string, chosen: string, config = ''): number | null {
   const work = workSeconds(needed)
   const wanted =
     work + (work * MARGIN_PERCENT) / 100 + AROUND_SECONDS + (needed.estimatedSeconds > 0 ? SPARE_SECONDS : 0)
@@ -103,8 +104,10 @@ export function minutesToAsk(needed: TimeNeeded, partitions: string, chosen: str
   const mostOf = (line: string) => secondsOf(field(line, 'MaxTime')) ?? Number.POSITIVE_INFINITY
   const usual = lines.map((line) => secondsOf(field(line, 'DefaultTime')) ?? mostOf(line))
   if (isOpenEnded(needed) && usual.length > 0 && Math.min(...usual) >= wanted) return null
-  // A job that asks for more than its partition allows would wait forever.
-  const most = lines.length === 0 ? wanted : Math.max(...lines.map(mostOf))
+  // A job that asks for more than its partition allows would wait forever, or be refused.
+  const mustFitAll = /^EnforcePartLimits\s*=\s*ALL\b/im.test(config)
+  const limitAmong = mustFitAll ? Math.min : Math.max
+  const most = lines.length === 0 ? wanted : limitAmong(...lines.map(mostOf))
   return Math.ceil(Math.min(wanted, most) / 60)
 }
 

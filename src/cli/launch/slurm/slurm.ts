@@ -142,7 +142,10 @@ export class SlurmLauncher implements Launcher {
     await runClient('salloc', ['--version'])
     const { SALLOC_TIMELIMIT, SALLOC_PARTITION = '' } = process.env
     const partitions = await ask('scontrol', '-a', '-o', 'show', 'partition').catch(() => '')
-    const minutes = SALLOC_TIMELIMIT ? null : minutesToAsk(this.#options.time(nodes), partitions, SALLOC_PARTITION)
+    const config = SALLOC_PARTITION.includes(',') ? await ask('scontrol', 'show', 'config').catch(() => '') : ''
+    const minutes = SALLOC_TIMELIMIT
+      ? null
+      : minutesToAsk(this.#options.time(nodes), partitions, SALLOC_PARTITION, config)
     if (this.#isReleased) throw new PacelineError('SLURM_FAILED', 'The run was cancelled before it had a job')
     say(`Asking Slurm for ${plural(nodes, 'node')}${minutes === null ? '' : ` for ${plural(minutes, 'minute')}`}`)
     const flags = [`--job-name=${this.#jobName}`, `--nodes=${nodes}`, '--exclusive', '--mem=0', '--no-kill']

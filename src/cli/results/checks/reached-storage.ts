@@ -3,6 +3,7 @@
 import {
   CACHEABLE_OPS,
   fileProtocolOf,
+  fileSystemKind,
   kindOf,
   REACHED_MIN,
   type Reach,
@@ -21,13 +22,6 @@ const CLEARLY_LESS = 0.5
 const READS_MIN = 100
 /** The most that an agent writes to its result folder during a stage. */
 const RESULT_BYTES_PER_SECOND = 100_000
-
-/** File systems that keep their traffic from the kernel's counters. */
-const HIDDEN = [
-  [/^(fuse|virtiofs|9p)/, 'HIDDEN_BY_FUSE'],
-  [/^overlay$/, 'HIDDEN_BY_OVERLAY'],
-  [/^(zfs|gpfs)$/, 'HIDDEN_BY_OWN_CACHE'],
-] as const
 
 export function reachedStorage(iteration: Checked): Cause[] {
   const { result, targets } = iteration
@@ -91,13 +85,14 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
   const percent = Math.round(100 * (share ?? 0))
   const isDelivered = share !== null && share >= REACHED_MIN
   // A file server sends the zeros of a hole like other data, but its disks do nothing.
-  if (reach.hollowFile !== null && (!isDelivered || isOnFileServer(reach))) {
+  const countsHoles = reach.fileSystems.some((type) => fileSystemKind(type).counters !== undefined)
+  if (reach.hollowFile !== null && (!isDelivered || countsHoles)) {
     const values = { percent: share === null || isDelivered ? undefined : percent, file: reach.hollowFile }
     return causeOf(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
   }
   // Only a process that reaches the end of the stage searches its files.
   const isUnsearched = agent.partial && agent.processes?.some(({ mayHaveReadHoles }) => mayHaveReadHoles)
-  if (isDelivered && isUnsearched && isOnFileServer(reach)) return causeOf('HOLES_UNKNOWN', {})
+  if (isDelivered && isUnsearched && countsHoles) return causeOf('HOLES_UNKNOWN', {})
   if (isDelivered) return causeOf('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
   const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
   if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
@@ -160,8 +155,8 @@ function mayBeOtherWrites(stage: StageSummary, reach: Reach): boolean {
 }
 
 function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {
-  const known = HIDDEN.find(([name]) => fileSystems.some((one) => name.test(one)))
-  return causeOf(known?.[1] ?? 'NO_COUNTERS', { transfer, fileSystems: fileSystems.join(', ') })
+  const [code = 'NO_COUNTERS'] = fileSystems.flatMap((type) => fileSystemKind(type).hiddenBy ?? [])
+  return causeOf(code, { transfer, fileSystems: fileSystems.join(', ') })
 }
 
 /** Results of older releases and of commands. Their shares can break the claim, but don't show a missing mount. */

@@ -1,6 +1,6 @@
 /** How much of the transferred data came from the storage or reached it. Pure. */
 
-import { CACHEABLE_OPS, type StageResult, transferOf } from '../../../io/mod.ts'
+import { CACHEABLE_OPS, REACHED_MIN, type StageResult, transferOf } from '../../../io/mod.ts'
 import type { StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
@@ -19,6 +19,17 @@ export function deviceShares(
   }
   const transferred = (group: 'get' | 'put'): number =>
     sum(working.flatMap(({ stats }) => stats.filter(({ op }) => transferOf(op) === group).map(({ bytes }) => bytes)))
+
+  // Lustre doesn't count direct reads, or what the kernel's own threads read ahead. So a low share proves nothing.
+  if (traffic.some((one) => one.devices.length === 0)) {
+    const least =
+      share(
+        sum(traffic, ({ ownRead }) => ownRead ?? 0),
+        transferred('get'),
+      ) ?? 0
+    return { fromDevice: least >= REACHED_MIN ? least : null, toDevice: null }
+  }
+
   // Other programs may have used the devices too.
   const own = sum(traffic.map(({ ownRead }) => ownRead ?? Number.POSITIVE_INFINITY))
   const read = Math.min(own, sum([...devices.values()].map((device) => device.read)))
@@ -35,7 +46,9 @@ export function serverShares(
 ): Pick<StageSummary, 'fromServer'> {
   const shares = CACHEABLE_OPS.flatMap((op) => {
     const working = results.filter(({ stats }) => stats.some((one) => one.op === op && one.count > 0))
-    const isCounted = working.every(({ traffic }) => traffic?.devices.every(({ requests }) => requests !== undefined))
+    const isCounted = working.every(
+      ({ traffic }) => traffic?.devices.length && traffic.devices.every(({ requests }) => requests !== undefined),
+    )
     if (working.length === 0 || !isCounted) return []
     // Agents on one host have seen the same mount.
     const mounts = Map.groupBy(

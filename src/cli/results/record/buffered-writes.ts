@@ -1,10 +1,7 @@
 /** Finds figures of writes that describe the page cache. A run may want those, so `reached_storage` only judges synced writes. Pure. */
 
-import { REACHED_MIN, type Reach, transferOf, type WriteMode } from '../../../io/mod.ts'
+import { fileProtocolOf, REACHED_MIN, type Reach, transferOf, type WriteMode } from '../../../io/mod.ts'
 import { type Cause, causeOf, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
-
-/** Closing a file waits until the server has its data. */
-const FLUSHES_ON_CLOSE = /^(nfs4?|cifs|smb3)$/
 
 /** Null if nothing suggests that the page cache has improved the figure of this limit. */
 export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectation): Cause | null {
@@ -40,9 +37,9 @@ function syncsOfBufferedWrites({ on, writes, syncs }: Reach): WriteMode['sync'][
   return [({ each: 'each', some: 'later', none: 'never' } as const)[syncs]]
 }
 
-/** The latency of a put includes its close. A write of a block leaves its file open. */
+/** The latency of a put includes its close, at which NFS and SMB send its data. A write of a block leaves its file open. */
 function isFlushedOnClose({ fileSystems }: Reach, { ops, toDevice }: StageSummary): boolean {
-  const isOnServer = fileSystems.length > 0 && fileSystems.every((name) => FLUSHES_ON_CLOSE.test(name))
+  const isOnServer = fileSystems.length > 0 && fileSystems.every((name) => fileProtocolOf(name) !== null)
   const closesEachFile = ops.every(({ op }) => op === 'put' || !isWrite(op))
   return isOnServer && closesEachFile && toDevice !== null && toDevice >= REACHED_MIN
 }

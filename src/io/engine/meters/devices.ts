@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { resolvePath } from '../../shared/containment.ts'
-import { fileProtocolOf } from '../../shared/results/evidence.ts'
+import { fileProtocolOf, fileSystemKind, isFuse } from '../../shared/file-systems.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
 import { shareOf } from './smb-counters.ts'
 
@@ -23,20 +23,25 @@ type NetworkMount =
 /** `id`: the same for all processes of a host, and different on each host. */
 export type Device = { readonly id: string } & ({ readonly disk: Disk } | NetworkMount)
 
-/** `files`: absolute paths, which need not exist yet. Null if one of them is somewhere else. */
+/** `files`: absolute paths, which need not exist yet. Null if one of them is somewhere else. Empty if only the process's own reads are counted. */
 export function devicesOf(files: readonly string[]): readonly Device[] | null {
   const devices = new Map<string, Device>()
   try {
     const host = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
-    for (const place of new Set(files.map(resolvePath))) {
+    const places = [...new Set(files.map(resolvePath))]
+    for (const place of places) {
       const device = deviceOf(place, host)
-      if (device === null) return null
+      if (device === null) return places.every(countsOwnReads) ? [] : null
       devices.set(device.id, device)
     }
   } catch {
     return null
   }
   return devices.size === 0 ? null : [...devices.values()]
+}
+
+function countsOwnReads(place: string): boolean {
+  return fileSystemKind(mountOf(place)?.fileSystem ?? '').counters === 'own reads'
 }
 
 function deviceOf(place: string, host: string): Device | null {
@@ -54,7 +59,7 @@ function deviceOf(place: string, host: string): Device | null {
   }
 
   // With FUSE, another process does the reads.
-  if (fileSystem.startsWith('fuse')) return null
+  if (isFuse(fileSystem)) return null
   // /sys/dev/block has no entry for file systems that aren't on one disk. A raw device has counters of its own.
   const link = `/sys/dev/block/${rawNumberOf(place) ?? number}`
   if (!existsSync(link)) return null

@@ -3,7 +3,8 @@
 import { readlinkSync } from 'node:fs'
 import os from 'node:os'
 import { orElse } from '../../shared/errors.ts'
-import type { FileProtocol, NetworkUse } from '../../shared/results/evidence.ts'
+import type { FileProtocol } from '../../shared/file-systems.ts'
+import type { NetworkUse } from '../../shared/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { textOf } from '../../system/cpu.ts'
 

@@ -1,6 +1,7 @@
 /** File systems on which `cache: drop` or `direct://` doesn't keep reads from coming out of memory. */
 
 import { resolvePath } from '../../shared/containment.ts'
+import { fileSystemKind, isFuse } from '../../shared/file-systems.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
@@ -10,8 +11,6 @@ import { mountOf } from '../../stores/mounts.ts'
 import { textOf } from '../../system/cpu.ts'
 import { ownReadBytes } from './traffic.ts'
 
-/** Caches beside the page cache, which no program can empty. */
-const OWN_CACHES: Readonly<Record<string, string>> = { zfs: 'the ARC', gpfs: 'the pagepool' }
 /** A stage that read less isn't judged: small files are stored within the metadata. */
 const JUDGED_BYTES_MIN = 2 ** 20
 /** btrfs also uses the page cache for the first read into each buffer. */
@@ -22,11 +21,13 @@ const fileSystemOf = (path: string): string => mountOf(resolvePath(path))?.fileS
 /** What to say after the page cache was dropped for files in these folders. */
 export function afterDrop(folders: Iterable<string>): AgentCause | null {
   const fileSystems = [...new Set([...folders].map(fileSystemOf))]
-  const own = fileSystems.find((name) => Object.hasOwn(OWN_CACHES, name))
+  const own = fileSystems.find((name) => fileSystemKind(name).ownCache !== undefined)
   if (own !== undefined) {
-    return causeOf('CACHE_NOT_DROPPED', { reason: `${own} keeps them in a cache of its own, ${OWN_CACHES[own]}` })
+    return causeOf('CACHE_NOT_DROPPED', {
+      reason: `${own} keeps them in a cache of its own, ${fileSystemKind(own).ownCache}`,
+    })
   }
-  const fileSystem = fileSystems.find((name) => name.startsWith('fuse'))
+  const fileSystem = fileSystems.find(isFuse)
   return fileSystem === undefined ? null : causeOf('CACHE_UNKNOWN', { fileSystem })
 }
 

@@ -1,6 +1,7 @@
 /** Collects what may keep the load of a stage from reaching the storage: memory, a missing mount, holes. */
 
 import { resolvePath } from '../../shared/containment.ts'
+import { fileSystemKind, isFuse } from '../../shared/file-systems.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { isBlockDevice } from '../../shared/paths.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
@@ -54,7 +55,7 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
   const writes = on === 'files' && modes.size > 0 && { writes: [...modes.values()] }
   const reach: Reach = { on, reads, syncs, ...writes, fileSystems, inMemory, missingMount, hollowFile: null }
   // The program behind a FUSE mount may report any number of blocks.
-  const showsHoles = inMemory === null && !fileSystems.some((name) => name.startsWith('fuse'))
+  const showsHoles = inMemory === null && !fileSystems.some(isFuse)
   // After a failure the mount may hang, and after Ctrl-C nobody wants to wait.
   const suspects = (result: StageResult): readonly string[] =>
     showsHoles && result.status === 'ok' && mayHaveReadHoles(result) ? samples : []
@@ -62,7 +63,7 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
   return {
     soFar: (result) => withSoFar({ ...result, reach }, { unknown: suspects(result).length > 0 ? ['holes'] : [] }),
     async finish(result) {
-      const search = findHollowFile(suspects(result), result.traffic?.ownRead != null)
+      const search = findHollowFile(suspects(result), readFromDisks(result) !== null)
       const hollowFile = await within(SEARCH_MS, search).catch(() => null)
       return { ...result, reach: { ...reach, hollowFile } }
     },
@@ -93,10 +94,15 @@ function isInMemory(place: string, { fileSystem, device }: Mount): boolean {
   if ((place.startsWith('/dev/') || isBlockDevice(place)) && devicesOf([place]) !== null) return isRamDisk(place)
   // In a container, /dev is a tmpfs whose devices can't be looked up.
   if (/^\/dev\/(?!shm(\/|$)|hugepages(\/|$)|null$|zero$|u?random$)/.test(place)) return false
-  return ['tmpfs', 'ramfs', 'devtmpfs', 'hugetlbfs'].includes(fileSystem) || isRamDisk(device)
+  return fileSystemKind(fileSystem).home === 'memory' || isRamDisk(device)
 }
 
-function mayHaveReadHoles({ stats, traffic }: StageResult): boolean {
-  const bytes = stats.reduce((sum, one) => sum + (transferOf(one.op) === 'get' ? one.bytes : 0), 0)
-  return (traffic?.ownRead ?? 0) < REACHED_MIN * bytes
+/** Null on a file server, which sends the zeros of a hole like other data. */
+function readFromDisks({ traffic }: StageResult): number | null {
+  return traffic === undefined || traffic.devices.length === 0 ? null : traffic.ownRead
+}
+
+function mayHaveReadHoles(result: StageResult): boolean {
+  const bytes = result.stats.reduce((sum, one) => sum + (transferOf(one.op) === 'get' ? one.bytes : 0), 0)
+  return (readFromDisks(result) ?? 0) < REACHED_MIN * bytes
 }

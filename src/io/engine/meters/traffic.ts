@@ -80,7 +80,7 @@ export function measureTraffic(
     })
     const known = moved.filter((one) => one !== null)
     if (known.length < moved.length) return ways
-    // On a network file system, the kernel reads for the program.
+    // On NFS and SMB, the kernel reads for the program.
     const isOwn = devices.every((device) => 'disk' in device)
     // The reads of a child only count for this process once it has ended.
     const runningRead = child === undefined ? 0 : ownReadIn(textOf(`/proc/${child}/io`)) || 0

@@ -234,7 +234,7 @@ export function waitOfLanes({ seats }: Launched, { diagnostics = [], measuring }
 /** Whether the load may use the page cache, and the devices have transferred less than half of the data. */
 function isFromCache({ stats, traffic, reach }: StageResult): boolean {
   const isDirect = reach?.reads === 'direct' && stats.some(({ op }) => transferOf(op) === 'get')
-  if (traffic === undefined || isDirect || reach?.hollowFile != null) return false
+  if (traffic === undefined || traffic.devices.length === 0 || isDirect || reach?.hollowFile != null) return false
   const sum = (what: 'read' | 'written'): number => traffic.devices.reduce((total, device) => total + device[what], 0)
   const read = Math.min(traffic.ownRead ?? Number.POSITIVE_INFINITY, sum('read'))
   return read + sum('written') < stats.reduce((total, { bytes }) => total + bytes, 0) / 2

@@ -12,15 +12,6 @@ export const JUDGED_SECONDS_MIN = 0.5
 /** From this share of the data, the load counts as having reached the storage. */
 export const REACHED_MIN = 0.9
 
-/** The network file systems whose counters and limits are known. */
-export type FileProtocol = 'NFS' | 'SMB'
-
-export function fileProtocolOf(fileSystem: string): FileProtocol | null {
-  if (fileSystem === 'nfs' || fileSystem === 'nfs4') return 'NFS'
-  if (fileSystem === 'cifs' || fileSystem === 'smb3') return 'SMB'
-  return null
-}
-
 /** Operations on names that an NFS or SMB client may answer from its memory: `setattr` if it holds a delegation. */
 export const CACHEABLE_OPS = ['stat', 'list', 'setattr'] as const
 

@@ -88,7 +88,7 @@ const endpointTotals = z.object({
 const firstByte = times.extend({ op: z.enum(['get', 'put']) })
 
 const traffic = z.object({
-  /** Bytes, for all programs of the host. `id` is the same for all agents of a host. Only NFS and SMB mounts have `requests`. */
+  /** Bytes, for all programs of the host. `id` is the same for all agents of a host. Only NFS and SMB mounts have `requests`. Lustre and BeeGFS have no entry. */
   devices: z
     .array(z.object({ id: text(5000), read: count, written: count, requests: requestsSchema.exactOptional() }))
     .max(256),

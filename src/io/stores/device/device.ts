@@ -5,6 +5,7 @@ import path from 'node:path'
 import { resolvePath } from '../../shared/containment.ts'
 import { codeOf, describeReason, IoError, orElse } from '../../shared/errors.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
+import { MOUNT_TABLE, mountsIn } from '../../shared/mount-table.ts'
 import { isBlockDevice } from '../../shared/paths.ts'
 import { devicePath, localPath } from '../../shared/schemes.ts'
 import { unescaped } from '../../shared/text.ts'
@@ -117,9 +118,9 @@ function usesOf(folder: string): string[] {
       .split('\n')
       .map((line) => line.split(/\s+/))
   // Btrfs has numbers of its own, so the name counts too.
-  const mounts = rows('/proc/self/mountinfo').filter((row) => row[2] === number || row[row.indexOf('-') + 2] === name)
+  const mounts = mountsIn(textOf(MOUNT_TABLE)).filter((mount) => mount.number === number || mount.device === name)
   return [
-    ...mounts.slice(0, 1).map((row) => `${name} is mounted at ${unescaped(row[4] ?? '')}`),
+    ...mounts.slice(0, 1).map(({ mountPoint }) => `${name} is mounted at ${mountPoint}`),
     ...(rows('/proc/swaps').some(([file = '']) => file === name || leadsTo(unescaped(file), folder))
       ? [`${name} is used as swap space`]
       : []),

@@ -13,8 +13,10 @@ import { findCredentials } from '../s3/credentials.ts'
 import { service as s3, withAddressing } from '../s3/mod.ts'
 import type { S3Settings } from '../s3/settings.ts'
 import { type Dialect, S3Store } from '../s3/store.ts'
-import { findGoogleCredentials, type Token } from './credentials.ts'
+import { findGoogleCredentials } from './credentials.ts'
+import { keyAuthorizer } from './key-authorizer.ts'
 import { JsonStore } from './store.ts'
+import type { Token } from './tokens.ts'
 
 type GoogleSettings = S3Settings | (Token & Access & { readonly endpoint: string })
 
@@ -57,7 +59,7 @@ export const service: Service<GoogleSettings> = {
   },
   urlOf: (uri, settings) => ('token' in settings ? settings.endpoint : s3.urlOf(uri, settings)),
   authorizer(uri, settings) {
-    if (!('token' in settings)) return s3.authorizer(uri, settings)
+    if (!('token' in settings)) return keyAuthorizer(uri, settings)
     const own = settings.token === '' ? [] : ['authorization', `Bearer ${settings.token}`]
     return { secrets: [settings.token], headersFor: ({ extra }, more) => own.concat(extra ?? [], ...more) }
   },

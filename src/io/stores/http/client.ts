@@ -33,6 +33,7 @@ export class ServiceClient {
   readonly #service: Service
   readonly #choice: Choice
   readonly #watch: Watch
+  readonly #readAgain: () => Promise<Access>
   /** By URL, each with the first URI that led there. */
   readonly #endpoints = new Map<string, { readonly endpoint: Endpoint; readonly uri: string }>()
   readonly #buffers = new BodyBuffers()
@@ -42,11 +43,12 @@ export class ServiceClient {
   #refusedAt = Number.NEGATIVE_INFINITY
   readonly #cancelled = new AbortController()
 
-  constructor(service: Service, choice: Choice, access: Access, watch: Watch) {
+  constructor(service: Service, choice: Choice, access: Access, watch: Watch, readAgain: () => Promise<Access>) {
     this.#service = service
     this.#choice = choice
     this.#access = access
     this.#watch = watch
+    this.#readAgain = readAgain
     this.#planRenewal()
   }
 
@@ -81,7 +83,7 @@ export class ServiceClient {
 
   /** If it fails, the old credentials stay in use, and the next attempt follows soon. */
   #renew(): Promise<void> {
-    this.#renewing ??= within(SILENCE_MS, this.#service.read(this.#choice), this.#cancelled.signal)
+    this.#renewing ??= within(SILENCE_MS, this.#readAgain(), this.#cancelled.signal)
       .then((fresh) => this.#use(fresh))
       .catch(() => {})
       .finally(() => {

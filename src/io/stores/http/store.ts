@@ -346,7 +346,9 @@ export abstract class HttpStore implements Store {
     try {
       // The delete marker goes last, so that it hides a version that has to stay.
       if (id !== undefined) for (const one of [id, versionIn(answer)]) await this.removeVersion(name, one)
-      if (this.mayKeepVersions(answer)) await this.removeOld(name)
+      const removed = this.mayKeepVersions(answer) ? await this.removeOld(name) : 0
+      // With suspended versions, a put gets no ID, but a delete still leaves a marker.
+      if (id === undefined && removed === 0 && hasLeftNullMarker(answer)) await this.removeVersion(name, 'null')
       return null
     } catch (error) {
       if (error instanceof IoError) return error
@@ -474,6 +476,10 @@ export abstract class HttpStore implements Store {
 function versionIn({ headers }: HttpResponse): string | undefined {
   const id = headers['x-amz-version-id'] ?? headers['x-ms-version-id']
   return typeof id === 'string' && id !== '' && id !== 'null' ? id : undefined
+}
+
+function hasLeftNullMarker(answer: HttpResponse): boolean {
+  return answer.headers['x-amz-delete-marker'] === 'true' && versionIn(answer) === undefined
 }
 
 function checkName(name: string): string {

@@ -5,6 +5,9 @@ import { codeOf, messageOf } from '../../shared/errors.ts'
 import { readTextSync } from '../../shared/text.ts'
 import type { Variables } from '../http/variables.ts'
 
+/** ECS and EKS Pod Identity set one of these. */
+const CONTAINER_VARIABLES = ['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI', 'AWS_CONTAINER_CREDENTIALS_FULL_URI']
+
 /** The chosen profile. Values in `~/.aws/credentials` have priority over those in `~/.aws/config`. Files are read when needed. */
 export class Profile {
   readonly name: string
@@ -31,6 +34,12 @@ export class Profile {
 
   /** What to do if the profile has no credentials. */
   describeLack(): string {
+    const variable = CONTAINER_VARIABLES.find((name) => this.#env.get(name) !== null)
+    if (variable !== undefined) {
+      const advice = `add "credential_source = EcsContainer" to profile "${this.name}" of ~/.aws/config`
+      return `There are no S3 credentials. ${variable} names a service that has some, which Paceline only asks if you ${advice}`
+    }
+
     const files = `profile "${this.name}" of ~/.aws/credentials`
     const problems = this.#problems.map((problem) => ` (${problem})`).join('')
     return `There are no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add them to ${files}${problems}`

@@ -9,7 +9,16 @@ import { KeyedHash } from '../http/keyed-hash.ts'
 import type { S3Credentials } from './credentials.ts'
 
 const UNSIGNED = 'UNSIGNED-PAYLOAD'
-const ALGORITHM = 'AWS4-HMAC-SHA256'
+
+/** Google has the same signature under other names. */
+export interface SignatureNames {
+  readonly version: string
+  readonly service: string
+  /** The start of the service's own headers. */
+  readonly prefix: string
+}
+
+const AWS: SignatureNames = { version: 'AWS4', service: 's3', prefix: 'x-amz-' }
 
 /** Stands for the value of a request's `extra` header. No other value contains it. */
 const GAP = '\0'
@@ -31,6 +40,9 @@ export class Signer {
   readonly #credentials: Omit<S3Credentials, 'expiresAt'>
   readonly #region: string
   readonly #host: string
+  readonly #names: SignatureNames
+  readonly #dateHeader: string
+  readonly #payloadHeader: string
   #second = -1
   #date = ''
   #day = ''
@@ -42,10 +54,13 @@ export class Signer {
   #key: KeyedHash | null = null
 
   /** `host`: as in the request's header. */
-  constructor(credentials: Omit<S3Credentials, 'expiresAt'>, region: string, host: string) {
+  constructor(credentials: Omit<S3Credentials, 'expiresAt'>, region: string, host: string, names = AWS) {
     this.#credentials = credentials
     this.#region = region
     this.#host = host
+    this.#names = names
+    this.#dateHeader = `${names.prefix}date`
+    this.#payloadHeader = `${names.prefix}content-sha256`
   }
 
   /**
@@ -64,14 +79,14 @@ export class Signer {
     const second = Math.floor(at / 1000)
     if (second !== this.#second) this.#moveTo(second)
     this.#key ??= this.#keyFor(this.#day)
-    const signed = extra?.[0].startsWith('x-amz-') === true ? extra : null
+    const signed = extra?.[0].startsWith(this.#names.prefix) === true ? extra : null
     const { before, after, authorization } = this.#templateFor(signed?.[0] ?? '', more)
     const canonical = hash('sha256', `${method}\n${path}\n${query}${before}${signed?.[1] ?? ''}${after}`, 'hex')
     const signature = this.#key.of(this.#preamble + canonical, 'hex')
     const headers = [
-      'x-amz-content-sha256',
+      this.#payloadHeader,
       UNSIGNED,
-      'x-amz-date',
+      this.#dateHeader,
       this.#date,
       'authorization',
       authorization + signature,
@@ -89,8 +104,8 @@ export class Signer {
     const { accessKeyId, sessionToken } = this.#credentials
     const own = {
       host: this.#host,
-      'x-amz-content-sha256': UNSIGNED,
-      'x-amz-date': this.#date,
+      [this.#payloadHeader]: UNSIGNED,
+      [this.#dateHeader]: this.#date,
       'x-amz-security-token': sessionToken ?? '',
     }
     const all = [...withValues(own), ...more.map(([name, value]): Header => [name, value.replace(/ +/g, ' ')])]
@@ -102,7 +117,7 @@ export class Signer {
       .split(GAP)
     // `join` makes one flat string, which is faster to copy than the pieces of a template literal.
     const authorization = [
-      `${ALGORITHM} Credential=${accessKeyId}/${this.#scope}`,
+      `${this.#names.version}-HMAC-SHA256 Credential=${accessKeyId}/${this.#scope}`,
       `SignedHeaders=${names}`,
       'Signature=',
     ].join(', ')
@@ -117,14 +132,17 @@ export class Signer {
     const day = this.#date.slice(0, 8)
     if (day !== this.#day) this.#key = null
     this.#day = day
-    this.#scope = `${day}/${this.#region}/s3/aws4_request`
-    this.#preamble = [ALGORITHM, this.#date, this.#scope, ''].join('\n')
+
+    const { version, service } = this.#names
+    this.#scope = `${day}/${this.#region}/${service}/${version.toLowerCase()}_request`
+    this.#preamble = [`${version}-HMAC-SHA256`, this.#date, this.#scope, ''].join('\n')
     this.#templates = new WeakMap()
   }
 
   #keyFor(day: string): KeyedHash {
     const hmac = (key: string | Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest()
-    const date = hmac(`AWS4${this.#credentials.secretAccessKey}`, day)
-    return new KeyedHash(hmac(hmac(hmac(date, this.#region), 's3'), 'aws4_request'))
+    const { version, service } = this.#names
+    const date = hmac(version + this.#credentials.secretAccessKey, day)
+    return new KeyedHash(hmac(hmac(hmac(date, this.#region), service), `${version.toLowerCase()}_request`))
   }
 }

@@ -82,7 +82,7 @@ function judgeBroken({ name, broken, rounds, visible, examples }: Tested, { moun
   const [first] = examples
   const { uri, at, requestId } = first?.calls.at(-1) ?? {}
   const areMisses = first !== undefined && examples.every(({ calls }) => calls.at(-1)?.isMiss)
-  const known = knownLimitOf(name, mounts, areMisses)
+  const known = knownLimitOf(name, mounts, areMisses, true)
   const values: Breach = { name, broken, rounds, longestMs, never, example: first?.what, uri, at, requestId, ...known }
 
   const figure =

@@ -2,10 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { codeOf, IoError, messageOf, orElse } from '../../../shared/errors.ts'
-import { fileProtocolOf } from '../../../shared/results/evidence.ts'
 import { parseUri } from '../../../shared/uri.ts'
 import { FileThread } from '../../../stores/file-thread.ts'
-import { type Mount, mountOf } from '../../../stores/mounts.ts'
+import { mountOf, optionsAboutLimits } from '../../../stores/mounts.ts'
 import { within } from '../../../system/clock.ts'
 import type { Way } from '../data.ts'
 import type { Access, AccessOptions, Lock, LockKind, Outcome } from './access.ts'
@@ -17,9 +16,6 @@ const THREADS_MIN = 2
 const THREADS_MAX = 4
 /** How long the storage may take to resolve the links in its path, ms. */
 const RESOLVE_MS = 2000
-/** The mount options that reports have. Others are long, or name users and addresses. */
-const ABOUT_CONSISTENCY =
-  /^(nolock|nocto|noac|nobrl|(vers|local_lock|lookupcache|acdirmax|closetimeo|LookupCacheEnabled)=[\w.]{1,20})$/
 
 type Thread = FileThread<FileCalls>
 
@@ -94,20 +90,12 @@ function resolved(thread: Thread, path: string): Promise<string> {
   })
 }
 
-/** The SMB client has one switch for the names of all its mounts, where NFS has the option `lookupcache`. */
-function settingsOf({ fileSystem, options }: Mount): readonly string[] {
-  if (fileProtocolOf(fileSystem) !== 'SMB') return options
-
-  const value = orElse(() => readFileSync('/proc/fs/cifs/LookupCacheEnabled', 'utf8').trim(), null)
-  return value === null ? options : [...options, `LookupCacheEnabled=${value}`]
-}
-
 /** Containers and bind mounts share the kernel's boot ID and the number of the device, as they share caches and locks. */
 function wayTo(base: string, path: string): Way {
   const host = hostName()
   const kernel = orElse(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), host)
   const mount = mountOf(path)
-  const options = mount === null ? [] : settingsOf(mount).filter((option) => ABOUT_CONSISTENCY.test(option))
+  const options = mount === null ? [] : optionsAboutLimits(mount)
   const way = { base, host, through: `${kernel} ${mount?.number ?? ''}`, fileSystem: mount?.fileSystem ?? '' }
   return options.length === 0 ? way : { ...way, options }
 }

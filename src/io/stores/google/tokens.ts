@@ -1,0 +1,153 @@
+/** Gets an access token for the JSON file of a service account, a user, or an external account (Google's AIP 4117). */
+
+import { sign } from 'node:crypto'
+import { z } from 'zod'
+import { readTextSync } from '../../shared/text.ts'
+import { askIssuer, type IssuerWay } from '../http/issuer.ts'
+import { parse } from '../http/xml.ts'
+
+export interface Token {
+  /** Empty for an emulator. */
+  readonly token: string
+  /** For new buckets. */
+  readonly project: string
+  readonly expiresAt: number | null
+}
+
+type Issued = Omit<Token, 'project'>
+
+const STORAGE_SCOPE = 'https://www.googleapis.com/auth/devstorage.read_write'
+/** A token needs it to act as a service account. */
+const PLATFORM_SCOPE = 'https://www.googleapis.com/auth/cloud-platform'
+
+const common = { token_uri: z.url().default('https://oauth2.googleapis.com/token'), project_id: z.string().default('') }
+
+const externalAccount = z.object({
+  type: z.literal('external_account'),
+  audience: z.string(),
+  subject_token_type: z.string(),
+  token_url: z.url(),
+  project_id: common.project_id,
+  workforce_pool_user_project: z.string().optional(),
+  service_account_impersonation_url: z.url().optional(),
+  service_account_impersonation: z.object({ token_lifetime_seconds: z.number().optional() }).optional(),
+  credential_source: z.object({
+    environment_id: z.string().optional(),
+    file: z.string().optional(),
+    url: z.url().optional(),
+    headers: z.record(z.string(), z.string()).default({}),
+    format: z.object({ type: z.string().optional(), subject_token_field_name: z.string().default('') }).optional(),
+  }),
+})
+
+const accountFile = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('service_account'), client_email: z.string(), private_key: z.string(), ...common }),
+  z.object({
+    type: z.literal('authorized_user'),
+    client_id: z.string(),
+    client_secret: z.string(),
+    refresh_token: z.string(),
+    ...common,
+  }),
+  externalAccount,
+])
+
+type ExternalAccount = z.output<typeof externalAccount>
+
+const tokenText = z.string().regex(/^[!-~]+$/)
+const tokenAnswer = z.object({ access_token: tokenText, expires_in: z.number().default(3600) })
+const impersonationAnswer = z.object({ accessToken: tokenText, expireTime: z.iso.datetime({ offset: true }) })
+
+/** `text`: of the file. The message of an error completes "Cannot get a token with FILE: ". */
+export async function tokenOfAccount(text: string, way: IssuerWay): Promise<Token> {
+  const account = accountFile.safeParse(parse(text)).data
+  if (account === undefined) {
+    throw new Error("it can't be read, or isn't the JSON file of a service account, a user or an external account")
+  }
+
+  const issued =
+    account.type === 'external_account'
+      ? await exchange(account, way)
+      : await redeem(account.token_uri, grantOf(account), way, "check the key, and this machine's clock")
+  return { ...issued, project: account.project_id }
+}
+
+async function redeem(url: string, grant: Record<string, string>, way: IssuerWay, advice: string): Promise<Issued> {
+  const body = String(new URLSearchParams(grant))
+  const headers = { 'content-type': 'application/x-www-form-urlencoded' }
+  const answer = await askIssuer({ url, method: 'POST', headers, body }, way)
+
+  const given = tokenAnswer.safeParse(parse(String(answer.body))).data
+  if (given === undefined) throw new Error(`${url} answered with ${answer.status}: ${advice}`)
+  return { token: given.access_token, expiresAt: Date.now() + 1000 * given.expires_in }
+}
+
+function grantOf(account: Exclude<z.output<typeof accountFile>, ExternalAccount>): Record<string, string> {
+  if (account.type === 'authorized_user') {
+    const { client_id, client_secret, refresh_token } = account
+    return { grant_type: 'refresh_token', client_id, client_secret, refresh_token }
+  }
+
+  const iat = Math.floor(Date.now() / 1000)
+  const claims = { iss: account.client_email, scope: STORAGE_SCOPE, aud: account.token_uri, iat, exp: iat + 3600 }
+  const text = [{ alg: 'RS256', typ: 'JWT' }, claims]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.')
+  const signature = sign('sha256', Buffer.from(text), account.private_key).toString('base64url')
+  return { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion: `${text}.${signature}` }
+}
+
+/** Exchanges the token of another issuer, such as a CI service, for one of Google. */
+async function exchange(account: ExternalAccount, way: IssuerWay): Promise<Issued> {
+  const { service_account_impersonation_url: url, workforce_pool_user_project: userProject } = account
+  const grant = {
+    grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
+    requested_token_type: 'urn:ietf:params:oauth:token-type:access_token',
+    audience: account.audience,
+    scope: url === undefined ? STORAGE_SCOPE : PLATFORM_SCOPE,
+    subject_token_type: account.subject_token_type,
+    subject_token: await subjectToken(account.credential_source, way),
+    ...(userProject !== undefined && { options: JSON.stringify({ userProject }) }),
+  }
+  const federated = await redeem(account.token_url, grant, way, 'check the audience, and the conditions of its pool')
+  if (url === undefined) return federated
+
+  const seconds = account.service_account_impersonation?.token_lifetime_seconds ?? 3600
+  const body = JSON.stringify({ scope: [STORAGE_SCOPE], lifetime: `${seconds}s` })
+  const headers = { 'content-type': 'application/json', authorization: `Bearer ${federated.token}` }
+  const answer = await askIssuer({ url, method: 'POST', headers, body }, way)
+
+  const given = impersonationAnswer.safeParse(parse(String(answer.body))).data
+  if (given === undefined) {
+    throw new Error(`${url} answered with ${answer.status}: allow this identity to act as that service account`)
+  }
+  return { token: given.accessToken, expiresAt: Date.parse(given.expireTime) }
+}
+
+async function subjectToken(source: ExternalAccount['credential_source'], way: IssuerWay): Promise<string> {
+  const text = await readSource(source, way)
+  if (source.format?.type !== 'json') return text.trim()
+
+  const field = source.format.subject_token_field_name
+  const token = z.object({ [field]: z.string() }).safeParse(parse(text)).data?.[field]
+  if (token === undefined) throw new Error(`its credential_source gave no JSON with the field "${field}"`)
+  return token
+}
+
+async function readSource(source: ExternalAccount['credential_source'], way: IssuerWay): Promise<string> {
+  const { file, url, headers, environment_id } = source
+  if (file !== undefined) return readTextSync(file)
+  if (url === undefined || environment_id !== undefined) {
+    const kind = environment_id === undefined ? 'an executable or a certificate' : 'AWS'
+    throw new Error(
+      `an external_account can't take its token from ${kind}. Use a credential_source with a file or a URL, or an HMAC key`,
+    )
+  }
+
+  // A service without TLS is on this host or its link, where no proxy can reach it.
+  const { origin, protocol } = new URL(url)
+  const { status, body } = await askIssuer({ url, method: 'GET', headers }, protocol === 'https:' ? way : {})
+  if (status !== 200)
+    throw new Error(`its credential_source at ${origin} answered with ${status}: create the file anew`)
+  return String(body)
+}
