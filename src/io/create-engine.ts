@@ -6,6 +6,7 @@ import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts
 import type { Inventory } from './engine/inventory/inventory.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { withLease } from './engine/leased-stage.ts'
+import { watchResultFolder } from './engine/meters/devices.ts'
 import { untilCommonEnd } from './engine/missed-start.ts'
 import { checkNeeded, checkServers } from './engine/objects/needed-objects.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
@@ -42,6 +43,7 @@ export function createEngine(containment: Containment, options: EngineOptions = 
 class PlanEngine implements AgentEngine {
   readonly #runtime: PlanRuntime
   readonly #targets: TargetLog
+  readonly #markResults: (result: StageResult) => StageResult
   #armed: Armed | null = null
   #past: PastStage[] = []
   #hasCaughtUp = false
@@ -51,6 +53,7 @@ class PlanEngine implements AgentEngine {
 
   constructor(containment: Containment, options: EngineOptions) {
     this.#runtime = new PlanRuntime(containment, options, runnerOf, this.#closing.signal, HANDED_OVER)
+    this.#markResults = watchResultFolder(options.resultFolder)
     this.#targets = new TargetLog(this.#runtime)
     for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
       []) {
@@ -226,7 +229,7 @@ class PlanEngine implements AgentEngine {
         runtime.devices.tell(context.agent)
         const timed = armed === idle ? idle : untilCommonEnd(armed, work, runner, armFor)
         const result = await onClock(withFirstDraft(withLease(timed, runtime.lease))).run(
-          amending(options, (soFar) => ({ ...soFar, ...runtime.devices.forResult() })),
+          amending(options, (soFar) => ({ ...this.#markResults(soFar), ...runtime.devices.forResult() })),
         )
         runtime.devices.tell(context.agent)
         if (context.makeUp !== undefined) return result
@@ -238,7 +241,7 @@ class PlanEngine implements AgentEngine {
         const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
         const proof = { ...(seesLocks && { seesLocks }), ...(sees.length > 0 && { sees }) }
         const complete = {
-          ...result,
+          ...this.#markResults(result),
           ...((seesLocks || sees.length > 0) && { forInventory: { ...result.forInventory, ...proof } }),
           ...runtime.devices.forResult(),
           storage: isMountDead ? [] : await describe(),

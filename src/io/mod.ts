@@ -80,7 +80,6 @@ export {
   THREADS_MAX,
 } from './shared/limits.ts'
 export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
-export { EDITION_MS, KEPT_LISTINGS_BYTES, PERF_SAMPLES_ALL_MAX, THREAD_BYTES, THREADS_MAX } from './shared/limits.ts'
 export { findOption } from './shared/mount-table.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'
@@ -132,6 +131,7 @@ export {
 export { credentialsIn, type FolderOwner, signedBy } from './shared/store-options.ts'
 export { readText, readWithin } from './shared/text.ts'
 export * from './shared/timed-command.ts'
+export { type Touch, touchSchema } from './shared/touches.ts'
 export type * from './shared/types.ts'
 export { agentOfWriter } from './shared/writers.ts'
 export { type Device, describeDevice, lookAtDevice } from './stores/device/device.ts'

@@ -1,7 +1,15 @@
 /** The fields that an entry of `stages` in summary.json has for every kind of stage. */
 
 import { z } from 'zod'
-import { classOfOldText, ERROR_CLASSES, networkSchema, nfsSchema, reachSchema, roomSchema } from '../../io/mod.ts'
+import {
+  classOfOldText,
+  ERROR_CLASSES,
+  networkSchema,
+  nfsSchema,
+  reachSchema,
+  roomSchema,
+  touchSchema,
+} from '../../io/mod.ts'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
 import { iterationCauseSchema } from './check-schema.ts'
 import { commandFields } from './command-fields.ts'
@@ -131,6 +139,12 @@ export const agentSchema = z.object({
     .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
   room: roomSchema.optional().describe('the evidence of [client_had_room](checks.md#client_had_room)'),
   reach: reachSchema.optional().describe('the evidence of [reached_storage](checks.md#reached_storage)'),
+  touches: z
+    .array(touchSchema)
+    .optional()
+    .describe(
+      'which files it used, and how often: the evidence for [reads from a cache](acceptance.md#reads-from-a-cache)',
+    ),
   network: networkSchema.optional().describe('the [interface](slow-hosts.md#links) that led to the storage'),
   nfs: nfsSchema.optional().describe('only on NFS: requests, their total ms in the client and on the way, and repeats'),
   endpoints: z.array(endpoint).optional().describe("its share of the stage's `endpoints`"),
@@ -227,6 +241,9 @@ export const firstFields = {
     .nullable()
     .default(null)
     .describe('share of the data written that had reached the storage when the stage ended; null if unknown'),
+  toDeviceMax: number
+    .optional()
+    .describe('the most that `toDevice` can be, if result folders on the same device leave it unknown'),
   fromServer: z
     .record(z.string().max(20), number)
     .optional()

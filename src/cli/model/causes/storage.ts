@@ -17,8 +17,26 @@ const NAME_ADVICE: Readonly<Record<string, string>> = {
   list: 'The client keeps a listing until its folder changes, so list each folder only once. To accept the cache, use file:// without "cache: drop"',
 }
 
-const fromClient = ({ percent, op }: { percent: number; op: string }): string =>
-  `The file server got a request for only ${percent} % of the ${op} operations. The client answered the rest from its cache. ${NAME_ADVICE[op] ?? 'Use more files, or turn off delegations on the server'}`
+/** `percent`: what the counters have shown. Without it, a record has estimated `warm` from the plan, if it could. */
+type CachedShare = { percent?: number; warm?: number }
+
+const usedBefore = (what: string, warm: number | undefined): string =>
+  `A host ${warm === undefined ? 'may have read or written' : `had read or written up to ${warm} % of`} ${what} before, and no counters show that the storage answered`
+
+function fromPageCache({ percent, warm }: CachedShare): string {
+  if (percent === undefined) return `The plan lets the page cache answer the reads. ${usedBefore('their data', warm)}`
+  return `${only(percent)}The rest came from the page cache`
+}
+
+function fromClient({ percent, warm, op }: CachedShare & { op: string }): string {
+  if (percent === undefined) {
+    const advice = 'Use each name once, from another host than the one that created it ("epochs: 1" with "shift")'
+    return `The plan lets the client's cache answer ${op}. ${usedBefore('these names', warm)}. ${advice}`
+  }
+
+  const advice = NAME_ADVICE[op] ?? 'Use more files, or turn off delegations on the server'
+  return `The file server got a request for only ${percent} % of the ${op} operations. The client answered the rest from its cache. ${advice}`
+}
 
 const received = ({ percent, bytes }: { percent: number; bytes: number }): string =>
   `${percent} % of the ${formatBytes(bytes)} written`
@@ -104,14 +122,14 @@ export const STORAGE_CAUSES = {
     direction: 'better',
     verdict: 'passed',
     when: 'Reads came from the page cache, as the plan asks',
-    text: 'Only {percent} % of the data read came from the storage. The rest came from the page cache',
+    text: fromPageCache,
     advice: 'To measure the storage, use direct I/O or "cache: drop"',
   },
   CACHE_REFILLED: {
     ...storage.broken,
     direction: 'better',
     when: 'Reads came from the page cache, although it was dropped',
-    text: 'Only {percent} % of the data read came from the storage. The rest came from the page cache',
+    text: fromPageCache,
     advice: '"cache: drop" only helps the first read of each block: use direct I/O, or more data',
   },
   NAMES_FROM_CACHE: {
@@ -124,7 +142,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     direction: 'better',
     verdict: 'passed',
-    when: 'The NFS or SMB client answered from its cache, as the plan asks',
+    when: 'The client answered stat, list or setattr from its cache, as the plan asks',
     text: fromClient,
   },
   NAME_REQUESTS_UNCLEAR: {

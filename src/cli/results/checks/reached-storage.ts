@@ -13,6 +13,7 @@ import {
 } from '../../../io/mod.ts'
 import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { mostToDevice, RESULT_BYTES_PER_SECOND } from '../figures/device-shares.ts'
 import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
 
@@ -20,8 +21,6 @@ import type { Checked } from './iteration.ts'
 const CLEARLY_LESS = 0.5
 /** With fewer reads, they can. */
 const READS_MIN = 100
-/** The most that an agent writes to its result folder during a stage. */
-const RESULT_BYTES_PER_SECOND = 100_000
 
 export function reachedStorage(iteration: Checked): Cause[] {
   const { result, targets } = iteration
@@ -31,14 +30,15 @@ export function reachedStorage(iteration: Checked): Cause[] {
 }
 
 /** The warnings about the page cache, for iterations that are measured. The check names other causes. */
-export function memoryCauses({ fromDevice, toDevice, agents }: StageSummary): Cause[] {
+export function memoryCauses(stage: StageSummary): Cause[] {
+  const { fromDevice, agents } = stage
   const isCache = agents.some(
     ({ reach, ops }) =>
       ops.length > 0 && (reach === undefined || (reach.reads !== 'direct' && reach.hollowFile === null)),
   )
   const shares = [
     ['READ_FROM_MEMORY', isCache ? fromDevice : null],
-    ['WRITTEN_TO_MEMORY', toDevice],
+    ['WRITTEN_TO_MEMORY', mostToDevice(stage)],
   ] as const
   return shares.flatMap(([code, share]) =>
     share === null || share >= REACHED_MIN ? [] : [causeOf(code, { percent: Math.round(100 * share) })],
@@ -110,13 +110,15 @@ function ofNames(stage: StageSummary, op: string, reach: Reach): Cause | null {
   if (share === undefined) return isOnFileServer(reach) ? hidden('get', reach) : null
   const values = { op, percent: Math.round(100 * share) }
   if (share >= REACHED_MIN) {
-    // Each operation that opens or looks up a name may send the same requests as a stat.
-    const isMixed =
-      op === 'stat' && stage.ops.some((one) => one.op !== op && one.count > 0 && !traitsOf(one.op)?.isOnBlocks)
-    return isMixed ? causeOf('NAME_REQUESTS_UNCLEAR', { op }) : causeOf('NAMES_ANSWERED', values)
+    return sharesRequests(stage, op) ? causeOf('NAME_REQUESTS_UNCLEAR', { op }) : causeOf('NAMES_ANSWERED', values)
   }
   if (share >= CLEARLY_LESS && countOf(stage, op) < READS_MIN) return causeOf('NAME_REQUESTS_UNCLEAR', { op })
   return causeOf(reach.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
+}
+
+/** Each operation that opens or looks up a name may send the same requests as a stat. */
+export function sharesRequests({ ops }: StageSummary, op: string): boolean {
+  return op === 'stat' && ops.some((one) => one.op !== op && one.count > 0 && !traitsOf(one.op)?.isOnBlocks)
 }
 
 /** Whether the reads at the edge of the measured time may be all that the devices lack. */
@@ -131,7 +133,7 @@ function areReadsTooFew({ ops, agents }: StageSummary, share: number, isCacheAsk
 }
 
 function ofWrites(stage: StageSummary, reach: Reach): Cause {
-  const share = stage.toDevice
+  const share = mostToDevice(stage)
   if (share === null) return hidden('put', reach)
 
   const values = { percent: Math.round(100 * share), bytes: bytesOf(stage, 'put') }

@@ -4,10 +4,13 @@ import { CACHEABLE_OPS, REACHED_MIN, type StageResult, transferOf } from '../../
 import type { StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
+/** The most that an agent writes to its result folder during a stage. */
+export const RESULT_BYTES_PER_SECOND = 100_000
+
+type Moved = Pick<StageResult, 'stats' | 'traffic'> & Partial<Pick<StageResult, 'seconds'>>
+
 /** `results`: of all agents whose work counts. */
-export function deviceShares(
-  results: readonly Pick<StageResult, 'stats' | 'traffic'>[],
-): Pick<StageSummary, 'fromDevice' | 'toDevice'> {
+export function deviceShares(results: readonly Moved[]): Pick<StageSummary, 'fromDevice' | 'toDevice' | 'toDeviceMax'> {
   const working = results.filter(({ stats }) => stats.some(({ bytes }) => bytes > 0))
   const traffic = working.flatMap((result) => result.traffic ?? [])
   if (traffic.length < working.length) return { fromDevice: null, toDevice: null }
@@ -34,10 +37,21 @@ export function deviceShares(
   const own = sum(traffic.map(({ ownRead }) => ownRead ?? Number.POSITIVE_INFINITY))
   const read = Math.min(own, sum([...devices.values()].map((device) => device.read)))
   const written = sum([...devices.values()].map((device) => device.written))
-  return {
-    fromDevice: share(read, transferred('get')),
-    toDevice: share(written, transferred('put')),
-  }
+  const fromDevice = share(read, transferred('get'))
+  const toDevice = share(written, transferred('put'))
+
+  const ofResults = sum(results, ({ traffic, seconds = 0 }) =>
+    traffic?.hasResults ? RESULT_BYTES_PER_SECOND * seconds : 0,
+  )
+  const least = share(Math.max(0, written - ofResults), transferred('put')) ?? 0
+  const isBlurred = toDevice !== null && toDevice - least > 1 - REACHED_MIN
+
+  return isBlurred ? { fromDevice, toDevice: null, toDeviceMax: toDevice } : { fromDevice, toDevice }
+}
+
+/** The most of the written data that can have reached the storage. Null without counters. */
+export function mostToDevice({ toDevice, toDeviceMax }: StageSummary): number | null {
+  return toDeviceMax ?? toDevice
 }
 
 /** How many operations on names caused a request to an NFS or SMB server. Empty unless all agents that made such operations used only those. */

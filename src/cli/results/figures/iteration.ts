@@ -270,6 +270,7 @@ function agentOf(
     exitCode: result.exitCode,
     cpu: { ...result.cpu },
     ...(result.room && { room: result.room }),
+    ...(result.touches && { touches: [...result.touches] }),
     ...(result.reach && { reach: reachSchema.parse(result.reach) }),
     ...(result.network && { network: result.network }),
     ...(result.nfs && { nfs: result.nfs }),

@@ -2,10 +2,11 @@
 
 import { fileProtocolOf, REACHED_MIN, type Reach, transferOf, type WriteMode } from '../../../io/mod.ts'
 import { type Cause, causeOf, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
+import { mostToDevice } from '../figures/device-shares.ts'
 
 /** Null if nothing suggests that the page cache has improved the figure of this limit. */
 export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectation): Cause | null {
-  const { toDevice } = iteration
+  const toDevice = mostToDevice(iteration)
   const writers = iteration.agents.filter(({ ops }) => ops.some(({ op, bytes }) => isWrite(op) && bytes > 0))
   const reaches = writers.flatMap(({ reach }) => reach ?? [])
   const syncs = reaches.filter((reach) => !isFlushedOnClose(reach, iteration)).flatMap(syncsOfBufferedWrites)
@@ -38,9 +39,10 @@ function syncsOfBufferedWrites({ on, writes, syncs }: Reach): WriteMode['sync'][
 }
 
 /** The latency of a put includes its close, at which NFS and SMB send its data. A write of a block leaves its file open. */
-function isFlushedOnClose({ fileSystems }: Reach, { ops, toDevice }: StageSummary): boolean {
+function isFlushedOnClose({ fileSystems }: Reach, iteration: StageSummary): boolean {
+  const toDevice = mostToDevice(iteration)
   const isOnServer = fileSystems.length > 0 && fileSystems.every((name) => fileProtocolOf(name) !== null)
-  const closesEachFile = ops.every(({ op }) => op === 'put' || !isWrite(op))
+  const closesEachFile = iteration.ops.every(({ op }) => op === 'put' || !isWrite(op))
   return isOnServer && closesEachFile && toDevice !== null && toDevice >= REACHED_MIN
 }
 

@@ -27,10 +27,12 @@ import {
 } from '../../model/mod.ts'
 import { isSearch, stepsForRate } from '../figures/curves.ts'
 import { doubtAboutWrites } from './buffered-writes.ts'
+import { doubtAboutReads } from './cached-reads.ts'
 import { type DirectedDoubt, doubtOf, doubtsAbout, doubtsIn, spoilsRun } from './doubts.ts'
 import { remarksOn } from './remarks.ts'
 import { type Requirement, requirementsOf } from './requirements.ts'
 import { checkOfStep, isAbout, type MeasuredPoint, mustMeet, pointsOf } from './steps.ts'
+import { CacheHistory } from './warm-share.ts'
 
 export interface Judged {
   readonly result: Check['result']
@@ -74,10 +76,12 @@ interface StageFacts {
   readonly points: readonly MeasuredPoint[]
   readonly checks: readonly Check[]
   readonly doubts: readonly DirectedDoubt[]
+  readonly caches: CacheHistory
 }
 
 export function judgeRun(run: RunSummary): JudgedRun {
-  const stages = run.outline.stages.map((stage) => factsOf(stage, run))
+  const caches = new CacheHistory(run.stages)
+  const stages = run.outline.stages.map((stage) => factsOf(stage, run, caches))
 
   const otherChecks = run.checks.filter((check) => !stages.some(({ checks }) => checks.includes(check)))
   const doubts = [...stages.flatMap((one) => one.doubts), ...doubtsIn(otherChecks, run.stages, [])]
@@ -92,13 +96,13 @@ export function judgeRun(run: RunSummary): JudgedRun {
   return { stages: stages.map(judgeStage), objections, isSound }
 }
 
-function factsOf(stage: StageOutline, run: RunSummary): StageFacts {
+function factsOf(stage: StageOutline, run: RunSummary, caches: CacheHistory): StageFacts {
   const sequences = new Set(stage.iterations.map(({ sequence }) => sequence))
   const iterations = run.stages.filter(({ sequence }) => sequences.has(sequence))
   const checks = run.checks.filter((check) => check.stage === stage.name)
   const doubts = doubtsIn(checks, iterations, stage.limits ?? stage.expect)
 
-  return { stage, iterations, points: pointsOf(stage, iterations, run), checks, doubts }
+  return { stage, iterations, points: pointsOf(stage, iterations, run), checks, doubts, caches }
 }
 
 function judgeStage(facts: StageFacts): JudgedStage {
@@ -200,13 +204,15 @@ function pointsBehind(limit: MetricExpectation, points: readonly MeasuredPoint[]
 function doubtsAboutLimit(
   limit: MetricExpectation,
   judged: readonly StageSummary[],
-  { doubts }: StageFacts,
+  { doubts, caches }: StageFacts,
 ): DirectedDoubt[] {
-  const ofWrites = judged.flatMap((iteration) => {
-    const cause = doubtAboutWrites(iteration, limit)
-    return cause === null ? [] : [doubtOf(cause, [iteration])]
+  const ofCaches = judged.flatMap((iteration) => {
+    // What the counters or the mount have shown needs no estimate beside it.
+    const isShown = doubts.some(({ direction, iterations }) => direction === 'better' && iterations.includes(iteration))
+    const causes = [doubtAboutWrites(iteration, limit), isShown ? null : doubtAboutReads(iteration, limit, caches)]
+    return causes.flatMap((cause) => (cause === null ? [] : doubtOf(cause, [iteration])))
   })
-  return doubtsAbout(limit, judged, [...doubts, ...ofWrites])
+  return doubtsAbout(limit, judged, [...doubts, ...ofCaches])
 }
 
 function doubtsAboutPromise(checks: readonly Check[], { iterations, doubts }: StageFacts): DirectedDoubt[] {

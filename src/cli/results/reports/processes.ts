@@ -171,7 +171,8 @@ function trafficOf(results: readonly StageResult[]): Pick<StageResult, 'traffic'
     }
   })
   const ownRead = all.some((one) => one.ownRead === null) ? null : sum(all, (one) => one.ownRead ?? 0)
-  return { traffic: { devices, ownRead } }
+  const hasResults = all.some((one) => one.hasResults)
+  return { traffic: { devices, ownRead, ...(hasResults && { hasResults }) } }
 }
 
 /** One process that was held back, or that missed the storage, is enough for a doubt. */
@@ -191,11 +192,13 @@ export function evidenceOf(results: readonly StageResult[], longest: StageResult
   const { reach } =
     results.find((one) => one.reach?.missingMount ?? one.reach?.inMemory ?? one.reach?.hollowFile) ?? longest
   const { network, nfs } = longest
+  const touches = results.flatMap((one) => one.touches ?? [])
 
   return {
     cpu: { host: mean(({ cpu }) => cpu.host), process: mean(({ cpu }) => cpu.process) },
     ...(room && { room }),
     ...(reach && { reach }),
+    ...(touches.length > 0 && { touches }),
     ...(nfs && {
       nfs: withSums(
         nfs,

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { resolvePath } from '../../shared/containment.ts'
 import { fileProtocolOf, fileSystemKind, isFuse } from '../../shared/file-systems.ts'
+import type { StageResult } from '../../shared/types.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
 import { shareOf } from './smb-counters.ts'
 
@@ -78,5 +79,17 @@ export function diskCalled(name: string, sysfs = SYSFS): Disk {
     name,
     isCounted: settings === undefined || readFileSync(settings, 'utf8').trim() !== '0',
     below: slaves.sort().map((slave) => diskCalled(slave, sysfs)),
+  }
+}
+
+/** The returned function marks the traffic of a result if this result folder is on one of its devices. */
+export function watchResultFolder(folder: string | undefined): (result: StageResult) => StageResult {
+  const own = folder === undefined ? undefined : devicesOf([path.resolve(folder)])?.[0]
+
+  return (result) => {
+    const { traffic } = result
+    return traffic?.devices.some(({ id }) => id === own?.id)
+      ? { ...result, traffic: { ...traffic, hasResults: true } }
+      : result
   }
 }

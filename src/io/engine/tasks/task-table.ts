@@ -8,6 +8,7 @@ import { listingOps } from '../inventory/outlook.ts'
 import { resolve } from '../inventory/resolve.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../objects/foreign-names.ts'
 import { listAll } from '../objects/op-listing.ts'
+import { fileGroups } from '../touches/load-groups.ts'
 import { checkFolder } from './folder-check.ts'
 import { checkSpace } from './space.ts'
 
@@ -19,6 +20,7 @@ export const TASKS = {
   hasForeignMatch,
   hasForeignObject,
   measureEpoch,
+  fileGroups,
   after,
   afterInterruption,
   needsOf,

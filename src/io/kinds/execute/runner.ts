@@ -27,6 +27,7 @@ import { checkOps, isSpecial } from '../../engine/objects/possible-ops.ts'
 import { skewFault } from '../../engine/objects/skew-fault.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
+import { watchTouches } from '../../engine/touches/watch.ts'
 import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
@@ -53,6 +54,7 @@ import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
 import { quotaOf } from './quota.ts'
+import { stripeNotes } from './stripes.ts'
 import { checkSupply, withCounts } from './supply.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
@@ -130,6 +132,7 @@ class Workload {
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
   #reach: ReachWatch | undefined
+  #addTouches = (result: StageResult): StageResult => result
   #launched: Launched | null = null
 
   constructor(stage: LaneStage, work: ExecuteWork, inventory: Inventory) {
@@ -169,14 +172,14 @@ class Workload {
       warnings.push(causeOf('HOLLOW_NOT_VERIFIED', {}))
     }
     for (const agent of resolved?.unfinished ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
-    // All ops of the workload may be for other agents.
-    if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
     const cached = this.#script?.cached ?? []
     if (work.dropsCache === true && this.#devices === null && (resolved !== null || cached.length > 0)) {
       const files = resolved === null ? cached : preparedToRead(work, resolved.sources, context.agent)
       const warning = await dropForWorkload(files, work, runtime.closing)
       if (warning !== null) warnings.push(warning)
     }
+    // All ops of the workload may be for other agents. They may share this one's cache, so it has dropped what it had written.
+    if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
     if (resolved === null || resolved.toList.length === 0) {
       if (resolved !== null) warnings.push(...checkSupply(work, context, resolved, null))
       const launched = await this.#launch(this.#devices?.listings ?? [])
@@ -296,6 +299,16 @@ class Workload {
     const { runtime, context } = stage
     const sources = this.#sources
     if (work.isEpoch === true && sources.length > 0) await this.#measureEpoch(sources, listings)
+
+    // Nothing drops the files of a log.
+    const isDropped =
+      work.dropsCache === true &&
+      work.replay == null &&
+      !stage.warnings.some(({ code }) => code === 'CACHE_NOT_DROPPED')
+    const load = { context, sources, listings, replay: this.#replay }
+    if (this.#devices === null) this.#addTouches = await watchTouches(load, work, isDropped, runtime)
+    stage.warnings.push(...stripeNotes(load, work))
+
     const launched = await stage.launch(work, (lanes) => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
@@ -370,7 +383,7 @@ class Workload {
       result = withCauses(result, [causeOf('ERROR_SHARE_EXCEEDED', { percent })])
     } else if (tooMany !== null) result = failResult(result, new IoError('TOO_MANY_ERRORS', tooMany))
     if (lost?.aborted === true) result = failResult({ ...result, status: 'ok' }, lost.reason)
-    result = withAccelerators(this.#measure(result), work, job)
+    result = withAccelerators(this.#measure(this.#addTouches(result)), work, job)
     if (this.#resolved !== null) result = withCounts(result, work, job)
     if (work.replay != null) {
       // A trace only uses names of its own.

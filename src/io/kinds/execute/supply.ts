@@ -71,7 +71,7 @@ function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageR
   return { ...result, taken, forInventory: { hasDeletedAllTaken } }
 }
 
-function objectsIn(source: Source | undefined, listings: Job['listings']): number {
+export function objectsIn(source: Source | undefined, listings: Job['listings']): number {
   if (source?.kind !== 'objects') return 0
 
   const parts = [

@@ -44,7 +44,8 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
   }
 }
 
-const isDirect = (section: JobSection): boolean => isOn(section, 'direct') || optionOf(section, 'buffered') === '0'
+export const isDirect = (section: JobSection): boolean =>
+  isOn(section, 'direct') || optionOf(section, 'buffered') === '0'
 
 function writeModeOf(section: JobSection): WriteMode {
   return { isDirect: isDirect(section), sync: syncOf(section) }

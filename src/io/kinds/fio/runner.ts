@@ -19,6 +19,7 @@ import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 import { namesDevice } from './paths.ts'
 import { whileWorking } from './silence.ts'
+import { watchSections } from './touches.ts'
 
 export const fio: Runner<FioWork> = {
   effects: () => ({ isUnknown: true }),
@@ -85,6 +86,8 @@ export const fio: Runner<FioWork> = {
     }
     const devices = jobs.places === null ? null : devicesOf(jobs.places)
     const evidence = jobs.job && watchJob(jobs.job, work.dropsCache === true, runtime.mounts)
+    const isDropped = work.dropsCache === true && warning?.code !== 'CACHE_NOT_DROPPED'
+    const addTouches = jobs.job ? await watchSections(jobs.job, isDropped) : (result: StageResult) => result
     const { pid } = jobs
     const startMeters = (): (() => Partial<StageResult>) => {
       const traffic = measureTraffic(devices, { child: pid })
@@ -101,10 +104,10 @@ export const fio: Runner<FioWork> = {
         const inner = amending(options, (soFar) => {
           // The evidence reads fio's own report, which is too large to be sent each second.
           const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
-          return withCauses(result, [warning])
+          return withCauses(addTouches(result), [warning])
         })
         const ran = await jobs.run({ ...inner, signal: AbortSignal.any([options.signal, lost]) }, startMeters, context)
-        const result = withCauses(lost.aborted ? failResult(ran, lost.reason) : ran, [warning])
+        const result = withCauses(addTouches(lost.aborted ? failResult(ran, lost.reason) : ran), [warning])
         return (await evidence?.finish(result)) ?? result
       },
     }

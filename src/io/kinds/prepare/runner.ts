@@ -1,5 +1,6 @@
 /** Runs prepare stages. Their lanes are in kinds/prepare/lane.ts. */
 
+import { collectionsIn } from '../../shared/objects/collections.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { amending } from '../../engine/editor.ts'
 import { mustOverwrite, sharesToCreate } from '../../engine/inventory/preparing.ts'
@@ -15,6 +16,7 @@ import type { PrepareWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { checkOneStorage, reachedBy } from './reach.ts'
 import { surveyMemory } from './survey.ts'
+import { watchPrepared } from './touches.ts'
 
 export const prepare: Runner<PrepareWork> = {
   ...onLanes,
@@ -46,11 +48,12 @@ export const prepare: Runner<PrepareWork> = {
       const count = objectsIn(shares)
       if (makeUp !== undefined && count > 0) await checkOneStorage(inventory, work, context, runtime)
 
+      const addTouches = watchPrepared(work, collectionsIn(work, context), shares)
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
       const launched = await stage.launch(work, () => ({ variant, cursors, shares }))
       const complete = (result: StageResult): StageResult => {
         const { created, existed } = result.objects
-        return { ...judged(work, result), objectsToDo: Math.max(0, count - created - existed) }
+        return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
       }
       return async (options) => {
         const done = (): number | null => objectsDone(launched.boards, count)

@@ -173,6 +173,12 @@ export const IO_CAUSES = {
     text: 'Symbolic links in {uri} were left out ({count}, such as {example}): only gets and stats follow links, and only to files in allowed places',
     advice: 'Add --allow for the place that they point to',
   },
+  ONE_STRIPE: {
+    severity: 'note',
+    text: 'By default, a file on Lustre has one stripe, so a shared file in {folder} may have measured only one storage target',
+    advice:
+      '"lfs getstripe" shows the layout. To use all targets, run "lfs setstripe -c -1" on the target before the files are created',
+  },
   CACHE_UNKNOWN: {
     explainedBy: ['HIDDEN_BY_FUSE'],
     severity: 'note',

@@ -5,6 +5,7 @@ import { KIND_RESULTS } from '../../kinds/data.ts'
 import { ERROR_CLASSES } from '../errors.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { MEASURED_OPS } from '../operations.ts'
+import { TOUCHES_MAX, touchSchema } from '../touches.ts'
 import { knownValues } from './cause-row.ts'
 import { networkSchema, nfsSchema, reachSchema, requestsSchema, roomSchema } from './evidence.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
@@ -94,6 +95,8 @@ const traffic = z.object({
     .max(256),
   /** Bytes that this agent itself has read from devices. Null if the system doesn't say. */
   ownRead: count.nullable(),
+  /** Its result folder is on one of the devices, which count those writes too. */
+  hasResults: z.literal(true).exactOptional(),
 })
 
 const targetStorage = z.object({
@@ -223,6 +226,8 @@ export const resultSchema = z.object({
   nfs: nfsSchema.exactOptional(),
   /** Only stages that measure have these two. Missing in formats 1 to 3. */
   reach: reachSchema.exactOptional(),
+  /** Only on files, and from format 7. */
+  touches: z.array(touchSchema).max(TOUCHES_MAX).exactOptional(),
   room: roomSchema.exactOptional(),
   warmup: z.object({ ops: count, bytes: count, errors: count }),
   perf: z.array(z.custom<PerfSample>(isPerfSample, 'is not a sample')).max(PERF_SAMPLES_MAX),

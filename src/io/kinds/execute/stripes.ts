@@ -1,0 +1,30 @@
+/** A load on a shared file may measure only one target of a parallel file system. */
+
+import type { Job } from '../../lanes/jobs.ts'
+import { resolvePath } from '../../shared/containment.ts'
+import { fileSystemKind } from '../../shared/file-systems.ts'
+import { blockOf } from '../../shared/objects/amounts.ts'
+import { placesOf } from '../../shared/objects/glob.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
+import { localPath } from '../../shared/schemes.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import { mountOf } from '../../stores/mounts.ts'
+import { objectsIn } from './supply.ts'
+
+/** One note if an entry works on the blocks of a single file, or of fewer files than there are agents to share them. */
+export function stripeNotes(
+  { context, sources, listings }: Pick<Job, 'context' | 'sources' | 'listings'>,
+  work: ExecuteWork,
+): AgentCause[] {
+  const hasOwnFiles = work.sharing === 'isolated' || listings.some(({ isDealt }) => isDealt)
+  if (hasOwnFiles && context.agents.length > 1) return []
+
+  const filesMin = Math.max(2, context.agents.length)
+  const onFewFiles = work.ops.filter((op, at) => blockOf(op) > 0 && objectsIn(sources[at], listings) < filesMin)
+  const folder = onFewFiles
+    .flatMap(placesOf)
+    .flatMap((uri) => localPath(uri) ?? [])
+    .find((path) => fileSystemKind(mountOf(resolvePath(path))?.fileSystem ?? '').hasOneStripe)
+
+  return folder === undefined ? [] : [causeOf('ONE_STRIPE', { folder })]
+}

@@ -1,0 +1,55 @@
+/** What a prepare leaves in the caches of its host: the files that it writes, and the names of those that it finds. */
+
+import { everyNth, preparedFiles } from '../../engine/touches/groups.ts'
+import { CachePlaces, withTouches } from '../../engine/touches/places.ts'
+import { meanBytes } from '../../shared/objects/amounts.ts'
+import type { Collection } from '../../shared/objects/collections.ts'
+import type { Share } from '../../shared/objects/shares.ts'
+import type { Touch } from '../../shared/touches.ts'
+import type { PrepareWork, StageResult } from '../../shared/types.ts'
+
+/** `shares`: this agent's, one for each collection. */
+export function watchPrepared(
+  work: PrepareWork,
+  collections: readonly Collection[],
+  shares: readonly Share[],
+): (result: StageResult) => StageResult {
+  const caches = new CachePlaces()
+  const whole = collections.flatMap((collection, at) => touchesOfShare(collection, shares[at] as Share, caches))
+
+  return (result) => {
+    const { created, existed } = result.objects
+    const written = whole.map((touch) => atMost(created, touch))
+    // The looks are in no figure, so no cache can improve them.
+    const found = whole.map((touch) => ({ ...atMost(existed, touch), op: 'stat', bytes: 0, skipsCache: true }))
+    return withTouches(result, work.skipVerification ? written : [...written, ...found])
+  }
+}
+
+function touchesOfShare(collection: Collection, share: Share, caches: CachePlaces): Touch[] {
+  if (share.count === 0) return []
+
+  const { starts, list, pieces } = preparedFiles(collection, { ...share, table: null })
+  const places = starts.flatMap((start) => caches.of('put', start) ?? [])
+
+  // Agents and endpoints both take turns, so one endpoint may get the whole share.
+  return places.map((place) => ({
+    ...place,
+    list,
+    pieces: { ...pieces, ...everyNth(share.first, share.step) },
+    order: 'sequential',
+    files: share.count,
+    count: share.count,
+    bytes: share.count * meanBytes(collection),
+    passes: 1,
+    warmPasses: 0,
+    skipsCache: place.skipsCache || collection.isHollow,
+    isDropped: false,
+  }))
+}
+
+/** Results don't say in which set the files were, so each set may have had all of them. */
+function atMost(files: number, touch: Touch): Touch {
+  const passes = Math.min(1, files / touch.files)
+  return { ...touch, passes, count: passes * touch.count, bytes: passes * touch.bytes }
+}
