@@ -6,7 +6,7 @@ import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts
 import type { Inventory } from './engine/inventory/inventory.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { withLease } from './engine/leased-stage.ts'
-import { watchResultFolder } from './engine/meters/devices.ts'
+import { watchResultFolders } from './engine/meters/devices.ts'
 import { untilCommonEnd } from './engine/missed-start.ts'
 import { checkNeeded, checkServers } from './engine/objects/needed-objects.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
@@ -53,7 +53,7 @@ class PlanEngine implements AgentEngine {
 
   constructor(containment: Containment, options: EngineOptions) {
     this.#runtime = new PlanRuntime(containment, options, runnerOf, this.#closing.signal, HANDED_OVER)
-    this.#markResults = watchResultFolder(options.resultFolder)
+    this.#markResults = watchResultFolders(options.resultFolders)
     this.#targets = new TargetLog(this.#runtime)
     for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
       []) {

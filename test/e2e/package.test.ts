@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { PROGRAMS } from '../released/programs.ts'
 import { hasDeno, Program } from './cluster.ts'
 import { install, makeProject, run, VERSION } from './projects.ts'
+import { pack } from './shipped/forms.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
 const PLAN = 'target: null://x/\nduration: 300ms\nworkload: [{ op: put, path: x, size: 4KiB }]\n'
@@ -37,12 +38,7 @@ let folder: string
 let tarball: string
 beforeAll(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'paceline-package-'))
-  const project = path.join(folder, 'project')
-  for (const name of ['bin', 'scripts', 'src', 'examples', 'package.json', 'package-lock.json', 'tsconfig.json']) {
-    await cp(path.join(root, name), path.join(project, name), { recursive: true })
-  }
-  await symlink(path.join(root, 'node_modules'), path.join(project, 'node_modules'))
-  tarball = path.join(folder, run(project, 'npm', 'pack', '--pack-destination', folder).trim().split('\n').at(-1) ?? '')
+  tarball = pack(folder)
 }, 600_000)
 afterAll(async () => await rm(folder, { recursive: true, force: true }))
 

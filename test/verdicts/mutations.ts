@@ -54,6 +54,13 @@ export const mutations: readonly VerdictMutation[] = [
     "syncs.includes('never') && toDevice !== 1",
   ),
   bug(
+    'record: a drop of the cache also drops names',
+    RECORDS,
+    'cli/results/record/warm-share.ts',
+    'readsData(other) && readsData(reader) && hasSameFiles',
+    'hasSameFiles',
+  ),
+  bug(
     'a pause is measured at a quarter of its length',
     'execute: faults in a row',
     'io/shared/results/pauses.ts',

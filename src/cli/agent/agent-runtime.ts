@@ -55,6 +55,8 @@ export interface AgentRuntimeOptions {
   readonly ownPlan?: string | null
   /** For S3 targets that name no host; null: from the environment. */
   readonly endpoint: string | null
+  /** Where this node keeps its result folders. */
+  readonly out?: string
   readonly start: StartDecision
   /** This process has been in the plan before, and was cut off. */
   readonly wasMember?: boolean
@@ -184,6 +186,7 @@ export class AgentRuntime {
         targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
       },
       opLog,
+      resultFolder: this.#options.out,
       lease: this.lease,
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })

@@ -99,12 +99,12 @@ export function startAgent(options: AgentOptions): Agent {
   mesh.editions?.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
   const runtimeFor = (start: StartDecision): AgentRuntime => {
     const wasMember = work?.planId === start.plan.uid
-    const { runId, containment, ownPlan, endpoint } = options
+    const { runId, containment, ownPlan, endpoint, out } = options
     const self = { peer: mesh.peerId, name: mesh.name }
     const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
     const sharesHost = (peer: PeerId) => mesh.sharesHost?.(peer) === true
     const peers = { wires, versionOf, sharesHost, offsetMs: () => mesh.status().clock?.offsetMs ?? 0 }
-    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, start, wasMember, ...peers })
+    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, out, start, wasMember, ...peers })
   }
   /** The runtime that was prepared for the proposed plan, if any. */
   const takeProposed = (): AgentRuntime | null => {

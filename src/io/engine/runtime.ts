@@ -89,8 +89,8 @@ export interface EngineOptions extends InventoryOptions {
   readonly endpoint?: string | null
   /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
   readonly opLog?: string | Promise<string | null> | null
-  /** Where the caller writes during the stages. The counters of that device then include those writes. Default: nowhere. */
-  readonly resultFolder?: string | undefined
+  /** Where the caller writes during the stages. The counters of those devices then include those writes. Default: nowhere. */
+  readonly resultFolders?: readonly string[]
   /** Connects the stages with those of the other agents. Default: this agent is alone. */
   readonly channel?: Channel
   /** Another process may take this one's place, and must then recognize its volumes. Default: false. */

@@ -12,7 +12,7 @@ const volume = {
   options: [],
   root: '/',
 }
-const root = { mountPoint: '/', fileSystem: 'ext4', device: '/dev/made-up-a', number: '8:0', options: [] }
+const root = { mountPoint: '/', fileSystem: 'ext4', device: '/dev/made-up-a', number: '8:0', options: [], root: '/' }
 const other = { ...volume, fileSystem: 'tmpfs' }
 
 /** Whether a stage may run after each change of the mount. */

@@ -82,13 +82,13 @@ export function diskCalled(name: string, sysfs = SYSFS): Disk {
   }
 }
 
-/** The returned function marks the traffic of a result if this result folder is on one of its devices. */
-export function watchResultFolder(folder: string | undefined): (result: StageResult) => StageResult {
-  const own = folder === undefined ? undefined : devicesOf([path.resolve(folder)])?.[0]
+/** The returned function marks the traffic of a result if one of these result folders is on one of its devices. */
+export function watchResultFolders(folders: readonly string[] = []): (result: StageResult) => StageResult {
+  const ids = folders.flatMap((folder) => devicesOf([path.resolve(folder)]) ?? []).map(({ id }) => id)
 
   return (result) => {
     const { traffic } = result
-    return traffic?.devices.some(({ id }) => id === own?.id)
+    return traffic?.devices.some(({ id }) => ids.includes(id))
       ? { ...result, traffic: { ...traffic, hasResults: true } }
       : result
   }

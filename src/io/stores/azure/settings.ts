@@ -126,7 +126,10 @@ type LibraryRequest = Omit<IssuerRequest, 'headers'> & { readonly headers: Itera
 function senderFor(way: IssuerWay) {
   const sendRequest = async (request: LibraryRequest, next: (request: LibraryRequest) => Promise<object>) => {
     const hasOwnProxy = way.proxy?.isUsed === false && proxyVariable(request.url, way.proxy.variables) !== null
-    if (hasOwnProxy || !request.url.startsWith('https:')) return await next(request)
+    // The library has chosen the proxy even for a metadata service, which no proxy can reach.
+    if (!request.url.startsWith('https:')) return await next(Object.assign(request, { agent: undefined }))
+    if (hasOwnProxy) return await next(request)
+
     const answer = await askIssuer({ ...request, headers: Object.fromEntries(request.headers) }, way)
     const headers = Object.assign(new Headers(answer.headers), { toJSON: () => answer.headers })
     return { request, status: answer.status, headers, bodyAsText: String(answer.body) }

@@ -141,15 +141,17 @@ describe('notes on limits that held', () => {
     expect(ofTwoAgents('each_agent: { p99_below: 5ms }')).toContain('on only 60')
     expect(ofTwoAgents('p99_below: 5ms')).not.toContain('on only')
   })
+})
 
-  it.each([
-    ['files', true],
-    ['objects', false],
-  ] as const)('say whether a cache may have answered stats of %s', (on, isNoted) => {
-    const clean = { inMemory: null, missingMount: null, hollowFile: null }
-    const reach: Reach = { on, reads: 'cached', syncs: 'none', fileSystems: ['ext4'], ...clean }
-    const work = { seconds: 1, result: { stats: [statsOf('stat', Array(200).fill(MS))], reach } }
+it.each([
+  ['stat', 'files', 'cached', false],
+  ['get', 'files', 'dropped', false],
+  ['get', 'files', 'direct', true],
+  ['stat', 'objects', 'cached', true],
+] as const)('results without touches or counters: %s on %s, %s', (op, on, reads, isAccepted) => {
+  const clean = { inMemory: null, missingMount: null, hollowFile: null }
+  const reach: Reach = { on, reads, syncs: 'none', fileSystems: ['lustre'], ...clean }
+  const work = { seconds: 1, result: { stats: [statsOf(op, Array(200).fill(MS))], reach } }
 
-    expect(notesFor('expect: { ops_above: 100 }', work)?.includes('answered stat from its cache')).toBe(isNoted)
-  })
+  expect(recordFor('expect: { ops_above: 100 }', work).isAccepted).toBe(isAccepted)
 })

@@ -1,17 +1,18 @@
 /** Which files the sections of a fio job use, and how often. */
 
-import { commonStart, samplesBelow } from '../../engine/touches/groups.ts'
-import { CachePlaces, withTouches } from '../../engine/touches/places.ts'
-import { sizesOf } from '../../engine/touches/watch.ts'
-import { transferOf } from '../../shared/operations.ts'
-import { hashHex } from '../../shared/random.ts'
-import type { Touch } from '../../shared/touches.ts'
-import type { OpStats, StageResult } from '../../shared/types.ts'
-import type { PlacedJob } from './check-job.ts'
-import { isDirect } from './evidence.ts'
-import { isOn, optionOf } from './job-file.ts'
-import { bytesIn, jobsOf } from './paths.ts'
-import { msIn } from './timing.ts'
+import { afterDrop } from '../../../engine/meters/own-caches.ts'
+import { commonStart, samplesBelow } from '../../../engine/touches/groups.ts'
+import { CachePlaces, withTouches } from '../../../engine/touches/places.ts'
+import { sizesOf } from '../../../engine/touches/watch.ts'
+import { transferOf } from '../../../shared/operations.ts'
+import { hashHex } from '../../../shared/random.ts'
+import type { Touch } from '../../../shared/touches.ts'
+import type { OpStats, StageResult } from '../../../shared/types.ts'
+import type { PlacedJob } from '../check-job.ts'
+import { isDirect } from './watch-job.ts'
+import { isOn, optionOf } from '../job-file.ts'
+import { bytesIn, jobsOf } from '../paths.ts'
+import { msIn } from '../timing.ts'
 
 type Section = PlacedJob['sections'][number]
 
@@ -46,7 +47,9 @@ async function watchSection(
 
   const bytes = await bytesOfFiles(section)
   const list = hashHex(files.join())
-  const isWarm = bytes === 0 || mayRepeatAtOnce(section) || (!isDropped && optionOf(section, 'invalidate') === '0')
+  // fio drops the files that it has laid out, unless the job or the file system prevents that.
+  const keepsLayout = optionOf(section, 'invalidate') === '0' || afterDrop(starts)?.code === 'CACHE_NOT_DROPPED'
+  const isWarm = bytes === 0 || mayRepeatAtOnce(section) || (keepsLayout && !isDropped)
   const rampSeconds = (msIn(optionOf(section, 'ramp_time') ?? '0') ?? 0) / 1000
 
   return (row) => {

@@ -2,17 +2,17 @@
 
 import path from 'node:path'
 import { z } from 'zod'
-import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
-import type { MissingMounts } from '../../engine/meters/missing-mounts.ts'
-import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../engine/meters/reach.ts'
-import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
-import { orElse } from '../../shared/errors.ts'
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import type { WriteMode } from '../../shared/results/evidence.ts'
-import type { OpStats, Reach, StageResult } from '../../shared/types.ts'
-import type { PlacedJob } from './check-job.ts'
-import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
-import { bytesIn, jobsOf, namesDevice } from './paths.ts'
+import { RATE_SHARE_MIN } from '../../../engine/meters/backlog.ts'
+import type { MissingMounts } from '../../../engine/meters/missing-mounts.ts'
+import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../../engine/meters/reach.ts'
+import { busyPercent, cpuLimits, withWait } from '../../../engine/meters/warnings.ts'
+import { orElse } from '../../../shared/errors.ts'
+import { causeOf, withCauses } from '../../../shared/results/causes.ts'
+import type { WriteMode } from '../../../shared/results/evidence.ts'
+import type { OpStats, Reach, StageResult } from '../../../shared/types.ts'
+import type { PlacedJob } from '../check-job.ts'
+import { isOn, type JobSection, optionOf, writes } from '../job-file.ts'
+import { bytesIn, jobsOf, namesDevice } from '../paths.ts'
 
 /** The devices and folders of a job. Sections without them use no storage, or reach it without the kernel's file systems. */
 export function placesOf({ sections }: PlacedJob): string[] {
