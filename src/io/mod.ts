@@ -71,6 +71,7 @@ export type { Attempt } from './shared/attempts.ts'
 export { dedupRatio } from './shared/contents/repeats.ts'
 export { userEnvironment } from './shared/environment.ts'
 export { ERROR_CLASSES, type ErrorClass, isFull, isOverload, orElse } from './shared/errors.ts'
+export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
 export {
   EDITION_MS,
   KEPT_LISTINGS_BYTES,
@@ -79,7 +80,6 @@ export {
   THREAD_BYTES,
   THREADS_MAX,
 } from './shared/limits.ts'
-export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
 export { findOption } from './shared/mount-table.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'

@@ -23,6 +23,7 @@ import {
   type Interruption,
   Lease,
   now,
+  orElse,
   type PastStage,
   patienceOf,
   type ReleasedStage,
@@ -37,6 +38,7 @@ import {
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
+import { PARENT_OUT_VARIABLE } from '../shared/parent.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { continuing } from './make-up.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
@@ -186,7 +188,9 @@ export class AgentRuntime {
         targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
       },
       opLog,
-      resultFolder: this.#options.out,
+      resultFolders: [this.#options.out, orElse(() => process.env[PARENT_OUT_VARIABLE], undefined)].flatMap(
+        (out) => out ?? [],
+      ),
       lease: this.lease,
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })

@@ -14,14 +14,21 @@ import { say } from '../terminal/say.ts'
 const QUIET_MS = 2000
 /** A mount that is silent for this long counts as dead, ms. */
 const PATIENCE_MS = 15_000
+/** A look at a folder takes at most this long, ms. Lustre answers `statfs` while one of its targets is dead. */
+const LOOK_MS_MAX = 120_000
 
 /**
- * The result of `work` on the file system of `place`. It may take any time while that file system answers: `statfs` always asks the
+ * The result of `work` on the file system of `place`. It may take `limitMs` while that file system answers: `statfs` asks the
  * server. Throws PacelineError MOUNT_HANGS after a silence, or if the user ends the wait. `isHurried`: the user has asked to quit at once.
  */
-export async function whileAnswering<T>(place: string, work: Promise<T>, isHurried = false): Promise<T> {
-  for (;;) {
-    const answer = Promise.race([work, statfs(place)]).then(
+export async function whileAnswering<T>(
+  place: string,
+  work: Promise<T>,
+  isHurried = false,
+  limitMs = LOOK_MS_MAX,
+): Promise<T> {
+  for (let waitedMs = 0; ; waitedMs += QUIET_MS) {
+    const answer = Promise.race(waitedMs < limitMs ? [work, statfs(place)] : [work]).then(
       () => null,
       () => null,
     )

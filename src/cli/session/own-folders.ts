@@ -16,5 +16,5 @@ export function isOwnFolder(folder: string, runId: string): boolean {
 /** On shared storage, other hosts may still write there, or remove it too. `isHurried`: doesn't wait for a mount that hangs. */
 export async function removeOwnFolder(folder: string, isHurried = false): Promise<void> {
   const removing = rm(folder, { recursive: true, force: true, maxRetries: 5 })
-  await whileAnswering(path.dirname(folder), removing, isHurried)
+  await whileAnswering(path.dirname(folder), removing, isHurried, Number.POSITIVE_INFINITY)
 }

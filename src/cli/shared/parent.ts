@@ -20,6 +20,9 @@ const KILLED = 'the command that started the run was killed'
 /** After that signal, the agents have this long to agree on an abort. Without a majority they can't, so each then leaves. */
 export const ABORT_MAX_MS = 10_000
 
+/** A parent on the same machine names its own result folder in this variable, because it writes there during the stages. */
+export const PARENT_OUT_VARIABLE = 'PACELINE_PARENT_OUT'
+
 export interface Parent {
   /** Resolves to the reason when the plan should be aborted. */
   readonly killed: Promise<string>

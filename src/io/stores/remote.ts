@@ -73,12 +73,16 @@ export type Identity = Pick<RemoteSettings[number], 'scheme' | 'choice'>
 /** By identity. All threads of a stage ask at the same moment, and some refresh tokens only work once. */
 const renewals = new Map<string, Promise<Access>>()
 
+/** While this thread measures requests, it hands all its renewals to one of these, also those for lock files. */
+export const renewalHelpers: Set<(identity: Identity) => Promise<Access>> = new Set()
+
 export function renewAccess({ scheme, choice }: Identity): Promise<Access> {
   const key = JSON.stringify([scheme, choice])
   const running = renewals.get(key)
   if (running !== undefined) return running
 
-  const reading = CLIENTS[scheme]().then(({ service }) => service.read(choice))
+  const [helper] = renewalHelpers
+  const reading = helper?.({ scheme, choice }) ?? CLIENTS[scheme]().then(({ service }) => service.read(choice))
   const renewal = within(SILENCE_MS, reading).finally(() => renewals.delete(key))
   renewals.set(key, renewal)
   return renewal
@@ -188,7 +192,7 @@ export interface Remote {
   close(): void
 }
 
-interface RemoteOptions extends Partial<Watch> {
+export interface RemoteOptions extends Partial<Watch> {
   /** False: each request is sent once, so that the caller sees every failure. */
   readonly retries?: boolean
   /** Default: `renewAccess` on this thread. */

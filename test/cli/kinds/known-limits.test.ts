@@ -1,4 +1,4 @@
-/** What a promise says about the limits of NFS and SMB, and of their settings. */
+/** What a promise says about the known limits of file systems, and of their settings. */
 
 import { expect, it } from 'vitest'
 import type { PromiseName, Report } from '../../../src/io/kinds/consistency/data.ts'
@@ -57,6 +57,10 @@ it.each<[PromiseName, string, Situation, RegExp]>([
   ['list_after_write', 'nocto', {}, /option nocto /],
   ['read_after_write', 'local_lock=none', { isMiss: true }, /Mount with lookupcache=positive/],
   ['append', 'vers=3.1.1', { fileSystem: 'smb3' }, /SMB mount never promises this/],
+  ['range_lock', 'localflock', { fileSystem: 'lustre' }, /option localflock .*Mount with flock/],
+  ['flock', 'tuneUseGlobalAppendLocks=1', { fileSystem: 'beegfs' }, /Set tuneUseGlobalFileLocks/],
+  ['append', 'tuneUseGlobalFileLocks=1', { fileSystem: 'beegfs' }, /Set tuneUseGlobalAppendLocks/],
+  ['delete_stays', 'dentry_max_age_positive=1000', { fileSystem: 'wekafs' }, /names for a second/],
   ['flock', 'nobrl', SMB, /option nobrl /],
   ['range_lock', 'nobrl', SMB, /option nobrl /],
   ['read_after_write', 'LookupCacheEnabled=1', { ...SMB, isMiss: true }, /Write 0 to \S+LookupCacheEnabled/],
@@ -103,4 +107,9 @@ it.each<[PromiseName, string, Situation]>([
   ['append', 'noac', { isOneMount: true }],
 ])('%s with %s can hold: %o', (promise, options, situation) => {
   expect(runOf(promise, options, { goodRounds: 4, ...situation }).check?.result).toBe('held')
+})
+
+it('enough good rounds rule out a limit that only explains', () => {
+  const { check } = runOf('delete_stays', 'dentry_max_age_positive=1000', { fileSystem: 'wekafs', goodRounds: 50 })
+  expect(check?.result).toBe('held')
 })

@@ -78,6 +78,16 @@ describe('the time limit', () => {
     expect(minutesToAsk(needed, partitions, chosen)).toBe(minutes)
   })
 
+  it.each([
+    ['ALL', 20],
+    ['ANY', 43],
+    ['NO', 43],
+  ])('fits two partitions with EnforcePartLimits=%s', (value, minutes) => {
+    expect(minutesToAsk(timed, partitions, 'debug,long', `EioTimeout = 60\nEnforcePartLimits       = ${value}\n`)).toBe(
+      minutes,
+    )
+  })
+
   const neededFor = (stages: string) => {
     const objects = 'prepare: { ensure_objects: [{ base_uri: data/, count: 100000000, size: 1MiB }] }'
     return timeNeeded(parsePlan(`target: file:///x/\nconcurrency: 10\n${objects}\nstages: [${stages}]`), ['a', 'b'])

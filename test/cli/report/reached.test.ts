@@ -23,6 +23,16 @@ describe('shares of the storage', () => {
     ...(traffic === undefined ? {} : { traffic }),
   })
 
+  it('are unknown if a result folder on the disk could explain the writes', () => {
+    const ofBytes = (bytes: number) =>
+      deviceShares([
+        { ...agent(0, bytes, { devices: [disk('vda', 0, bytes)], ownRead: 0, hasResults: true }), seconds: 10 },
+      ])
+
+    expect(ofBytes(200_000)).toMatchObject({ toDevice: null, toDeviceMax: 1 })
+    expect(ofBytes(GIB).toDevice).toBe(1)
+  })
+
   it('count a disk once for all agents of its host', () => {
     const shared = [
       agent(100, 100, { devices: [disk('x vda', 90, 48)], ownRead: 60 }),

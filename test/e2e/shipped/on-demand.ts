@@ -26,6 +26,8 @@ export const FILES: Readonly<Record<string, string>> = {
   ),
   'null.yaml': 'target: null://x/\nstages: [{ type: hybrid, expected_tasks: 4, workload: [{ op: put, size: 1 }] }]',
   'limits.yaml': `target: file:///TARGET\nconcurrency: 1\nstages: [{ ${PUTS}, expect: { errors_below: 1% } }, { type: cleanup }]`,
+  'twice.yaml': `target: null://x/
+stages: [{ name: a, type: custom, command: echo }, { name: b, type: custom, command: sh, args: [-c, "cat $HOME/mended"] }]`,
   'log.csv': 'op,file,start,bytes\nPUT,null://x/a,2026-01-01T12:00:00Z,1\n',
 }
 
@@ -72,6 +74,11 @@ export const USES: readonly Use[] = [
     loads: launch('remote/attach-hosts', 'remote/find-run', 'remote/hosted-run'),
   },
   { script: onlyOnLoopback(`${TASK} paceline run null.yaml`), prints: VERDICT, loads: launch('slurm/slurm-task') },
+  {
+    script: 'paceline run twice.yaml --agents 1; touch mended; paceline run --resume results/local-*',
+    prints: /FAILED.*(PASSED|DOUBTFUL)/s,
+    loads: launch('resume'),
+  },
   { script: 'paceline verify . --on-host', prints: /uses this flag/, loads: launch('ssh/audit-hosts') },
   {
     script: 'paceline check s3://bucket/x --promises atomic_replace --duration 2s --agents 2',

@@ -15,6 +15,13 @@ import { FILES, USES, type Use } from './on-demand.ts'
 
 const hasEntra = orElse(() => createRequire(import.meta.url).resolve('@azure/identity') !== '', false)
 
+/** Issues keys for two seconds, and notes if its parent's main thread hasn't started it. */
+const SHORT_KEYS = `#!/bin/sh
+grep -qw $$ /proc/$PPID/task/$PPID/children
+[ $? = 1 ] && echo renewed apart > $HOME/apart
+date -u -d '+2 seconds' '+{ "Version": 1, "AccessKeyId": "short", "SecretAccessKey": "made-up", "Expiration": "%FT%TZ" }'
+`
+
 /** Returns all that the script prints. In it, `paceline` stands for these words. */
 async function shell(cloud: Cloud, words: readonly string[], script: string, env: NodeJS.ProcessEnv): Promise<string> {
   cloud.write('bin/paceline', `#!/bin/sh\nexec ${words.map((word) => `'${word}'`).join(' ')} "$@"\n`)
@@ -67,6 +74,26 @@ describe.each(Object.entries(FORMS))('the %s', (_, build) => {
       expect(wanted.filter((part) => !cloud.seen.some((request) => request.includes(part)))).toEqual([])
     })
   }
+
+  it('renews the credentials of an integrity stage in another thread', async () => {
+    const cloud = await startCloud()
+    const bucket = new LyingS3()
+    onCleanup(() => bucket.close())
+
+    cloud.write('.aws/config', `[default]\ncredential_process = exec ${cloud.write('issue', SHORT_KEYS)}`)
+    const during = [
+      { at: '0s', command: 'sh', args: ['-c', 'timeout 60 sh -c "until [ -e $HOME/apart ]; do sleep 0.1; done"'] },
+    ]
+    cloud.write('plan.yaml', {
+      target: 's3://bucket/x/',
+      stages: [{ type: 'integrity', objects: 20, duration: '3s', during }],
+    })
+
+    const script = 'paceline run plan.yaml --agents 1; cat apart'
+    expect(await shell(cloud, words, script, { AWS_ENDPOINT_URL_S3: await bucket.listen() })).toMatch(
+      /none lost.*^renewed apart$/ms,
+    )
+  })
 
   it.each(USES)('runs $loads', async (use) => await perform(use, await startCloud(), words))
 })

@@ -128,7 +128,10 @@ describe('credentials', () => {
     })
     for (const text of ['', '[default]\nregion = eu-west-3\n']) {
       config(text)
-      await expect(findCredentials(process.env)).rejects.toMatchObject({ code: 'NO_CREDENTIALS' })
+      await expect(findCredentials(process.env)).rejects.toMatchObject({
+        code: 'NO_CREDENTIALS',
+        message: expect.stringContaining('credential_source = EcsContainer'),
+      })
     }
     expect(requests).toEqual([])
     config('[default]\ncredential_source = EcsContainer\n')

@@ -10,7 +10,7 @@ import { Prng } from '../../sim/prng.ts'
 
 const AGENTS = ['a', 'b']
 /** In the share of each agent. */
-const FILES = 4000
+const FILES = 2000
 const FILE_BYTES = 2 ** 20
 /** From docs/reference/file-systems.md. */
 const SENT: Readonly<Record<string, readonly string[]>> = { lustre: ['setattr'], beegfs: ['setattr'] }
@@ -27,7 +27,7 @@ interface Load {
   readonly drops: boolean
 }
 
-export interface CacheContract {
+interface CacheContract {
   readonly seed: number
   readonly fileSystem: string
   readonly isOneHost: boolean
@@ -37,7 +37,7 @@ export interface CacheContract {
   readonly loads: readonly Load[]
 }
 
-export function cacheContractOf(seed: number): CacheContract {
+function cacheContractOf(seed: number): CacheContract {
   const random = new Prng(seed)
   const loadOf = (op: Load['op']): Load => ({
     op,
@@ -129,7 +129,7 @@ function workOf(contract: CacheContract, load: Load, agent: number, reached: num
   return { seconds: 10, result: { stats, reach, touches: [touch], ...(hasCounters(contract, load) && { traffic }) } }
 }
 
-export function recordOfCaches(contract: CacheContract): AcceptanceRecord {
+function recordOfCaches(contract: CacheContract): AcceptanceRecord {
   const { loads, forgets } = contract
   const last = loads.at(-1)
   const planned = loads.map((load, at) => ({
@@ -153,11 +153,14 @@ export function recordOfCaches(contract: CacheContract): AcceptanceRecord {
   return recordOf([{ name: 'contract', outline: summary.outline, summary, folder: null, reason: '' }])
 }
 
-/** What is wrong with the record; null if nothing is. */
-export function mistakeAboutCaches(
-  { isAccepted, rows, runs }: AcceptanceRecord,
-  contract: CacheContract,
-): string | null {
+/** What is wrong with the record of this seed; null if nothing is. */
+export function mistakeAboutCaches(seed: number): string | null {
+  const contract = cacheContractOf(seed)
+  const mistake = mistakeIn(recordOfCaches(contract), contract)
+  return mistake && `${mistake}. ${JSON.stringify(contract)}`
+}
+
+function mistakeIn({ isAccepted, rows, runs }: AcceptanceRecord, contract: CacheContract): string | null {
   const { loads, forgets } = contract
   const isCounted = hasCounters(contract, loads.at(-1) as Load)
   const warm = forgets && isCounted ? 0 : warmShareOf(contract)

@@ -2,6 +2,7 @@
 
 import { parseArgs } from 'node:util'
 import { recordInTerminal, shownRecord } from '../../../src/cli/report/mod.ts'
+import { mistakeAboutCaches } from './caches.ts'
 import { contractOf } from './contract.ts'
 import { mistakeInClaim } from './judge-claim.ts'
 import { recordOfContract } from './reports.ts'
@@ -30,10 +31,11 @@ while (total.all < runs && !(values.bail && total.wrong > 0)) {
   if (values.seed !== undefined) say(recordInTerminal(shownRecord(record)))
   if (record.isAccepted) total.accepted++
 
-  const ofClaim = mistakeInClaim(contract.seed)
-  if (ofClaim !== null) {
+  for (const other of [mistakeInClaim(contract.seed), mistakeAboutCaches(contract.seed)]) {
+    if (other === null) continue
+
     total.wrong++
-    say(`WRONG seed=${contract.seed} ${ofClaim}`)
+    say(`WRONG seed=${contract.seed} ${other}`)
   }
 
   const mistake = mistakeIn(record, contract)

@@ -8,7 +8,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { localPath } from '../../../io/mod.ts'
+import { localPath, orElse } from '../../../io/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
 import { hasRejoin, type Plan } from '../../plan/mod.ts'
@@ -17,6 +17,7 @@ import { rendezvousDir } from '../../session/mesh-options.ts'
 import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
+import { PARENT_OUT_VARIABLE } from '../../shared/parent.ts'
 import { say } from '../../terminal/say.ts'
 import { isStandalone, ownPermissions } from './deno-permissions.ts'
 
@@ -256,7 +257,9 @@ export class LocalPeers {
       ...(isShown ? { http, httpTokenFile, metrics: 'all', linger: String((linger ?? 0) / 1000) } : {}),
     })
     const [program, ...before] = ownProgram(this.#options, this.scratch)
-    const child = spawn(program, [...before, ...args], { stdio: ['pipe', log.fd, errors.fd] })
+    // Deno may forbid a copy of the environment.
+    const env = orElse(() => ({ ...process.env, [PARENT_OUT_VARIABLE]: path.resolve(command.out) }), undefined)
+    const child = spawn(program, [...before, ...args], { env, stdio: ['pipe', log.fd, errors.fd] })
     // Writing to a peer that has ended fails.
     child.stdin?.on('error', () => {})
     this.#processes.set(name, child)

@@ -1,6 +1,7 @@
 /** Work that blocks its thread, so threads.ts runs it in another one. Arguments and results are copied. */
 
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
+import { renewAccess } from '../../stores/remote.ts'
 import { after } from '../inventory/after.ts'
 import { afterInterruption, needsOf } from '../inventory/interruption.ts'
 import { leftoversOf } from '../inventory/leftovers.ts'
@@ -21,6 +22,7 @@ export const TASKS = {
   hasForeignObject,
   measureEpoch,
   fileGroups,
+  renewAccess,
   after,
   afterInterruption,
   needsOf,

@@ -12,6 +12,7 @@ import type { FioWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
+import { watchSections } from './evidence/touches.ts'
 import { placesOf, watchJob } from './evidence/watch-job.ts'
 import { forTimeLeft } from './job-clock.ts'
 import { writes } from './job-file.ts'
@@ -19,7 +20,6 @@ import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 import { namesDevice } from './paths.ts'
 import { whileWorking } from './silence.ts'
-import { watchSections } from './evidence/touches.ts'
 
 export const fio: Runner<FioWork> = {
   effects: () => ({ isUnknown: true }),

@@ -1,5 +1,6 @@
 /** How a lane reaches the folders of an integrity stage, on files, object storage or a raw device. It never repeats a write by itself. */
 
+import { openMeasuredRemote } from '../../engine/tasks/measured-remote.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { SILENCE_MS } from '../../shared/progress.ts'
@@ -8,7 +9,7 @@ import type { Containment, StoreOptions } from '../../shared/types.ts'
 import { isRemote, parseUri } from '../../shared/uri.ts'
 import { FileThread } from '../../stores/file-thread.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
-import { openRemote, settingsFor } from '../../stores/remote.ts'
+import { settingsFor } from '../../stores/remote.ts'
 import type { Call, Store } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
 import type { Disk, Home, Region, Witness } from './data.ts'
@@ -91,7 +92,7 @@ async function openObjects({ bases, lanes, timeoutMs, containment, endpoint, sto
   for (const base of bases) checkAllowed(base, containment)
   let signs = 0
   // The first of two attempts could land after the next version, and make an honest store look like a liar.
-  const remote = await openRemote(await settingsFor(bases, { containment, endpoint }, store), {
+  const remote = await openMeasuredRemote(await settingsFor(bases, { containment, endpoint }, store), {
     timeoutMs: timeoutMs ?? null,
     onSign: (sign) => {
       if (sign === 'answered') signs++

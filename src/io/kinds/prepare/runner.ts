@@ -1,6 +1,5 @@
 /** Runs prepare stages. Their lanes are in kinds/prepare/lane.ts. */
 
-import { collectionsIn } from '../../shared/objects/collections.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { amending } from '../../engine/editor.ts'
 import { mustOverwrite, sharesToCreate } from '../../engine/inventory/preparing.ts'
@@ -9,6 +8,7 @@ import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { Runner } from '../../engine/runtime.ts'
 import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
+import { collectionsIn } from '../../shared/objects/collections.ts'
 import { objectsIn } from '../../shared/objects/shares.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { asMadeUp, failResult } from '../../shared/results/result.ts'

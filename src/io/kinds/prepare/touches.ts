@@ -4,18 +4,18 @@ import { everyNth, preparedFiles } from '../../engine/touches/groups.ts'
 import { CachePlaces, withTouches } from '../../engine/touches/places.ts'
 import { meanBytes } from '../../shared/objects/amounts.ts'
 import type { Collection } from '../../shared/objects/collections.ts'
-import type { Share } from '../../shared/objects/shares.ts'
+import type { SetShare, Share } from '../../shared/objects/shares.ts'
 import type { Touch } from '../../shared/touches.ts'
 import type { PrepareWork, StageResult } from '../../shared/types.ts'
 
-/** `shares`: this agent's, one for each collection. */
+/** `shares`: this agent's. */
 export function watchPrepared(
   work: PrepareWork,
   collections: readonly Collection[],
-  shares: readonly Share[],
+  shares: readonly SetShare[],
 ): (result: StageResult) => StageResult {
   const caches = new CachePlaces()
-  const whole = collections.flatMap((collection, at) => touchesOfShare(collection, shares[at] as Share, caches))
+  const whole = shares.flatMap((share) => touchesOfShare(collections[share.index] as Collection, share, caches))
 
   return (result) => {
     const { created, existed } = result.objects
@@ -27,8 +27,6 @@ export function watchPrepared(
 }
 
 function touchesOfShare(collection: Collection, share: Share, caches: CachePlaces): Touch[] {
-  if (share.count === 0) return []
-
   const { starts, list, pieces } = preparedFiles(collection, { ...share, table: null })
   const places = starts.flatMap((start) => caches.of('put', start) ?? [])
 

@@ -346,7 +346,7 @@ export abstract class HttpStore implements Store {
     try {
       // The delete marker goes last, so that it hides a version that has to stay.
       if (id !== undefined) for (const one of [id, versionIn(answer)]) await this.removeVersion(name, one)
-      const removed = this.mayKeepVersions(answer) ? await this.removeOld(name) : 0
+      const removed = (await this.mayKeepVersions(answer)) ? await this.removeOld(name) : 0
       // With suspended versions, a put gets no ID, but a delete still leaves a marker.
       if (id === undefined && removed === 0 && hasLeftNullMarker(answer)) await this.removeVersion(name, 'null')
       return null
@@ -363,7 +363,7 @@ export abstract class HttpStore implements Store {
   }
 
   /** Judges the answer to a delete. */
-  protected mayKeepVersions(_answer: HttpResponse): boolean {
+  protected mayKeepVersions(_answer: HttpResponse): boolean | Promise<boolean> {
     return true
   }
 

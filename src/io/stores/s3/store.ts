@@ -141,8 +141,9 @@ export class S3Store extends HttpStore {
     }
   }
 
-  protected override mayKeepVersions({ headers }: HttpResponse): boolean {
-    return headers['x-amz-delete-marker'] === 'true'
+  /** If versions are suspended, MinIO leaves a marker without saying so. */
+  protected override mayKeepVersions({ headers }: HttpResponse): boolean | Promise<boolean> {
+    return headers['x-amz-delete-marker'] === 'true' || this.#bulk.hasVersions().then(Boolean)
   }
 
   async abortUploads({ start, hasObject }: Owned): Promise<void> {

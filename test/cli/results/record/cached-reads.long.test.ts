@@ -41,7 +41,12 @@ async function judge(stages: readonly string[], hosts = 'x'): Promise<'warm' | '
   }
 
   const iterations = summaryOf(yaml, works, { agents }).stages
-  expect(iterations.at(-1)?.ops.map(({ op }) => op).join()).toMatch(/get|read|stat|list/)
+  expect(
+    iterations
+      .at(-1)
+      ?.ops.map(({ op }) => op)
+      .join(),
+  ).toMatch(/get|read|stat|list/)
 
   const limit = { metric: 'ops', op: null, side: 'above', limit: 1 } as const
   const [doubt] = iterations

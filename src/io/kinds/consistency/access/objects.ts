@@ -1,5 +1,6 @@
 /** The calls on object storage. Only an answer that has one meaning is `lost`, `missing` or `refused`. */
 
+import { openMeasuredRemote } from '../../../engine/tasks/measured-remote.ts'
 import { checkAllowed } from '../../../shared/containment.ts'
 import { causeCodeOf } from '../../../shared/errors.ts'
 import { supports } from '../../../shared/schemes.ts'
@@ -7,7 +8,7 @@ import type { HttpResponse } from '../../../stores/http/operation.ts'
 import { provideBucket } from '../../../stores/http/probe.ts'
 import type { HttpStore } from '../../../stores/http/store.ts'
 import { parseFault } from '../../../stores/http/xml.ts'
-import { openRemote, serversOf, settingsFor } from '../../../stores/remote.ts'
+import { serversOf, settingsFor } from '../../../stores/remote.ts'
 import type { Store } from '../../../stores/types.ts'
 import { now, sleep } from '../../../system/clock.ts'
 import type { Access, AccessOptions, Outcome } from './access.ts'
@@ -36,7 +37,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
   const { base, folder, timeoutMs, containment, endpoint } = options
   checkAllowed(base, containment)
   const [server] = await serversOf(base, endpoint, options.store)
-  const remote = await openRemote(await settingsFor([base], options, options.store), {
+  const remote = await openMeasuredRemote(await settingsFor([base], options, options.store), {
     timeoutMs,
     limits: { opTimeoutMs: timeoutMs },
     retries: false,

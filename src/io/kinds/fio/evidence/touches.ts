@@ -9,10 +9,10 @@ import { hashHex } from '../../../shared/random.ts'
 import type { Touch } from '../../../shared/touches.ts'
 import type { OpStats, StageResult } from '../../../shared/types.ts'
 import type { PlacedJob } from '../check-job.ts'
-import { isDirect } from './watch-job.ts'
 import { isOn, optionOf } from '../job-file.ts'
 import { bytesIn, jobsOf } from '../paths.ts'
 import { msIn } from '../timing.ts'
+import { isDirect } from './watch-job.ts'
 
 type Section = PlacedJob['sections'][number]
 

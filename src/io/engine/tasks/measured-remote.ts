@@ -1,0 +1,39 @@
+/** For kinds that measure requests on the engine's own thread. A renewal of credentials would block it, so another thread does that. */
+
+import type { Access } from '../../stores/http/endpoint.ts'
+import {
+  type Identity,
+  openRemote,
+  type Remote,
+  type RemoteOptions,
+  type RemoteSettings,
+  renewalHelpers,
+} from '../../stores/remote.ts'
+import { compute, newPool } from './run-task.ts'
+
+export async function openMeasuredRemote(settings: RemoteSettings, options: RemoteOptions): Promise<Remote> {
+  const remote = await openRemote(settings, options)
+  if (settings.every(({ access }) => access.expiresAt === null)) return remote
+
+  const threads = { pool: newPool(), closing: new AbortController().signal }
+  // If it can't start now, the first renewal tries again.
+  await threads.pool.take(1).catch(() => {})
+
+  // A thread takes one task at a time.
+  let previous: Promise<unknown> = Promise.resolve()
+  const helper = (identity: Identity): Promise<Access> => {
+    const renewal = previous.then(() => compute(threads, 'renewAccess', identity))
+    previous = renewal.catch(() => {})
+    return renewal
+  }
+  renewalHelpers.add(helper)
+
+  return {
+    ...remote,
+    close() {
+      renewalHelpers.delete(helper)
+      remote.close()
+      void threads.pool.close()
+    },
+  }
+}
