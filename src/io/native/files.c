@@ -298,10 +298,13 @@ static bool is_aligned(const File *f, const Row *r) {
   return (ends & (f->unit - 1)) == 0;
 }
 
-/** The transfer will show whether the smallest sector fits. But Btrfs and F2FS wouldn't refuse it: they would go through the page cache. */
+enum { GPFS_SUPER_MAGIC = 0x47504653 };
+
+/** The transfer will show whether the smallest sector fits. But some file systems would use a cache instead: see shared/file-systems.ts. */
 static void guess_unit(File *f) {
   struct statfs s;
-  bool would_hide = fstatfs(f->fd, &s) == 0 && (s.f_type == BTRFS_SUPER_MAGIC || s.f_type == F2FS_SUPER_MAGIC);
+  uint32_t type = fstatfs(f->fd, &s) == 0 ? s.f_type : 0;
+  bool would_hide = type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC || type == GPFS_SUPER_MAGIC;
   f->unit = would_hide ? PAGE : SECTOR;
   f->unit_is = would_hide ? IS_KNOWN : IS_GUESSED;
 }
