@@ -143,7 +143,6 @@ export class Arbitrary {
       plan: this.#plan(),
       ...this.#ready(),
       ...(this.#prng.chance(0.1) && { stopped: 'by hand' }),
-      ...(this.#prng.chance(0.2) ? { of: this.#prng.pick(this.#world.members) } : {}),
     }),
     stop: () => ({
       type: 'stop',

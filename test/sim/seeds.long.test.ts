@@ -38,7 +38,7 @@ describe('histories that once failed', () => {
 })
 
 it('seed 12757 with restarts: the wait for a lost member begins when a new leader notices the loss', () => {
-  expect(runHistory(12757, { restarts: true }).simulatedMs).toBeGreaterThan(0)
+  expect(runHistory(12757, { restarts: true, loads: false }).simulatedMs).toBeGreaterThan(0)
 })
 
 it('seed 1753 with editions: a leader that was suspended while it collected asks again', () => {

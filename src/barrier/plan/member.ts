@@ -3,6 +3,7 @@
 import { askDecisions, giveDecisions } from '../agreement/catchup.ts'
 import { farewellMs } from '../agreement/last-decision.ts'
 import type { AbsenceReason, Leaderless } from '../interface.ts'
+import { hasEnded } from '../leadership/ended.ts'
 import { follow, pingPeer, rejectBallot } from '../leadership/following.ts'
 import { callIn } from '../leadership/liveness.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from '../leadership/offset.ts'
@@ -355,7 +356,7 @@ function workLostAt(state: CoreState, plan: PlanState): number | null {
 
 /** The processes of so many members have ended that no majority is left. */
 function isHopeless(state: CoreState, plan: PlanState): boolean {
-  const ended = missingMembers(state, plan).filter(({ reason }) => hasEnded(reason))
+  const ended = missingMembers(state, plan).filter(({ reason }) => isOut(reason))
   return plan.members.length - ended.length < majorityOf(plan.members.length)
 }
 
@@ -371,12 +372,12 @@ function groupLostAt(state: CoreState, plan: PlanState): number | null {
 /** The members that have ended may have left in order. Then one that is still there has the decision, and waits for this peer. */
 function mayLackDecision(state: CoreState, plan: PlanState): boolean {
   return plan.members.some((member) => {
-    if (member.peer === state.self.peer || hasEnded(absence(state, plan, member))) return false
+    if (member.peer === state.self.peer || isOut(absence(state, plan, member))) return false
     return (state.peers.get(member.peer)?.noNewsAt ?? Number.NEGATIVE_INFINITY) < state.leaderlessSince
   })
 }
 
-function hasEnded(reason: AbsenceReason | null): boolean {
+function isOut(reason: AbsenceReason | null): boolean {
   return reason !== null && reason !== 'not connected' && reason !== 'not answering'
 }
 
@@ -410,7 +411,7 @@ function absence(state: CoreState, plan: PlanState, { peer, incarnation }: Membe
   if (known.verdict === 'left') return 'left'
   if (known.member.incarnation !== incarnation) return 'restarted'
   if (plan.gone.has(peer)) return 'left the plan'
-  if (known.verdict === 'dead') return 'dead'
+  if (hasEnded(state, { peer, incarnation })) return 'dead'
   if (!known.connected) return 'not connected'
   return known.verdict === 'silent' ? 'not answering' : null
 }

@@ -10,8 +10,10 @@ import type { NodeDocument } from '../control/client-protocol.ts'
 import { isDecided } from '../control/follow.ts'
 import { endedMembers } from '../control/leaderless.ts'
 import { AgentStopper, describeStop, hasStoppedAlone } from '../control/stop-agents.ts'
+import type { PeerFolder } from '../launch/remote/remote-peer.ts'
 import { loadRun } from '../launch/remote/run-state.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
+import { atMost } from '../shared/at-most.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
@@ -20,6 +22,8 @@ import { printJson } from '../terminal/json.ts'
 const ABORT_TIMEOUT_MS = 10_000
 /** The load that is to be aborted may leave its agent little CPU time for a handshake. */
 const BUSY_PEER_MS = 25_000
+/** After the first login, the other hosts get this long before the agents in reach are told. */
+const OTHER_HOSTS_MS = 300
 
 type Finished = Extract<NodeDocument, { type: 'finished' }>
 
@@ -59,10 +63,33 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   const { launcherOfSaved } = await import('../launch/launchers.ts')
   const { findRun } = await import('../launch/remote/find-run.ts')
   const { joinOnHosts } = await import('../launch/remote/hosted-run.ts')
-  const { hosts, peers, silent } = await findRun(await launcherOfSaved(saved), runId, saved)
+  const run = { ...saved, secret: saved.secret }
+  const abortOn = async (some: readonly PeerFolder[]): Promise<AbortOutcome> =>
+    await abortIn(await joinOnHosts(some, run), reason)
+
+  const reached: PeerFolder[] = []
+  const first = Promise.withResolvers<void>()
+  const finding = findRun(await launcherOfSaved(saved), runId, saved, (at) => {
+    reached.push(at)
+    first.resolve()
+  })
+
+  // The login to a dead host takes long to fail, and the load of the others must not go on until then.
+  await Promise.race([first.promise, finding])
+  const isSlow = (await atMost(OTHER_HOSTS_MS, finding)) === 'late' && reached.length < saved.hosts.length
+  const told = isSlow ? [...reached] : []
+  const early = isSlow ? await abortOn(told).catch(() => null) : null
+
+  const { hosts, peers, silent } = await finding
   try {
     const alive = peers.filter(({ state }) => state === 'working' || state === 'idle').map(({ at }) => at)
-    if (alive.length > 0) return await abortIn(await joinOnHosts(alive, { ...saved, secret: saved.secret }), reason)
+    if (early?.kind === 'ended' || early?.kind === 'withdrawn') return early
+    if (early?.kind === 'stopped') {
+      const rest = alive.filter(({ name }) => !told.some((one) => one.name === name))
+      const late = rest.length === 0 ? null : await abortOn(rest).catch(() => null)
+      return late?.kind === 'ended' || late?.kind === 'stopped' ? late : early
+    }
+    if (alive.length > 0) return await abortOn(alive)
   } finally {
     await Promise.all(hosts.map((host) => host.close()))
   }

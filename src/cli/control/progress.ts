@@ -211,7 +211,9 @@ export function withLeaderless(view: PlanView, leaderless: Leaderless | null): P
 }
 
 export function withEnd(view: PlanView, status: PlanStatus, reason: string, unilateral: boolean): PlanView {
-  return { ...view, leaderless: null, end: { status, reason }, unilateral: view.unilateral || unilateral }
+  // An agent that has stopped alone doesn't continue.
+  const hasContinued = view.unilateral || (unilateral && status !== 'aborted')
+  return { ...view, leaderless: null, end: { status, reason }, unilateral: hasContinued }
 }
 
 /** Agents report once a second. A report of this age no longer says how fast they are. */

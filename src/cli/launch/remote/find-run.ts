@@ -22,13 +22,23 @@ export interface FoundRun {
   readonly gone: readonly string[]
 }
 
-/** `saved` names the hosts and folders. Without it, the launcher's hosts are searched. */
-export async function findRun(launcher: Launcher, runId: string, saved: RunState | null): Promise<FoundRun> {
+/** `saved` names the hosts and folders. Without it, the launcher's hosts are searched. `onSaved` gets a peer as soon as its host is connected. */
+export async function findRun(
+  launcher: Launcher,
+  runId: string,
+  saved: RunState | null,
+  onSaved?: (at: PeerFolder) => void,
+): Promise<FoundRun> {
   const ofLauncher = await launcher.find()
   const targets = saved?.hosts.map(({ target }) => target) ?? ofLauncher
 
   const warn = (error: unknown) => say(`warning: ${describeFailure(error).message}`)
-  const connected = await Promise.all(targets.map((target) => launcher.connect(target).catch(warn)))
+  const connect = async (target: string): Promise<Host> => {
+    const host = await launcher.connect(target)
+    if (saved !== null) for (const at of savedOn([host], saved)) onSaved?.(at)
+    return host
+  }
+  const connected = await Promise.all(targets.map((target) => connect(target).catch(warn)))
   const hosts = connected.filter((host) => host !== undefined)
   const unreached = targets.filter((_, at) => connected[at] === undefined)
 

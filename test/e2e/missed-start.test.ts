@@ -1,0 +1,49 @@
+/** An agent is suspended across the start of a load that has no lanes. Its data must not look lost, and its load ends with the others. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { Cluster } from './cluster.ts'
+
+const NAMES = ['a', 'b', 'c']
+
+it.each([
+  ['integrity', 10],
+  ['integrity', 2],
+  ['consistency', 10],
+])(
+  '%s of %i s: the agent is absent until it wakes',
+  async (type, seconds) => {
+    await using cluster = await Cluster.create()
+    for (const name of NAMES) cluster.start(name)
+    await cluster.met()
+    await cluster.until('one leads', () => cluster.of('leader.elected').length >= NAMES.length)
+    const [late = '', working] = NAMES.filter((name) => name !== cluster.leader())
+
+    const workload = [{ op: 'put', path: 'first/', size: 16, agents: [working] }]
+    const stages = [
+      { name: 'first', type: 'execute', duration: '5s', io_rate: 5, workload },
+      { name: 'load', type, duration: `${seconds}s` },
+    ]
+    const plan = { target: cluster.target, concurrency: 1, barrier: { type: 'majority', missed_threshold: 30 }, stages }
+    const submitter = await cluster.submit(JSON.stringify(plan), ['--agents', '3'])
+
+    await cluster.until('it is ready', () => cluster.of('barrier.waiting', late).some(({ sequence }) => sequence === 1))
+    await sleep(200)
+    cluster.peers.get(late)?.kill('SIGSTOP')
+    await cluster.until('the load runs', () => cluster.of('stage.started').some(({ sequence }) => sequence === 2))
+    await sleep(5000)
+    cluster.peers.get(late)?.kill('SIGCONT')
+    await submitter.ended
+
+    const run = (await cluster.summary()) as unknown as RunSummary
+    console.log(
+      'DBG',
+      submitter.stdout.slice(-1800),
+      run.stages[1]?.agents.map((a) => [a.name, a.seconds, a.lateByMs, a.endedAt % 1e5].join()),
+    )
+    expect(run.stages[1]?.agents.find(({ name }) => name === late)?.lateByMs).toBeGreaterThan(2000)
+    expect(run).toMatchObject({ status: 'completed', verdict: 'doubtful' })
+  },
+  120_000,
+)
