@@ -64,8 +64,8 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   const { findRun } = await import('../launch/remote/find-run.ts')
   const { joinOnHosts } = await import('../launch/remote/hosted-run.ts')
   const run = { ...saved, secret: saved.secret }
-  const abortOn = async (some: readonly PeerFolder[]): Promise<AbortOutcome> =>
-    await abortIn(await joinOnHosts(some, run), reason)
+  const abortOn = async (some: readonly PeerFolder[], stop?: Promise<unknown>): Promise<AbortOutcome> =>
+    await abortIn(await joinOnHosts(some, run, stop), reason)
 
   const reached: PeerFolder[] = []
   const first = Promise.withResolvers<void>()
@@ -78,7 +78,7 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   await Promise.race([first.promise, finding])
   const isSlow = (await atMost(OTHER_HOSTS_MS, finding)) === 'late' && reached.length < saved.hosts.length
   const told = isSlow ? [...reached] : []
-  const early = isSlow ? await abortOn(told).catch(() => null) : null
+  const early = isSlow ? await abortOn(told, finding).catch(() => null) : null
 
   const { hosts, peers, silent } = await finding
   try {
