@@ -23,7 +23,7 @@ it.each([
     const workload = [{ op: 'put', path: 'first/', size: 16, agents: [working] }]
     const stages = [
       { name: 'first', type: 'execute', duration: '5s', io_rate: 5, workload },
-      { name: 'load', type, duration: `${seconds}s` },
+      { name: 'load', type, duration: `${seconds}s`, ...(type === 'integrity' && { objects: 8 }) },
     ]
     const plan = { target: cluster.target, concurrency: 1, barrier: { type: 'majority', missed_threshold: 30 }, stages }
     const submitter = await cluster.submit(JSON.stringify(plan), ['--agents', '3'])
@@ -32,17 +32,13 @@ it.each([
     await sleep(200)
     cluster.peers.get(late)?.kill('SIGSTOP')
     await cluster.until('the load runs', () => cluster.of('stage.started').some(({ sequence }) => sequence === 2))
-    await sleep(5000)
+    await sleep(7000)
     cluster.peers.get(late)?.kill('SIGCONT')
     await submitter.ended
 
     const run = (await cluster.summary()) as unknown as RunSummary
-    console.log(
-      'DBG',
-      submitter.stdout.slice(-1800),
-      run.stages[1]?.agents.map((a) => [a.name, a.seconds, a.lateByMs, a.endedAt % 1e5].join()),
-    )
     expect(run.stages[1]?.agents.find(({ name }) => name === late)?.lateByMs).toBeGreaterThan(2000)
+    expect(run.stages[1]?.causes.map(({ code }) => code)).not.toContain('STARTS_APART')
     expect(run).toMatchObject({ status: 'completed', verdict: 'doubtful' })
   },
   120_000,

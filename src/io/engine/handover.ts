@@ -63,8 +63,13 @@ export class Handover {
 
   /** Puts what the others know into this agent's channel, and so into its result folder. Only the first call asks. */
   async catchUp(members: Members, signal: AbortSignal): Promise<void> {
-    this.#asked ??= Promise.all(nextAgents(members, ASKED_MAX).map((other) => this.#ask(other, signal)))
+    this.#asked ??= this.askAgain(members, signal)
     await this.#asked
+  }
+
+  /** The same for an agent that was only cut off, which may happen more than once. */
+  async askAgain(members: Members, signal: AbortSignal): Promise<void> {
+    await Promise.all(nextAgents(members, ASKED_MAX).map((other) => this.#ask(other, signal)))
   }
 
   /**

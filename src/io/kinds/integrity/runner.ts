@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import type { Channel } from '../../engine/channel.ts'
 import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/editor.ts'
-import { forTimeLeft } from '../../engine/late-start.ts'
+import { forTimeLeft, onStageClock } from '../../engine/late-start.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
@@ -24,6 +24,7 @@ import { openPlace, type Place, withoutDeviceSlash } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type Checked, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
+import { heardLoadAfterMs, missedMsOf } from './common-end.ts'
 import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region, timesMax } from './data.ts'
 import { regionOf, regionOfWriter } from './device/regions.ts'
 import { leasedReads } from './leased-reads.ts'
@@ -73,18 +74,11 @@ export function integrityFolder(planId: string, loadSequence: number): string {
   return folderOf(runOf(planId, loadSequence))
 }
 
-/** Infinite while all writers still write their cold objects. */
-function heardLoadAfterMs(channel: Channel, sequence: number): number {
-  const ledgers = channel.snapshot(ledgerTopic).filter((one) => one.sequence === sequence)
-  return Math.min(...ledgers.flatMap((one) => one.loadAfterMs ?? []))
-}
-
 export const integrity: Runner<IntegrityWork> = {
   recall: ({ work, context }, runtime) => runtime.stateOf(IntegrityStages).recall(work, context),
   losses: () => [],
   takeUp: (work, lateByMs) => (work.phase === 'load' ? forTimeLeft(work, lateByMs) : work),
   loadAfterMs: (work, { sequence }, { channel }) => (work.phase === 'load' ? heardLoadAfterMs(channel, sequence) : 0),
-  timeLeft: (work, missedMs) => (work.phase === 'load' ? forTimeLeft(work, missedMs) : work),
   // An audit waits by itself, and says which objects it couldn't read.
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
@@ -254,11 +248,26 @@ class IntegrityStages {
     return openPlace({ bases, lanes, size, syncs, timeoutMs, store, containment, endpoint, regionOf: find })
   }
 
-  async #load(running: Running): Promise<StageResult> {
+  /** `unused`: the load that was announced. If no time is left, its final ledger tells the audit that nothing was written. */
+  #restOfLoad(running: Running, unused: Load, missedMs: number): Promise<StageResult> {
+    const work = forTimeLeft(running.work, missedMs)
+    const run = async (options: RunOptions): Promise<StageResult> => {
+      if (work !== null) return await this.#load({ ...running, work, options, startedAt: options.startAt }, true)
+
+      const own = unused.finish()
+      this.#latest = { run: running.run, load: unused }
+      keepTelling(this.#channel, running.context, options.startAt, () => own)(own)
+      return { ...resultSince(options.startAt), seconds: 0, ledgers: [own] }
+    }
+    return onStageClock({ run }, missedMs).run({ ...running.options, startAt: now() })
+  }
+
+  /** `hasMissedStart`: it enters the running load as a successor does, but stays the same writer. */
+  async #load(running: Running, hasMissedStart = false): Promise<StageResult> {
     const { context, run, place, options, held } = running
     const work = { ...running.work, objects: held?.objects ?? running.work.objects }
     const { agentIndex, sequence, lateByMs = 0 } = context
-    const isSuccessor = context.lateByMs !== undefined
+    const isSuccessor = context.lateByMs !== undefined || hasMissedStart
     const writer = writerName(context.agent, writerNumber(context))
     const meter = meterOf(running, (seconds) => Math.min(1, (1000 * seconds) / work.durationMs))
     const { measure } = meter
@@ -266,10 +275,11 @@ class IntegrityStages {
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
     const latestOf = (agent: string) => [...heard.values()].findLast(({ ledger }) => isOfAgent(ledger, agent))?.ledger
     // A process that is late for the load waits for nobody.
-    const awaited = lateByMs > 0 ? [] : context.agents.filter((name) => name !== context.agent)
+    const awaited = lateByMs > 0 || hasMissedStart ? [] : context.agents.filter((name) => name !== context.agent)
     const others = () => awaited.map(latestOf)
     const stop = new AbortController()
     let isAnnouncing = false
+    let missedMs = 0
     const isHeldBack = (): boolean => isAnnouncing
     const begun = untilLoad({ meter, load, others, isHeldBack, signal: AbortSignal.any([stop.signal, options.signal]) })
     const soFar = (): StageResult => {
@@ -288,7 +298,9 @@ class IntegrityStages {
       const created = meter.beforeWrites(this.#create(running))
       load.home = await within(work.durationMs + patienceOf(work).silenceMs, created, options.signal)
       isAnnouncing = !isSuccessor
-      await announce(load.ledger(), context, this.#runtime, options.signal)
+      const announcedAt = now()
+      if (!hasMissedStart) await announce(load.ledger(), context, this.#runtime, options.signal)
+      if (!isSuccessor) missedMs = await missedMsOf(this.#runtime, context, options, now() - announcedAt)
       isAnnouncing = false
     } catch (cause) {
       stop.abort()
@@ -299,6 +311,13 @@ class IntegrityStages {
       )
       return failResult(meter.finish(), cause instanceof IoError ? cause : error)
     }
+    if (missedMs > 0) {
+      stop.abort()
+      await begun
+      meter.finish()
+      return await this.#restOfLoad(running, load, missedMs)
+    }
+
     this.#latest = { run, load }
     const hear = (ledger: Ledger): void => {
       load.hear(ledger)

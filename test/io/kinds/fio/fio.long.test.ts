@@ -440,3 +440,16 @@ function fioProcesses(): string[] {
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ')
   return children.filter((pid) => pid !== '' && readFileSync(`/proc/${pid}/comm`, 'utf8').trim() === 'fio')
 }
+
+it.skipIf(!hasFio)('a time_based job that has missed its start runs for the time that is left', async () => {
+  const folder = tempFolder()
+  const engine = startEngine({ ...allowing(folder), allowExec: true })
+  const job = `[late]\ndirectory=${folder}\nrw=randread\nsize=1m\nrate_iops=50\ntime_based\nruntime=600\n`
+  await runPhase(engine, 'layout', job)
+  const result = await runPhase(engine, 'run', job, { startAt: now() - 596_000, hasMissedStart: true })
+
+  expect(result.status).toBe('ok')
+  expect(result.lateByMs).toBeGreaterThan(596_000)
+  expect(result.seconds).toBeGreaterThan(0)
+  expect(result.seconds).toBeLessThan(5)
+})
