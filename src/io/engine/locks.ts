@@ -1,12 +1,12 @@
 /**
- * Lock files. From the validation until the plan ends, a small file beside the prepared objects names the run that uses them, on file
- * systems and in object storage alike. Other runs that would prepare or delete these objects stop with IN_USE.
+ * Lock files. From the validation or the first use until the plan ends, a small file beside the prepared objects names the plan that uses
+ * them, on file systems and in object storage alike. Other plans that would prepare or delete these objects stop with IN_USE.
  *
  * On file systems, each agent also writes a marker. An agent that finds no marker of any other agent has another storage.
  */
 
 import { urisOf } from '../lanes/lane-plan.ts'
-import { describeOpError, IoError } from '../shared/errors.ts'
+import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { seatAmong } from '../shared/objects/shares.ts'
 import { patienceOf } from '../shared/progress.ts'
@@ -62,6 +62,8 @@ export interface LockRules<Work extends StageWork = StageWork> {
   locks?(work: Work, context: StageContext, isRead: boolean): Wanted[]
   /** Whether it reads objects that other agents have prepared. */
   readsShared?(work: Work): boolean
+  /** It locks the folders of all stages. */
+  readonly takesAllLocks?: boolean
 }
 
 /** `isRead`: agents read each other's files there. */
@@ -88,6 +90,8 @@ interface Folder extends Wanted {
   readonly files: SmallFiles
   /** What this agent has written, or taken over from a lost one. */
   readonly own: Set<string>
+  /** This agent has seen that no other plan holds the lock. */
+  isOurs: boolean
   /** After a cleanup: the levels of empty folders that only the lock keeps from being removed. */
   levels: number
   /** Only for the agent that stands in for a lost keeper: the lock's stamp, and when it first saw that. */
@@ -96,7 +100,9 @@ interface Folder extends Wanted {
 
 export class Locks {
   readonly #folders = new Map<string, Folder>()
-  #run = ''
+  /** The text of this plan's files: the run ID, and what tells the plan from others with that ID, such as its `--cleanup-run`. */
+  #signature = ''
+  readonly #planId: string
   #timer: NodeJS.Timeout | undefined
   #renewal: Promise<unknown> | null = null
   #isClosed = false
@@ -107,9 +113,14 @@ export class Locks {
   readonly #isKept: (base: string) => boolean
 
   /** `isKept`: whether the storage keeps all that is written to a folder. A lock there could never be removed, so none is written. */
-  constructor(rulesOf: (work: StageWork) => LockRules, isKept: (base: string) => boolean = () => false) {
+  constructor(rulesOf: (work: StageWork) => LockRules, isKept: (base: string) => boolean = () => false, planId = '') {
+    this.#planId = planId
     this.#rulesOf = rulesOf
     this.#isKept = isKept
+  }
+
+  #sign({ run }: StageContext): void {
+    this.#signature = this.#planId === '' ? run : `${run} ${hashHex(this.#planId)}`
   }
 
   #wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
@@ -130,15 +141,44 @@ export class Locks {
     signal: AbortSignal,
   ): Promise<void> {
     this.#mayLook = this.#folders.size === 0 && !this.#isResumed
-    this.#run = context.run
+    this.#sign(context)
     await settleAll(
       this.#wantedBy(works, context).map(async (wanted) => {
         try {
-          const folder = await this.#open(isAlone ? { ...wanted, needsOthers: false } : wanted, access)
-          await this.#take(folder, context, signal)
+          const folder = await this.#open(wanted, access)
+          await this.#lock(folder, context, signal)
+          if (wanted.needsOthers && !isAlone) await this.#findOthers(folder, context, signal)
         } catch (error) {
           if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
           throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })
+        }
+      }),
+    )
+  }
+
+  /** The folders of this stage that still need their lock. */
+  unlocked(work: StageWork, context: StageContext): string[] {
+    return this.#missing([work], context).map(({ base }) => base)
+  }
+
+  #missing(works: readonly StageWork[], context: StageContext): Wanted[] {
+    return this.#wantedBy(works, context).filter((one) => one.lock !== null && !this.#folders.get(keyOf(one))?.isOurs)
+  }
+
+  /** Locks the folders that can be locked, without looking for the other agents. Throws IoError IN_USE. */
+  async makeMissing(
+    works: readonly StageWork[],
+    context: StageContext,
+    access: StorageAccess,
+    signal: AbortSignal,
+  ): Promise<void> {
+    this.#sign(context)
+    await settleAll(
+      this.#missing(works, context).map(async (wanted) => {
+        try {
+          await this.#lock(await this.#open(wanted, access), context, signal)
+        } catch (error) {
+          if (codeOf(error) === 'IN_USE') throw error
         }
       }),
     )
@@ -160,32 +200,40 @@ export class Locks {
     const known = this.#folders.get(keyOf(wanted))
     if (known !== undefined) return known
     const files = await openSmallFiles(wanted.base, access, wanted.store)
-    const folder = { ...wanted, files, own: new Set<string>(), levels: 0, watched: null }
+    const folder = { ...wanted, files, own: new Set<string>(), isOurs: false, levels: 0, watched: null }
     this.#folders.set(keyOf(wanted), folder)
     return folder
   }
 
-  async #take(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
-    const { files, lock, sharers } = folder
-    if (lock !== null) {
-      const lookedAt = await untilFree(folder, context.run, signal)
+  async #lock(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { lock } = folder
+    if (lock === null) return
+
+    const { lookedAt, isHeld } = await untilFree(folder, this.#signature, signal)
+    const keeps = isKeeper(folder, context) && !this.#isKept(folder.base)
+    if (keeps && isHeld) {
       // A lock that the former process has left is only renewed, which doesn't delay the start.
-      const isHeld = this.#isResumed && (await ownerOf(folder))?.run === context.run
-      if (!isHeld && isKeeper(folder, context) && !this.#isKept(folder.base)) {
-        await this.#write(folder, lock)
-        // Not every storage can create a file only if it is missing. So if two runs write at once, the later write wins.
-        await sleep(Math.max(SETTLE_MS, 2 * (now() - lookedAt)), signal)
-        await untilFree(folder, context.run, signal)
-      }
-      this.#watch(folder, context)
+      folder.own.add(lock)
+      this.#keepAlive()
+    } else if (keeps) {
+      await this.#write(folder, lock)
+      // Not every storage can create a file only if it is missing. So if two runs write at once, the later write wins.
+      await sleep(Math.max(SETTLE_MS, 2 * (now() - lookedAt)), signal)
+      await untilFree(folder, this.#signature, signal)
     }
+    folder.isOurs = true
+    this.#watch(folder, context)
+  }
+
+  async #findOthers(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { files, sharers } = folder
     const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
-    if (!folder.needsOthers || seatAmong(sharers, context).agents === 1) return
+    if (seatAmong(sharers, context).agents === 1) return
     await this.#write(folder, markerOf(context.agent))
     const giveUpAt = now() + FOUND_MS
     for (;;) {
       // One is enough: the others may be lost.
-      for (const other of others) if ((await files.read(markerOf(other)))?.text === context.run) return
+      for (const other of others) if ((await files.read(markerOf(other)))?.text === this.#signature) return
       if (now() > giveUpAt) throw notShared(folder, context)
       // A network file system reads a folder again after it has changed the folder itself.
       const look = `${markerOf(context.agent)}-look`
@@ -198,7 +246,7 @@ export class Locks {
   async #write(folder: Folder, name: string): Promise<void> {
     if (this.#isClosed) return
     folder.own.add(name)
-    await folder.files.write(name, this.#run)
+    await folder.files.write(name, this.#signature)
     this.#keepAlive()
   }
 
@@ -222,10 +270,10 @@ export class Locks {
     const { files, lock, own, watched } = folder
     if (lock === null || (!own.has(lock) && watched === null)) return
     const file = await files.read(lock)
-    if (file?.text !== this.#run || this.#isClosed) return
+    if (file?.text !== this.#signature || this.#isClosed) return
     if (watched?.stamp !== file.stamp) folder.watched &&= { stamp: file.stamp, since: now() }
     else if (now() - watched.since >= STAND_IN_MS) own.add(lock)
-    if (own.has(lock)) await files.touch(lock, this.#run)
+    if (own.has(lock)) await files.touch(lock, this.#signature)
   }
 
   /**
@@ -239,7 +287,7 @@ export class Locks {
 
     let found = 0
     const look = async (folder: Folder): Promise<void> => {
-      if ((await ownerOf(folder))?.run === this.#run) found++
+      if ((await ownerOf(folder))?.signature === this.#signature) found++
     }
     await patiently(forEach(folders, look))
     return found === folders.length
@@ -255,7 +303,7 @@ export class Locks {
       store,
     }))
     if (wanted.length === 0 || wanted.some(({ base }) => kindOf(base) === 'nothing' || this.#isKept(base))) return []
-    this.#run = context.run
+    this.#sign(context)
 
     const look = async (): Promise<string[]> => {
       const folders = new Set<Folder>()
@@ -265,7 +313,7 @@ export class Locks {
 
       const seen = new Set(neighboursOf(context))
       for (const { files } of folders) {
-        for (const other of seen) if ((await files.read(markerOf(other)))?.text !== context.run) seen.delete(other)
+        for (const other of seen) if ((await files.read(markerOf(other)))?.text !== this.#signature) seen.delete(other)
       }
       return [...seen]
     }
@@ -284,33 +332,40 @@ export class Locks {
   }
 
   /**
-   * Call it when a cleanup is armed. A plan without a validation, as with `--cleanup-run`, holds no locks. Its cleanup still has to wait
-   * for those of other runs, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE or NOT_REACHABLE.
+   * Call it when a cleanup is armed. A plan that only cleans up, as with `--cleanup-run`, writes no locks. It still has to wait
+   * for those of other plans, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE or NOT_REACHABLE.
    */
   async guard(
     work: CleanupWork,
     context: StageContext,
     access: StorageAccess,
   ): Promise<(signal: AbortSignal) => Promise<void>> {
-    this.#run = context.run
+    this.#sign(context)
     for (const base of urisOf(work).map(asFolder)) {
       const marked = this.#folders.get(keyOf({ base, lock: null }))
-      if (marked !== undefined) marked.levels = levelsBelow(base, context.targets ?? [])
+      if (marked !== undefined) marked.levels = levelsToRemove(base, work, context)
     }
 
+    const adopt = (folder: Folder): void => {
+      if (isKeeper(folder, context)) folder.own.add(ALL)
+    }
     const contested: Folder[] = []
     const looks = this.#wantedBy([work], context).map(async (wanted) => {
-      const isNew = !this.#folders.has(keyOf(wanted))
       const folder = await this.#open(wanted, access)
-      folder.levels = levelsBelow(folder.base, context.targets ?? [])
-      if (isNew && isKeeper(folder, context)) folder.own.add(ALL)
-      if (isNew && ((await ownerOf(folder))?.run ?? context.run) !== context.run) contested.push(folder)
+      folder.levels = levelsToRemove(folder.base, work, context)
+      if (folder.isOurs) return
+
+      const signature = (await ownerOf(folder))?.signature ?? this.#signature
+      if (signature === this.#signature) adopt(folder)
+      else contested.push(folder)
     })
     // If the storage fails, the cleanup itself reports that.
     await patiently(Promise.allSettled(looks))
     return async (signal) => {
       const { silenceMs } = patienceOf(work)
-      await settleAll(contested.map((folder) => untilFree(folder, context.run, signal, silenceMs)))
+      await settleAll(
+        contested.map((folder) => untilFree(folder, this.#signature, signal, silenceMs).then(() => adopt(folder))),
+      )
     }
   }
 
@@ -327,12 +382,16 @@ export class Locks {
 
   async #release({ files, own, levels }: Folder): Promise<void> {
     const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
-    for (const name of names) if ((await files.read(name))?.text === this.#run) await files.remove(name)
-    if (names.length > 0) await files.removeBase?.(levels)
+    for (const name of names) {
+      const text = (await files.read(name))?.text ?? ''
+      const isOwn = own.has(ALL) ? runIn(text) === runIn(this.#signature) : text === this.#signature
+      if (isOwn) await files.remove(name)
+    }
+    if (names.length > 0) await files.removeBase(levels)
   }
 }
 
-/** In `Folder.own`: every lock file and marker of this run, whichever agents it had. */
+/** In `Folder.own`: every lock file and marker of this run, whichever plans and agents it had. */
 const ALL = '*'
 
 /** `file:` and `direct:` reach the same files. */
@@ -340,36 +399,58 @@ function keyOf({ base, lock }: Pick<Wanted, 'base' | 'lock'>): string {
   return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
 }
 
+/** The user may have made the folders of a file system, so they only go if the plan says so, and then with the target. */
+function levelsToRemove(base: string, { removesFolders }: CleanupWork, { targets = [] }: StageContext): number {
+  if (removesFolders !== true) return kindOf(base) === 'files' ? 0 : levelsBelow(base, targets)
+
+  const hasTarget = targets.some((target) => base.startsWith(asFolder(target)))
+  return levelsBelow(base, targets) + Number(hasTarget)
+}
+
 /** The first agent keeps the lock of shared objects. */
 function isKeeper({ lock, sharers }: Wanted, context: StageContext): boolean {
   return lock !== LOCK || seatAmong(sharers, context).agentIndex === 0
 }
 
-/** Null if the folder is free. `run` is null while the lock is being written, or if another user hides it. */
-async function ownerOf({ files, lock }: Folder): Promise<{ run: string | null; stamp: string } | null> {
+function runIn(signature: string | null): string | null {
+  return /^[\w.-]+/.exec(signature ?? '')?.[0] ?? null
+}
+
+/** Null if the folder is free. `signature` is null while the lock is being written, or if another user hides it. */
+async function ownerOf({ files, lock }: Folder): Promise<{ signature: string | null; stamp: string } | null> {
   const file = lock === null ? null : await files.read(lock)
-  return file && { run: /^[\w.-]+/.exec(file.text ?? '')?.[0] ?? null, stamp: file.stamp }
+  return file && { signature: file.text || null, stamp: file.stamp }
 }
 
 /**
- * Waits until a lock of another run is gone or proves dead. Returns when the last look began. Throws IoError IN_USE, and NOT_REACHABLE if
- * a look takes `answerMs`. Without it, the caller must watch the mounts.
+ * Waits until a lock of another plan is gone or proves dead. Returns when the last look began, and whether it found this plan's own
+ * lock. Throws IoError IN_USE, and NOT_REACHABLE if a look takes `answerMs`. Without it, the caller must limit the time.
  */
-async function untilFree(folder: Folder, run: string, signal: AbortSignal, answerMs?: number): Promise<number> {
-  const giveUpAt = now() + SILENT_MS
+async function untilFree(
+  folder: Folder,
+  signature: string,
+  signal: AbortSignal,
+  answerMs?: number,
+): Promise<{ readonly lookedAt: number; readonly isHeld: boolean }> {
+  let giveUpAt = 0
   const stamps = new Set<string>()
   for (;;) {
     const lookedAt = now()
     const look = ownerOf(folder)
     const owner = await (answerMs === undefined ? look : whileMoving(folder.base, answerMs, () => 0, look, signal))
-    if (owner === null || owner.run === run) return lookedAt
+    if (owner === null || owner.signature === signature) return { lookedAt, isHeld: owner !== null }
+
+    if (!stamps.has(owner.stamp)) giveUpAt = lookedAt + SILENT_MS
     stamps.add(owner.stamp)
-    // Writing a file changes its stamp once, before its text can be read.
-    if (stamps.size > (owner.run === null ? 2 : 1)) {
-      const what = `${owner.run === null ? 'Another run' : `Run ${owner.run}`} is using the objects in ${folder.base}`
+
+    // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
+    const run = runIn(owner.signature)
+    const mayChangeOnce = run === null || run === runIn(signature)
+    if (stamps.size > (mayChangeOnce ? 2 : 1)) {
+      const what = `${run === null ? 'Another run' : `Run ${run}`} is using the objects in ${folder.base}`
       throw new IoError('IN_USE', `${what}. Wait until it ends, or use another target`)
     }
-    if (lookedAt >= giveUpAt) return lookedAt
+    if (lookedAt >= giveUpAt) return { lookedAt, isHeld: false }
     await sleep(LOOK_MS, signal)
   }
 }

@@ -146,7 +146,8 @@ export class PlanRuntime {
     this.lease = options.lease ?? new Lease()
     this.runnerOf = runnerOf
     this.closing = closing
-    this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base))
+    // Engines without a common channel only know each other by the run ID.
+    this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base), options.channel?.id)
 
     const { stages, surroundings } = options
     const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null

@@ -2,8 +2,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
-import { lstat, lutimes, open, opendir, realpath, rm, writeFile } from 'node:fs/promises'
+import { lstat, lutimes, open, opendir, realpath, rm, rmdir, writeFile } from 'node:fs/promises'
 import os from 'node:os'
+import { dirname, resolve } from 'node:path'
 import { checkAllowed } from '../shared/containment.ts'
 import { codeOf, isRefusal } from '../shared/errors.ts'
 import type { StoreOptions } from '../shared/types.ts'
@@ -39,7 +40,7 @@ export interface SmallFiles {
   remove(name: string): Promise<void>
   namesStartingWith(start: string): Promise<string[]>
   /** See `Store`. */
-  removeBase?(levels: number): Promise<void>
+  removeBase(levels: number): Promise<void>
   close(): void
 }
 
@@ -53,7 +54,7 @@ export async function openSmallFiles(
   if (!isRemote(uri)) {
     const folder = await realpath(parseUri(uri).path)
     checkAllowed(`file://${folder}`, containment)
-    return new OnFileSystem(folder)
+    return new OnFileSystem(folder, resolve(parseUri(uri).path))
   }
   checkAllowed(uri, containment)
   // Other runs must be able to read the files: no archive class, and no key that only we have.
@@ -67,9 +68,11 @@ export async function openSmallFiles(
 /** Mounts of object stores only show a file after it is closed, and can't delete an open one. */
 class OnFileSystem implements SmallFiles {
   readonly #folder: string
+  readonly #named: string
 
-  /** `folder`: without links. */
-  constructor(folder: string) {
+  /** `folder`: without links. `named`: as the plan writes it. */
+  constructor(folder: string, named: string) {
+    this.#named = named
     this.#folder = folder
   }
 
@@ -125,6 +128,17 @@ class OnFileSystem implements SmallFiles {
       if (++seen === NAMES_MAX) break
     }
     return names
+  }
+
+  /** Throws at the first folder that isn't empty, or is a link: the folders above a link's destination aren't the plan's. */
+  async removeBase(levels: number): Promise<void> {
+    if (levels === 0 || (await realpath(this.#named)) !== this.#folder) return
+
+    let folder = this.#named
+    for (let level = 0; level < levels; level++) {
+      await rmdir(folder)
+      folder = dirname(folder)
+    }
   }
 
   close(): void {}
