@@ -9,8 +9,7 @@ import { type RecordedRun, recordInJunit, recordInTerminal, recordOf, recordPage
 import { readInspected, writeWhole } from '../results/mod.ts'
 import { shortPath } from '../session/ending.ts'
 import { describeFailure } from '../shared/failure.ts'
-import { printableJson } from '../shared/width.ts'
-import { printJson } from '../terminal/json.ts'
+import { printableJson, printJson } from '../terminal/json.ts'
 import { lookOf, sayVerdict } from '../terminal/say.ts'
 
 const text = z.string().nullable()
@@ -71,7 +70,7 @@ export async function tellRecord(
   const shown = shownRecord(record)
   if (!json) process.stdout.write(`\n${recordInTerminal(shown, lookOf(process.stdout))}\n\n`)
   await writeWhole(page, recordPage(shown))
-  await writeWhole(`${page.replace(/\.html?$/, '')}.json`, `${printableJson(record)}\n`)
+  await writeWhole(`${page.replace(/\.html?$/, '')}.json`, printableJson(record))
   if (junit !== null) await writeWhole(junit, recordInJunit(record))
   if (json) printJson(record)
   const { exit, isAccepted } = record

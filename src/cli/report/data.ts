@@ -5,6 +5,7 @@ import { medianRate } from '../results/checks/hosts/rates.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
+import { withFewerAgents } from './fewer-agents.ts'
 import { focusOf } from './focus.ts'
 import { overviewInMarkdown } from './markdown.ts'
 import { barrierWaitMs, overviewOf } from './overview.ts'
@@ -44,6 +45,13 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
   const named = summary.outline.name === '' ? [] : [`${summary.run} plan ${summary.plan}`]
   const about = [...named, ...tested, formatDate(moments.origin), `Paceline ${versions}`].join(' · ')
+  const thinned = withFewerAgents(stages)
+  const notes = notesOf(moments, series, latencies.length)
+  if (thinned !== null)
+    notes.push(
+      'In a run this large, the results by agent only have the slowest and those that failed. summary.json has all.',
+    )
+
   return {
     format: 1,
     madeBy,
@@ -60,7 +68,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     seconds,
     agents,
     storage: summary.storage,
-    stages,
+    stages: thinned ?? stages,
     planned: summary.outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name)),
     tested,
     record: whatWasTested(summary, moments.origin, seconds),
@@ -74,7 +82,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     series,
     curves,
     yaml: plan,
-    notes: [...notesOf(moments, series, latencies.length), ...overview.facts.map((line) => `${line}.`)],
+    notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
   }
 }
 

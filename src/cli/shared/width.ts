@@ -29,13 +29,11 @@ export function sameColumns(text: string): string {
   })
 }
 
-/** A document as JSON in which hidden characters are escaped too. JSON itself only requires it for the oldest of them. */
-export function printableJson(document: unknown): string {
+/** Escapes the hidden characters in JSON. JSON itself only requires it for the oldest of them. */
+export function withHiddenEscaped(json: string): string {
   const escaped = (character: string) =>
     character.replace(/[\s\S]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-  return JSON.stringify(document, null, 2).replace(HIDDEN, (character) =>
-    character === '\n' ? '\n' : escaped(character),
-  )
+  return json.replace(HIDDEN, (character) => (character === '\n' ? '\n' : escaped(character)))
 }
 
 /** A word of a command as one would type it in bash. */

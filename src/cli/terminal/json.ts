@@ -1,7 +1,25 @@
 /** What commands print with --json: docs/reference/json.md. */
 
-import { printableJson } from '../shared/width.ts'
+import { jsonParts } from '../shared/json-parts.ts'
+import { withHiddenEscaped } from '../shared/width.ts'
+
+const WRITE_CHARS_MIN = 1024 * 1024
+
+/** The document and a line end, in parts. */
+export function* printableJson(document: object): Generator<string> {
+  for (const part of jsonParts(document)) yield withHiddenEscaped(part)
+  yield '\n'
+}
 
 export function printJson(document: object): void {
-  process.stdout.write(`${printableJson(document)}\n`)
+  let text = ''
+  for (const part of printableJson(document)) {
+    text += part
+    if (text.length < WRITE_CHARS_MIN) continue
+
+    // Texts that wait for a slow pipe would fill the heap, and Node would join them for one write.
+    process.stdout.write(Buffer.from(text))
+    text = ''
+  }
+  process.stdout.write(text)
 }

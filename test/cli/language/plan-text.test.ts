@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { describePlan, parsePlan, renderPlanDescription } from '../../../src/cli/plan/mod.ts'
-import { printable, printableJson } from '../../../src/cli/shared/width.ts'
+import { printable } from '../../../src/cli/shared/width.ts'
+import { printableJson } from '../../../src/cli/terminal/json.ts'
 import { createEngine, now, resolveContainment, type StageWork } from '../../../src/io/mod.ts'
 import { refusal } from '../helpers.ts'
 import { LOOKALIKES, type WrittenText, writtenTexts } from '../plan-texts.ts'
@@ -146,7 +147,7 @@ it('validation shows any command whole, as one would type it in bash, and nothin
     '/bin/my tool',
     ...texts.map(({ text }) => text),
   ])
-  const json = printableJson(description)
+  const json = [...printableJson(description)].join('')
   expect(JSON.parse(json)).toEqual(JSON.parse(JSON.stringify(description)))
   expect(json.replaceAll('\n', '')).not.toMatch(/[\p{Cc}\u200b\u202e\u2028\ufeff]/u)
   const shown = renderPlanDescription(description)

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openResults } from '../../../src/cli/mod.ts'
 import { causeOf, readingsOf } from '../../../src/cli/model/mod.ts'
+import { withFewerAgents } from '../../../src/cli/report/fewer-agents.ts'
 import { type ReportData, renderTable, reportOf, reportPage } from '../../../src/cli/report/mod.ts'
 import { observationOf, type ResultFolder, readResults } from '../../../src/cli/results/mod.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from '../samples.ts'
@@ -59,6 +60,14 @@ describe('the report of a run whose leader was lost', () => {
   })
   afterAll(async () => {
     await rm(out, { recursive: true, force: true })
+  })
+
+  it('keeps the slowest and the earliest agent if a page has no room for all', () => {
+    const stages = data.stages.slice(0, 1)
+    const chars = JSON.stringify(stages[0]?.agents).length
+
+    expect(withFewerAgents(stages, chars)).toBeNull()
+    expect(withFewerAgents(stages, chars / 2)?.[0]?.agents.map(({ name }) => name)).toEqual(['alpha', 'gamma'])
   })
 
   it('shows all times on one clock', () => {

@@ -4,12 +4,12 @@
  * Nothing here blocks or queues up: while the disk hangs, only the newest state of each key waits.
  */
 
-import { appendFile, readFile, rm } from 'node:fs/promises'
+import { appendFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { type Post, postSchema } from '../../../io/mod.ts'
 import { Packer, Unpacker } from '../../shared/differences.ts'
 import { jsonIn } from '../../shared/json-in.ts'
-import { unreadable } from './reader.ts'
+import { linesIn } from './reader.ts'
 import { SyncedFile, syncFolder } from './synced-file.ts'
 
 const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
@@ -104,15 +104,13 @@ export class HeardJournal {
 /** Leaves out lines that a crash has torn: each state says itself how old it is. Throws ResultsError. */
 export async function readHeardJournal(dir: string, names: readonly string[] = FILES): Promise<Post[]> {
   const posts: Post[] = []
-  for (const file of names.map((name) => path.join(dir, name))) {
-    const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return ''
-      throw unreadable(file, error)
-    })
+  for (const name of names) {
     const unpacker = new Unpacker()
-    for (const line of text.split('\n')) {
-      const post = postSchema.safeParse(unpacker.unpack(jsonIn(line))).data
-      if (post !== undefined) posts.push(post)
+    for await (const lines of linesIn(dir, name, undefined, Number.POSITIVE_INFINITY)) {
+      for (const line of lines) {
+        const post = postSchema.safeParse(unpacker.unpack(jsonIn(line))).data
+        if (post !== undefined) posts.push(post)
+      }
     }
   }
   return posts

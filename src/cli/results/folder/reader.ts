@@ -83,7 +83,12 @@ export async function* latenciesIn(dir: string): AsyncGenerator<Latency[]> {
 }
 
 /** About 1 MiB of lines at a time, without an incomplete last line. */
-export async function* linesIn(dir: string, name: string, onShare?: OnShare): AsyncGenerator<string[]> {
+export async function* linesIn(
+  dir: string,
+  name: string,
+  onShare?: OnShare,
+  lineCharsMax: number = LINE_CHARS_MAX,
+): AsyncGenerator<string[]> {
   const file = path.join(dir, name)
   const size = await sizeOf(file)
   let rest = ''
@@ -93,7 +98,7 @@ export async function* linesIn(dir: string, name: string, onShare?: OnShare): As
       onShare?.(stream.bytesRead / size)
       const lines = `${rest}${chunk}`.split('\n')
       rest = lines.pop() ?? ''
-      if (rest.length > LINE_CHARS_MAX) damaged(dir, name, 'a line is too long')
+      if (rest.length > lineCharsMax) damaged(dir, name, 'a line is too long')
       if (lines.length > 0) yield lines
       // Chunks of a cached file come without a pause.
       await setImmediate()
@@ -112,8 +117,11 @@ export async function readObserved(dir: string): Promise<Observation[]> {
 }
 
 async function readLines<T>(dir: string, name: string, schema: z.ZodType<T>): Promise<T[]> {
-  const lines = (await readText(path.join(dir, name), '')).split('\n').slice(0, -1)
-  return lines.filter((line) => line !== '').map((line) => checkJson(dir, name, schema, line))
+  const documents: T[] = []
+  for await (const lines of linesIn(dir, name)) {
+    for (const line of lines) if (line !== '') documents.push(checkJson(dir, name, schema, line))
+  }
+  return documents
 }
 
 /** The format doesn't tell: an old folder that was written again has format 5, and causes. */

@@ -1,17 +1,12 @@
 /** The text of summary.json, in parts: with many stages and agents, writing it at once would block other work. Pure. */
 
 import type { RunSummary } from '../../model/mod.ts'
+import { jsonParts } from '../../shared/json-parts.ts'
 
 /** All parts together equal `JSON.stringify(summary, null, 2)` and a line end. */
 export function* summaryText(summary: RunSummary): Generator<string> {
-  let before = '{\n'
-  for (const [key, value] of Object.entries(summary)) {
-    yield `${before}  ${JSON.stringify(key)}: `
-    if (key === 'stages' && summary.stages.length > 0) yield* listText(summary.stages)
-    else yield indented(value, 2)
-    before = ',\n'
-  }
-  yield '\n}\n'
+  yield* jsonParts(summary)
+  yield '\n'
 }
 
 /** Reads the lines of `summaryText` one stage at a time. Throws if they aren't JSON, or if a stage and the rest have over `charsMax`. */
@@ -40,14 +35,4 @@ export async function parseSummaryLines(parts: AsyncIterable<readonly string[]>,
   if (stage !== '') throw new SyntaxError('a stage is not complete')
   const summary = JSON.parse(rest)
   return stages.length === 0 ? summary : { ...summary, stages }
-}
-
-function* listText(items: readonly unknown[]): Generator<string> {
-  for (const [at, item] of items.entries()) yield `${at === 0 ? '[' : ','}\n    ${indented(item, 4)}`
-  yield '\n  ]'
-}
-
-/** Line breaks within texts are escaped, so each one found here begins a line of JSON. */
-function indented(value: unknown, spaces: number): string {
-  return JSON.stringify(value, null, 2).replaceAll('\n', `\n${' '.repeat(spaces)}`)
 }

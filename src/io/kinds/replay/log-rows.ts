@@ -134,15 +134,33 @@ async function filesOf(log: string): Promise<string[]> {
   )
 }
 
+const SUMMARY_BYTES_MAX = 256 * 1024 * 1024
+
 const summary = z.object({
   stages: z.array(z.object({ agents: z.array(z.object({ name: z.string(), offsetMs: z.number().default(0) })) })),
 })
 
 /** What to add to the times of each agent, because their clocks differ, ms. Empty for a single file. */
 async function clockOffsets(log: string): Promise<ReadonlyMap<string, number>> {
-  const text = await readFile(path.join(log, 'summary.json'), 'utf8').catch(() => null)
-  const agents = text === null ? [] : summary.parse(JSON.parse(text)).stages.flatMap((stage) => stage.agents)
+  const file = path.join(log, 'summary.json')
+  const found = await stat(file).catch(() => null)
+  if (found === null) return new Map()
+  if (found.size > SUMMARY_BYTES_MAX) return await offsetsByLines(file)
+
+  const agents = summary.parse(JSON.parse(await readFile(file, 'utf8'))).stages.flatMap((stage) => stage.agents)
   return new Map(agents.map(({ name, offsetMs }) => [name, offsetMs]))
+}
+
+/** For a summary that is too large for one string. The fields of `stages[].agents[]` are indented by ten spaces, and the name comes first. */
+export async function offsetsByLines(file: string): Promise<ReadonlyMap<string, number>> {
+  const offsets = new Map<string, number>()
+  let name = ''
+  await eachLine(file, (line) => {
+    const [, key, value = ''] = /^ {10}"(name|offsetMs)": (.*?),?$/.exec(line) ?? []
+    if (key === 'name') name = JSON.parse(value)
+    if (key === 'offsetMs') offsets.set(name, Number(value))
+  })
+  return offsets
 }
 
 async function readFileInto(rows: ReplayRows, file: string, offsets: ReadonlyMap<string, number>): Promise<void> {
