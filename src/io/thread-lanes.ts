@@ -9,7 +9,7 @@ import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
 import { persistenceFor } from './lanes/bulk-work.ts'
 import { untilBeat } from './lanes/counters/beats.ts'
-import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, WARM } from './lanes/counters/board.ts'
+import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, takenIn, WARM } from './lanes/counters/board.ts'
 import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/details.ts'
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
@@ -307,7 +307,7 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
     for (const { lane } of open) lane.recorder.set(HEAD.SEEN_AT, seenAt)
     if (news.sendIfDue()) for (const lane of open) lane.noteThreadTimes()
     if (load === null || !isWorkload(job.work)) continue
-    Atomics.store(control, CONTROL.TAKEN, load.memory.taken)
+    Atomics.store(takenIn(control), 0, BigInt(load.memory.taken))
     for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
   }
   native()?.urgency(0)
@@ -356,7 +356,7 @@ function workedMs(lanes: readonly Seated[]): number {
 
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */
 async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: AgentCause[]): Promise<void> {
-  if (Atomics.add(lane.control, CONTROL.TAKEN, lanes) + lanes !== lane.job.lanes) return
+  if (Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes !== lane.job.lanes) return
   const owned = new Ownership([work], lane.job.context)
   removeFolders(lane, work, owned)
   notes.push(...(await leftovers(lane, work, owned)))

@@ -251,7 +251,9 @@ export const firstFields = {
   endpoints: z
     .array(endpoint)
     .default([])
-    .describe('operations and their latencies (µs) by endpoint, if the plan has several'),
+    .describe(
+      'operations and their latencies (µs) by endpoint, if the plan has several; since format 7 without the wait for a lane',
+    ),
   firstByte: z
     .array(z.object({ op: z.string().max(20), ...times.shape }))
     .default([])

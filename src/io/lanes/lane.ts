@@ -182,7 +182,7 @@ export function recordFailure(
   if (failed.measured && isUnanswered(error)) {
     const ms = Math.max(0, endedAt - from)
     lane.recorder.unanswered(failed.op, Math.max(0, failed.bytes), ms * 1e6)
-    lane.endpoints?.unanswered(store, ms)
+    lane.endpoints?.unanswered(store, endedAt - begunAt)
   }
   // The stage was stopped; the storage didn't fail.
   if (codeOf(error) === 'CANCELLED') return

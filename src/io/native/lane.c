@@ -339,6 +339,12 @@ __attribute__((noinline)) static bool has_possible_size(const Load *load, const 
   return p->size_range_count == 0;
 }
 
+/** As `EndpointCounts` in lanes/counters/details.ts. */
+__attribute__((noinline)) static void count_for_endpoint(Lane *l, const Row *r, int64_t bytes) {
+  int64_t ns = (r->ended - r->begun) * 1e6;
+  count(&l->tallies, entry_keys_of(l->load) + l->endpoint, bytes, ns > 0 ? ns : 0);
+}
+
 /** Counts a success of the load. False if JavaScript must look at it. */
 static bool count_plain(Lane *l, const Row *r) {
   Marks *m = l->marks;
@@ -351,9 +357,11 @@ static bool count_plain(Lane *l, const Row *r) {
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
   if (RARELY(r->size < 0) && kind == GET && !has_possible_size(l->load, r)) return false;
   int64_t bytes = moves_data(kind) ? (int64_t)r->result : 0;
-  uint32_t key = (r->entry * l->load->endpoints + l->endpoint) * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
+  uint32_t key = r->entry * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
   int64_t ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;
-  return count(&l->tallies, key, bytes, ns > 0 ? ns : 0);
+  if (!count(&l->tallies, key, bytes, ns > 0 ? ns : 0)) return false;
+  if (RARELY(l->load->endpoints > 1) && !is_warm) count_for_endpoint(l, r, bytes);
+  return true;
 }
 
 __attribute__((noinline, cold)) static void tell(Lane *l, const Row *r) {

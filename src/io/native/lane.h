@@ -46,8 +46,10 @@ typedef struct {
 Lane *new_lane(Sizes sizes, Load *load, Int index);
 void free_lane(Lane *l);
 
-/** A lane has a tally for each entry, endpoint and size bucket, and for the warm-up. */
-static inline size_t keys_of(const Load *load) { return load->entry_count * load->endpoints * (SIZE_BUCKETS + 1); }
+/** A lane has a tally for each entry and size bucket, and for the warm-up. */
+static inline size_t entry_keys_of(const Load *load) { return load->entry_count * (SIZE_BUCKETS + 1); }
+/** After these, one for each endpoint has its times without the wait for a lane. */
+static inline size_t keys_of(const Load *load) { return entry_keys_of(load) + load->endpoints; }
 static inline double clock_of(const Lane *l) { return ms_since(l->io.origin); }
 static inline bool lacks_lease(const Lane *l, double t) { return t >= GET_NOW(l->marks->lease); }
 static inline const char *name_of(const Lane *l, const Row *r) { return r == &l->own ? l->own_name : l->names[r - l->rows]; }

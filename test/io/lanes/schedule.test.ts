@@ -147,3 +147,8 @@ it('slow operations at the end of the warm-up do not raise a rate that was kept'
   const played = play(workOf(16, equal(10), { warmupMs: 2000 }), { takesMs: () => 1400 })
   expect(figuresOf(played)).toMatchObject([{ count: 100, opsPerSecond: 10 }])
 })
+
+it('a load ends at a number of operations above 2³¹', () => {
+  const work = workOf(2, equal(100), { opsMax: 2 ** 31 + 5 })
+  expect(play(work, { takesMs: () => 1, taken: 2 ** 31 - 5 }).sent).toHaveLength(10)
+})

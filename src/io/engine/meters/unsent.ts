@@ -3,7 +3,7 @@
  * Otherwise a storage that stands still for the second half of a stage would show one slow operation for each lane, and a good p99.
  */
 
-import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import type { LaneSeat, ReplayPart } from '../../lanes/jobs.ts'
 import { isWorkload } from '../../lanes/lane-plan.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
@@ -64,7 +64,7 @@ export function countOf(due: readonly Due[]): number {
 
 /** No more operations can be due than the stage still has to do. */
 function workLeft({ job, boards, control }: Lanes, { opsMax }: ExecuteWork): number {
-  if (opsMax !== null) return Math.max(0, opsMax - Atomics.load(control, CONTROL.TAKEN))
+  if (opsMax !== null) return Math.max(0, opsMax - Number(Atomics.load(takenIn(control), 0)))
   if (job.epochLength === undefined) return Number.POSITIVE_INFINITY
 
   const ended = [totalsOf(boards), warmupOf(boards)].reduce((sum, { ops, errors }) => sum + ops + errors, 0)

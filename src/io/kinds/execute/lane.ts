@@ -1,7 +1,7 @@
 /** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
 
 import { wrongSize } from '../../lanes/compare-contents.ts'
-import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
 import {
   beat,
@@ -61,6 +61,7 @@ export class ExecuteLane implements Script {
   readonly wait = null
   heldUntil = 0
   readonly #picker: Picker
+  readonly #taken: BigInt64Array
   readonly #lastLook: LastLook | null
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
@@ -88,6 +89,7 @@ export class ExecuteLane implements Script {
     this.#pace = lane.seat.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
     this.takesOne = this.#isStepped || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)
+    this.#taken = takenIn(lane.control)
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
     this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
     this.#weigh()
@@ -206,12 +208,12 @@ export class ExecuteLane implements Script {
     if (opsMax === null) return true
 
     op.isWarm = this.#isInWarmup(dueAt ?? this.#pace?.nextDue ?? 0, performance.now())
-    return op.isWarm || Atomics.add(this.#lane.control, CONTROL.TAKEN, 1) < opsMax
+    return op.isWarm || Atomics.add(this.#taken, 0, 1n) < opsMax
   }
 
   /** Undoes `#admit` for an operation that isn't performed. */
   #giveBack({ isWarm }: Operation): void {
-    if (this.#work.opsMax !== null && !isWarm) Atomics.sub(this.#lane.control, CONTROL.TAKEN, 1)
+    if (this.#work.opsMax !== null && !isWarm) Atomics.sub(this.#taken, 0, 1n)
   }
 
   drop(op: Operation): void {
@@ -311,7 +313,7 @@ export class ExecuteLane implements Script {
       if (!isWarm) {
         recorder.success(action.row, bytes, (endedAt - from) * 1e6)
         if (op.verifies) recorder.verified(1, bytes)
-        endpoints?.success(op.at, bytes, endedAt - from)
+        endpoints?.success(op.at, bytes, endedAt - op.begunAt)
         firstBytes?.add(op)
       } else {
         recorder.warm(action.row, bytes, (endedAt - from) * 1e6)

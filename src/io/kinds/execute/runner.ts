@@ -28,7 +28,7 @@ import { skewFault } from '../../engine/objects/skew-fault.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { watchTouches } from '../../engine/touches/watch.ts'
-import { CONTROL, HEAD } from '../../lanes/counters/board.ts'
+import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
@@ -418,7 +418,7 @@ function progressOf(
       return length === 0 ? 1 : Math.min(1, (ops + errors) / length)
     }
     const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)
-    const taken = opsMax === null ? 0 : Atomics.load(control, CONTROL.TAKEN) / opsMax
+    const taken = opsMax === null ? 0 : Number(Atomics.load(takenIn(control), 0)) / opsMax
     const measuredMs = seconds * 1000 - warmupMs
     const byOps = taken === 0 || measuredMs <= 0 ? 0 : (seconds * 1000) / (warmupMs + measuredMs / taken)
     return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))

@@ -34,8 +34,8 @@ export const CONTROL = {
   GO: 0,
   /** If not 0: stop before the next operation. GIVE_UP: don't wait for lanes that hang. */
   STOP: 1,
-  /** Operations started, for the limit of a hybrid stage. */
-  TAKEN: 2,
+  /** The lanes of a cleanup that have ended. */
+  ENDED_LANES: 2,
   /** 1 once the first lane has ended. */
   DONE: 3,
   /** For `ErrorLimits`: all errors, errors in the current time window, and the number of that window. */
@@ -56,8 +56,15 @@ export const CONTROL = {
   WAITED: 13,
   GIVEN_UP: 14,
   ALIVE: 15,
-  LENGTH: 16,
+  /** Two words, at an even position: see `takenIn`. */
+  TAKEN: 16,
+  LENGTH: 18,
 } as const
+
+/** Its only element counts the operations started, for the limit of a hybrid stage. That limit may be above 2³¹. */
+export function takenIn({ buffer }: Int32Array): BigInt64Array {
+  return new BigInt64Array(buffer, Int32Array.BYTES_PER_ELEMENT * CONTROL.TAKEN, 1)
+}
 
 export const GIVE_UP = 2
 

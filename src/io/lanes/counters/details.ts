@@ -66,6 +66,7 @@ class Tally {
   }
 }
 
+/** Its times begin at the sending. At a fixed rate, one slow endpoint makes the operations of all wait for a lane, which would hide it. */
 export class EndpointCounts {
   readonly #tallies: readonly (readonly [string, Tally])[]
   readonly #known = new Map<Store, Tally | undefined>()

@@ -28,7 +28,6 @@ const MARKED_SUMS = [
 /** What the lanes count under one key. `bucket`: null for the warm-up. */
 interface Key {
   readonly entry: LoadEntry
-  readonly endpoint: number
   readonly bucket: number | null
 }
 
@@ -36,13 +35,16 @@ export class RunningLoad {
   readonly memory: LoadMemory
   readonly #library: Native
   readonly #news: Float64Array
+  /** The keys of endpoints follow those of entries. The last one is for other places. */
+  readonly #firstEndpointKey: number
   /** Keys with successes whose latencies haven't been collected yet. */
   readonly #changed = new Set<number>()
 
   constructor(memory: LoadMemory, library: Native) {
     this.memory = memory
     this.#library = library
-    const keys = memory.entries.length * (memory.endpoints.length + 1) * (BUCKETS + 1)
+    this.#firstEndpointKey = memory.entries.length * (BUCKETS + 1)
+    const keys = this.#firstEndpointKey + memory.endpoints.length + 1
     this.#news = new Float64Array(Math.max(SUMS * keys, 2 * HISTOGRAM_LENGTH))
   }
 
@@ -53,15 +55,19 @@ export class RunningLoad {
     for (let at = 0; at < length; at += SUMS) {
       const key = news[at] as number
       const counted = { count: news[at + 1] as number, bytes: news[at + 2] as number, ns: news[at + 3] as number }
-      const { entry, endpoint, bucket } = this.#meaningOf(key)
       this.#changed.add(key)
+      if (key >= this.#firstEndpointKey) {
+        endpoints?.addCounted(key - this.#firstEndpointKey, counted)
+        continue
+      }
+
+      const { entry, bucket } = this.#meaningOf(key)
       recorder.addCounted(entry.row, bucket, counted)
       if (entry.step === 'delete') recorder.add(HEAD.DELETED, counted.count)
       if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
       if (entry.step === 'put' || entry.step === 'delete') addToEntry(job, entry, counted.count)
       if (bucket === null) continue
       if (entry.verifies) recorder.verified(counted.count, counted.bytes)
-      endpoints?.addCounted(endpoint, counted)
     }
   }
 
@@ -70,23 +76,25 @@ export class RunningLoad {
     const entries = new Set<LoadEntry>()
     for (const key of this.#changed) {
       const pairs = this.#news.subarray(0, this.#library.latencies(key, this.#news))
-      const { entry, endpoint, bucket } = this.#meaningOf(key)
+      if (key >= this.#firstEndpointKey) {
+        endpoints?.addCounters(key - this.#firstEndpointKey, pairs)
+        continue
+      }
+
+      const { entry, bucket } = this.#meaningOf(key)
       entries.add(entry)
       recorder.addCounters(entry.row, bucket, pairs)
-      if (bucket !== null) endpoints?.addCounters(endpoint, pairs)
     }
     this.#changed.clear()
     return entries.size === this.memory.entries.length
   }
 
   #meaningOf(key: number): Key {
-    // The warm-up comes after the size buckets, and other places after the endpoints.
-    const place = Math.floor(key / (BUCKETS + 1))
+    // The warm-up comes after the size buckets.
     const bucket = key % (BUCKETS + 1)
-    const places = this.memory.endpoints.length + 1
-    const entry = this.memory.entries[Math.floor(place / places)]
+    const entry = this.memory.entries[Math.floor(key / (BUCKETS + 1))]
     if (entry === undefined) throw new RangeError(`A lane has counted for the unknown key ${key}`)
-    return { entry, endpoint: place % places, bucket: bucket === BUCKETS ? null : bucket }
+    return { entry, bucket: bucket === BUCKETS ? null : bucket }
   }
 }
 
