@@ -53,6 +53,7 @@ export {
 export { consistencyFolder } from './kinds/consistency/runner.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
 export { jobAmounts, jobDevices, jobFileWrites, jobLeaves } from './kinds/fio/groups.ts'
+export { isTimeBased } from './kinds/fio/job-clock.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
 export { withoutDeviceSlash } from './kinds/integrity/access.ts'
 export { auditTopic } from './kinds/integrity/audit-notes.ts'

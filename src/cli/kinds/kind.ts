@@ -160,6 +160,8 @@ export interface Part<Work extends StageWork = StageWork> {
   readonly isCounted?: boolean
   /** Agents may finish far apart, so the barrier waits for them unless the plan sets a time. */
   readonly isUneven?: boolean
+  /** Its program works for a time of its own, which isn't a duration of the plan. */
+  readonly timesItself?: boolean
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */
   readonly isDelayed?: boolean
   readonly dropsCache?: boolean

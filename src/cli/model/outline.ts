@@ -56,6 +56,8 @@ const iterationSchema = z.object({
   actions: z.array(z.object({ name: text, on: text.nullable(), atMs: number })).optional(),
   /** With the warm-up; null if no duration ends it. */
   expectedSeconds: number.nullable().default(null),
+  /** A time ends it, but only its program knows which. Since format 7. */
+  timesItself: z.boolean().optional(),
   /** Agents get different amounts of work, so their rates can't be compared. */
   isUneven: z.boolean().default(false),
   /** What the agents do, as `paceline validate` says it. */

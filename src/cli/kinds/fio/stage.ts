@@ -4,6 +4,7 @@ import {
   describeJobs,
   type FioWork,
   IoError,
+  isTimeBased,
   jobAmounts,
   jobDevices,
   jobFileWrites,
@@ -58,6 +59,7 @@ export const fio = stageKind({
         // The first groups may only prepare the disk.
         ...(group === groups.at(-1) ? {} : { judged: [] }),
         dropsCache,
+        timesItself: isTimeBased(group.job),
         work: (on) => ({
           type: 'fio',
           phase: on.isSetup ? 'layout' : 'run',

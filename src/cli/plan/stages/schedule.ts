@@ -186,7 +186,12 @@ export class Schedule {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, written)
         const actions = commandsOf(one).map(({ name, on, atMs }) => ({ name, on, atMs }))
-        const shown = { expectedSeconds: secondsOf(one), isUneven: one.of.isUneven === true, description: '' }
+        const shown = {
+          expectedSeconds: secondsOf(one),
+          ...(one.of.timesItself && role !== 'setup' && { timesItself: true }),
+          isUneven: one.of.isUneven === true,
+          description: '',
+        }
         return { sequence, name, optional: stage.common.optional, policy, part, steps, repeat, role, actions, ...shown }
       }),
     }))

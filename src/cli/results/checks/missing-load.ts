@@ -40,7 +40,8 @@ export function missingLoad(iteration: Checked): Cause[] {
 /** For how much of the measured time the load may be lighter, 0..1. */
 function bearableShare({ result, stage, planned, isChosen }: Checked, away: readonly string[]): number {
   // Nobody does the rest of a replay or an epoch, which may have been its hardest part.
-  if (planned.expectedSeconds === null && !away.every((name) => wasContinued(name, result))) return 0
+  const isTimed = planned.expectedSeconds !== null || planned.timesItself === true
+  if (!isTimed && !away.every((name) => wasContinued(name, result))) return 0
 
   // This step may only be the best one because the storage could catch up meanwhile.
   if (isChosen && isCurve(planned.steps)) return 0
@@ -52,7 +53,7 @@ function bearableShare({ result, stage, planned, isChosen }: Checked, away: read
   return 1
 }
 
-/** A new process only continues a load with a duration. That of a `time_based` fio job isn't in the outline. */
+/** A new process only continues a load with a duration. Outlines of format 6 don't say that a fio job has one. */
 function wasContinued(name: string, { agents }: StageSummary): boolean {
   const processes = agents.find((row) => row.name === name)?.processes ?? []
   return processes.some(({ fromMs, untilMs, isFinal }) => isFinal && fromMs > 0 && untilMs > fromMs)

@@ -57,6 +57,15 @@ export function withDelayLeft<Section extends JobSection>(section: Section, spen
 /** A section with one of these depends on how far its former process has come, or needs an unknown time to start. */
 const NOT_RESUMED = ['wait_for', 'read_iolog', 'pre_read']
 
+/** Whether the group does the same from its start until a fixed time. */
+export function isTimeBased(job: string): boolean {
+  return readJobFile(job).every(runsByTime)
+}
+
+function runsByTime(section: JobSection): boolean {
+  return isOn(section, 'time_based') && !NOT_RESUMED.some((name) => isOn(section, name))
+}
+
 /**
  * The group for a process that enters it `lateByMs` after its start: of `ramp_time=10` and `runtime=60`, 40 s without a ramp are left after
  * 30 s. Null unless every section is `time_based`, and has time left.
@@ -68,7 +77,7 @@ export function forTimeLeft({ group, ...work }: FioWork, lateByMs: number): FioW
 
   for (const section of sections) {
     const usesUpFiles = datalessEngine(writtenIn(section, 'ioengine'))?.does !== undefined
-    if (!isOn(section, 'time_based') || usesUpFiles || NOT_RESUMED.some((name) => isOn(section, name))) return null
+    if (!runsByTime(section) || usesUpFiles) return null
 
     const time = (name: string): number => msIn(writtenIn(section, name) ?? '0') ?? Number.NaN
     const beginsMs = Math.max(0, time('startdelay') - (group?.plannedAtMs ?? 0))

@@ -16,7 +16,7 @@ import { tempFolder } from '../../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
 
-const ADDED = /,\s*"(slow|classes)": ?\[[^\]]*\]|,\s*"(onlyOn|error[123])": ?"[^"]*"/g
+const ADDED = /,\s*"(slow|classes)": ?\[[^\]]*\]|,\s*"(onlyOn|error[123])": ?"[^"]*"|,\s*"timesItself": ?true/g
 const withoutTimeline = (key: string, value: unknown) =>
   ['disturbances', 'windows', 'causes'].includes(key) ? undefined : value
 const TIMELINE = /,\n( +)"(disturbances|windows|causes)": (\[\]|\[\n.*?\n\1\])/gs

@@ -109,11 +109,13 @@ describe('the load that an absent agent leaves out', () => {
   })
 
   it.each([
-    [20, 40, false],
-    [20, 90, true],
-    [80, 100, true],
-  ])('from second %i to %i of a fio job is too much: %s', (from, until, isMissing) => {
-    const job = JSON.stringify('[reader]\nfilename=/data/file\nsize=1m\ntime_based\nruntime=100\n')
+    [20, 40, 'time_based', false],
+    [20, 90, 'time_based', true],
+    [80, 100, 'time_based', false],
+    [20, 100, 'time_based', true],
+    [80, 100, 'loops=9', true],
+  ])('from second %i to %i of a fio job with %s is too much: %s', (from, until, option, isMissing) => {
+    const job = JSON.stringify(`[reader]\nfilename=/data/file\nsize=1m\n${option}\nruntime=100\n`)
     const { checks } = awayRun(from, until, `type: fio, job: ${job}, ${P99}`)
 
     expect(checks.flatMap(({ causes }) => causes).some(({ code }) => code === 'LOAD_MISSING')).toBe(isMissing)
