@@ -133,6 +133,7 @@ it('abort reports how the plan ended', async () => {
   expect((await abort.ended).code).toBe(0)
   expect(abort.stdout).toBe(`run ${cluster.runId}: plan 1 aborted: enough\n`)
   expect((await submit.ended).code).toBe(1)
+  expect(submit.stderr).not.toMatch(/\b[ab] failed/)
 })
 
 it('the name of a killed peer can be used again, and status shows it once', async () => {

@@ -177,7 +177,8 @@ function readinessDigest(step: Step, plan: PlanState, lead: LeaderState): Readin
     sequence: plan.openSequence,
     digestSequence: lead.digestSequence,
     ready: inState('ready'),
-    failed: inState('failed'),
+    // Members that an abort has stopped report a failure too. The decision names those that caused it.
+    failed: lead.aborting === null ? inState('failed') : [],
     waiting: inState('waiting'),
     dead: inState('dead', 'left'),
     ...awaitedNote(plan, step.now),

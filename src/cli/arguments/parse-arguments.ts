@@ -143,7 +143,10 @@ function flagValue({ name, value: placeholder }: FlagSpec, value: string | undef
 }
 
 function unknownFlag(spec: CommandSpec, raw: string): PacelineError {
-  const near = nearestWord(raw, [...spec.flags.map(({ name }) => `--${name}`), '--help'])
+  // The flag of another command isn't mistyped, but it may be the start of one of this command.
+  const isOfOther = COMMANDS.some(({ flags }) => flags.some(({ name }) => raw === `--${name}`))
+  const own = [...spec.flags.map(({ name }) => `--${name}`), '--help']
+  const near = nearestWord(raw, isOfOther ? own.filter((flag) => flag.startsWith(raw) || raw.startsWith(flag)) : own)
   const hint = near === undefined ? `"paceline ${spec.name} --help" lists its flags` : `did you mean ${near}?`
   return usageError(`paceline ${spec.name} has no flag ${raw}: ${hint}`)
 }

@@ -11,12 +11,16 @@ import { type Readings, secondsLeftOf, withReading } from './time-left.ts'
 
 export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'
 
+type Counts = Pick<StageProgress, 'ops' | 'bytes' | 'errors'>
+
 export interface AgentView {
   readonly peer: string
   readonly name: string
   readonly state: AgentState
   /** Progress in the running stage; null before its first report. */
   readonly progress: StageProgress | null
+  /** What the former processes of its name had done in the running stage. */
+  readonly former?: Counts
   /** From earlier reports, for the time left. */
   readonly readings?: Readings
   /** `seconds` of the last report that showed new work. */
@@ -95,7 +99,7 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
   const excluded = decision.kind === 'start' ? [] : decision.excluded
   // By name, because an agent that is back has a new peer ID.
   const members = new Set(decision.members.map((member) => member.name))
-  const known = new Map(view.agents.map(({ awaitedMs: _, ...agent }) => [agent.name, agent]))
+  const known = new Map(view.agents.map(({ awaitedMs: _, former: __, ...agent }) => [agent.name, agent]))
   const agents: AgentView[] = decision.members.map((member) => ({
     peer: member.peer,
     name: member.name,
@@ -136,9 +140,15 @@ export function withMembers(view: PlanView, { sequence, members }: Pick<Decision
     }
 
     const { peer, name } = member
-    return peer === agent.peer ? agent : { peer, name, state: 'working', progress: null }
+    return peer === agent.peer ? agent : { peer, name, state: 'working', progress: null, former: countsOf([agent]) }
   })
   return { ...view, agents }
+}
+
+function countsOf(agents: readonly AgentView[]): Counts {
+  const total = (key: keyof Counts): number =>
+    sum(agents, ({ progress, former }) => (progress?.[key] ?? 0) + (former?.[key] ?? 0))
+  return { ops: total('ops'), bytes: total('bytes'), errors: total('errors') }
 }
 
 /** Marks the agents that caused an abort; stragglers are still running. */
@@ -247,12 +257,10 @@ export interface Totals {
 }
 
 export function totalsOf(view: PlanView, now: number): Totals {
-  let [ops, bytes, errors, opsPerSecond, bytesPerSecond, p99NsMax] = [0, 0, 0, 0, 0, 0]
+  const { ops, bytes, errors } = countsOf(view.agents)
+  let [opsPerSecond, bytesPerSecond, p99NsMax] = [0, 0, 0]
   for (const { progress, state, heardAt = now } of view.agents) {
     if (progress === null) continue
-    ops += progress.ops
-    bytes += progress.bytes
-    errors += progress.errors
     if (state === 'working' && now - heardAt < SILENT_MS) {
       opsPerSecond += progress.opsPerSecond
       bytesPerSecond += progress.bytesPerSecond

@@ -20,7 +20,7 @@ export function describePauses(loads: readonly CommonStage[]): string {
 }
 
 /** An agent whose work is missing may have seen the longest pause. */
-function isWatchedInFull(stage: CommonStage): boolean {
+export function isWatchedInFull(stage: CommonStage): boolean {
   const { metrics, missing, partial, killed = [], agents, unseen } = stage
   const excused = [...killed, ...backInTime(stage)]
   const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)

@@ -14,7 +14,7 @@ import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
 import { objectFaults, reportFaults } from './object-faults.ts'
-import { noteLargeCopies } from './pitfalls.ts'
+import { noteFallingDedup, noteLargeCopies } from './pitfalls.ts'
 import { checkSkews } from './skews.ts'
 import { checkRejoin, noteUnusedSettings } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
@@ -53,6 +53,7 @@ export function parsePlan(
   const schedule = new Schedule(source, context, stages, all)
   noteUnused(source, written, context, all)
   noteLargeCopies(source, schedule.whole)
+  noteFallingDedup(source, schedule.whole)
   const opLog = opLogName(source, written)
   noteUnusedSettings(source, written)
   checkRejoin(source, written, all)

@@ -97,6 +97,17 @@ export function noteLargeCopies(source: PlanSource, { ops, prepared }: Whole): v
   }
 }
 
+/** The copies of a block only stay equal if a pass rewrites all of them. */
+export function noteFallingDedup(source: PlanSource, { ops, prepared }: Whole): void {
+  const writes = ops.map(({ op }) => op).filter(({ op, order = 'random' }) => op === 'write' && order === 'random')
+  const sets = prepared.flatMap(({ objects, tree }) => [...objects.map(({ set }) => set), ...(tree ? [tree] : [])])
+  if (writes.length === 0 || ![...writes, ...sets].some(({ data }) => data.dedupFactor > 1 && data.fill !== 'zero'))
+    return
+
+  const what = 'random writes change single copies of a block, so files that get them fall below their dedup_factor'
+  source.notice(source.has(['prepare']) ? ['prepare'] : ['target'], `: ${what}; pattern: sequential keeps it`)
+}
+
 /** Settings with an older name too: only one of them counts. `names`: the one that counts first. */
 export function noteOtherNames(source: PlanSource, path: Path, names: readonly string[]): void {
   const [used, ...others] = names.filter((name) => source.has([...path, name]))

@@ -31,11 +31,17 @@ export function withDiagnosis(overview: Overview, summary: RunSummary): Overview
   const found = [...new Set(causes.map(({ cause }) => cause))].join(', ')
   const [word, text] = found === 'unknown' ? ['CAUSE UNKNOWN', 'the figures blame nobody'] : ['DIAGNOSED', found]
   const verdict = { word, text, mark: tone === 'good' ? '✓' : '!', tone } as const
+  // Busy clients look like a shared limit, so it matters if nobody could check them.
+  const blamesStorage = bottlenecks.some(({ cause }) => cause === 'shared')
+
   return {
     ...overview,
     ...(isDiagnosed(summary) && { verdict }),
     diagnosis: { causes, tables },
-    checks: overview.checks.filter(({ names, tone }) => names.length > 0 && tone !== undefined),
+    checks: overview.checks.filter(
+      ({ names, tone }) =>
+        names.length > 0 && (tone !== undefined || (blamesStorage && names.includes('client_had_room'))),
+    ),
     headlines: [],
     answers: [],
     hosts: { ...overview.hosts, rows: [] },

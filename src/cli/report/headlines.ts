@@ -15,6 +15,7 @@ import {
   speedOf,
   VERDICTS,
 } from '../model/mod.ts'
+import { isWatchedInFull } from '../model/pause-sentence.ts'
 import { formatBytes, formatCount, formatShare, formatValue, listed, plural, withoutZeros } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { topicsOf } from './causes/topics.ts'
@@ -72,9 +73,17 @@ function figureIn({ name, op, value, unit }: Reading, results: readonly StageSum
     const word = [...ops].every((one) => ON_BLOCKS.includes(one)) && ops.size > 0 ? 'IOPS' : 'ops/s'
     return { value: rate, label: of + word, text: `${of}${rate} ${word}` }
   }
-  const [shown, title] = [describeValue({ name, value, unit }), metricOf(name)?.title ?? name]
+  const shown = valueText({ name, value, unit }, results)
+  const title = metricOf(name)?.title ?? name
   const label = of + (name === 'mean' ? 'mean latency' : title)
   return { value: shown, label, text: `${of}${name === 'throughput' ? '' : `${title} `}${shown}` }
+}
+
+/** That no agent has reported a pause only means "0 s" if none can have missed one. */
+export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageSummary[]): string {
+  const isUnknown =
+    reading.name === 'pause' && reading.value === 0 && results.some((one) => one.watchesPauses && !isWatchedInFull(one))
+  return isUnknown ? 'unknown' : describeValue(reading)
 }
 
 /** "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. */
@@ -126,9 +135,17 @@ function failuresIn(results: readonly StageSummary[]): Line[] {
 }
 
 function agentsIn(results: readonly StageSummary[]): { fewest: number; all: number } {
-  const fewest = Math.min(...results.map(({ counted, partial }) => counted.length + partial.length))
+  const fewest = Math.min(...results.map(countWorkers))
   const all = Math.max(...results.map(({ members, absent }) => members.length + absent.length))
   return { fewest, all }
+}
+
+/** An agent that has failed before its load, as in its listing, has a report but no work. */
+function countWorkers({ counted, partial, agents, ops }: StageSummary): number {
+  const failedEarly = agents.filter(
+    (one) => one.status === 'failed' && one.ops.length === 0 && counted.includes(one.name),
+  )
+  return counted.length + partial.length - (ops.length > 0 ? failedEarly.length : 0)
 }
 
 function whoseWork(results: readonly StageSummary[]): Line[] {

@@ -19,6 +19,7 @@ import {
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { chartOf, type Part } from './charts.ts'
+import { valueText } from './headlines.ts'
 import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
@@ -134,7 +135,7 @@ export function shownAnswer(part: Part): ShownAnswer {
     name,
     description,
     tone: VERDICTS[part.verdict].tone,
-    figures: readings.map(figureOf),
+    figures: readings.map((one) => figureOf(one, part)),
     sentences,
     table: ranOnce(part) ? null : tableOf(part),
     chart: drawn === undefined ? null : chartOf(part, drawn),
@@ -174,9 +175,9 @@ function mainReadings({ main, headline }: Part, { metrics }: AnswerPoint): Readi
   )
 }
 
-function figureOf({ name, value, unit }: Reading): Figure {
+function figureOf({ name, value, unit }: Reading, { chosen }: Part): Figure {
   const label = metricOf(name)?.title ?? name
-  const shown = describeValue({ name, value, unit })
+  const shown = valueText({ name, value, unit }, chosen.results)
   const text = label === unit ? `${shown} ${unit}` : name === 'throughput' ? shown : `${label} ${shown}`
   return { value: shown, label, text }
 }

@@ -270,11 +270,8 @@ class Session {
         return this.#show(withMembers(this.#view, document))
       case 'other_release':
         return this.#tellRelease(document)
-      case 'digest': {
-        // An agent that the abort has stopped reports its stage as failed.
-        const failed = this.#abort.signal.aborted ? [] : document.digest.failed
-        return this.#show(withDigest(this.#view, { ...document.digest, failed }))
-      }
+      case 'digest':
+        return this.#show(withDigest(this.#view, document.digest))
       case 'progress':
         this.#commands.progressed(document.sequence, document.progress)
         return this.#show(withProgress(this.#view, document.peer, document.sequence, document.progress))

@@ -93,8 +93,15 @@ export function checkDirect(
   )
 }
 
+/** The search for a file shows no progress, so among millions of subfolders it would look like a mount that hangs. */
+const SEARCHED_NAMES_MAX = 2000
+
 function firstFile(folder: HeldFolder): string | null {
-  for (const { kind, name } of entriesOf(folder)) if (kind === 'file') return name
+  let searched = 0
+  for (const { kind, name } of entriesOf(folder)) {
+    if (kind === 'file') return name
+    if (++searched === SEARCHED_NAMES_MAX) break
+  }
   return null
 }
 

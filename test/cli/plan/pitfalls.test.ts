@@ -105,3 +105,14 @@ it('a barrier setting under two names gives a note that names both', () => {
   ])
   expect(plan.stages.map(({ spec }) => spec.barrier.barrierTimeoutMs)).toEqual([5000, 8000])
 })
+
+it('random writes to files with a dedup_factor get a note', () => {
+  const said = (pattern: string): string[] =>
+    notices(
+      parsePlan(`target: file:///data/
+prepare: { ensure_objects: [{ base_uri: a/, count: 1, size: 4MiB, dedup_factor: 2 }] }
+workload: [{ op: write, path: "a/*", block_size: 4KiB, pattern: ${pattern} }]
+`),
+    )
+  expect([said('random'), said('sequential')]).toEqual([[expect.stringContaining('below their dedup_factor')], []])
+})

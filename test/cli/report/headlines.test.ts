@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import { overviewOf } from '../../../src/cli/report/mod.ts'
 import { plainResult } from '../../../src/io/mod.ts'
 import { stagedRun } from '../made-up-reports.ts'
+import { gets, planOf, summaryOf } from '../results/runs.ts'
 
 const { measuring } = plainResult({ startedAt: 0, endedAt: 1 })
 
@@ -21,4 +22,14 @@ it.each([
   const { summary } = stagedRun(keys, [{ perSecond: 100, bytes, result: { measuring: { ...measuring, ...how } } }])
   expect(summary.answers[0]?.metrics[0]?.name).toBe(metric)
   expect(overviewOf(summary).headlines[0]?.figure?.text).toMatch(text)
+})
+
+it('an agent that failed before its load is not in the total, and may have missed a pause', () => {
+  const watched = { pauses: [], partialOutages: [] }
+  const failed = gets(0, 1, { ...watched, stats: [], status: 'failed', code: 'FAILED', reason: 'no listing' })
+  const plan = planOf('type: execute, barrier: { type: best_effort }, expect: { pause_below: 5s }')
+  const [line] = overviewOf(summaryOf(plan, [[gets(10, 1, watched), failed]], { agents: ['a', 'b'] })).headlines
+
+  expect(line?.notes.map(({ text }) => text)).toContain('the work of 1 of 2 agents')
+  expect(line?.figure?.text).toBe('longest pause unknown')
 })

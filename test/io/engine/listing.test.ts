@@ -96,7 +96,7 @@ it.each([100, 5000])(
       const sample = new NameSample(most, 1, true)
       for (const base of bases.keys()) for (const path of all) sample.add(path, base, -1)
       const listing = sample.finish(bases, false, () => {})
-      expect(sample.found > listing.count).toBe(most < paths.length)
+      expect(sample.found).toBe(paths.length)
       return listing
     }
 

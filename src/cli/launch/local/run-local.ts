@@ -67,6 +67,11 @@ function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, peers: readon
   if (names.length < 2 || !isMultiplied || plan.outline.name === DIAGNOSIS) return `${start}.`
   // The plan's own agents may each have another load.
   if (plan.wanted.kind === 'names') return `${start}: ${someOf(names)}. Their loads add up.`
+  const hasRoles = plan.outline.stages.some(({ iterations }) =>
+    iterations.some(({ otherWork }) => otherWork !== undefined),
+  )
+  if (hasRoles) return `${start}. Their loads add up.`
+
   const advice = command.agents === null && plan.wanted.kind === 'all' ? ' For one, use --agents 1.' : ''
   return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.${advice}`
 }

@@ -44,7 +44,7 @@ const received = ({ percent, bytes }: { percent: number; bytes: number }): strin
 /** A file system keeps its traffic from the kernel's counters. */
 function hidden(why: string, advice: string) {
   const text = (values: { transfer: 'get' | 'put'; fileSystems: string }): string => {
-    const what = values.transfer === 'get' ? 'reads came from' : 'synced writes reached'
+    const what = values.transfer === 'get' ? 'reads came from' : 'writes reached'
     const because = fillIn(why, { fileSystems: values.fileSystems || 'this target' })
     return `It is unknown whether ${what} the storage, because ${because}`
   }
@@ -167,7 +167,7 @@ export const STORAGE_CAUSES = {
     direction: 'none',
     when: 'The storage received less than was written, and the page cache may have merged or kept the rest',
     text: (values: Parameters<typeof received>[0]) =>
-      `It is unknown whether synced writes reached the storage, because the storage received ${received(values)}, and the page cache may have merged or kept the rest`,
+      `It is unknown whether writes reached the storage, because the storage received ${received(values)}, and the page cache may have merged or kept the rest`,
     advice: 'Use direct I/O',
   },
   WRITES_NOT_RECEIVED: {
@@ -229,7 +229,11 @@ export const STORAGE_CAUSES = {
   REACH_NOT_REPORTED: {
     ...storage.unchecked,
     direction: 'none',
-    text: "It is unknown whether the load reached the storage, because these results come from a command or an older release, and don't say where the load went",
+    when: "A prepare, a command or an older release doesn't say where the load went",
+    text: ({ isSetUp }: { isSetUp?: number | undefined }) =>
+      isSetUp
+        ? "It is unknown whether the load reached the storage, because a stage that only sets up doesn't check that"
+        : "It is unknown whether the load reached the storage, because these results come from a command or an older release, and don't say where the load went",
     advice: 'Measure again with a workload',
   },
 

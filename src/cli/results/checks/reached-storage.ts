@@ -14,7 +14,7 @@ import {
 import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { mostToDevice, RESULT_BYTES_PER_SECOND } from '../figures/device-shares.ts'
-import { type Agent, judgeAgents } from './by-agent.ts'
+import { type Agent, judgeAgents, whyUnreported } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
 
 /** Below this share, a few operations at the edge of the measured time can't explain what the devices lack. */
@@ -23,9 +23,9 @@ const CLEARLY_LESS = 0.5
 const READS_MIN = 100
 
 export function reachedStorage(iteration: Checked): Cause[] {
-  const { result, targets } = iteration
+  const { result } = iteration
   return judgeAgents('reached_storage', iteration, (agent) =>
-    agent.reach === undefined ? withoutReach(result, targets) : withReach(result, agent, agent.reach),
+    agent.reach === undefined ? withoutReach(iteration) : withReach(result, agent, agent.reach),
   )
 }
 
@@ -162,11 +162,13 @@ function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {
 }
 
 /** Results of older releases and of commands. Their shares can break the claim, but don't show a missing mount. */
-function withoutReach(stage: StageSummary, targets: readonly string[]): Cause[] {
+function withoutReach(iteration: Checked): Cause[] {
+  const { result: stage, targets } = iteration
   const kinds = new Set(targets.map(kindOf))
   if (kinds.size === 1 && kinds.has('nothing')) return []
   if (kinds.size === 1 && kinds.has('objects') && stage.firstByte.length > 0) return [answered(stage)]
-  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN) return [causeOf('REACH_NOT_REPORTED', {})]
+  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN)
+    return [causeOf('REACH_NOT_REPORTED', whyUnreported(iteration))]
   const isAsked = targets.length === 0 || targets.some((uri) => supports(uri, 'pageCache'))
   return [causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'DIRECT_READS_SHORT', { percent: Math.round(100 * stage.fromDevice) })]
 }

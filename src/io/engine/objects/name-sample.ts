@@ -18,7 +18,8 @@ export class NameSample {
   readonly #most: number
   readonly #seed: number
   readonly #isDistinct: boolean
-  #added = 0
+  /** By base: the names that it has shown, and the sum of their lots in 32 bits. */
+  readonly #added: { count: number; checksum: number }[] = []
   #text = Buffer.alloc(1024)
   #textBytes = 0
   #rows = new Float64Array(64 * ROW.LENGTH)
@@ -36,9 +37,15 @@ export class NameSample {
     this.#isDistinct = isDistinct
   }
 
-  /** The number of names. If only a sample is left, repeated names can't be told any more, and all count. */
+  /** The number of names. If only a sample is left, bases count once if they have shown exactly the same names. */
   get found(): number {
-    return Number.isFinite(this.#losingLot) ? this.#added : this.#count
+    if (!Number.isFinite(this.#losingLot)) return this.#count
+
+    const counts = new Map<string | number, number>()
+    this.#added.forEach(({ count, checksum }, base) => {
+      counts.set(this.#isDistinct ? `${count} ${checksum}` : base, count)
+    })
+    return [...counts.values()].reduce((sum, count) => sum + count, 0)
   }
 
   /** The memory in use. */
@@ -48,8 +55,11 @@ export class NameSample {
 
   /** `size`: -1 if it isn't known. Throws IoError BAD_WORK. */
   add(path: string, base: number, size: number): void {
-    this.#added++
     const lot = lotOf(path, this.#isDistinct ? this.#seed : this.#seed + base)
+    this.#added[base] ??= { count: 0, checksum: 0 }
+    const added = this.#added[base]
+    added.count++
+    added.checksum = (added.checksum + lot) | 0
     if (lot >= this.#losingLot) return
 
     this.#makeRoom(3 * path.length)
