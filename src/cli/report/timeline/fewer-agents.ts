@@ -1,7 +1,7 @@
 /** A browser reads the data of a page as one string, which can have 512 MiB at most. So a very large run shows only some of its agents' figures. Pure. */
 
-import { sum } from '../shared/numbers.ts'
-import type { AgentFigures, ReportStage } from './types.ts'
+import { sum } from '../../shared/numbers.ts'
+import type { AgentFigures, ReportStage } from '../types.ts'
 
 /** Of the figures of single agents, as JSON. The rest is for the timeline, which has a row for every agent. */
 const CHARS_MAX = 128 * 1024 * 1024
