@@ -1,10 +1,10 @@
 /** The load begins after the first objects are written, so only the ledgers say when it ends for an agent that is late. */
 
-import type { Channel } from '../../engine/channel.ts'
-import type { PlanRuntime } from '../../engine/runtime.ts'
-import type { RunOptions, StageContext } from '../../shared/types.ts'
-import { now } from '../../system/clock.ts'
-import { ledgerTopic } from './topic.ts'
+import type { Channel } from '../../../engine/channel.ts'
+import type { PlanRuntime } from '../../../engine/runtime.ts'
+import type { RunOptions, StageContext } from '../../../shared/types.ts'
+import { now } from '../../../system/clock.ts'
+import { ledgerTopic } from '../topic.ts'
 
 /** An agent that is less late does its whole load, ms. */
 const MISSED_MS = 1000

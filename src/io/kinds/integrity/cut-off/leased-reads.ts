@@ -1,8 +1,8 @@
 /** An audit reads only with a lease. Its clock stands still without one, or it would take its own wait for silent storage. */
 
-import { now, sleep } from '../../system/clock.ts'
-import type { Lease } from '../../system/lease.ts'
-import type { Clock, Measure } from './load.ts'
+import { now, sleep } from '../../../system/clock.ts'
+import type { Lease } from '../../../system/lease.ts'
+import type { Clock, Measure } from '../load.ts'
 
 export function leasedReads(lease: Lease, measure: Measure, signal: AbortSignal): { clock: Clock; measure: Measure } {
   const before = lease.lapsedMs
