@@ -50,7 +50,7 @@ it('deletes the objects of its integrity stage, and its lock files, in the last 
     { type: 'prepare', ensure_objects: OBJECTS },
     { type: 'integrity', duration: '2s' },
     // It is stopped while it waits here for the others, so it begins the cleanup as a member, and does none of it.
-    { name: 'wait', type: 'custom', command: 'sh', args: ['-c', `[ "$PACELINE_AGENT" = ${lost} ] || sleep 1`] },
+    { name: 'wait', type: 'custom', command: 'sh', args: ['-c', `[ "$PACELINE_PEER" = ${lost} ] || sleep 1`] },
     { type: 'cleanup' },
   ])
   await cluster.until('it waits', () => cluster.of('barrier.waiting', lost).some(({ stage }) => stage === 'wait'))
