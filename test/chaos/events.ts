@@ -34,6 +34,7 @@ const contract = z.discriminatedUnion('event', [
     errors: whole,
     seconds: number.min(0),
   }),
+  z.looseObject({ event: z.literal('share.taken'), ...inStage, excluded: names.min(1), helpers: names.min(1) }),
   z.looseObject({ event: z.literal('barrier.waiting'), ...inStage }),
   z.looseObject({ event: z.literal('barrier.progress'), ...inPlan, ready: names, waiting: names, failed: names }),
   z.looseObject({

@@ -89,6 +89,11 @@ export function releaseOf(execution: Execution, sequence: number): Released | un
   )
 }
 
+/** The make-ups of a stage, once for each process that has logged them. */
+export function makeUpsOf({ parts }: Pick<Execution, 'parts'>, sequence: number): EventOf<'share.taken'>[] {
+  return parts.flatMap((part) => eventsOf(part, 'share.taken')).filter((one) => one.sequence === sequence)
+}
+
 export function abortOf(execution: Execution): Aborted | undefined {
   return execution.parts.flatMap((part) => eventsOf(part, 'barrier.aborted'))[0]
 }

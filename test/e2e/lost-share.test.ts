@@ -17,7 +17,7 @@ function filesIn({ target }: Cluster): string[] {
 }
 
 function submit(cluster: Cluster, stages: readonly object[]) {
-  const plan = { target: cluster.target, verify: true, barrier: { type: 'majority' }, stages }
+  const plan = { target: cluster.target, verify: true, concurrency: 2, barrier: { type: 'majority' }, stages }
   return cluster.submit(JSON.stringify(plan), ['--agents', '3'])
 }
 
@@ -48,14 +48,18 @@ it('deletes the objects of its integrity stage, and its lock files, in the last 
   await submit(cluster, [
     { type: 'validation' },
     { type: 'prepare', ensure_objects: OBJECTS },
-    { type: 'integrity', duration: '2s' },
+    { type: 'integrity', duration: '2s', objects: 20 },
     // It is stopped while it waits here for the others, so it begins the cleanup as a member, and does none of it.
     { name: 'wait', type: 'custom', command: 'sh', args: ['-c', `[ "$PACELINE_PEER" = ${lost} ] || sleep 1`] },
     { type: 'cleanup' },
   ])
-  await cluster.until('it waits', () => cluster.of('barrier.waiting', lost).some(({ stage }) => stage === 'wait'))
+  await cluster.until(
+    'it waits',
+    () => cluster.of('barrier.waiting', lost).some(({ stage }) => stage === 'wait'),
+    90_000,
+  )
   cluster.peers.get(lost)?.kill('SIGSTOP')
   await cluster.until('the others are done', () => cluster.of('run.finished').length === 2, 90_000)
 
-  expect(filesIn(cluster)).toEqual([])
+  expect(filesIn(cluster).slice(0, 5), cluster.timeline()).toEqual([])
 }, 180_000)

@@ -92,9 +92,9 @@ export const logEventSchema = z.discriminatedUnion('event', [
     })
     .describe('this peer finished a stage'),
   z
-    .strictObject({ event: z.literal('share.taken'), plan, sequence, stage, agents: names })
+    .strictObject({ event: z.literal('share.taken'), plan, sequence, stage, excluded: names, helpers: names })
     .describe(
-      'after its own share of a prepare or a cleanup, this peer helps to finish those of these excluded agents',
+      'agents were excluded from a prepare or a cleanup; the helpers finish their share, and then wait at its barrier again',
     ),
   z
     .strictObject({ event: z.literal('barrier.waiting'), plan, sequence, stage })

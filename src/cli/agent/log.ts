@@ -107,7 +107,7 @@ function describeEvent(event: LogEvent): string {
     case 'barrier.released':
       return describeReleased(event)
     case 'share.taken':
-      return `stage ${event.sequence} ${event.stage}: helps to finish the share of ${event.agents.join(', ')}`
+      return `stage ${event.sequence} ${event.stage}: excluded ${event.excluded.join(', ')}; the others finish that share`
     case 'agent.returned':
       return `${event.name} is back, since barrier ${event.sequence}`
     case 'barrier.aborted':

@@ -82,7 +82,11 @@ class MeshLogger {
       case 'decided':
         return this.#decided(event.decision, event.unilateral, event.waitedMs)
       case 'members_changed': {
-        const { plan, sequence, returned = [] } = event.change
+        const { plan, sequence, returned = [], excluded, makeUp } = event.change
+        if (makeUp !== undefined) {
+          const names = { excluded: excluded.map(({ name }) => name), helpers: makeUp.helpers.map(({ name }) => name) }
+          this.#log({ event: 'share.taken', plan: plan.number, sequence, stage: this.#stage(sequence), ...names })
+        }
         for (const { peer, name } of returned) {
           this.#names.set(peer, name)
           this.#log({ event: 'agent.returned', plan: plan.number, sequence, name, peerId: peer })

@@ -135,18 +135,16 @@ export class OwnStages {
   /** Does this agent's part of the lost shares. Commands and `--kill` have had their turn in the stage's first pass. */
   async #help(event: RunStage, makeUp: NonNullable<RunStage['makeUp']>, signal: AbortSignal): Promise<void> {
     const { plan, sequence, members } = event
-    const { mesh, observers, keepWhole } = this.#options
+    const { mesh, keepWhole } = this.#options
     // The core only names helpers that have reported.
     const earlier = this.#reported as ReportContent
-    const lost = [...makeUp.lost]
-    observers.log({ event: 'share.taken', plan: plan.number, sequence, stage: this.#stageName(sequence), agents: lost })
     this.#runtime.beginMakeUp(event, makeUp, earlier.result)
 
     const measured = await this.#measure(event, signal, (report) => continuedReport(earlier, report))
     const { result, payload, whole } = this.#publishFinal(event, measured, signal)
     if (whole !== null) keepWhole(sequence, whole)
 
-    const staying = members.filter(({ name }) => !lost.includes(name))
+    const staying = members.filter(({ name }) => !makeUp.lost.includes(name))
     if (!signal.aborted) await this.#armAhead(sequence + 1, staying)
     if (!signal.aborted || this.#isAborting) mesh.ready(plan, sequence, result.status, payload)
   }

@@ -43,7 +43,9 @@ function leftToUser(
 ): string[] {
   if (summary === null || planId === undefined) return []
   const reached = stages.slice(0, summary.stages.length)
-  const cleanupAt = reached.findLastIndex(({ cleans }, at) => cleans && !lacksReports(summary.stages[at]))
+  const cleanupAt = reached.findLastIndex(
+    ({ cleans }, at) => cleans && !lacksReports(summary.stages[at]) && !lacksOwner(stages, summary, at),
+  )
   const uncleaned = reached.slice(cleanupAt + 1)
   // An agent that was lost in a cleanup may have deleted all of its share, or nothing.
   const isUnsure = uncleaned.some(({ cleans }) => cleans)
@@ -79,6 +81,16 @@ function plansThatRan(position: number, planId: string, { resumed = [] }: RunSum
     ({ sequence }, at) => (resumed[at - 1]?.sequence ?? 1) <= position && position <= sequence,
   )
   return ran.map(({ id }) => id)
+}
+
+/** An agent has finished a stage whose names only it knew, and was lost before the cleanup at this position. */
+function lacksOwner(stages: Plan['stages'], summary: RunSummary, cleanupAt: number): boolean {
+  const earlier = stages.slice(0, cleanupAt)
+  const at = earlier.findLastIndex((stage) => stage.cleans || leavesOf(stage, summary) !== undefined)
+  if (earlier[at]?.cleans) return false
+
+  const { absent = [] } = summary.stages[cleanupAt] ?? {}
+  return summary.stages[at]?.counted.some((agent) => absent.includes(agent)) === true
 }
 
 function leavesOf(stage: Plan['stages'][number], { agents }: RunSummary): StageKind['leaves'] {

@@ -36,6 +36,10 @@ export function isReached(agent: string, others: readonly string[], plan: Plan, 
   const cleanup = plan.stages.findLast(({ cleans }) => cleans)
   if (cleanup !== undefined && effectsOf(cleanup.workFor(agent)).cleans?.isShared === true) return true
 
+  // The helpers of a prepare have checked that they have one storage.
+  const prepares = summary.stages.filter(({ sequence }) => !plan.stages[sequence - 1]?.cleans)
+  if (prepares.some(({ madeUp }) => madeUp?.includes(agent))) return true
+
   const placesOf = (name: string): string => foldersOf(plan.claimFor(name)).join()
   const hostOf = (name: string): string | undefined => summary.machines.find((one) => one.name === name)?.host
   const devicesOf = (name: string): string[] =>

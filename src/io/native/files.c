@@ -472,8 +472,9 @@ static int64_t put(Files *io, Row *r, const char *name) {
   if (!failed && r->flags & SYNC) failed = call_on(io, is_much, SYS_fsync, fd, 0, 0, 0);
   int64_t closed = finish_file(io, is_much, fd);
   if (!failed) failed = closed;
-  // An incomplete file would be read as a good one later.
-  if (failed) unlinkat(r->folder, name, 0);
+  // An incomplete file would be read as a good one later. But while this agent stood still, the others may have finished its share.
+  bool is_made_up = failed == CANCELLED && is_there(io, r, name);
+  if (failed && !is_made_up) unlinkat(r->folder, name, 0);
   return failed ? failed : r->flags & HOLLOW ? 0 : (int64_t)r->size;
 }
 

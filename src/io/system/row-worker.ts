@@ -318,7 +318,9 @@ function put(row: Row): number {
     if (row.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
   } catch (error) {
     closeSync(fd)
-    unlinkSync(row.path)
+    // While this agent stood still, the others may have finished its share.
+    const isMadeUp = error instanceof Refusal && isStopped() && lstatSync(row.path).size === row.size
+    if (!isMadeUp) unlinkSync(row.path)
     throw error
   }
   progress.call(isMuch, () => closeSync(fd))

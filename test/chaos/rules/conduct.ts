@@ -2,7 +2,7 @@
 
 import { contractEvents, eventFault } from '../events.ts'
 import type { Evidence, Peer, Violation } from '../evidence.ts'
-import { abortOf, type Execution, finishOf, lastReleased, releaseOf } from '../parts.ts'
+import { abortOf, type Execution, finishOf, lastReleased, makeUpsOf, releaseOf } from '../parts.ts'
 import { mayBeMissed, wasTroubled } from '../troubles.ts'
 
 const QUERIES_MS = 2000
@@ -42,7 +42,7 @@ export function inTime(evidence: Evidence, executions: readonly Execution[]): Vi
   })
 }
 
-/** When the last member became ready or the last fault happened, before the decision. */
+/** When the last member became ready, a make-up began or the last fault happened, before the decision. */
 function lastCause(evidence: Evidence, execution: Execution, sequence: number, before: number): number {
   const start = Math.min(...execution.parts.map(({ events }) => events[0]?.time ?? before))
   const finishes = execution.roster.map((name) => finishOf(execution, name, sequence)?.time ?? 0)
@@ -51,7 +51,11 @@ function lastCause(evidence: Evidence, execution: Execution, sequence: number, b
     peer.end?.at ?? 0,
   ])
   const cuts = evidence.cuts.flatMap(({ since, until }) => [since, until])
-  return Math.max(start, ...[...finishes, ...troubles, ...cuts, ...evidence.aborts].filter((at) => at <= before))
+  const makeUps = makeUpsOf(execution, sequence).map(({ time }) => time)
+  return Math.max(
+    start,
+    ...[...finishes, ...makeUps, ...troubles, ...cuts, ...evidence.aborts].filter((at) => at <= before),
+  )
 }
 
 function allowed(evidence: Evidence, execution: Execution, sequence: number, at: number): number {

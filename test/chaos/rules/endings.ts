@@ -80,7 +80,8 @@ function reasonFaults(evidence: Evidence, execution: Execution, part: Part): str
       const named = releasesOf(part)
         .at(-1)
         ?.excluded.some(({ name }) => name === part.peer.name)
-      return named === true || leaves ? [] : ['says excluded, but no release names it']
+      const isMadeUp = eventsOf(part, 'share.taken').some(({ excluded }) => excluded.includes(part.peer.name))
+      return named === true || isMadeUp || leaves ? [] : ['says excluded, but no release names it']
     }
     case 'quorum_lost':
       return quorumWasLost(evidence, execution, part, end.time) ? [] : [`says quorum_lost, but there was a majority`]
@@ -115,7 +116,8 @@ function abortIsFounded(evidence: Evidence, execution: Execution, before: number
 /** So many of the last known members were missing that the rest was no majority. */
 function quorumWasLost(evidence: Evidence, execution: Execution, part: Part, at: number): boolean {
   const agreed = releasesOf(part).filter(({ unilateral }) => !unilateral)
-  const members = agreed.at(-1)?.members ?? execution.roster
+  const dropped = eventsOf(part, 'share.taken').flatMap(({ excluded }) => excluded)
+  const members = (agreed.at(-1)?.members ?? execution.roster).filter((name) => !dropped.includes(name))
   const goneAlone = (name: string) => {
     const other = partOf(execution, name)
     return other !== undefined && releasesOf(other).some(({ unilateral, time }) => unilateral && time <= at)

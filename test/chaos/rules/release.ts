@@ -3,7 +3,7 @@
  */
 
 import type { Evidence, Violation } from '../evidence.ts'
-import { type Execution, finishOf, lastReleased, partOf, type Released, releaseOf } from '../parts.ts'
+import { type Execution, finishOf, lastReleased, makeUpsOf, partOf, type Released, releaseOf } from '../parts.ts'
 import { CLOCK_SLACK_MS, majorityOf, READY_SLACK_MS, wasCut, wasOut, wasTroubled } from '../troubles.ts'
 
 export function release(evidence: Evidence, executions: readonly Execution[]): Violation[] {
@@ -64,7 +64,11 @@ class Barrier {
     }
     if (policy === 'majority') {
       if (unready.length > 0) return [['policy', `majority continued with ${unready}, not ready`]]
-      if (members.length >= majorityOf(this.#members.length)) return []
+      // Each make-up needs a majority of those that the one before has left.
+      const dropped = makeUpsOf(this.#execution, this.#release.sequence).map(({ excluded }) => excluded.join())
+      const decisions = Math.max(1, new Set(dropped).size)
+      const needed = Array.from({ length: decisions }).reduce<number>(majorityOf, this.#members.length)
+      if (members.length >= needed) return []
       return [['policy', `majority with ${members.length} of ${this.#members.length}`]]
     }
     const working = members.filter((name) => this.#finish(name) === undefined)

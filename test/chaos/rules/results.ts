@@ -64,9 +64,9 @@ function mustBeThere(evidence: Evidence, execution: Execution, sequence: number)
   })
 }
 
-/** When it reported that it is ready. */
+/** When it last reported that it is ready. */
 function readyOf(part: Part, sequence: number): { readonly time: number } | undefined {
-  return eventsOf(part, 'barrier.waiting').find((event) => event.sequence === sequence)
+  return eventsOf(part, 'barrier.waiting').findLast((event) => event.sequence === sequence)
 }
 
 /**

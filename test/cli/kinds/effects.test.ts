@@ -134,3 +134,15 @@ it('describes a turn with the rate of one agent, and shares that depend on the a
     descriptionOfAll: expect.stringMatching(/^get 50 to 100%, .* 2 agents × 10 = 20 ops.s$/),
   })
 })
+
+it('names the run whose puts --cleanup-run deletes', () => {
+  const effects = effectsOf([`type: execute, ${MIX}`], 'cleanup_run: monday')
+  expect(effects).toContain(`The cleanup deletes what run monday has put into ${X}new/`)
+})
+
+it('says whether a cleanup deletes the blocks of a KV cache, and not that it leaves them', () => {
+  const trace = 'type: replay, log: /trace.jsonl'
+  expect(effectsOf([trace])).toContain(`to ${X}kv-cache/. They stay there.`)
+  expect(effectsOf([trace, 'type: cleanup'])).toContain(`to ${X}kv-cache/. The cleanup deletes them.`)
+  expect(effectsOf([trace, 'type: cleanup'])).not.toContain('The cleanup leaves')
+})

@@ -65,3 +65,27 @@ it('says what may be left if an agent was lost during the cleanup of a plan that
     expect.stringContaining('--cleanup-run r'),
   ])
 })
+
+it.each([
+  ['http://store:9000', 'http://store:9000', false],
+  ['http://store:9000', 'http://other:9000', true],
+])('after a make-up on %s for an agent on %s, offers the command: %s', (ofOthers, ofLost, isOffered) => {
+  const stages = '[{ type: prepare, ensure_objects: [{ count: 9, size: 1 }] }, { type: cleanup }]'
+  const yaml = `target: s3://bucket/\nbarrier: { type: majority }\nstages: ${stages}\n`
+  const prepared = [ofOthers, ofOthers, ofLost].map((device) => ({
+    seconds: 1,
+    result: { storage: [{ uri: 's3://bucket/', fileSystem: 'S3', device, mountPoint: '', created: false }] },
+  }))
+  const helped = { seconds: 1, result: { madeUp: { lost: ['c'], reached: ['c'], helpers: 2, isDone: true } } }
+  const last = { works: { a: helped, b: helped }, excluded: [{ name: 'c', reason: 'dead' }] } as const
+
+  const lines = linesOf(yaml, summaryOf(yaml, [prepared, helped], { agents: ['a', 'b', 'c'], last }))
+  expect(lines.join().includes('--cleanup-run r')).toBe(isOffered)
+})
+
+it('names the objects of an integrity stage whose auditor was lost before the cleanup', () => {
+  const yaml = 'target: file:///mnt/test/\nstages: [{ type: integrity }, { type: cleanup }]\n'
+  const whole = summaryOf(yaml, Array(3).fill({ seconds: 1 }), { agents: ['a', 'b', 'c'] })
+  const stages = whole.stages.map((stage) => (stage.sequence === 3 ? { ...stage, absent: ['c'] } : stage))
+  expect(linesOf(yaml, { ...whole, stages })).toEqual([byHand(1).replace('stay', 'may stay')])
+})
