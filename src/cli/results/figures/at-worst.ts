@@ -5,7 +5,7 @@
  * most 6.7 % have failed. The p95 may be any value, because it may be one of the 60.
  */
 
-import { countsInTotals, type OpStats, type Quota, readPercentiles } from '../../../io/mod.ts'
+import { countsInTotals, isCapped, type OpStats, type Quota, readPercentiles } from '../../../io/mod.ts'
 import { METRICS, type Metric, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from '../reports/plan-record.ts'
@@ -73,7 +73,11 @@ function rowOf(stats: OpStats, ends: readonly OpenEnd[], scope: Omit<Row, 'value
     // The waiting operations are in the histogram with their times so far, and may be its lowest values.
     const all = latencies.total + further
     const rank = all - Math.floor(tail * all) + waiting
-    if (rank > 0 && rank <= latencies.total) values[name] = latencies.at((100 * rank) / latencies.total) / 1000
+    if (rank === 0 || rank > latencies.total) continue
+
+    const ns = latencies.at((100 * rank) / latencies.total)
+    // The histogram's last counter also has all longer latencies.
+    if (!isCapped(ns)) values[name] = ns / 1000
   }
   return [{ ...scope, values }]
 }
