@@ -373,8 +373,8 @@ export interface PendingSubmit {
 export interface CoreState {
   readonly self: Member
   peers: Map<PeerId, PeerState>
-  /** The incarnations that the driver or another peer knows to have ended (leadership/ended.ts). */
-  readonly ended: Map<PeerId, string>
+  /** The processes that the driver or another peer knows to have ended (leadership/ended.ts). */
+  readonly ended: Set<string>
   /** Peers with an open query. */
   asked: Set<PeerId>
   promised: Ballot
@@ -446,7 +446,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
   return {
     self,
     peers: new Map(),
-    ended: new Map(),
+    ended: new Set(),
     asked: new Set(),
     promised: NO_BALLOT,
     termSeen: 0,

@@ -9,17 +9,23 @@ import { limits } from '../limits.ts'
 import type { Member, ProcessId } from '../protocol/plans.ts'
 import type { CoreState } from '../state.ts'
 
-export function hasEnded({ peers, ended }: CoreState, { peer, incarnation }: ProcessId): boolean {
-  if (ended.get(peer) === incarnation) return true
+const keyOf = ({ peer, incarnation }: ProcessId): string => `${peer} ${incarnation}`
 
-  const known = peers.get(peer)
-  if (known === undefined) return false
-  return known.verdict === 'dead' || known.verdict === 'left' || known.member.incarnation !== incarnation
+export function hasEnded({ peers, ended }: CoreState, id: ProcessId): boolean {
+  if (ended.has(keyOf(id))) return true
+
+  // Another incarnation proves nothing by itself: it may be an earlier one, if this peer hasn't met the member yet.
+  const known = peers.get(id.peer)
+  return known?.member.incarnation === id.incarnation && (known.verdict === 'dead' || known.verdict === 'left')
 }
 
-/** Any later message of such a process refutes the proof. */
+/** A message of the process refutes any proof. */
+export function noteAlive({ ended }: CoreState, id: ProcessId): void {
+  if (ended.size > 0) ended.delete(keyOf(id))
+}
+
 export function noteEnded({ ended, self }: CoreState, processes: readonly ProcessId[] = []): void {
-  for (const { peer, incarnation } of processes) if (peer !== self.peer) ended.set(peer, incarnation)
+  for (const key of processes.map(keyOf)) if (key !== keyOf(self)) ended.add(key)
 
   for (const oldest of ended.keys()) {
     if (ended.size <= limits.peersMax) break

@@ -22,6 +22,7 @@ import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from '../state.ts'
 import type { Step } from '../step.ts'
+import { noteAlive, noteEnded } from './ended.ts'
 
 /** True if the peer was restarted: it is a new incarnation, without the promises of the old one. */
 export function onPeerUp(step: Step, member: Member): boolean {
@@ -34,8 +35,11 @@ export function onPeerUp(step: Step, member: Member): boolean {
     heard(step, known)
     return false
   }
-  if (known !== undefined) endQuery(state, known)
-  else forgetGone(state)
+  if (known === undefined) forgetGone(state)
+  else {
+    endQuery(state, known)
+    noteEnded(state, [known.member])
+  }
   state.peers.set(member.peer, newPeer(member, now))
   return known !== undefined
 }
@@ -74,7 +78,7 @@ export function heard({ state, now }: Step, known: PeerState): void {
   // Gossip may deliver the last messages of a peer that is gone.
   if (!known.connected) return
   if (now - known.lastHeardAt >= silenceMs(state)) known.backAt = now
-  state.ended.delete(known.member.peer)
+  noteAlive(state, known.member)
   known.lastHeardAt = now
   known.silentSince = now
   if (known.verdict !== 'left') known.verdict = 'alive'

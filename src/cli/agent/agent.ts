@@ -40,6 +40,7 @@ import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
 import { EditionExchange } from './editions/edition-exchange.ts'
 import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
+import { watchLosses } from './editions/lost-members.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { OwnStages } from './own-stages.ts'
 
@@ -94,6 +95,7 @@ export function startAgent(options: AgentOptions): Agent {
   const wires: Wires = {
     send: (peer, text) => mesh.posts?.send(peer, text),
     spread: (data) => mesh.publishProgress(data, true),
+    isLost: watchLosses(mesh),
   }
   mesh.posts?.onPost((from, text) => work?.hear(from, jsonIn(text)))
   mesh.editions?.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))

@@ -13,6 +13,8 @@ export interface Wires {
   send(peer: PeerId, text: string): void
   /** To all, by gossip. */
   spread(data: unknown): void
+  /** True for a member that nobody should wait for. Default: none is. */
+  isLost?(member: Pick<Member, 'peer' | 'name'>): boolean
 }
 
 const envelopeSchema = z.object({
@@ -59,6 +61,7 @@ export class ChannelEnd {
       id: uid,
       publish: (post) => wires?.spread({ uid, post }),
       send: (post, to) => this.#send(post, to),
+      isLost: (agent) => [...this.#lines].some(([peer, { name }]) => name === agent && wires?.isLost?.({ peer, name })),
       record: (post) => this.#gather(post),
       lastResults: () => this.#reports.flatMap((payload) => ifReadable(decodeReport, payload)?.result ?? []),
     })

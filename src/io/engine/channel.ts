@@ -82,6 +82,8 @@ export interface ChannelLink {
   publish(post: Post): void
   /** Sends a post directly to the named agents, or to all others. Without it, all posts are published. */
   send?(post: Post, to: readonly string[] | undefined): void
+  /** True for an agent that nobody should wait for. */
+  isLost?(agent: string): boolean
   /** Gets every state that is news to this agent, including its own. */
   record?(post: Post): void
   /** The results that the last barrier delivered. */
@@ -107,6 +109,10 @@ export class Channel {
   /** False for a link that is only good for a few messages a second. */
   get isDirect(): boolean {
     return this.#link.send !== undefined
+  }
+
+  isLost(agent: string): boolean {
+    return this.#link.isLost?.(agent) === true
   }
 
   /** `to`: names of agents; by default all others. Own listeners don't get the message, and it must not change afterwards. */

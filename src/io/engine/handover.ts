@@ -73,8 +73,8 @@ export class Handover {
   }
 
   /**
-   * Sends a state until `count` of these agents have it. Messages arrive in order, so the answer to a question after it shows that. Resolves
-   * to false at the signal.
+   * Sends a state until `count` of these agents have it, or all that aren't lost. Messages arrive in order, so the answer to a question
+   * after it shows that. Resolves to false at the signal.
    */
   async deliver(
     send: (agent: string) => void,
@@ -83,8 +83,12 @@ export class Handover {
     signal: AbortSignal,
   ): Promise<boolean> {
     const enough = Promise.withResolvers<void>()
-    let holders = 0
-    const isOver = (): boolean => holders >= count || signal.aborted
+    const holders = new Set<string>()
+    let isDelivered = false
+    const isOver = (): boolean => {
+      isDelivered ||= holders.size >= count || to.every((agent) => holders.has(agent) || this.#channel.isLost(agent))
+      return isDelivered || signal.aborted
+    }
 
     const deliverTo = async (agent: string): Promise<void> => {
       while (!isOver()) {
@@ -97,7 +101,7 @@ export class Handover {
         } while (answer === undefined && !isOver())
 
         if (typeof answer === 'object') {
-          holders += 1
+          holders.add(agent)
           if (isOver()) enough.resolve()
           return
         }
@@ -105,7 +109,7 @@ export class Handover {
       }
     }
     await Promise.race([enough.promise, Promise.all(to.map(deliverTo))])
-    return holders >= count
+    return isOver() && isDelivered
   }
 
   async #ask(other: string, signal: AbortSignal): Promise<void> {

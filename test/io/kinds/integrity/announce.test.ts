@@ -12,14 +12,19 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** Agent a announces itself. Only the agents in `reached` get its messages. */
-function announcing(reached: ReadonlySet<string>) {
+function announcing(reached: ReadonlySet<string>, lost: readonly string[] = []) {
   const ends = AGENTS.map((name) => {
     const send = ({ topic, message }: Post, to: readonly string[] = []): void => {
       for (const other of ends.filter((one) => to.includes(one.name) && (name !== 'a' || reached.has(one.name)))) {
         other.channel.receive<unknown>(topic === ledgerTopic.name ? ledgerTopic : handoverTopic, message, name)
       }
     }
-    const channel: Channel = new Channel({ id: 'plan', publish: () => {}, send })
+    const channel: Channel = new Channel({
+      id: 'plan',
+      publish: () => {},
+      send,
+      isLost: (agent) => lost.includes(agent),
+    })
     return { name, channel, handover: new Handover(channel, clock, []) }
   })
 
@@ -45,6 +50,17 @@ it('a writer waits through an outage until half of its witnesses have its ledger
   await vi.advanceTimersByTimeAsync(1000)
   expect(outcome).toHaveBeenCalledWith('may write')
   expect(holders()).toEqual(['a', 'b', 'd'])
+})
+
+it('a writer waits for no witness that is lost', async () => {
+  const lost = ['c', 'd']
+  const { outcome } = announcing(new Set(['b']), lost)
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(outcome).not.toHaveBeenCalled()
+
+  lost.push('e')
+  await vi.advanceTimersByTimeAsync(1000)
+  expect(outcome).toHaveBeenCalledWith('may write')
 })
 
 it('a writer gives up after two minutes', async () => {
