@@ -103,15 +103,19 @@ export function isNoteOfStage({ code }: Cause): boolean {
   return row?.severity === 'note' && row.shown === 'as_answer'
 }
 
-/** The verified reads of all steps count. Other notes, such as how long the storage took to recover, are about the chosen step. */
+/** A total, such as the verified reads, counts all steps. Other notes, such as how long the storage took to recover, are about the chosen step. */
 function answersOf({ chosen, points }: Part): Line[] {
   const ofAllSteps = [...new Set(points.flatMap(({ all }) => all))]
-  const isTotal = ({ code }: Cause): boolean => code === 'VERIFIED'
 
   return [
     ...answersIn(chosen.all, (cause) => isNoteOfStage(cause) && !isTotal(cause)),
     ...answersIn(ofAllSteps, isTotal),
   ]
+}
+
+function isTotal(cause: Cause): boolean {
+  const merge = rowOf(cause.code)?.merge
+  return isNoteOfStage(cause) && typeof merge === 'object' && 'total' in merge
 }
 
 function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boolean): Line[] {

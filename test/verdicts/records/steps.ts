@@ -99,7 +99,7 @@ export function ofOverload(random: Prng): Claim {
   const isTooMany = hasErrors && share !== 0.9
   const hitRuns = isTooMany ? random.int(1, runs) : runs
 
-  const causes = [
+  const causes: Parameters<typeof diagnosedWith>[0] = [
     ...(isTooMany ? [{ code: 'ERROR_SHARE_EXCEEDED', values: { percent: 100 * (share ?? 0.1) } }] : []),
     ...(hasErrors ? [] : [{ code: 'RATE_NOT_REACHED', values: { reached: 300, planned: 900 } }]),
   ]

@@ -112,7 +112,9 @@ function open(why: string) {
 const NOT_MEASURED = {
   stage: open('this stage did not measure it'),
   range: open('latencies are only told apart up to one hour. Limit the mean instead'),
-  rate: open('{iteration} missed its io_rate, so the load was lighter than planned'),
+  rate: open(
+    '{iteration} missed its io_rate, so the load was lighter than planned. Raise concurrency, or lower io_rate',
+  ),
 }
 
 type CurveValues = Where & { p99Us: number }
