@@ -142,18 +142,26 @@ test(
   TIMEOUT_MS,
 )
 
-test(
-  'a prepare rests while the whole mesh fails, and then completes',
-  async () => {
-    const lab = await start(3, { barrier, prepare: prepareOf(900), stages: [{ name: 'fill', type: 'prepare' }] })
+test.each([
+  ['sets up', [putStage('next', '1s')], 'held'],
+  ['is the measurement', [], 'broken'],
+])(
+  'a prepare that %s rests while the whole mesh fails, and then completes',
+  async (_, later, complete) => {
+    const lab = await start(3, {
+      barrier,
+      prepare: prepareOf(900),
+      stages: [{ name: 'fill', type: 'prepare' }, ...later],
+    })
     const from = await failMesh(lab)
 
     const run = await lab.summary()
-    const puts = lab.served('PUT')
+    const puts = lab.served('PUT').filter(({ name }) => name.startsWith('data/'))
     expect(puts.filter(({ at }) => at > from + 12_000 && at < from + OUTAGE_MS)).toEqual([])
     expect([puts.length, new Set(puts.map(({ name }) => name)).size]).toEqual([900, 900])
     expect(codesIn(run, 'fill')).toContain('WAITED_FOR_LEASE')
-    expect(run.verdict).toBe('passed')
+    expect(run.status).toBe('completed')
+    expect(run.checks.find(({ name, stage }) => name === 'complete' && stage === null)?.result).toBe(complete)
   },
   TIMEOUT_MS,
 )

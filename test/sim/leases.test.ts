@@ -77,6 +77,17 @@ describe.each(['a', 'b', 'c'])('member %s', (name) => {
     expect(story.exclusions()).toEqual([`${name} at 1: dead`])
   })
 
+  it('is only replaced by a process on another host when its lease is over', () => {
+    const story = new Story({ stage: leased, limits: { untimed: true, rejoinMs: MINUTE } })
+    const former = story.on(name)
+    story.cutOff(former)
+    story.separate([former], [story.cluster.boot('spare', false, name)], 'drop', DAY)
+    story.wait(20_000)
+
+    const admitted = story.seen.find(({ output }) => output.type === 'members_changed')
+    expectBetween((admitted?.at ?? Number.NaN) - story.faultAt, story.leaseEndMs(former), 17_000)
+  })
+
   it('holds nobody up if it is killed', () => {
     const story = new Story({ stage: leased, stageMs })
     story.cluster.crash(story.on(name), 'kill')

@@ -16,9 +16,7 @@ export function withLease(stage: ArmedStage, lease: Lease): ArmedStage {
         const waitedMs = lease.lapsedMs - before
         if (waitedMs <= UNTOLD_MS) return result
 
-        // Only a stage that measures the storage looks for pauses.
-        const code = result.pauses === undefined ? 'WAITED_FOR_LEASE' : 'LOAD_WITHOUT_LEASE'
-        return withCauses(result, [causeOf(code, { seconds: Math.round(waitedMs / 100) / 10 })])
+        return withCauses(result, [causeOf('WAITED_FOR_LEASE', { seconds: Math.round(waitedMs / 100) / 10 })])
       }
 
       if (lease.hasLapsed) await lease.untilValid(options.signal)

@@ -27,9 +27,8 @@ it.each([
       expect(later).toBe(atRest)
       expect(renewed).toBeGreaterThan(later)
       expect([...(result.pauses ?? []), ...(result.partialOutages ?? [])].filter(({ ms }) => ms > 2000)).toEqual([])
+      expect(result.diagnostics?.map(({ code }) => code)).toContain('WAITED_FOR_LEASE')
     }
-    const codes = all.map(({ result }) => result.diagnostics?.find(({ code }) => code.includes('LEASE'))?.code)
-    expect(codes).toEqual(['LOAD_WITHOUT_LEASE', 'LOAD_WITHOUT_LEASE', 'WAITED_FOR_LEASE'])
   },
   90_000,
 )

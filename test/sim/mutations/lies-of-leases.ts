@@ -11,7 +11,7 @@ export const liesOfLeases: readonly Mutation[] = [
   },
   {
     name: "a successor is admitted during its predecessor's lease",
-    withRestarts: true,
+    test: { file, name: 'is only replaced' },
     edits: [edit('plan/leader.ts', 'awaitsSilent(step, plan, lead, change.excluded)', 'false')],
   },
   {

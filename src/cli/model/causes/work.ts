@@ -41,6 +41,11 @@ export const WORK_CAUSES = {
         : `Without ${away}, the load was lighter than planned for ${percent} % of the time, so the storage may look better than it is`,
     advice: 'Repeat it with all agents. To test restarts, use a load with a long duration',
   },
+  LOAD_WITHOUT_LEASE: {
+    ...complete.broken,
+    text: "The figures include the wait for a lease, which isn't the storage's doing",
+    advice: 'Check the network between the agents, and repeat the stage',
+  },
   PLAN_COMPLETED: { ...complete.held, text: 'The plan ran to its end, with results of {count:iteration}' },
   PLAN_NOT_COMPLETED: { ...complete.unchecked, explainedBy: ['plan_end'], text: 'The plan did not complete' },
   CONTINUED_ALONE: {

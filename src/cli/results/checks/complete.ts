@@ -8,7 +8,13 @@ const CHECK = 'complete'
 
 /** These causes come on top of those that the iteration has already, such as AGENT_LOST. */
 export function complete(iteration: Checked): Cause[] {
-  return [countedWork(iteration), ...missingLoad(iteration), ...causesOfOutcome(iteration)]
+  return [countedWork(iteration), ...missingLoad(iteration), ...heldLoad(iteration), ...causesOfOutcome(iteration)]
+}
+
+/** The wait for a lease only matters if the figures are shown as results. */
+function heldLoad({ result, isMeasured }: Checked): Cause[] {
+  const hasWaited = result.causes.some(({ code }) => code === 'WAITED_FOR_LEASE')
+  return isMeasured && hasWaited ? [causeOf('LOAD_WITHOUT_LEASE', {})] : []
 }
 
 /** Says whose work is in the figures, and names the agents whose absence the user asked for. */

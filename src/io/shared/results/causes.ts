@@ -25,12 +25,6 @@ export const IO_CAUSES = {
     shown: 'for_run',
     text: 'The work waited for {seconds} s, because no majority of the agents was in reach to renew its lease',
   },
-  LOAD_WITHOUT_LEASE: {
-    ...missing,
-    direction: 'either',
-    text: "The load stood still for {seconds} s, because no majority of the agents was in reach to renew its lease. That isn't the storage's doing, but the figures include that time",
-    advice: 'Check the network between the agents, and repeat the stage',
-  },
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
   RATE_LAGGED: {
     ...belowRate,
