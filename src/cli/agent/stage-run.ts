@@ -29,6 +29,7 @@ export async function runFrom(
     return await armed.run({
       startAt: start.startAt,
       hasMissedStart: start.isMissed === true,
+      excusedMs: start.excusedMs ?? 0,
       signal,
       onStarted: (at) => {
         onStarted(start.isMissed === true ? now() : at + (start.lateByMs ?? 0))

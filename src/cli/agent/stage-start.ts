@@ -14,12 +14,11 @@ const REFINE_AHEAD_MS = 60
 const ARM_AGAIN_MS = 200
 /** A quicker arming reports no progress. */
 const QUIET_MS = 200
-/** Busy hosts learn a start a little late. An agent has missed it after this share of the load, within these bounds, ms. */
-const MISSED_SHARE = 0.02
-const MISSED_MS_MIN = 500
-const MISSED_MS_MAX = 1000
-/** A shorter load would have too little time left, so it gets the upper bound, ms. */
-const SHORT_LOAD_MS = 2000
+/** An agent that learns a start at most this late does its whole load, ms. */
+const IN_TIME_MS = 500
+/** A healthy but busy host may be this late, ms. Up to this share of the load, that isn't an absence. */
+const BUSY_MS = 2000
+const BUSY_SHARE = 0.1
 
 export interface Start {
   /** Own clock, ms. */
@@ -30,6 +29,8 @@ export interface Start {
   readonly lateByMs?: number
   /** The others have begun at `startAt` without this agent. */
   readonly isMissed?: boolean
+  /** See `RunOptions.excusedMs`. */
+  readonly excusedMs?: number
 }
 
 /** A stage that the members have released. */
@@ -60,12 +61,14 @@ export async function startOf(stage: ReleasedStage): Promise<Start> {
 }
 
 async function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Promise<Start> {
-  const lateMs = now() - start.startAt - (mesh.crowdedMs?.() ?? 0)
-  if (lateMs <= MISSED_MS_MIN || event.members.length === 1) return start
+  const crowdedMs = mesh.crowdedMs?.() ?? 0
+  const lateMs = now() - start.startAt - crowdedMs
+  if (lateMs <= IN_TIME_MS || event.members.length === 1) return start
 
   const loadMs = 1000 * ((await runtime.plannedSeconds(event.sequence)) ?? 0)
-  const isMissed = lateMs > MISSED_MS_MAX || (loadMs >= SHORT_LOAD_MS && lateMs > MISSED_SHARE * loadMs)
-  return { ...start, isMissed }
+  // A short load would have no time left, and fio would have to start again.
+  if (loadMs < BUSY_MS && lateMs <= BUSY_MS) return start
+  return { ...start, isMissed: true, excusedMs: crowdedMs + Math.min(BUSY_MS, BUSY_SHARE * loadMs) }
 }
 
 /** The first start is announced early, while the clock offset is still being measured. */

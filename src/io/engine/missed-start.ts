@@ -36,7 +36,9 @@ export function untilCommonEnd(
       const left = runner.timeLeft(work, missedMs)
       if (left === work) return await armed.run(options)
 
-      return await onStageClock(await stageFor(left), missedMs).run({ ...options, startAt })
+      const shorter = await stageFor(left)
+      const isExcused = left !== null && missedMs - SHORTEN_MS <= (options.excusedMs ?? 0)
+      return await (isExcused ? shorter : onStageClock(shorter, missedMs)).run({ ...options, startAt })
     },
   }
 }

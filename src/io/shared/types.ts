@@ -459,6 +459,8 @@ export interface RunOptions {
   readonly signal: AbortSignal
   /** The other agents have begun at `startAt`. A load with a duration then only gets the time that is left, and its result has `lateByMs`. */
   readonly hasMissedStart?: boolean
+  /** If it is at most this late, the shorter load has no `lateByMs`, so it doesn't count as an absence. Default: 0. */
+  readonly excusedMs?: number
   readonly onStarted?: (at: number) => void
   /** Called before the start if the load begins later than the stage, as after a listing. Progress counts from the load. */
   readonly onDelayed?: () => void

@@ -60,3 +60,15 @@ it.each([
     expect(readdirSync(`${folder}/data`)).toHaveLength(100 - count)
   },
 )
+
+it("a load that is a moment late ends with the others, and isn't absent", async () => {
+  const { base, engine } = onFiles()
+  const work = execute([op('put', base)], { durationMs: 3000, rate: { opsPerSecond: 10, arrivals: 'fixed' } })
+  const stage = await engine.arm(work, context())
+  const late = { startAt: now() - 1000, hasMissedStart: true, excusedMs: 2000 }
+  const result = await stage.run({ ...late, signal: new AbortController().signal })
+
+  expect(result.lateByMs).toBeUndefined()
+  expect(countOf(result, 'put').count).toBeGreaterThan(0)
+  expect(countOf(result, 'put').count).toBeLessThanOrEqual(20)
+})

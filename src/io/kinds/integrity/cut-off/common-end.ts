@@ -7,7 +7,7 @@ import { now } from '../../../system/clock.ts'
 import { ledgerTopic } from '../topic.ts'
 
 /** An agent that is less late does its whole load, ms. */
-const MISSED_MS = 1000
+const MISSED_MS = 2000
 
 /** How long after the start of the stage the first agent began its load, ms. Infinite if none has. */
 export function heardLoadAfterMs(channel: Channel, sequence: number): number {
