@@ -59,14 +59,10 @@ export const CLIENT_CAUSES = {
     text: 'A busy client may make less load than planned, so this figure may also be too good',
     advice: 'For a latency, use one lane or an io_rate',
   },
-  ROOM_NOT_REPORTED: {
-    ...roomUnknown('', 'Measure again with a workload'),
-    when: "A prepare, a command or an older release doesn't report the client's CPU limits",
-    text: ({ isSetUp }: { isSetUp?: number | undefined }) =>
-      isSetUp
-        ? "It is unknown whether the client had CPU time to spare, because a stage that only sets up doesn't check that"
-        : 'It is unknown whether the client had CPU time to spare, because these results come from a command or an older release, and lack its CPU limits',
-  },
+  ROOM_NOT_REPORTED: roomUnknown(
+    'these results come from a command or an older release, and lack its CPU limits',
+    'Measure again with a workload',
+  ),
   TOO_SHORT_FOR_CPU: roomUnknown('the stage took less than {seconds} s', 'Make it longer'),
   CPU_UNREADABLE: roomUnknown("the agent can't read /proc/stat", 'Run it on Linux, and on Deno with -A'),
   QUOTA_UNREADABLE: roomUnknown("the agent can't read the CPU quota of its control group", 'Mount /sys/fs/cgroup'),

@@ -5,11 +5,6 @@ import type { Checked } from './iteration.ts'
 
 export type Agent = StageSummary['agents'][number]
 
-/** The values of a cause that says why a report lacks evidence. With `--prepare-only`, a stage that only sets up is the measurement. */
-export function whyUnreported({ stage }: Checked): { isSetUp?: number } {
-  return stage.metrics.length === 0 ? { isSetUp: 1 } : {}
-}
-
 /** The causes about each agent whose operations are in the figures of a measurement. */
 export function judgeAgents(name: string, iteration: Checked, judge: (agent: Agent) => readonly Cause[]): Cause[] {
   const { agents, counted, partial } = iteration.result

@@ -2,7 +2,7 @@
 
 import { CPU_FULL, type CpuRoom, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../../io/mod.ts'
 import { type Cause, causeOf, metricOf, resultOf } from '../../model/mod.ts'
-import { type Agent, judgeAgents, whyUnreported } from './by-agent.ts'
+import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
 
 /** Causes that agents report, and that are evidence against the check. */
@@ -26,12 +26,12 @@ export function clientHadRoom(iteration: Checked): Cause[] {
   // Latencies include the wait, so one that is as long as the limit of a curve may be what broke it.
   const harmfulMs = overload && stage.limit ? stage.limit.p99Us / 1000 : Number.POSITIVE_INFINITY
   return judgeAgents('client_had_room', iteration, (agent) => {
-    const own = roomOf(agent, byAgent.get(agent.name)?.map(({ cause }) => cause) ?? [], harmfulMs, iteration)
+    const own = roomOf(agent, byAgent.get(agent.name)?.map(({ cause }) => cause) ?? [], harmfulMs)
     return agent.room === undefined && !isAboutSpeed && resultOf(own) === 'unchecked' ? [] : [own]
   })
 }
 
-function roomOf(agent: Agent, own: readonly Cause[], harmfulMs: number, iteration: Checked): Cause {
+function roomOf(agent: Agent, own: readonly Cause[], harmfulMs: number): Cause {
   const { room, seconds } = agent
   const { busy = null, throttled = null } = room ?? {}
   const waitedMs = longestWaitOf(agent, own) ?? Number.POSITIVE_INFINITY
@@ -53,7 +53,7 @@ function roomOf(agent: Agent, own: readonly Cause[], harmfulMs: number, iteratio
     const code = thread.code === 'LANES_IDLE' ? 'CLIENT_LANES_IDLE' : 'CLIENT_THREAD_BUSY'
     return causeOf(code, { percent: Number(thread.values.percent), ...usefulThreads(agent) })
   }
-  if (room === undefined) return causeOf('ROOM_NOT_REPORTED', whyUnreported(iteration))
+  if (room === undefined) return causeOf('ROOM_NOT_REPORTED', {})
   if (!isLong) return causeOf('TOO_SHORT_FOR_CPU', { seconds: JUDGED_SECONDS_MIN })
   if (busy === null) return causeOf('CPU_UNREADABLE', {})
   if (throttled === null) return causeOf('QUOTA_UNREADABLE', {})

@@ -14,7 +14,7 @@ import {
 import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { mostToDevice, RESULT_BYTES_PER_SECOND } from '../figures/device-shares.ts'
-import { type Agent, judgeAgents, whyUnreported } from './by-agent.ts'
+import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
 
 /** Below this share, a few operations at the edge of the measured time can't explain what the devices lack. */
@@ -164,11 +164,13 @@ function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {
 /** Results of older releases and of commands. Their shares can break the claim, but don't show a missing mount. */
 function withoutReach(iteration: Checked): Cause[] {
   const { result: stage, targets } = iteration
+  // With `--prepare-only`, a stage that only sets up is the measurement.
+  const values = iteration.stage.metrics.length === 0 ? { isSetUp: 1 } : {}
+
   const kinds = new Set(targets.map(kindOf))
   if (kinds.size === 1 && kinds.has('nothing')) return []
   if (kinds.size === 1 && kinds.has('objects') && stage.firstByte.length > 0) return [answered(stage)]
-  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN)
-    return [causeOf('REACH_NOT_REPORTED', whyUnreported(iteration))]
+  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN) return [causeOf('REACH_NOT_REPORTED', values)]
   const isAsked = targets.length === 0 || targets.some((uri) => supports(uri, 'pageCache'))
   return [causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'DIRECT_READS_SHORT', { percent: Math.round(100 * stage.fromDevice) })]
 }
