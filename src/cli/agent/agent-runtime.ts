@@ -397,7 +397,7 @@ export class AgentRuntime {
       const gone = this.start.members.flatMap(({ name }) => (lost.includes(name) || !began.includes(name) ? name : []))
       const heirOf = gone.filter((_, at) => helpers[at % helpers.length] === this.agent)
 
-      const armed = await engine.arm(work, { ...context, heirOf, makeUp: { began, lost, helpers, hadFinished } })
+      const armed = await engine.arm(work, { ...context, gone, heirOf, makeUp: { began, lost, helpers, hadFinished } })
       return withTimeLimit(armed, planned.timeoutMs, this.lease)
     })
     arming.catch(() => {})
@@ -450,6 +450,7 @@ export class AgentRuntime {
       ...(turn === undefined ? {} : { turnOf: turn ?? agent }),
       agentsOnHost:
         1 + members.slice(0, turn === undefined ? planned.agents : 0).filter(({ peer }) => sharesHost?.(peer)).length,
+      gone,
       heirOf: gone.filter((_, at) => at % names.length === agentIndex),
       unfinished: this.#unfinished.get(sequence - 1) ?? [],
       mayFallBehind: names.length > 1 && planned.spec.barrier.policy !== 'all_or_nothing',

@@ -31,7 +31,7 @@ function mayWorkOn(name: string, { policy, unseen = [] }: StageSummary): boolean
   )
 }
 
-/** Whether the plan, or what the agents have said about their hosts, shows that one of `others` has the storage of this agent. */
+/** Whether the plan, or what the agents have said about their hosts, shows that `others` have the storage of this agent. */
 export function isReached(agent: string, others: readonly string[], plan: Plan, summary: RunSummary): boolean {
   const cleanup = plan.stages.findLast(({ cleans }) => cleans)
   if (cleanup !== undefined && effectsOf(cleanup.workFor(agent)).cleans?.isShared === true) return true
@@ -49,10 +49,13 @@ export function isReached(agent: string, others: readonly string[], plan: Plan, 
   const alike = others.filter((other) => placesOf(other) === placesOf(agent))
   const devices = devicesOf(agent).length > 0 ? devicesOf(agent) : alike.flatMap(devicesOf)
   const areOnServers = devices.length > 0 && devices.every((one) => ON_SERVER.test(one) && !ON_OWN_HOST.test(one))
-  const isFromAnyHost = areOnServers && plan.claimFor(agent).sharing !== 'isolated'
+  const isIsolated = plan.claimFor(agent).sharing === 'isolated'
+  const isFromAnyHost = areOnServers && !isIsolated
 
-  return alike.some((other) => {
+  const reaches = (other: string): boolean => {
     const own = devicesOf(other)
     return devices.every((one) => own.includes(one)) && (isFromAnyHost || hostOf(other) === hostOf(agent))
-  })
+  }
+  // Any of them may have got a part of the agent's objects to delete.
+  return alike.length > 0 && alike.every(reaches) && (!isIsolated || alike.length === others.length)
 }

@@ -355,6 +355,8 @@ export interface StageContext {
   readonly turnOf?: string
   /** How many of the working agents share this host, including this one. Default: 1. */
   readonly agentsOnHost?: number
+  /** All agents that the plan has lost or excluded. Default: none. */
+  readonly gone?: readonly string[]
   /** Lost agents whose own objects this one also cleans up. Default: none. */
   readonly heirOf?: readonly string[]
   /** Only for an agent that has done its own share of a prepare or a cleanup. It now does its part of the shares of lost agents. */

@@ -97,6 +97,7 @@ async function makeUpFor(
     const context = crewOf({
       ...seat.context,
       makeUp,
+      gone: makeUp.lost,
       heirOf: planned.cleans && agent === helpers[0] ? makeUp.lost : [],
     })
     const work = withCommonFolders(planned.workFor(agent, began), seat.inventory)
@@ -122,6 +123,7 @@ function contextOf(agent: string, agents: readonly string[], given: Case, plan: 
     agentIndex,
     agents,
     heirOf: planned.cleans && agentIndex === 0 ? agentsOf(given).filter((one) => !agents.includes(one)) : [],
+    gone: agentsOf(given).filter((one) => !agents.includes(one)),
     working: planned.agents ?? agents.length,
     ...(planned.turn && { turnOf: planned.turn }),
     targets: plan.targetsFor(agent),

@@ -46,7 +46,7 @@ export class PutShare {
   readonly #all: readonly OwnedPuts[]
   /** How the names of this agent's puts start. */
   readonly #ownTag: string
-  /** The same for all members that put into these folders. */
+  /** The same for all members that put into these folders, and for the lost agents whose puts those delete. */
   readonly #tags: ReadonlySet<string>
   /** This agent's position among those that see the same puts. */
   readonly #seat: Seat
@@ -63,10 +63,9 @@ export class PutShare {
 
     const sharers = new Set(work.putSharers ?? context.agents)
     const members = context.agents.filter((agent) => sharers.has(agent))
-    this.#tags = new Set([this.#ownTag, ...members.map((agent) => putNames(context, agent).agentTag)])
-    // Object storage confirms each delete, so helpers that all took the same orphans would count them several times.
-    const takesAll = work.sharing === 'isolated' && (context.makeUp === undefined || !work.putUris.some(isRemote))
-    this.#seat = takesAll ? { agentIndex: 0, agents: 1 } : seatAmong(work.putSharers, context)
+    const skipped = [...members, ...inheritedByOthers(work, context)]
+    this.#tags = new Set([this.#ownTag, ...skipped.map((agent) => putNames(context, agent).agentTag)])
+    this.#seat = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : seatAmong(work.putSharers, context)
 
     this.#hasManyShards = (work.putShards ?? 1) > LISTED_SHARDS_MAX
     this.#dirs = new Set(['', ...(this.#hasManyShards ? [] : shardFolders(work.putShards))])
@@ -179,6 +178,17 @@ export class PutShare {
       hasObject: (path) => path.startsWith(range.start) && puts.hasObject(path) && includes(path),
     }
   }
+}
+
+/**
+ * Isolated agents each look for all orphans. But object storage confirms every delete, so two of them would count the same objects.
+ * There, the puts of each lost agent go to one member.
+ */
+function inheritedByOthers(work: CleanupWork, context: StageContext): readonly string[] {
+  if (work.sharing !== 'isolated' || !work.putUris.some(isRemote)) return []
+
+  const { agentIndex, agents } = seatAmong(work.putSharers, context)
+  return (context.gone ?? []).filter((_, at) => at % agents !== agentIndex)
 }
 
 function nameIn(path: string): string {
