@@ -177,8 +177,8 @@ function readinessDigest(step: Step, plan: PlanState, lead: LeaderState): Readin
     sequence: plan.openSequence,
     digestSequence: lead.digestSequence,
     ready: inState('ready'),
-    // Members that an abort has stopped report a failure too. The decision names those that caused it.
-    failed: lead.aborting === null ? inState('failed') : [],
+    // Members that an abort has stopped report a failure too. Only those that caused it count.
+    failed: inState('failed').filter((peer) => lead.aborting?.excluded.some((one) => one.peer === peer) ?? true),
     waiting: inState('waiting'),
     dead: inState('dead', 'left'),
     ...awaitedNote(plan, step.now),
