@@ -4,7 +4,6 @@ import { crewOf } from './engine/attendance.ts'
 import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
 import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Inventory } from './engine/inventory/inventory.ts'
-import { LateLocks } from './engine/late-locks.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { withLease } from './engine/leased-stage.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
@@ -45,7 +44,6 @@ class PlanEngine implements AgentEngine {
   readonly #runtime: PlanRuntime
   readonly #targets: TargetLog
   readonly #markResults: (result: StageResult) => StageResult
-  readonly #lateLocks: LateLocks
   #armed: Armed | null = null
   #past: PastStage[] = []
   #hasCaughtUp = false
@@ -61,7 +59,6 @@ class PlanEngine implements AgentEngine {
       []) {
       runnerOf(work).noteInterrupted?.(work, context, this.#runtime)
     }
-    this.#lateLocks = new LateLocks(this.#runtime, options.stages)
     // If a preparation fails, the stage that needs it reports that.
     this.#arming = Promise.allSettled((options.works ?? []).map((work) => runnerOf(work).ahead?.(work, this.#runtime)))
   }
@@ -204,8 +201,6 @@ class PlanEngine implements AgentEngine {
       runtime.attendance.enter(context)
       await runtime.checkConsent(work, context, false)
       await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
-      await this.#lateLocks.takeFor(effects, context)
-      runtime.closing.throwIfAborted()
       inventory = await runtime.inventory.before(context)
     } catch (error) {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')

@@ -1,4 +1,4 @@
-/** A plan without a validation stage keeps other plans away from its objects. */
+/** A plan keeps other plans away from its objects. */
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
@@ -10,6 +10,7 @@ function planOn(target: string, duration: string): string {
 target: ${target}
 barrier: { type: best_effort }
 stages:
+  - { name: check, type: validation }
   - { name: fill, type: prepare, ensure_objects: [{ base_uri: set/, count: 10, size: 1KiB }] }
   - { name: load, type: execute, duration: ${duration}, io_rate: 20, workload: [{ op: get, path: "set/*" }] }
   - { name: clean, type: cleanup, remove_folders: true }

@@ -136,8 +136,7 @@ export class Storage {
         return
       }
       const answer = this.#perform(request)
-      const isOfLoad = /\/(old|new)\//.test(request.path) && !request.path.includes('.paceline-in-use')
-      if (answer.status === 200 && request.method !== 'HEAD' && isOfLoad)
+      if (answer.status === 200 && request.method !== 'HEAD' && /\/(old|new)\//.test(request.path))
         this.served.push({ agent, ms: now(), isRight: fault?.effect !== 'wrong data' })
       if (fault?.effect !== 'wrong data' || answer.version === undefined || !answer.body?.length)
         return reply(operation, answer)

@@ -1,12 +1,12 @@
 /**
- * Lock files. From the validation or the first use until the plan ends, a small file beside the prepared objects names the plan that uses
+ * Lock files. From the validation until the plan ends, a small file beside the prepared objects names the plan that uses
  * them, on file systems and in object storage alike. Other plans that would prepare or delete these objects stop with IN_USE.
  *
  * On file systems, each agent also writes a marker. An agent that finds no marker of any other agent has another storage.
  */
 
 import { urisOf } from '../lanes/lane-plan.ts'
-import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
+import { describeOpError, IoError } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { seatAmong } from '../shared/objects/shares.ts'
 import { patienceOf } from '../shared/progress.ts'
@@ -62,8 +62,6 @@ export interface LockRules<Work extends StageWork = StageWork> {
   locks?(work: Work, context: StageContext, isRead: boolean): Wanted[]
   /** Whether it reads objects that other agents have prepared. */
   readsShared?(work: Work): boolean
-  /** It locks the folders of all stages. */
-  readonly takesAllLocks?: boolean
 }
 
 /** `isRead`: agents read each other's files there. */
@@ -151,34 +149,6 @@ export class Locks {
         } catch (error) {
           if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
           throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })
-        }
-      }),
-    )
-  }
-
-  /** The folders of this stage that still need their lock. */
-  unlocked(work: StageWork, context: StageContext): string[] {
-    return this.#missing([work], context).map(({ base }) => base)
-  }
-
-  #missing(works: readonly StageWork[], context: StageContext): Wanted[] {
-    return this.#wantedBy(works, context).filter((one) => one.lock !== null && !this.#folders.get(keyOf(one))?.isOurs)
-  }
-
-  /** Locks the folders that can be locked, without looking for the other agents. Throws IoError IN_USE. */
-  async makeMissing(
-    works: readonly StageWork[],
-    context: StageContext,
-    access: StorageAccess,
-    signal: AbortSignal,
-  ): Promise<void> {
-    this.#sign(context)
-    await settleAll(
-      this.#missing(works, context).map(async (wanted) => {
-        try {
-          await this.#lock(await this.#open(wanted, access), context, signal)
-        } catch (error) {
-          if (codeOf(error) === 'IN_USE') throw error
         }
       }),
     )
@@ -332,7 +302,7 @@ export class Locks {
   }
 
   /**
-   * Call it when a cleanup is armed. A plan that only cleans up, as with `--cleanup-run`, writes no locks. It still has to wait
+   * Call it when a cleanup is armed. A plan without a validation, as with `--cleanup-run`, writes no locks. It still has to wait
    * for those of other plans, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE or NOT_REACHABLE.
    */
   async guard(

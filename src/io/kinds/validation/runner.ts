@@ -33,7 +33,6 @@ const REASONS_MAX = 5
 export const validation: Runner<ValidationWork> = {
   needsAnswer: (work) => ({ uris: work.targets.map(({ uri }) => uri), ms: patienceOf(work).silenceMs }),
   losses: () => [],
-  takesAllLocks: true,
   effects: ({ marked = [], store }) => ({ marks: marked.map((folder) => ({ folder, provesTarget: true, store })) }),
   async recall({ work, context, isFinished, ownResult }, runtime) {
     const { works = [] } = work
