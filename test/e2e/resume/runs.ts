@@ -142,7 +142,6 @@ export class Runs implements AsyncDisposable {
   /** Waits for its end with this exit code, and gives the newest results. */
   async end(run: Program, exit: number): Promise<RunSummary> {
     expect((await run.ended).code, run.stdout + run.stderr).toBe(exit)
-    if (process.env.SHOW) console.log(run.stderr + run.stdout)
     return await readSummary(this.newest)
   }
 
