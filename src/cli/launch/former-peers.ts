@@ -15,6 +15,7 @@ import { say } from '../terminal/say.ts'
 import { launcherOfRun } from './launchers.ts'
 import { SCRATCH_PREFIX } from './local/local-peers.ts'
 import { findRun } from './remote/find-run.ts'
+import { planHosts } from './remote/host-list.ts'
 import { attachCommand, type Launcher } from './remote/launcher.ts'
 import { ownFilesOf, placeIn } from './remote/leave-hosts.ts'
 import { fetchFiles, type PeerFolder, removeFolder } from './remote/remote-peer.ts'
@@ -25,6 +26,8 @@ export interface FormerPeers {
   readonly stopped: readonly string[]
   /** Result folders on this machine that may be theirs. */
   readonly folders: readonly string[]
+  /** On hosts: the command that fetches their results. */
+  readonly fetch?: string
   /** Moves their logs into this folder, and removes their files from the hosts. */
   moveTo?(dir: string): Promise<void>
 }
@@ -88,9 +91,9 @@ export async function formerOnHosts(
     if (working.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(working)}`)
 
     const ended = found.peers.filter(({ hasFiles }) => hasFiles).map(({ at }) => at)
+    const fetch = attachCommand(summary.run, launcher.flagsFor(found.targets), command.out)
     if (ended.length > 0 && command.kubernetes) {
-      const attach = attachCommand(summary.run, launcher.flagsFor(found.targets), command.out)
-      throw cannotResume(dir, `its pods still exist. "${attach}" removes them, and prints the folder to resume`)
+      throw cannotResume(dir, `its pods still exist. "${fetch}" removes them, and prints the folder to resume`)
     }
 
     const copyOf = ({ name }: PeerFolder): string => path.join(draft, name)
@@ -98,7 +101,10 @@ export async function formerOnHosts(
     const folders = (await ofSameAttempt(unfinished, ended.map(copyOf))).map((one) => one.dir)
     const own = ended.filter((at) => folders.includes(copyOf(at)))
 
-    return { stopped: ended.map(({ name }) => name), folders, moveTo: (to) => moveFiles(launcher, own, to) }
+    // Agents are named after their hosts, unless the plan names them.
+    const answering = found.targets.filter((target) => !found.silent.includes(target))
+    const stopped = [...ended, ...(answering.length === 0 ? [] : planHosts(answering, []))].map(({ name }) => name)
+    return { stopped, folders, fetch, moveTo: (to) => moveFiles(launcher, own, to) }
   } finally {
     await Promise.all(found.hosts.map((host) => host.close()))
   }

@@ -87,7 +87,7 @@ async function lookBack(
   const draft = await mkdtemp(path.join(tmpdir(), 'paceline-resume-'))
   try {
     const former = await (hasLauncher(command) ? formerOnHosts(read, command, draft) : formerHere(read, command))
-    return { former, unfinished: await withNewsOf(read, former.folders) }
+    return { former, unfinished: await withNewsOf(read, former.folders, former.fetch) }
   } finally {
     await rm(draft, { recursive: true, force: true })
   }

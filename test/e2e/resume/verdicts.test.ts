@@ -3,6 +3,10 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { toPlanSpec } from '../../../src/cli/plan/mod.ts'
+import { startOf } from '../../../src/cli/results/folder/restored.ts'
+import { inWholeRun, packPast, ResultsSoFar, withNote, withoutFigures } from '../../../src/cli/results/mod.ts'
+import { nextAttempt, readUnfinished } from '../../../src/cli/session/resume/resumed-run.ts'
 import type { Fault } from './bucket.ts'
 import { CLEAN, FILL, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
 
@@ -106,4 +110,33 @@ it.each([
   writeFileSync(file, readFileSync(file).fill(0))
   const { checks } = await runs.end(runs.resume(), cause === 'WRONG_DATA' ? 8 : 1)
   expect(checks.find(({ name }) => name === 'no_corruption')?.causes[0]?.code).toBe(cause)
+})
+
+it('a broken promise stays, also in a folder that lacks the earlier figures', async () => {
+  await using runs = await Runs.create()
+  // This bucket ignores conditions.
+  const first = runs.start(
+    planOf([FILL, '{ name: race, type: consistency, duration: 60s, promises: [exclusive_create] }']),
+  )
+  const isBroken = ({ name, result }: { name: string; result: string }) =>
+    name === 'exclusive_create' && result === 'broken'
+  await until(async () => (await runs.soFar())?.summary.checks.some(isBroken) === true)
+  killAll(first)
+
+  const unfinished = await readUnfinished(runs.newest, { runId: null, agents: null })
+  const { plan, note, past } = nextAttempt(unfinished)
+  const room = (note.past?.length ?? 0) - 1
+  expect(packPast(past, room)).toBeNull()
+
+  const smaller = JSON.stringify({ ...note, past: packPast(withoutFigures(past), room) })
+  const spec = withNote(toPlanSpec(plan, 'submission'), smaller, note.origin.version)
+  const start = { ...startOf(unfinished.start, spec), spec }
+  const results = new ResultsSoFar('run', start, unfinished.summary.outline)
+  for (const { decision } of inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }))
+    results.add(decision, false, 0)
+
+  const run = results.summary({ status: 'running', reason: '', unilateral: false })
+  expect(run.stages.map(({ name }) => name)).toEqual(['check', 'fill'])
+  expect(run.checks.find(isBroken)?.verdict).toBe('not_met')
+  expect(objections(run)).toContain('FIGURES_NOT_SENT')
 })

@@ -41,7 +41,9 @@ const WORDS = {
 } as const
 
 function endingOf(name: string, { summary, decisions }: ResultFolder, moments: Moments): Ending {
-  const back = decisions.findLast(({ returned }) => returned?.includes(name))?.sequence ?? -1
+  const admittedIn = decisions.findLast(({ returned }) => returned?.includes(name))?.sequence ?? -1
+  // A resumed run begins with all agents again.
+  const back = Math.max(admittedIn, (summary.resumed?.at(-1)?.sequence ?? 0) - 1)
   for (const decision of decisions.filter(({ sequence }) => sequence > back)) {
     const reason = decision.excluded.findLast((one) => one.name === name)?.reason
     // An abort excludes nobody: it names the agents that caused it, and its stragglers were simply still running.

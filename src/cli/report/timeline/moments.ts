@@ -66,12 +66,20 @@ export function momentsOf({ summary, decisions, observed }: ResultFolder): Momen
     const last = Math.max(ends.get(sequence - 1) ?? 0, abortedAt, ...known)
     ends.set(sequence, released === undefined ? last : seconds(released))
   }
+
+  // A resumed stage began long after the release before it.
+  const resumedAt = new Map<number, number>()
+  for (const { sequence } of summary.resumed ?? []) {
+    const starts = summary.agents.flatMap((name) => works.get(`${sequence} ${name}`)?.from ?? [])
+    if (starts.length > 0) resumedAt.set(sequence, Math.min(...starts))
+  }
+
   const everybody = new Set([...leaderOf.values(), ...summary.stages.flatMap(({ counted }) => counted)])
   return {
     reference,
     unknown: [...everybody].filter((name) => !offsets.has(name)),
     origin,
-    startOf: (sequence) => ends.get(sequence - 1) ?? 0,
+    startOf: (sequence) => resumedAt.get(sequence) ?? ends.get(sequence - 1) ?? 0,
     endOf: (sequence) => ends.get(sequence) ?? 0,
     decided: (sequence, time) => seconds(time + offsetOf(leaderOf.get(sequence) ?? '', sequence)),
     workOf: (sequence, agent) => works.get(`${sequence} ${agent}`),

@@ -93,7 +93,10 @@ function isAboutStorage(cause: Cause, { promises = [] }: StageOutline): boolean 
 
 /** They weigh as much as they would have at the barrier. */
 function storageFailures({ agents, members }: StageSummary, { optional, policy }: IterationOutline): Cause[] {
-  const failed = agents.filter(({ status, code = '' }) => status === 'failed' && STORAGE_FAILURES.includes(code))
+  // The code of a fio job only says that fio has failed.
+  const failed = agents
+    .filter(({ status, partial }) => status === 'failed' && !partial)
+    .filter(({ code = '', ops }) => STORAGE_FAILURES.includes(code) || ops.some(({ errors }) => errors > 0))
   const tolerated = { all_or_nothing: 0, majority: (members.length - 1) / 2, best_effort: members.length - 1 }[policy]
   const code = optional || failed.length <= tolerated ? 'AGENT_FAILED' : 'STORAGE_HAD_FAILED'
 

@@ -1,6 +1,7 @@
 /** Turns the result folder of a plan that didn't finish into the next attempt. */
 
 import { existsSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { barrierLimits } from '../../../barrier/mod.ts'
 import { effectsOf } from '../../../io/mod.ts'
@@ -17,6 +18,7 @@ import {
   type ReadAttempt,
   readAttempt,
   readDecisions,
+  safeName,
   standingCauses,
   withoutFigures,
 } from '../../results/mod.ts'
@@ -82,7 +84,23 @@ export async function readUnfinished(dir: string, { runId, agents }: Flags): Pro
     throw cannotResume(dir, `the run keeps its ID, ${summary.run}. Leave out --run-id ${runId}`)
   }
   if (agents !== null) checkAgents(unfinished, agents)
+
+  await tellLaterAttempt(unfinished)
   return unfinished
+}
+
+/** Somebody who repeats the same command after a second interruption would lose the second attempt. */
+async function tellLaterAttempt({ dir, id, summary }: Unfinished): Promise<void> {
+  const out = path.dirname(path.resolve(dir))
+  const names = (await readdir(out).catch(() => [])).filter((name) => name.startsWith(safeName(summary.run)))
+
+  for (const name of names.sort().reverse()) {
+    const [start] = await readDecisions(path.join(out, name)).catch(() => [])
+    if (!start?.note?.attempts?.some((attempt) => attempt.id === id)) continue
+
+    const advice = 'To keep what that attempt has done and found, resume its folder instead'
+    return say(`warning: this folder was resumed before, in ${path.join(out, name)}. ${advice}`)
+  }
 }
 
 export function checkAgents({ dir, summary }: Unfinished, count: number): void {
@@ -128,13 +146,25 @@ export async function ofSameAttempt(
   return same.sort((a, b) => b.agreed - a.agreed)
 }
 
-/** A command that is killed may not have saved the last decision, or the last editions. `folders` may be those of its agents. */
-export async function withNewsOf(unfinished: Unfinished, folders: readonly string[]): Promise<Unfinished> {
+/**
+ * A command that is killed may not have saved the last decision, or the last editions. `folders` may be those of its agents.
+ * `fetch`: the command that gets their results, if these folders are only copies.
+ */
+export async function withNewsOf(
+  unfinished: Unfinished,
+  folders: readonly string[],
+  fetch?: string,
+): Promise<Unfinished> {
   const [furthest, ...others] = (await ofSameAttempt(unfinished, [unfinished.dir, ...folders])).map(({ dir }) => dir)
   if (furthest === undefined || others.length === 0) return unfinished
 
   // After a power cut, the folders of the agents may be damaged.
   const read = await readAttempt(furthest, others).catch(() => unfinished)
+  if (read.summary.status === 'completed') {
+    const command = fetch ?? `paceline report ${shellWord(furthest)}`
+    throw cannotResume(unfinished.dir, `its agents have finished the plan. "${command}" shows their results`)
+  }
+
   const newer = { ...unfinished, ...read }
   checkRepeatable(newer)
   return newer
@@ -142,7 +172,7 @@ export async function withNewsOf(unfinished: Unfinished, folders: readonly strin
 
 /** Whether all agents of the last iteration have stopped in good order. */
 export function hasEndedCleanly({ status, unilateral, stages }: RunSummary): boolean {
-  const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason === 'dead' || reason === 'unreachable') ?? []
+  const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'left') ?? []
   const isCutOff = stages.at(-1)?.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
   return status === 'aborted' && !unilateral && losses.length === 0 && !isCutOff
 }
