@@ -100,6 +100,8 @@ export class Locks {
   readonly #folders = new Map<string, Folder>()
   /** The text of this plan's files: the run ID, and what tells the plan from others with that ID, such as its `--cleanup-run`. */
   #signature = ''
+  /** With those of the earlier attempts of a resumed plan, whose files it removes too. */
+  #signatures: readonly string[] = []
   readonly #planId: string
   #timer: NodeJS.Timeout | undefined
   #renewal: Promise<unknown> | null = null
@@ -117,8 +119,10 @@ export class Locks {
     this.#isKept = isKept
   }
 
-  #sign({ run }: StageContext): void {
-    this.#signature = this.#planId === '' ? run : `${run} ${hashHex(this.#planId)}`
+  #sign({ run, attempts = [] }: StageContext): void {
+    const signatureOf = (id: string): string => (id === '' ? run : `${run} ${hashHex(id)}`)
+    this.#signature = signatureOf(this.#planId)
+    this.#signatures = [this.#signature, ...attempts.map(({ id }) => signatureOf(id))]
   }
 
   #wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
@@ -354,7 +358,7 @@ export class Locks {
     const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
     for (const name of names) {
       const text = (await files.read(name))?.text ?? ''
-      const isOwn = own.has(ALL) ? runIn(text) === runIn(this.#signature) : text === this.#signature
+      const isOwn = own.has(ALL) ? runIn(text) === runIn(this.#signature) : this.#signatures.includes(text)
       if (isOwn) await files.remove(name)
     }
     if (names.length > 0) await files.removeBase(levels)

@@ -1,12 +1,12 @@
 /** Resuming is no second chance, and the interruption itself is no fault of the storage. */
 
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { startOf } from '../../../src/cli/results/folder/restored.ts'
 import { inWholeRun, packPast, ResultsSoFar, withNote, withoutFigures } from '../../../src/cli/results/mod.ts'
-import { nextAttempt, readUnfinished } from '../../../src/cli/session/resume/resumed-run.ts'
+import { nextAttempt, readUnfinished, withNewsOf } from '../../../src/cli/session/resume/resumed-run.ts'
 import type { Fault } from './bucket.ts'
 import { CLEAN, FILL, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
 
@@ -49,6 +49,26 @@ it('DATA LOST stays after a kill, after a second interruption, and in a rebuilt 
   for (const file of ['summary.json', 'outline.json']) rmSync(path.join(runs.newest, file))
   await runs.command(['report', runs.newest]).ended
   expect(JSON.parse(readFileSync(path.join(runs.newest, 'summary.json'), 'utf8')).checks).toEqual(run.checks)
+})
+
+it("wrong data that only one agent's folder knows stays, although another folder is damaged", async () => {
+  await using runs = await Runs.create()
+  const first = runs.start(planOf([FILL, read().replace('4s', '60s')]))
+  await until(async () => (await runs.soFar())?.past.releases.length === 2)
+  const [early, damaged] = [path.join(runs.cluster.folder, 'early'), path.join(runs.cluster.folder, 'damaged')]
+  first.kill('SIGSTOP')
+  for (const copy of [early, damaged]) cpSync(runs.newest, copy, { recursive: true })
+  first.kill('SIGCONT')
+
+  plant(runs, 'corrupt')
+  await until(async () => (await runs.soFar())?.summary.verdict === 'data_lost')
+  killAll(first)
+  for (const name of readdirSync(damaged).filter((one) => one !== 'decisions.jsonl'))
+    rmSync(path.join(damaged, name), { recursive: true })
+
+  const unfinished = await readUnfinished(early, { runId: null, agents: null })
+  const { summary } = await withNewsOf(unfinished, [damaged, runs.newest])
+  expect([unfinished.summary.verdict, summary.verdict]).toEqual(['unfinished', 'data_lost'])
 })
 
 it('a limit that was broken for good stays broken, and one that could still be met does not', async () => {

@@ -70,11 +70,6 @@ export const WORK_CAUSES = {
     verdict: 'failed',
     text: 'The storage failed before the run was resumed: {reason}',
   },
-  FIGURES_NOT_SENT: {
-    ...complete.unchecked,
-    text: 'This folder lacks the figures from before the run was resumed, because they were too large to be sent',
-    advice: 'Use the folder of the command that resumed it, or the one that it was resumed from',
-  },
   STAGE_DEGRADED: { ...complete.broken, text: 'Operations failed, or work is missing' },
   NOT_RUN: { ...complete.unchecked, text: 'There are no results of {iteration}' },
   FOLDER_DAMAGED: {

@@ -2,7 +2,7 @@
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { z } from 'zod'
-import { decodeResult, encodeResult, postSchema } from '../../../io/mod.ts'
+import { causeOf, decodeResult, encodeResult, postSchema, withCauses } from '../../../io/mod.ts'
 import { KIND_FILES, summarySchema } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { decisionLineSchema } from '../reports/plan-record.ts'
@@ -64,7 +64,7 @@ function bare(payload: string): string {
   if (whole.stats.length === 0) return payload
 
   const figures = { stats: [], perf: [], output: '', endpoints: [], addresses: [], firstByte: [] }
-  const result = { ...whole, ...figures, diagnostics: [{ code: 'FIGURES_NOT_SENT', values: {} }] }
+  const result = withCauses({ ...whole, ...figures }, [causeOf('FIGURES_NOT_SENT', {})])
   for (const { field } of KIND_FILES) delete result[field]
   return JSON.stringify({ ...envelope, result: encodeResult(result) })
 }

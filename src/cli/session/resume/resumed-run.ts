@@ -18,6 +18,7 @@ import {
   type ReadAttempt,
   readAttempt,
   readDecisions,
+  reportsToJoin,
   safeName,
   standingCauses,
   withoutFigures,
@@ -155,11 +156,10 @@ export async function withNewsOf(
   folders: readonly string[],
   fetch?: string,
 ): Promise<Unfinished> {
-  const [furthest, ...others] = (await ofSameAttempt(unfinished, [unfinished.dir, ...folders])).map(({ dir }) => dir)
-  if (furthest === undefined || others.length === 0) return unfinished
+  const same = (await ofSameAttempt(unfinished, [unfinished.dir, ...folders])).map(({ dir }) => dir)
+  if (same.length < 2) return unfinished
 
-  // After a power cut, the folders of the agents may be damaged.
-  const read = await readAttempt(furthest, others).catch(() => unfinished)
+  const { furthest, read } = await readTogether(unfinished.dir, same)
   if (read.summary.status === 'completed') {
     const command = fetch ?? `paceline report ${shellWord(furthest)}`
     throw cannotResume(unfinished.dir, `its agents have finished the plan. "${command}" shows their results`)
@@ -168,6 +168,26 @@ export async function withNewsOf(
   const newer = { ...unfinished, ...read }
   checkRepeatable(newer)
   return newer
+}
+
+/** After a power cut, the folders of the agents may be damaged. `named` is whole. `all`: the furthest comes first. */
+async function readTogether(named: string, all: readonly string[]): Promise<{ furthest: string; read: ReadAttempt }> {
+  const isReadable = (reading: Promise<unknown>): Promise<boolean> =>
+    reading.then(Boolean, ({ message }: Error) => {
+      say(`warning: what only one former agent knew may be missing, because its folder is damaged: ${message}`)
+      return false
+    })
+
+  let furthest: string | undefined
+  const others: string[] = []
+  for (const dir of all) {
+    if (dir !== named && !(await isReadable(reportsToJoin(named, [dir])))) continue
+
+    if (furthest === undefined && (dir === named || (await isReadable(readAttempt(dir))))) furthest = dir
+    else others.push(dir)
+  }
+  furthest ??= named
+  return { furthest, read: await readAttempt(furthest, others) }
 }
 
 /** Whether all agents of the last iteration have stopped in good order. */
@@ -182,6 +202,7 @@ export function nextAttempt(unfinished: Unfinished): ResumedRun {
   const { dir, summary, origin, past } = unfinished
   const { agents, resumed = [] } = summary
   const ended = endedAttempt(unfinished)
+  tellUnrepeatableNext(unfinished.plan, ended)
   const note = { origin, attempts: [...resumed, ended], agents }
 
   const room = barrierLimits.noteCharsMax - 2 * JSON.stringify(note).length - Buffer.byteLength(unfinished.yaml)
@@ -196,6 +217,15 @@ export function nextAttempt(unfinished: Unfinished): ResumedRun {
   const wanted = { kind: 'names', names: agents } as const
   const plan = { ...unfinished.plan, wanted, needsNames: false, resumesAt: ended.sequence }
   return { plan, note: { ...note, past: packed }, past }
+}
+
+/** It is refused if a folder or a node shows that such a stage has begun. But not all of them may be in reach. */
+function tellUnrepeatableNext({ stages }: Plan, { sequence, interrupted, mayHaveGoneOn }: EndedAttempt): void {
+  const next = stages[interrupted.at(-1)?.sequence ?? sequence]
+  if (!mayHaveGoneOn || next === undefined || kinds[next.type].isUnrepeatable !== true) return
+
+  const advice = `This run won't check or delete what they wrote there: use "paceline verify" with their folders`
+  say(`warning: former agents may have begun the ${next.type} stage "${next.name}" unnoticed. ${advice}`)
 }
 
 function endedAttempt({ dir, id, summary, plan }: Unfinished): EndedAttempt {

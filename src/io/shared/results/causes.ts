@@ -65,6 +65,13 @@ export const IO_CAUSES = {
     text: '{agent} did not finish its share of the prepared objects, so some may be missing',
   },
   MAKE_UP_FAILED: { ...missing, text: 'Could not finish the share of {lost}: {reason}' },
+  FIGURES_NOT_SENT: {
+    severity: 'warning',
+    checks: ['complete'],
+    result: 'unchecked',
+    text: 'This folder lacks the figures from before the run was resumed, because they were too large to be sent',
+    advice: 'Use the folder of the command that resumed it, or the one that it was resumed from',
+  },
   OBJECTS_RAN_OUT: {
     ...missing,
     text: '{op} ran out of objects before the stage ended',
