@@ -11,13 +11,14 @@ import type { ExecuteWork } from '../../shared/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { objectsIn } from './supply.ts'
 
-/** One note if an entry works on the blocks of a single file, or of fewer files than there are agents to share them. */
+/** One note if the lanes of one agent share a single file, or if there are fewer files than agents. */
 export function stripeNotes(
   { context, sources, listings }: Pick<Job, 'context' | 'sources' | 'listings'>,
   work: ExecuteWork,
 ): AgentCause[] {
   const hasOwnFiles = work.sharing === 'isolated' || listings.some(({ isDealt }) => isDealt)
-  if (hasOwnFiles && context.agents.length > 1) return []
+  const isShared = context.agents.length > 1 ? !hasOwnFiles : work.concurrency > 1
+  if (!isShared) return []
 
   const filesMin = Math.max(2, context.agents.length)
   const onFewFiles = work.ops.filter((op, at) => blockOf(op) > 0 && objectsIn(sources[at], listings) < filesMin)

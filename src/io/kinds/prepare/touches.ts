@@ -38,7 +38,7 @@ function touchesOfShare(collection: Collection, share: Share, caches: CachePlace
     order: 'sequential',
     files: share.count,
     count: share.count,
-    bytes: share.count * meanBytes(collection),
+    bytes: collection.isHollow ? 0 : share.count * meanBytes(collection),
     passes: 1,
     warmPasses: 0,
     skipsCache: place.skipsCache || collection.isHollow,
