@@ -112,7 +112,9 @@ async function askEntra(env: Variables, way: IssuerWay): Promise<{ secret: strin
     // Otherwise the library would ask Microsoft about an authority of a private cloud.
     const disableInstanceDiscovery = env.get('AZURE_AUTHORITY_HOST') !== null
     const options = { disableInstanceDiscovery, additionalPolicies: [{ policy: senderFor(way), position: 'perRetry' }] }
-    const credential = isNamed ? new DefaultAzureCredential(options) : new Implied(options)
+    const credential = isNamed
+      ? new DefaultAzureCredential({ ...options, ...directClientFor(env) })
+      : new Implied(options)
     const { token, expiresOnTimestamp } = await credential.getToken('https://storage.azure.com/.default')
     return { secret: token, expiresAt: expiresOnTimestamp }
   } catch (error) {
@@ -126,15 +128,24 @@ type LibraryRequest = Omit<IssuerRequest, 'headers'> & { readonly headers: Itera
 function senderFor(way: IssuerWay) {
   const sendRequest = async (request: LibraryRequest, next: (request: LibraryRequest) => Promise<object>) => {
     const hasOwnProxy = way.proxy?.isUsed === false && proxyVariable(request.url, way.proxy.variables) !== null
-    // The library has chosen the proxy even for a metadata service, which no proxy can reach.
-    if (!request.url.startsWith('https:')) return await next(Object.assign(request, { agent: undefined }))
-    if (hasOwnProxy) return await next(request)
-
-    const answer = await askIssuer({ ...request, headers: Object.fromEntries(request.headers) }, way)
-    const headers = Object.assign(new Headers(answer.headers), { toJSON: () => answer.headers })
-    return { request, status: answer.status, headers, bodyAsText: String(answer.body) }
+    return hasOwnProxy || !request.url.startsWith('https:') ? await next(request) : await send(request, way)
   }
   return { name: 'paceline', sendRequest }
+}
+
+async function send(request: LibraryRequest, way: IssuerWay): Promise<object> {
+  const answer = await askIssuer({ ...request, headers: Object.fromEntries(request.headers) }, way)
+  const headers = Object.assign(new Headers(answer.headers), { toJSON: () => answer.headers })
+  return { request, status: answer.status, headers, bodyAsText: String(answer.body) }
+}
+
+/** For a managed identity, the library drops our policy and would use HTTPS_PROXY, although no proxy can reach a metadata service. */
+function directClientFor(env: Variables): object {
+  const isManaged = env.get('AZURE_TOKEN_CREDENTIALS')?.trim().toLowerCase() === 'managedidentitycredential'
+  // With a federated token, it asks Entra ID itself.
+  if (!isManaged || env.get('AZURE_FEDERATED_TOKEN_FILE') !== null) return {}
+
+  return { httpClient: { sendRequest: (request: LibraryRequest) => send(request, {}) } }
 }
 
 type Credential = new (
