@@ -44,8 +44,12 @@ it('with majority, another leader takes over and the plan completes', async () =
   expect(killed.takeoverMs).toBeGreaterThan(0)
   expect(summary.stages.map(({ counted }: { counted: string[] }) => counted.length)).toEqual([3, 3, 2])
   const log = await readFile(path.join(results, 'agents', killed.agent, 'events.jsonl'), 'utf8')
-  const last = log.trimEnd().split('\n').slice(-2)
-  expect(last.map((line) => JSON.parse(line))).toMatchObject([
+  const events = log
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  // The others may become ready while this leader hands over its report.
+  expect(events.filter(({ event }) => event !== 'barrier.progress').slice(-2)).toMatchObject([
     { event: 'barrier.waiting', sequence: 2 },
     { code: 'KILLED' },
   ])
