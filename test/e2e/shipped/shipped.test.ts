@@ -101,7 +101,7 @@ describe.each(Object.entries(FORMS))('the %s', (_, build) => {
 const NOTE_IMPORTS = `require('node:module').registerHooks({
   resolve(name, context, next) {
     const found = next(name, context)
-    require('node:fs').appendFileSync(__dirname + '/loaded', found.url + '\\n')
+    process.getBuiltinModule('fs').appendFileSync(__dirname + '/loaded', found.url + '\\n')
     return found
   },
 })`
