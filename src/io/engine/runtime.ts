@@ -60,6 +60,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
   /** For a resumed plan: an earlier attempt may have begun this stage. It must not use the storage. */
   noteInterrupted?(work: Work, context: StageContext, runtime: PlanRuntime): void
+  /** Takes the place of `arm` on an agent that has no work in this step or turn. */
+  beforeIdle?(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Promise<void>
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
   takeUp?(work: Work, lateByMs: number): Work | null
   /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */

@@ -11,7 +11,9 @@ import { bytesByDisk, countersByMount, movedByDisk } from '../../../src/io/engin
 import type { ExecuteWork, StageResult } from '../../../src/io/mod.ts'
 import { native } from '../../../src/io/system/native.ts'
 import {
+  agentOf,
   allowing,
+  context,
   objectSet,
   onFiles,
   op,
@@ -173,6 +175,12 @@ describe.skipIf(!onDisk)('on a disk', () => {
       expect(deviceShares([dropped]).fromDevice).toBeGreaterThan(0.98)
       expect(deviceShares([await runStage(engine, work)]).fromDevice).toBeLessThan(0.02)
     }
+
+    // The agent that has written the files has no work in this step.
+    const read = operations(get, 1, { prepared: [set] })
+    await runStage(engine, prepare([set], { forceOverwrite: true }))
+    await runStage(engine, { ...read, dropsCache: true }, agentOf(['other', context().agent], 1, { working: 1 }))
+    expect(deviceShares([await runStage(engine, read)]).fromDevice).toBeGreaterThan(0.98)
   })
 })
 

@@ -94,6 +94,13 @@ export const workload: Runner<ExecuteWork> = {
     const { durationMs } = work
     return durationMs === null ? work : forTimeLeft({ ...work, durationMs }, missedMs)
   },
+  // It may have filled the cache of its host after the agents that work there have dropped theirs.
+  async beforeIdle(work, context, runtime, inventory) {
+    if (work.dropsCache !== true || work.replay != null || work.ops.some(isOnRawDevice)) return
+
+    const { sources } = await compute(runtime, 'resolve', inventory, work, context)
+    await dropForWorkload(preparedToRead(work, sources, context.agent), work, runtime.closing)
+  },
   arm: (work, context, runtime, inventory) => armWorkload(work, new LaneStage(context, runtime), inventory),
 }
 
