@@ -61,7 +61,7 @@ function warmPercent(touches: readonly Touch[], { sequence }: StageSummary, hist
   return most > WARM_MAX ? Math.round(100 * most) : null
 }
 
-/** Results before format 7 don't say which files were used, and no list has those that a lane has just put. Unknown isn't cold. */
+/** No list has the files that a lane has just put. Unknown isn't cold. */
 function withoutTouches(iteration: StageSummary): Cause | null {
   const isDelivered = (iteration.fromDevice ?? 0) >= REACHED_MIN
 

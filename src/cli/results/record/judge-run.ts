@@ -76,11 +76,12 @@ interface StageFacts {
   readonly points: readonly MeasuredPoint[]
   readonly checks: readonly Check[]
   readonly doubts: readonly DirectedDoubt[]
-  readonly caches: CacheHistory
+  /** Null before format 7, which doesn't say which files were used. Such runs keep the verdicts of their release. */
+  readonly caches: CacheHistory | null
 }
 
 export function judgeRun(run: RunSummary): JudgedRun {
-  const caches = new CacheHistory(run.stages)
+  const caches = run.format < 7 ? null : new CacheHistory(run.stages)
   const stages = run.outline.stages.map((stage) => factsOf(stage, run, caches))
 
   const otherChecks = run.checks.filter((check) => !stages.some(({ checks }) => checks.includes(check)))
@@ -96,7 +97,7 @@ export function judgeRun(run: RunSummary): JudgedRun {
   return { stages: stages.map(judgeStage), objections, isSound }
 }
 
-function factsOf(stage: StageOutline, run: RunSummary, caches: CacheHistory): StageFacts {
+function factsOf(stage: StageOutline, run: RunSummary, caches: StageFacts['caches']): StageFacts {
   const sequences = new Set(stage.iterations.map(({ sequence }) => sequence))
   const iterations = run.stages.filter(({ sequence }) => sequences.has(sequence))
   const checks = run.checks.filter((check) => check.stage === stage.name)
@@ -209,7 +210,10 @@ function doubtsAboutLimit(
   const ofCaches = judged.flatMap((iteration) => {
     // What the counters or the mount have shown needs no estimate beside it.
     const isShown = doubts.some(({ direction, iterations }) => direction === 'better' && iterations.includes(iteration))
-    const causes = [doubtAboutWrites(iteration, limit), isShown ? null : doubtAboutReads(iteration, limit, caches)]
+    const causes = [
+      doubtAboutWrites(iteration, limit),
+      isShown || caches === null ? null : doubtAboutReads(iteration, limit, caches),
+    ]
     return causes.flatMap((cause) => (cause === null ? [] : doubtOf(cause, [iteration])))
   })
   return doubtsAbout(limit, judged, [...doubts, ...ofCaches])
