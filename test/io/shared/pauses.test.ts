@@ -109,3 +109,17 @@ it.each([
   expect(detector.pauses()).toEqual([])
   expect(detector.unsureMs).toBe(unsureMs)
 })
+
+it('the operations that catch up after a hang of some objects do not make that hang usual', () => {
+  const detector = new PauseDetector(0, 100)
+  let succeeded = 0
+  for (let ms = 100; ms <= 8000; ms += 100) {
+    const hangs = between(ms, 4000, 5600)
+    // From 4.8 s on, all lanes are stuck.
+    if (!between(ms, 4800, 5600)) succeeded += ms === 5700 ? 36 : 3
+    const lanes = hangs ? { waiting: 16, oldestAt: 4000 } : { waiting: 0, oldestAt: 0 }
+    detector.read(ms, [{ op: 'get', succeeded, failed: 0, bytes: 0, ...lanes }])
+  }
+
+  expect(detector.outages([], () => 0)).toEqual([{ op: 'get', fromMs: 4000, ms: 1700, hasHung: true }])
+})

@@ -229,9 +229,10 @@ class OpWatch {
     this.last = now
     const successes = now.succeeded - before.succeeded
     const hasFailed = now.failed > before.failed
+    const waitedMs = this.oldestMs(moment.clock)
     this.#followOldest(moment)
     this.#usual.noteOldest(this.oldestMs(moment.clock), moment.clock)
-    if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, moment)
+    if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, waitedMs, moment)
     if (now.waiting > 0 || hasFailed) this.#wait(hasFailed, moment)
     else if (this.#gap !== null && moment.clock - this.#gap.until > IDLE_MS) {
       this.#gap.idleFrom ??= this.#gap.until
@@ -290,14 +291,17 @@ class OpWatch {
     gap.moved = { from: clock - ago, fromMs: atMs - ago, longest: stillPartOf(gap, clock - ago) }
   }
 
-  #succeed(successes: number, bytes: number, waited: number, { atMs, clock, stepMs }: Moment): void {
+  /** `waited`: the operations that were under way at the last reading. `waitedMs`: the age of their oldest now. */
+  #succeed(successes: number, bytes: number, waited: number, waitedMs: number, { atMs, clock, stepMs }: Moment): void {
     const gap = this.#gap
     this.#gap = null
     const ms = gap === null ? 0 : (gap.idleFrom ?? clock - stepMs / 2) - gap.from
     // Little's law: the time of one operation, from how many waited and how many ended.
     const each = (Math.max(ms, stepMs) * waited) / successes
     // All that waited through one long gap count once, or a pause with many lanes would pass for the usual time.
-    this.#usual.learn(each, ms > PAUSE_MS_MIN ? 1 : successes)
+    // If the lanes get stuck one after another, the gap is only the last part of that wait.
+    const longestMs = this.#usual.isUnusual(ms) ? Math.max(ms, waitedMs) : ms
+    this.#usual.learn(each, longestMs > PAUSE_MS_MIN ? 1 : successes)
 
     const wholeMs = gap === null || gap.idleFrom !== null ? ms : Math.max(ms, atMs - stepMs / 2 - gap.fromMs)
     if (gap === null || wholeMs <= PAUSE_MS_MIN) return
