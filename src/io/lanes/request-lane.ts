@@ -70,7 +70,8 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       const attemptAt = performance.now()
       progress.begin(attemptAt)
       lane.recorder.set(HEAD.IS_REPEAT, Number(op.attempt > 1))
-      lane.recorder.begin(op.action?.op ?? -1, attemptAt + lane.timing.toEngineClock)
+      const { toEngineClock } = lane.timing
+      lane.recorder.begin(op.action?.op ?? -1, attemptAt + toEngineClock, (op.startAt || attemptAt) + toEngineClock)
       try {
         op.answer = await (store === null
           ? performRow(op, thread, lane)

@@ -247,7 +247,12 @@ export class RowLane {
     const queue = this.#queue
     const busy = queue.time(MARK_TIME.BUSY)
     const since = this.#again === null || lacksLease(this.lane) ? busy : this.#again.begunAt
-    recorder.begin(this.#again?.action?.op ?? queue.mark(MARK.BUSY_OP), since > 0 ? since + timing.toEngineClock : 0)
+    const dueAt = this.#again?.startAt ?? queue.time(MARK_TIME.DUE)
+    recorder.begin(
+      this.#again?.action?.op ?? queue.mark(MARK.BUSY_OP),
+      since > 0 ? since + timing.toEngineClock : 0,
+      dueAt > 0 ? dueAt + timing.toEngineClock : 0,
+    )
     recorder.set(HEAD.IS_REPEAT, Number(this.#again !== null && this.#again.attempt > 1))
     showRow(this.lane, queue)
   }

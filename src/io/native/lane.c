@@ -274,7 +274,7 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   Entry *e = AT(Entry, load, load->entries) + r->entry;
   if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start < m->deadline ? r->start : m->deadline));
   // Opening a folder may hang too.
-  SET(m->busy_op, e->op), SET(m->busy, *t);
+  SET(m->due, r->start), SET(m->busy_op, e->op), SET(m->busy, *t);
   *state = aim(l, e, r);
   return r;
 }
@@ -299,7 +299,7 @@ Row *next_row(Lane *l, double *t) {
   else if (MOSTLY(halt == RUNS && GET_NOW(m->loading))) r = next_of_load(l, t, &state);
   else if (halt == RUNS && atomic_load(&m->head) != tail) r = &l->rows[tail & l->mask];
   if (RARELY(!r)) return SET(m->busy, 0), r;
-  if (RARELY(r != &l->own)) SET(m->busy_op, r->op), SET(m->busy, *t);
+  if (RARELY(r != &l->own)) SET(m->due, r->start), SET(m->busy_op, r->op), SET(m->busy, *t);
   ready_row(l, r, state, t);
   return r;
 }

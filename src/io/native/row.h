@@ -100,7 +100,8 @@ enum Halt {
 typedef struct {
   _Atomic uint32_t head; char pad1[60]; // scripted rows written
   _Atomic uint32_t tail;                // scripted rows finished
-  _Atomic double lease; char pad2[48];  // from this time on, rows wait for a later one. Each row reads this cache line anyway
+  _Atomic double lease;                 // from this time on, rows wait for a later one. Each row reads this cache line anyway
+  _Atomic double due; char pad2[40];    // `start` of the row in progress. It is set before `busy`
   _Atomic uint32_t halt;
   _Atomic uint32_t stop;    // 1: no further row begins, and long ones end early
   uint32_t calls, closed;   // only for workers in place of these threads, see row-workers.ts

@@ -470,6 +470,7 @@ function runRow(slot: number): void {
   const begun = row.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))
   const isOver = row.kind !== KIND.CLOSE && (start >= deadline || isStopped())
   words[MARK.BUSY_OP] = row.word(ROW_WORD.OP)
+  times[MARK_TIME.DUE] = times[row.at + ROW.START] ?? 0
   progress.begin(begun)
   const result = isKept ? RESULT.KEPT : isOver ? RESULT.NOT_DONE : resultOf(row)
   times[row.at + ROW.MOVING] = progress.end(apart)

@@ -123,6 +123,22 @@ it('a hang is open and waiting in an edition, and counts once when it has ended'
   expect(final.pauses?.map(({ isOpen }) => isOpen)).toEqual([undefined])
 })
 
+it.each(['objects', 'files'])(
+  'at a fixed rate, an operation in flight on %s counts from when it was due',
+  async (on) => {
+    const load =
+      'type: execute, duration: 60s, concurrency: 1, io_rate: { iops: 500000 }, workload: [{ op: get, path: "data/*" }]'
+    const { next, until } =
+      on === 'objects'
+        ? await onBucket({ ms: 20, objects: OBJECTS }, [load])
+        : planOn(`file://${tempFolder()}/`, ['type: prepare', load], PREPARE.replace('4096', '1MiB'))
+    if (on === 'files') await next()
+    const edition = await until(({ seconds, soFar }) => seconds > 0.8 && soFar?.inFlight?.length)
+
+    expect(edition.soFar?.inFlight?.[0]?.oldestMs).toBeGreaterThan(500)
+  },
+)
+
 it('a warm-up has editions without measured work', async () => {
   const { until, expectLogged } = await onBucket({ ms: 20, objects: OBJECTS }, [GETS], 'warmup_period: 30s')
   const edition = await until(({ perf }) => perf.length > 0)

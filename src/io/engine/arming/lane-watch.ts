@@ -318,10 +318,12 @@ export class LaneWatch {
     const { seats, job } = this.#launched
     const entries = 'ops' in job.work ? job.work.ops : []
     const byCount = rows.toSorted((a, b) => b.count - a.count)
+    const countsFromDue = isPaced(job.work)
 
     return boards.flatMap(({ head }, lane) => {
       const [since = 0, until = 0] = [head[HEAD.BUSY_SINCE], head[HEAD.ENDED_AT]]
-      const ms = until - Math.max(since, startAt + this.#load.warmupMs)
+      const from = countsFromDue ? Math.min(since, head[HEAD.BUSY_DUE] || since) : since
+      const ms = until - Math.max(from, startAt + this.#load.warmupMs)
       if (since === 0 || ms <= 0) return []
 
       const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#usualOp

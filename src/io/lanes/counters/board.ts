@@ -141,11 +141,13 @@ export const HEAD = {
   RAN_OUT: 42,
   /** When its counters were last collected. 0 for a lane that keeps them up to date itself. */
   SEEN_AT: 43,
+  /** With a fixed rate: when the operation in progress was due. */
+  BUSY_DUE: 44,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 44,
-  FAILED: 44 + OPS.length,
-  BYTES: 44 + 2 * OPS.length,
-  LENGTH: 44 + 3 * OPS.length,
+  SUCCEEDED: 45,
+  FAILED: 45 + OPS.length,
+  BYTES: 45 + 2 * OPS.length,
+  LENGTH: 45 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */
@@ -301,8 +303,9 @@ export class Recorder {
     this.add(HEAD.FAILED + this.#opOf(row), 1)
   }
 
-  /** Notes the operation in progress. `since`: by the engine's clock, ms; 0 if there is none. */
-  begin(op: number, since: number): void {
+  /** Notes the operation in progress. `since`: by the engine's clock, ms; 0 if there is none. `dueAt`: its intended start. */
+  begin(op: number, since: number, dueAt: number = since): void {
+    this.set(HEAD.BUSY_DUE, dueAt)
     this.set(HEAD.BUSY_OP, op)
     this.set(HEAD.BUSY_SINCE, since)
   }
