@@ -23,9 +23,10 @@ import {
 } from '../shared/limits.ts'
 import { treeFiles } from '../shared/objects/amounts.ts'
 import { HISTOGRAM_LENGTH } from '../shared/results/histogram.ts'
-import type { ExecuteWork, StageWork } from '../shared/types.ts'
+import { kindOf } from '../shared/schemes.ts'
+import type { ExecuteWork, StageWork, WorkloadOp } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
-import { mayNeedListing } from './inventory/outlook.ts'
+import { mayNeedListing, needsNames, possibleSources } from './inventory/outlook.ts'
 import { isDivided } from './objects/op-listing.ts'
 
 const MIB = 1024 * 1024
@@ -40,6 +41,8 @@ const COUNTERS_BYTES = MIB / 4
 const REQUEST_BYTES = 2.5 * MIB
 /** A name in a listing or an operation of a log, while it is read. Names of up to about 100 bytes fit. */
 const ENTRY_BYTES = 400
+/** A listing of this many names fits into what the other constants are rounded up by. */
+const FEW_ENTRIES = 20_000
 /** An object in the tables of sizes and of matching names, which are copied for the C module. Larger sets only have bits. */
 const TABLE = { bytes: 32, objectsMax: 20_000_000, bytesBeyond: 0.5 }
 
@@ -97,9 +100,18 @@ function partsOf(work: LaneWork): number {
 
 function entriesOf(work: ExecuteWork): number {
   if (work.replay != null) return REPLAYED_OPS_MAX
-  return work.ops
-    .filter((op) => mayNeedListing(op, work))
-    .reduce((sum, op) => sum + (isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX), 0)
+  return work.ops.reduce((sum, op) => sum + listedBy(op, work), 0)
+}
+
+function listedBy(op: WorkloadOp, work: ExecuteWork): number {
+  const most = isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX
+  if (mayNeedListing(op, work)) return most
+  if (!needsNames(op, work) || op.uris.every((uri) => kindOf(uri) === 'nothing')) return 0
+
+  // Deletes, a lost agent or a resume can make any prepared set unsure. Each one then gets a listing.
+  const counts = possibleSources(op, work).sets.map((set) => ('count' in set ? set.count : treeFiles(set)))
+  const unsure = counts.reduce((sum, count) => sum + Math.min(most, count), 0)
+  return unsure > FEW_ENTRIES ? unsure : 0
 }
 
 /** If files differ in size, each thread that counts their blocks has the first block of each file. */

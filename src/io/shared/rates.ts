@@ -37,3 +37,12 @@ export function missedThroughput(
 ): { moved: number; wanted: number; unit: string } {
   return { moved: Number((bytesPerSecond / unitBytes).toPrecision(3)), wanted: Number(amount.toPrecision(7)), unit }
 }
+
+/** Operations per second for a sentence. The planned rate keeps its fraction, and the reached one never looks as high as that. */
+export function missedOps(reached: number, planned: number): { reached: number; planned: number } {
+  const whole = Math.round(reached)
+  return {
+    reached: whole < planned ? whole : Number(reached.toPrecision(3)),
+    planned: planned < 100 ? Number(planned.toPrecision(3)) : Math.round(planned),
+  }
+}

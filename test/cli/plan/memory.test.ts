@@ -67,3 +67,7 @@ it('the bound includes the listings that are kept for other stages, up to their 
   expect(mib(...plan(2)) - mib(...plan(1))).toBeCloseTo(191, -1)
   expect(mib(...plan(20)) - mib(...plan(1))).toBeCloseTo(1024, -1)
 })
+
+it('the bound includes the listing of prepared objects, which may become unsure', () => {
+  expect(mib(S3.replace('count: 4', 'count: 400000'), GETS) - mib(S3, GETS)).toBeGreaterThan(150)
+})

@@ -33,5 +33,6 @@ it('programs read opTimeoutMs as a number, which only limits length if the plan 
   expect(usual.opTimeoutMs / 1000).toBe(60)
   expect(givenTimeoutMs(usual)).toBeUndefined()
   expect(givenTimeoutMs({ ...usual, opTimeoutMs: 500 })).toBe(500)
+  expect(givenTimeoutMs({ ...usual, opTimeoutMs: 60_000, silenceMs: undefined })).toBe(60_000)
   expect(givenTimeoutMs(workOf('op_timeout: 60s'))).toBe(60_000)
 })

@@ -4,7 +4,7 @@ import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import type { LaneSeat } from '../../lanes/jobs.ts'
 import { isPaced, isWorkload, laneGroups } from '../../lanes/lane-plan.ts'
 import { OPS, transferOf } from '../../shared/operations.ts'
-import { type ByteRate, missedThroughput } from '../../shared/rates.ts'
+import { type ByteRate, missedOps, missedThroughput } from '../../shared/rates.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { isUnderWay } from '../../shared/results/editions.ts'
 import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../shared/results/evidence.ts'
@@ -77,6 +77,8 @@ function waitWarnings(launched: Launched, at: number): AgentCause[] {
 interface PacedGroup {
   readonly seats: readonly LaneSeat[]
   readonly boards: readonly Board[]
+  /** Null for a rate in bytes, and for a replay. */
+  readonly opsPerSecond: number | null
   /** Only for a rate in bytes. */
   readonly throughput: ByteRate | undefined
 }
@@ -85,8 +87,8 @@ export function pacedGroups({ job: { work, context }, boards, seats }: Launched)
   const groups = laneGroups(work, context)
   const paced = seats.filter(({ schedule }) => schedule !== undefined)
   return [...Map.groupBy(paced, ({ schedule }) => schedule).values()].map((own) => {
-    const throughput = groups.find(({ ops }) => ops[0] === own[0]?.ops[0])?.rate.throughput
-    return { seats: own, boards: own.flatMap(({ index }) => boards[index] ?? []), throughput }
+    const { throughput, opsPerSecond = null } = groups.find(({ ops }) => ops[0] === own[0]?.ops[0])?.rate ?? {}
+    return { seats: own, boards: own.flatMap(({ index }) => boards[index] ?? []), opsPerSecond, throughput }
   })
 }
 
@@ -127,7 +129,7 @@ function plannedFor(launched: Launched, { seats, boards }: Pick<PacedGroup, 'sea
 /** Gaps between operations are random by default, so the number of operations that were planned counts, not the plan's rate. */
 function rateWarnings(
   launched: Launched,
-  { seats, boards, throughput }: PacedGroup,
+  { seats, boards, opsPerSecond, throughput }: PacedGroup,
   result: StageResult,
   half: Halfway | null,
   isExplained: boolean,
@@ -152,10 +154,11 @@ function rateWarnings(
 
   const perSecond = (count: number): number => count / Math.min(seconds, durationMs / 1000)
   const ofAll = plannedFor(launched, launched, result.endedAt)
+  // By chance, more may be due than the plan's rate. The sentence only has that number if the plan's own was reached.
+  const wanted = opsPerSecond !== null && reached < opsPerSecond ? opsPerSecond : perSecond(planned)
   // Results only have the rate of all schedules together before a fault, so they need what all had planned.
   const rates = {
-    reached: Math.round(reached),
-    planned: Math.round(perSecond(planned)),
+    ...missedOps(reached, wanted),
     // It decides, so it isn't rounded like the values of the sentence.
     plannedOfAll: perSecond(ofAll),
   }

@@ -5,6 +5,7 @@ import type { CollectionStores } from '../../lanes/load/parts.ts'
 import { codeOf } from '../../shared/errors.ts'
 import type { Section } from '../../shared/objects/sections.ts'
 import { has, type Selection } from '../../shared/objects/selection.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import type { Store } from '../../stores/types.ts'
 import { objectsOf } from './listing.ts'
 import { rangeOf } from './prepared-share.ts'
@@ -23,6 +24,7 @@ export async function* unsureObjects(
     return yield* objectsOf(lane, stores[at] as Store, rangeOf(collection, at, section, unsure))
   } catch (error) {
     if (codeOf(error) !== 'FORBIDDEN') throw error
+    lane.warn(causeOf('DELETES_UNSURE', {}))
   }
 
   for (const { first, step, count } of section.shares) {

@@ -54,6 +54,7 @@ import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
 import { quotaOf } from './quota.ts'
+import { reopenNotes } from './reopens.ts'
 import { stripeNotes } from './stripes.ts'
 import { checkSupply, withCounts } from './supply.ts'
 
@@ -328,6 +329,7 @@ class Workload {
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
     }))
     this.#launched = launched
+    stage.warnings.push(...reopenNotes(launched.job, work))
     this.#judgeReads = watchDirectReads(urisOf(work))
     this.#reach = watchReach(loadPathOf(work, launched.job), stage.runtime.mounts)
     return launched

@@ -123,6 +123,10 @@ export const IO_CAUSES = {
     verdict: 'doubtful',
     text: 'Objects may be left, because the listing after the cleanup failed: {reason}',
   },
+  DELETES_UNSURE: {
+    severity: 'warning',
+    text: "The count of deletes may be too high: the credentials can't list, so objects that were already gone count too",
+  },
   FOLDER_NOT_REMOVED: { ...leftOver, text: 'Could not remove the empty folder {folder}: {reason}' },
   UPLOADS_LEFT: { ...leftOver, text: 'Unfinished uploads may be left: {reason}' },
   VERSIONS_LEFT: { ...leftOver, text: 'Old versions may be left: {reason}' },

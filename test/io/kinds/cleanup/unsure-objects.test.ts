@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { unsureObjects } from '../../../../src/io/kinds/cleanup/unsure-objects.ts'
 import { IoError } from '../../../../src/io/shared/errors.ts'
 import { collectionOf } from '../../../../src/io/shared/objects/collections.ts'
@@ -7,7 +7,7 @@ import { allBelow } from '../../../../src/io/shared/objects/selection.ts'
 import { objectSet } from '../../helpers.ts'
 
 /** The names to delete if the listing fails with this code. */
-async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT') {
+async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT', warn = vi.fn()) {
   const base = 's3://bucket/data/'
   const collection = collectionOf(objectSet(base, { count: 5 }))
   const entries = () => {
@@ -15,7 +15,7 @@ async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT') {
   }
 
   const from = { collection, stores: [{ base, entries }] }
-  const batches = unsureObjects({} as never, from as never, 0, sectionsOf(collection)[0] as never, allBelow(3))
+  const batches = unsureObjects({ warn } as never, from as never, 0, sectionsOf(collection)[0] as never, allBelow(3))
   const names: string[] = []
   for await (const batch of batches) names.push(...batch)
   return names
@@ -24,4 +24,10 @@ async function namesAfter(code: 'FORBIDDEN' | 'TIMED_OUT') {
 it('deletes all unsure objects only if it may not list them, because each delete counts', async () => {
   expect(await namesAfter('FORBIDDEN')).toHaveLength(3)
   await expect(namesAfter('TIMED_OUT')).rejects.toMatchObject({ code: 'TIMED_OUT' })
+})
+
+it('says that the count may be too high without a listing', async () => {
+  const warn = vi.fn()
+  await namesAfter('FORBIDDEN', warn)
+  expect(warn).toHaveBeenCalledWith({ code: 'DELETES_UNSURE', values: {} })
 })

@@ -35,3 +35,11 @@ it.each([
   expect(stats.reduce((sum, { totalNs }) => sum + totalNs, 0)).toBe(ns)
   expect(diagnostics.map(({ code }) => code)).toEqual(codes)
 })
+
+it('a missed rate names the rate of the plan, although one more operation was due', async () => {
+  const { clock, pace } = paced(4)
+  await pace.ahead(signal, () => clock.sleep(1010))
+
+  const { diagnostics } = pace.complete(plainResult({ startedAt: 0, endedAt: 0 }), null)
+  expect(diagnostics?.[0]?.values).toEqual({ reached: 1, planned: 4 })
+})

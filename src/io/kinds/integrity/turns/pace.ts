@@ -3,7 +3,7 @@
 import { RATE_SHARE_MIN } from '../../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../../engine/meters/unsent.ts'
 import { isOnlyBehind } from '../../../engine/meters/warnings.ts'
-import { type ByteRate, bytesPerSecondOf, missedThroughput } from '../../../shared/rates.ts'
+import { type ByteRate, bytesPerSecondOf, missedOps, missedThroughput } from '../../../shared/rates.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../shared/results/causes.ts'
 import { newSchedule, Schedule } from '../../../shared/schedule.ts'
 import type { StageResult } from '../../../shared/types.ts'
@@ -18,6 +18,7 @@ export class Pace {
   readonly #clock: Clock
   /** Null without a fixed rate. */
   readonly #schedule: Schedule | null
+  readonly #perSecond: number
   readonly #throughput: ByteRate | undefined
   #startAt: number | null = null
   #endAt = Number.POSITIVE_INFINITY
@@ -27,6 +28,7 @@ export class Pace {
   constructor(perSecond: number | null, clock: Clock, throughput?: ByteRate) {
     const equalGaps = { arrivals: 'fixed', seed: 0, phase: 0, durationMs: null } as const
     this.#clock = clock
+    this.#perSecond = perSecond ?? 0
     this.#throughput = throughput
     this.#schedule = perSecond === null ? null : new Schedule(newSchedule({ ...equalGaps, perSecond }))
   }
@@ -70,13 +72,12 @@ export class Pace {
 
     const planned = this.#taken + countOf(due)
     const isShort = this.#taken + measuring.lanes < planned && this.#taken < RATE_SHARE_MIN * planned
-    const said = isShort && !isOnlyBehind(result) ? this.#missed(planned, untilMs) : waited
+    const said = isShort && !isOnlyBehind(result) ? this.#missed(planned) : waited
     return withCauses({ ...result, stats, measuring }, [said])
   }
 
-  #missed(planned: number, ms: number): AgentCause {
-    const rateOf = (count: number): number => Math.round((1000 * count) / ms)
-    const rates = { reached: rateOf(this.#taken), planned: rateOf(planned) }
+  #missed(planned: number): AgentCause {
+    const rates = missedOps((this.#perSecond * this.#taken) / planned, this.#perSecond)
     if (this.#throughput === undefined) return causeOf('INTEGRITY_RATE_MISSED', rates)
 
     const moved = (bytesPerSecondOf(this.#throughput) * this.#taken) / planned

@@ -1,0 +1,27 @@
+/** A lane that chooses blocks of more files than it keeps open measures the opens too. Pure. */
+
+import type { Job } from '../../lanes/jobs.ts'
+import { isOwnOp } from '../../lanes/lane-plan.ts'
+import { blockOf } from '../../shared/objects/amounts.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { objectsIn } from './supply.ts'
+
+/** In other orders, a lane finishes one file before it opens the next. */
+function jumpsBetweenFiles(op: WorkloadOp): boolean {
+  return blockOf(op) > 0 && (op.order ?? 'random') === 'random' && op.uris.some((uri) => kindOf(uri) === 'files')
+}
+
+export function reopenNotes(
+  { context, sources, listings, kept }: Pick<Job, 'context' | 'sources' | 'listings' | 'kept'>,
+  { ops }: ExecuteWork,
+): AgentCause[] {
+  const hasTooMany = ops.some(
+    (op, at) => isOwnOp(op, context) && jumpsBetweenFiles(op) && objectsIn(sources[at], listings) > kept.files,
+  )
+  if (!hasTooMany) return []
+
+  const text = `The times of blocks may include opening their files, because each lane keeps only ${kept.files} open. Use fewer, larger files`
+  return [causeOf('OTHER_LIMIT', { text })]
+}
