@@ -26,6 +26,7 @@ import {
   readPerf,
   rebuildResults,
   reportsToJoin,
+  tornEditionFiles,
 } from '../results/mod.ts'
 import { shortPath } from '../session/ending.ts'
 import { PacelineError } from '../shared/errors.ts'
@@ -61,6 +62,8 @@ function exitOfFolders(summaries: readonly Pick<RunSummary, 'damaged'>[]): numbe
 /** Writes into the result folder itself; no flag changes that. `others`: folders of the same run, which are only read. */
 async function rebuild(dir: string, others: readonly string[]): Promise<RunSummary> {
   const joined = others.length === 0 ? [] : await reportsToJoin(dir, others)
+  for (const folder of [dir, ...others]) await warnOfTornEditions(folder)
+
   try {
     let restored: readonly Damage[] = []
     const onRestored = (files: readonly Damage[]): void => {
@@ -79,6 +82,14 @@ async function rebuild(dir: string, others: readonly string[]): Promise<RunSumma
       `Cannot write to ${dir} (${why}): copy the folder to a place where you can write, and name the copy`,
     )
   }
+}
+
+/** A crash leaves such files, so the folder doesn't count as damaged. */
+async function warnOfTornEditions(dir: string): Promise<void> {
+  for (const name of await tornEditionFiles(dir))
+    process.stderr.write(
+      `warning: ${printable(path.join(dir, name))} has a torn line, so the newest work may be missing\n`,
+    )
 }
 
 function tellRestored(files: readonly Damage[]): void {

@@ -101,6 +101,8 @@ export interface Findings<Own = object> {
   }
   /** Its operations all end at about the same moment, so its samples don't show how much its rate varies. */
   endsAtOnce?(stage: Own): boolean
+  /** Up to format 5, its `seconds` lasted until its last answer, however late that came. */
+  waitedForLastAnswer?(stage: { readonly type: string }): boolean
 }
 
 /** A row of the table of metrics. It reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. */

@@ -1,7 +1,7 @@
 /** Says that a run was resumed, and shows the iterations that were interrupted. Pure. */
 
 import type { RunSummary } from '../model/mod.ts'
-import { formatCount, formatMicroseconds, formatRate, formatSeconds } from '../shared/format.ts'
+import { formatCount, formatMeasured, formatRate, formatSeconds } from '../shared/format.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
 
@@ -20,7 +20,7 @@ export function interruptedTable({ resumed = [] }: RunSummary): Table {
     .flatMap(({ interrupted }) => interrupted)
     .flatMap(({ sequence, name, seconds, ops }) =>
       ops.map(({ op, count, errors, opsPerSecond, p99Us, maxUs }): Row => {
-        const latencies = [p99Us, maxUs].map((us) => (count === 0 ? '-' : formatMicroseconds(us)))
+        const latencies = [p99Us, maxUs].map((us) => (count === 0 ? '-' : formatMeasured(us, 'us')))
         const counts = [formatCount(count), formatCount(errors), formatRate(opsPerSecond)]
         const texts = [`${sequence} ${name}`, op, formatSeconds(seconds), ...counts, ...latencies]
         return { cells: texts.map((text) => ({ text })) }

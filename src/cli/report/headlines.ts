@@ -16,7 +16,16 @@ import {
   VERDICTS,
 } from '../model/mod.ts'
 import { isWatchedInFull } from '../model/pause-sentence.ts'
-import { formatBytes, formatCount, formatShare, formatValue, listed, plural, withoutZeros } from '../shared/format.ts'
+import {
+  formatBytes,
+  formatCount,
+  formatMeasured,
+  formatShare,
+  formatValue,
+  listed,
+  plural,
+  withoutZeros,
+} from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { Part } from './charts.ts'
@@ -58,7 +67,7 @@ export function headlineLine(part: Part, notes: readonly Line[]): Headline {
     ...(isStated && { isStated }),
     ...(fewest < all && { lacksAgents: true }),
     rate: speed === undefined ? '' : named(speed).text,
-    p99: p99 === undefined ? '' : formatValue(p99.value, p99.unit),
+    p99: p99 === undefined ? '' : formatMeasured(p99.value, p99.unit),
     tone: VERDICTS[verdict].tone,
     notes: [...notes, ...answersOf(part), ...(hasSpeed ? failuresIn(results) : []), ...whoseWork(results)],
   }

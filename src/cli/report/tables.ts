@@ -12,7 +12,7 @@ import {
   type Unit,
 } from '../model/mod.ts'
 import { medianOf } from '../results/mod.ts'
-import { formatCount, formatSeconds, formatShare, formatValue } from '../shared/format.ts'
+import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
@@ -173,7 +173,7 @@ function detailColumns(all: readonly Measurement[], own: readonly string[]): Mad
 }
 
 export function valueCell(value: number | null | undefined, unit: Unit): Cell {
-  return value === null || value === undefined ? NONE : { text: formatValue(value, unit), value }
+  return value === null || value === undefined ? NONE : { text: formatMeasured(value, unit), value }
 }
 
 function countCell(value: number): Cell {

@@ -40,7 +40,7 @@ export {
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/atomic-files.ts'
 export { damageCause, damageError, withDamage, withUnwritten } from './folder/damage.ts'
-export { EditionJournal, readEditions, removeEditions } from './folder/editions/edition-journal.ts'
+export { EditionJournal, readEditions, removeEditions, tornEditionFiles } from './folder/editions/edition-journal.ts'
 export {
   EditionCursor,
   Editions,

@@ -101,6 +101,15 @@ export function formatValue(value: number, unit: keyof typeof FORMATS): string {
   return FORMATS[unit](value)
 }
 
+/** The last counter of a histogram, which takes all longer latencies too, ns. As `isCapped` in src/io. */
+const LAST_COUNTER = { from: 209 * 2 ** 34, until: 210 * 2 ** 34 }
+
+/** Like `formatValue`, for a value that was measured: "at least 3601 s". */
+export function formatMeasured(value: number, unit: keyof typeof FORMATS): string {
+  const isCapped = unit === 'us' && 1000 * value >= LAST_COUNTER.from && 1000 * value <= LAST_COUNTER.until
+  return `${isCapped ? 'at least ' : ''}${formatValue(value, unit)}`
+}
+
 /** A time after the start: "12.3 s", "4:05", "1:04:05". */
 export function formatMoment(seconds: number): string {
   if (seconds < 120) return `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`

@@ -252,6 +252,7 @@ export const integrity = {
     metric === 'pause' && loads.some((one) => one.type === 'integrity' && feltPauseMs(one) > 0),
   table: (stages: readonly Own[]) => examplesTable(stages.flatMap((one) => one.integrity?.examples ?? [])),
   isAfterPauses: true,
+  waitedForLastAnswer: ({ type }) => type === 'integrity',
 } as const satisfies Findings<Own>
 
 export function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {

@@ -112,6 +112,7 @@ function open(why: string) {
 const NOT_MEASURED = {
   stage: open('this stage did not measure it'),
   range: open('latencies are only told apart up to one hour. Limit the mean instead'),
+  lease: open("{iteration} waited for a lease, which isn't the storage's doing. Check the network between the agents"),
   rate: open(
     '{iteration} missed its io_rate, so the load was lighter than planned. Raise concurrency, or lower io_rate',
   ),
@@ -175,7 +176,7 @@ export const LIMIT_CAUSES = {
   RECORDED_MISSED: { ...expected.broken, ...recorded, when: "A folder of format 1 or 2 says that it wasn't met" },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: 'this stage did not measure it: not at all, not beyond one hour (`why` is `range`), or not under the planned load (`rate`)',
+    when: 'this stage did not measure it: not at all, not beyond one hour (`why` is `range`), not under the planned load (`rate`), or not without a wait for a lease (`lease`)',
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
@@ -215,7 +216,11 @@ export const LIMIT_CAUSES = {
 
   BEST_STEP: { ...curve.held, when: 'This is the best step within the limit', text: bestStep },
   NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none was within the limit', text: noStep },
-  NO_STEP_YET: { ...curve.unchecked, when: 'No step was within the limit, but some have no results', text: noStep },
+  NO_STEP_YET: {
+    ...curve.unchecked,
+    when: 'No step was within the limit, but some have no results or waited for a lease',
+    text: noStep,
+  },
 } as const
 
 /** Why a value can't show that its limit is met. */

@@ -1,16 +1,16 @@
 /** Result formats 5 and 6 count some figures differently. That alone is no change of the storage. Pure. */
 
 import { PAUSE_MS_MIN } from '../../../io/mod.ts'
-import { metricOf, readingIn, type StageSummary } from '../../model/mod.ts'
+import { FINDINGS, metricOf, readingIn, type StageSummary } from '../../model/mod.ts'
 import { isBelowRate } from '../../results/figures/step-load.ts'
-import { sum } from '../../shared/numbers.ts'
+import { medianOf, sum } from '../../shared/numbers.ts'
 import { SAME_SHARE } from './changes.ts'
 import type { Subject } from './subjects.ts'
 
 export interface Recounted {
   /** What the newer format does, to follow "only A". */
   readonly how: string
-  /** The figure of the older format may look better by up to this factor. Null if the results don't show by how much. */
+  /** The figure of the older format may look better by up to this factor; below 1, it surely looks worse. Null if the results don't show by how much. */
   readonly factor: number | null
   /** It may also look worse, by any factor. */
   readonly mayLookWorse?: boolean
@@ -19,6 +19,8 @@ export interface Recounted {
 type Rule = (older: Subject, newer: Subject, metric: string, op: string | null) => Recounted | null
 
 const ANY = Number.POSITIVE_INFINITY
+/** The starts of equal sections differ by less than this, ms. */
+const SAME_START_MS = 500
 
 /** Each with the format that introduced it. */
 const RULES: readonly (readonly [number, Rule])[] = [
@@ -29,6 +31,9 @@ const RULES: readonly (readonly [number, Rule])[] = [
   [6, wholeTime],
   [6, feltPause],
   [6, lostWorkCounts],
+  [6, lastAnswer],
+  [6, workingFolder],
+  [6, commonDelays],
 ]
 
 /** The rules by which two runs may have counted this figure differently. `op`: null for all operations. */
@@ -115,6 +120,47 @@ function lostWorkCounts(older: Subject, _: Subject, metric: string): Recounted |
   const hadWholeTime = older.results.every(({ counted }) => counted.length > 0)
   const factor = isRate(metric) && hadWholeTime ? 1 : null
   return { how: 'keeps the work of lost processes in its figures', factor, mayLookWorse: true }
+}
+
+/** Each lane ended at most one operation after the duration. With 4 lanes and 1,000 operations, a load of 10 s now has up to 10.04 s. */
+function lastAnswer({ results, expectedSeconds }: Subject, _: Subject, metric: string): Recounted | null {
+  const waited = results.filter((one) => FINDINGS.some((kind) => kind.waitedForLastAnswer?.(one)))
+  if (!isRate(metric) || expectedSeconds === null || waited.length === 0) return null
+
+  const factors = waited.map(({ agents, ops, seconds }) => {
+    const lateShare = sum(agents, ({ lanes }) => lanes ?? 0) / sum(ops, ({ count }) => count)
+    return lateShare < 1 ? expectedSeconds / (1 - lateShare) / seconds : 1
+  })
+  const factor = medianOf(factors)
+  if (factor >= 1 - SAME_SHARE) return null
+  return { how: 'keeps the wait for a slow last answer out of its rates', factor, mayLookWorse: true }
+}
+
+/** Only the agents of a fio job have `parts`. */
+function agentsOfJob({ results }: Subject): StageSummary['agents'] {
+  return results.flatMap(({ agents }) => agents.filter(({ parts }) => parts !== undefined))
+}
+
+/** Results don't have the folder of a job, only the type of its file system. */
+function workingFolder(older: Subject, newer: Subject): Recounted | null {
+  const typesIn = (run: Subject): string[] => agentsOfJob(run).flatMap(({ reach }) => reach?.fileSystems ?? [])
+  const newerTypes = typesIn(newer)
+  if (newerTypes.length === 0 || typesIn(older).every((type) => newerTypes.includes(type))) return null
+
+  const how = 'begins the relative paths of a fio job in the current folder, and used another file system'
+  return { how, factor: null, mayLookWorse: true }
+}
+
+/** A `startdelay` after a `stonewall` counted from that, so the storage could rest for longer. */
+function commonDelays(older: Subject, newer: Subject): Recounted | null {
+  const startsIn = (run: Subject): number[] =>
+    agentsOfJob(run).map(({ parts = [] }) => Math.max(0, ...parts.map(({ afterMs }) => afterMs)))
+  const olderStarts = startsIn(older)
+  const newerStarts = startsIn(newer)
+  if (olderStarts.length === 0 || newerStarts.length === 0) return null
+  if (medianOf(olderStarts) < medianOf(newerStarts) + SAME_START_MS) return null
+
+  return { how: "counts fio's startdelay from the start of the whole job", factor: null, mayLookWorse: true }
 }
 
 function has({ results }: Subject, key: 'errors' | 'unanswered', op: string | null): boolean {

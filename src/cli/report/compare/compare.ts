@@ -240,8 +240,9 @@ function measureOf(
       : noiseBetween(base, other, metric, op, change)
   const factor = isCount ? 1 : factorOfFormats(base, other, metric, op)
   const own = change === null || factor === null || factor === 1 ? change : withoutFactor(change, factor, rule.better)
-  const isSame = first === last || (own !== null && Math.abs(own) < Math.max(SAME_SHARE, noise ?? 0))
-  const isBetter = rule.better === 'higher' ? last > first : last < first
+  const isSame = own === null ? first === last : Math.abs(own) < Math.max(SAME_SHARE, noise ?? 0)
+  const rise = own ?? last - first
+  const isBetter = rule.better === 'higher' ? rise > 0 : rise < 0
   const measure: ComparedMeasure = {
     name: USUAL.find((one) => one.metric === metric)?.name ?? rule.title,
     metric,
@@ -259,6 +260,9 @@ function measureOf(
 
 /** What is left of a change for the worse if the first value looked better by `factor`. */
 function withoutFactor(change: number, factor: number, better: 'higher' | 'lower'): number {
+  // The first rate is known to be too low, which would hide a regression.
+  if (factor < 1) return (1 + change) * factor - 1
+
   return better === 'higher'
     ? Math.max(change, Math.min(0, ((1 + change) * factor || 0) - 1))
     : Math.min(change, Math.max(0, (1 + change) / factor - 1))

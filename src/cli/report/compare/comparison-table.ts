@@ -1,7 +1,7 @@
 /** The table and the sentences of a comparison, made once for the terminal, the page and Markdown. Pure. */
 
 import { inCapitals, VERDICTS } from '../../model/mod.ts'
-import { formatDate, formatShare, formatValue, plural } from '../../shared/format.ts'
+import { formatDate, formatMeasured, formatShare, plural } from '../../shared/format.ts'
 import { codeBlock } from '../../shared/markdown.ts'
 import { latencyChart } from '../charts.ts'
 import { tableInMarkdown } from '../markdown.ts'
@@ -73,7 +73,7 @@ function runLine({ name, verdict, agents, startedAt }: ComparedRun, at: number, 
  */
 function cellsOf(measure: ComparedMeasure, isMeasured: boolean, isOverLimit: boolean): Cell[] {
   const { name, metric, unit, values, change, verdict } = measure
-  const texts = values.map((value) => (value === null ? '-' : formatValue(value, unit)))
+  const texts = values.map((value) => (value === null ? '-' : formatMeasured(value, unit)))
   const shown = texts.length <= VALUES_MAX ? texts : [texts[0], '…', texts.at(-1)]
   const { noise = null, changes } = courseOf(values) ?? {
     noise: measure.noise,

@@ -38,6 +38,8 @@ export interface Subject {
   readonly part: string
   /** The result format of its run. */
   readonly format: number
+  /** The planned time of one iteration; null if no duration ends it. */
+  readonly expectedSeconds: number | null
   /** Metrics that are judged, the headline first; none if it isn't a measurement. */
   readonly main: readonly string[]
   /** What a trend follows, the headline first. Empty unless it ran to its end, and is the answer of its part. */
@@ -94,6 +96,7 @@ export function startOf({ stages }: RunSummary): number | null {
 /** By name, in order. Names can repeat: the second stage of a name becomes `name (2)`. */
 export function subjectsOf({ format, stages, answers, outline }: RunSummary, log: readonly PerfRow[] = []): Subjects {
   const samples = samplesOf(stages, log)
+  const planned = outline.stages.flatMap(({ iterations }) => iterations)
   const subjects = new Map<string, Subject>()
   const add = (
     title: string,
@@ -107,7 +110,9 @@ export function subjectsOf({ format, stages, answers, outline }: RunSummary, log
     // Logs only stand for a single iteration.
     const [only] = results.length === 1 ? results.filter((one) => !FINDINGS.some((kind) => kind.endsAtOnce?.(one))) : []
     const own = samples.filter(({ sequence, agent }) => sequence === only?.sequence && only.counted.includes(agent))
-    subjects.set(name, { part, format, main, followed, metrics, errors: errorsOf(results), results, samples: own })
+    const expectedSeconds = planned.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
+    const common = { part, format, expectedSeconds }
+    subjects.set(name, { ...common, main, followed, metrics, errors: errorsOf(results), results, samples: own })
     const ofOps = main.filter((metric) => metricOf(metric)?.ofOp !== undefined)
     for (const [job, alone] of jobsIn(results)) {
       const measured = {
@@ -116,7 +121,7 @@ export function subjectsOf({ format, stages, answers, outline }: RunSummary, log
         results: alone,
         samples: [],
       }
-      subjects.set(`${name}, ${job}`, { part, format, main: ofOps, followed: [], ...measured })
+      subjects.set(`${name}, ${job}`, { ...common, main: ofOps, followed: [], ...measured })
     }
   }
   for (const { sequence, name, metrics } of stages) {

@@ -3,7 +3,7 @@
 import {
   formatBytes,
   formatCount,
-  formatMicroseconds,
+  formatMeasured,
   formatMilliseconds,
   formatPercent,
   formatRate,
@@ -69,7 +69,7 @@ const FIGURES: readonly Detail<Row>[] = [
   ...Object.entries(LATENCIES).map(
     ([title, key]): Detail<Row> => [
       title,
-      (row) => cell(row.count === 0 && !row.unanswered ? null : row[key], formatMicroseconds),
+      (row) => cell(row.count === 0 && !row.unanswered ? null : row[key], (us) => formatMeasured(us, 'us')),
       { unit: 'us' },
     ],
   ),

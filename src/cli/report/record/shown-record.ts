@@ -1,7 +1,7 @@
 /** An acceptance record for people: in the terminal, and as a page. */
 
 import { inCapitals, metricOf } from '../../model/mod.ts'
-import { formatDate, formatValue, plural } from '../../shared/format.ts'
+import { formatDate, formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import { wrap } from '../../shared/wrap.ts'
@@ -121,7 +121,7 @@ function tablesOfSteps(all: readonly RecordStep[], run: string): Table[] {
 
 function figureCell({ figures }: RecordStep, metric: string): Line {
   const value = figures[metric]
-  return { text: value === undefined ? '-' : formatValue(value, metricOf(metric)?.unit ?? 'count') }
+  return { text: value === undefined ? '-' : formatMeasured(value, metricOf(metric)?.unit ?? 'count') }
 }
 
 function limitCell({ limits }: RecordStep, limit: string): Line {

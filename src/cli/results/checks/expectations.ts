@@ -28,6 +28,7 @@ import {
 import type { Iteration } from '../figures/points.ts'
 import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
+import { leaseExcuse } from './lease-waits.ts'
 import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
 import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './unseen-limits.ts'
 import { missedTurn } from './workers.ts'
@@ -100,7 +101,8 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
     // Several parts may have the same metrics, so each result names its part.
     const part = evidence.worstIn ?? (parts.size > 1 ? point.part : undefined)
 
-    const judged = compare(expectation, evidence, { ...stepValues(point.steps), part })
+    const excusedBy = leaseExcuse(expectation, evidence.value, point.results)
+    const judged = compare(expectation, { ...evidence, excusedBy }, { ...stepValues(point.steps), part })
     return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
   })
 }
@@ -154,8 +156,10 @@ function evidenceWithGaps(
 function judgeScaling(expectation: MetricExpectation, chosen: readonly Chosen[], gaps: Gaps): Judged {
   const evidence = scalingEvidence(expectation, gaps.scaled ?? [])
   const uncheckedBy = unfinishedCause(iterationsOf(chosen), gaps) ?? evidence.uncheckedBy
+  const steps = gaps.iterations.map(({ result }) => result)
+  const excusedBy = leaseExcuse(expectation, evidence.value, steps)
 
-  const judged = compare(expectation, { ...evidence, uncheckedBy }, stepValues(evidence.steps))
+  const judged = compare(expectation, { ...evidence, uncheckedBy, excusedBy }, stepValues(evidence.steps))
   return { ...judged, into: chosen.at(-1)?.results.at(-1) }
 }
 
@@ -180,13 +184,16 @@ interface LimitOutcome extends Pick<LimitCause, 'values'> {
 }
 
 /** The one place that decides whether a limit is met. */
-function outcomeOf(expectation: MetricExpectation, { value, isLowerBound, uncheckedBy }: Evidence): LimitOutcome {
+function outcomeOf(
+  expectation: MetricExpectation,
+  { value, isLowerBound, uncheckedBy, excusedBy }: Evidence,
+): LimitOutcome {
   if (value === undefined) return uncheckedBy ?? whyNoValue(expectation)
   if (isWithin(value, expectation)) return uncheckedBy ?? { code: 'LIMIT_MET' }
 
   // "At least 200 ops/s" may still be above 250. But "at least 12 ms" is never below 10 ms.
   if (isLowerBound && expectation.side === 'above') return uncheckedBy ?? whyNoValue(expectation)
-  return { code: 'LIMIT_MISSED' }
+  return excusedBy ?? { code: 'LIMIT_MISSED' }
 }
 
 function isWithin(value: number, { side, limit }: MetricExpectation): boolean {

@@ -48,6 +48,8 @@ export interface Evidence {
   readonly worstIn?: string | undefined
   /** Why the value can't show that the limit is met. */
   readonly uncheckedBy?: LimitCause | undefined
+  /** Why the value can't show that the limit is broken. */
+  readonly excusedBy?: LimitCause | undefined
   /** What nobody has looked for. */
   readonly leftOut?: string | undefined
 }

@@ -19,7 +19,7 @@ type CurveLimit = NonNullable<StageOutline['limit']>
 interface Question extends CurveLimit {
   /** The headline of the stage. */
   readonly metric: string
-  /** Some steps have no results. */
+  /** Some steps have no results, or the wait for a lease may have ended the curve. */
   readonly isCutShort: boolean
   /** Its name, if the stage has several. */
   readonly part?: string | undefined

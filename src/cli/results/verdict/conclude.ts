@@ -21,6 +21,7 @@ import { completeRun } from '../checks/complete.ts'
 import { appliesToEachStep, type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
+import { wasRateHeldUp } from '../checks/lease-waits.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { markRateSteps } from '../checks/rate-steps.ts'
@@ -124,7 +125,8 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   })
 
   // 2. Compare the answer with the limits of the plan.
-  const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0)
+  const isHeldUp = points.some(({ outsideBy, results }) => outsideBy !== undefined && results.some(wasRateHeldUp))
+  const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0 || isHeldUp)
   const isUnanswered = limited.some((cause) => resultOf(cause) === 'broken')
   const gaps = {
     planned: stage.iterations,

@@ -15,6 +15,7 @@ import {
   rebuildResults,
   reportsToJoin,
   type ToldEdition,
+  tornEditionFiles,
 } from '../../../../src/cli/results/mod.ts'
 import { decodeReport, encodeReport } from '../../../../src/cli/results/reports/stage-report.ts'
 import { tempFolder } from '../../../io/helpers.ts'
@@ -72,10 +73,12 @@ it('a final report replaces the editions, unless its line is torn', async () => 
   await write(toldOf('a', 4, 0))
   await write(finalOf('a', 5))
   expect((await readEditions(dir, start)).map(workIn)).toEqual(['a: 50 gets, 5 samples'])
+  expect(await tornEditionFiles(dir)).toEqual([])
 
   const file = path.join(dir, 'editions-1.jsonl')
   truncateSync(file, statSync(file).size - 9)
   expect((await readEditions(dir, start)).map(workIn)).toEqual(['a: 40 gets, 4 samples'])
+  expect(await tornEditionFiles(dir)).toEqual(['editions-1.jsonl'])
 })
 
 it('joined folders give the newest edition of each agent, and a folder of another run is refused', async () => {

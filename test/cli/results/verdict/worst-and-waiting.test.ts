@@ -5,8 +5,10 @@ import type { RunSummary } from '../../../../src/cli/model/mod.ts'
 import { compareRuns } from '../../../../src/cli/report/compare/compare.ts'
 import { judge } from '../../../../src/cli/report/compare/regressions.ts'
 import { overviewOf } from '../../../../src/cli/report/overview.ts'
+import { valueCell } from '../../../../src/cli/report/tables.ts'
 import { conclude } from '../../../../src/cli/results/verdict/conclude.ts'
-import { plainResult } from '../../../../src/io/mod.ts'
+import { isCapped, plainResult } from '../../../../src/io/mod.ts'
+import { causeOf, diagnosedWith } from '../../../../src/io/shared/results/causes.ts'
 import { statsOf, type Work } from '../../samples.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 
@@ -121,3 +123,58 @@ it('still finds a regression across formats, and lists a change that a rule may 
     { name: 'p99', verdict: 'unknown', mayBeOfFormat: true },
   ])
 })
+
+it.each([
+  ['ops_above: 50', 'held', {}],
+  ['ops_above: 150', 'unchecked', {}],
+  ['ops_above: 500', 'broken', {}],
+  ['p99_below: 600ms', 'broken', {}],
+  ['p99_below: 600ms', 'unchecked', paced],
+  ['p99_below: 100ms', 'broken', paced],
+])('after a wait for a lease, %s is %s', (limit, result, more) => {
+  const waited = diagnosedWith([causeOf('WAITED_FOR_LEASE', { seconds: 0.5 })])
+  const run = summaryOf(stage(`expect: { ${limit} }`), [gets(100, 900, { ...more, ...waited })])
+  expect(checkOf(run, limit.split(':')[0] ?? '')?.result).toBe(result)
+})
+
+it('a curve that the wait for a lease may have ended leaves its limit unchecked', () => {
+  const yaml = stage('steps: { concurrency: [1, 2] }, stop_when: { p99_above: 5ms }')
+  const waited = diagnosedWith([causeOf('WAITED_FOR_LEASE', { seconds: 0.5 })])
+  const runs = [paced, { ...paced, ...waited }].map((more) => summaryOf(yaml, [gets(100, 400, more), gets(100, 400)]))
+  expect(runs.map((run) => checkOf(run, 'within_limit')?.result)).toEqual(['broken', 'unchecked'])
+})
+
+it('tables say "at least" for the latencies that a histogram has capped', () => {
+  expect(valueCell(3601e6, 'us').text).toBe('at least 3601 s')
+  for (let seconds = 3580; seconds < 3620; seconds++)
+    expect(valueCell(seconds * 1e6, 'us').text.startsWith('at least')).toBe(isCapped(seconds * 1e9))
+})
+
+it('corrects the rate of an older integrity stage whose last answer was slow', () => {
+  const run = (count: number, seconds: number) => ofTwo(gets(count, 1, { seconds, pauses: [] }))
+  const verdictAfter = (count: number) =>
+    compareRuns({ ...run(9000, 18), format: 5 }, run(count, 9))
+      .stages.flatMap(({ measures }) => measures)
+      .find(({ metric }) => metric === 'ops')?.verdict
+
+  expect([9000, 4500, 18_000].map(verdictAfter)).toEqual(['same', 'worse', 'better'])
+})
+
+it.each([
+  [5, 'tmpfs', 0, 'unknown'],
+  [5, 'ext4', 30_000, 'unknown'],
+  [5, 'ext4', 0, 'worse'],
+  [6, 'tmpfs', 30_000, 'worse'],
+] as const)(
+  'after a fio job of format %i on %s with a delay of %i ms, a loss is %s',
+  (format, type, delayMs, verdict) => {
+    const job = (count: number, fileSystem: string, afterMs: number): RunSummary => {
+      const run = ofTwo(gets(count))
+      for (const agent of run.stages.flatMap(({ agents }) => agents))
+        Object.assign(agent, { parts: [{ name: 'read', afterMs, ms: 1000 }], reach: { fileSystems: [fileSystem] } })
+      return run
+    }
+    const compared = compareRuns({ ...job(100, type, delayMs), format }, job(10, 'ext4', 0))
+    expect(judge(compared, 0.1).changes[0]?.verdict).toBe(verdict)
+  },
+)

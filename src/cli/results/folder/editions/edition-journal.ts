@@ -13,7 +13,7 @@ import type { StageReport, StartDecision } from '../../../../barrier/mod.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
 import { unwritable } from '../atomic-files.ts'
-import { linesIn, unreadable } from '../reader.ts'
+import { linesIn, sizeOf, unreadable } from '../reader.ts'
 import { SyncedFile } from '../synced-file.ts'
 import {
   EditionCursor,
@@ -201,6 +201,24 @@ export async function readEditions(dir: string, start: StartDecision): Promise<S
     const samples = report.serial === undefined ? null : (logs.get(keyOf(report)) ?? new SampleLog())
     return wholeReport({ report, samples }, start)
   })
+}
+
+/** The files with a line that `readEditions` has to pass over. Throws ResultsError. */
+export async function tornEditionFiles(dir: string): Promise<string[]> {
+  const torn: string[] = []
+  for (const name of await editionFilesIn(dir)) if (await isTorn(dir, name)) torn.push(name)
+  return torn
+}
+
+async function isTorn(dir: string, name: string): Promise<boolean> {
+  let unreadBytes = await sizeOf(dir, name)
+  for await (const lines of linesIn(dir, name)) {
+    for (const line of lines) {
+      if (line !== '' && jsonIn(line) === undefined) return true
+      unreadBytes -= Buffer.byteLength(line) + 1
+    }
+  }
+  return unreadBytes > 0
 }
 
 async function* documentsIn(dir: string): AsyncGenerator<unknown> {
