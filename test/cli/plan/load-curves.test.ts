@@ -134,7 +134,12 @@ describe('the rule that ends a curve', () => {
     for (const sequence of [1, 2]) {
       const result = resultOf([1000, 1000])
       const payload = encodeReport({ result, offsetMs: 0, about, load: stepLoadOf(result) })
-      watch.note({ sequence, reports: [{ sequence, payload }], excluded: [] } as unknown as ReleaseDecision)
+      watch.note({
+        sequence,
+        reports: [{ sequence, payload }],
+        members: [],
+        excluded: [],
+      } as unknown as ReleaseDecision)
     }
     const reason = 'operations per second grew by 0 %, less than 5 %, at concurrency 2'
     expect(stages.map(({ position }) => watch.reasonToSkip(position))).toEqual([

@@ -30,7 +30,7 @@ function namesRun({ stages, outline }: Plan, ops: Readonly<Record<string, readon
       return { sequence, payload: encodeReport({ result, offsetMs: 0, about, load: stepLoadOf(result) }) }
     })
     const named = reports.map((report, at) => ({ ...report, name: `a${at}` }))
-    watch.note({ sequence, reports: named, excluded: [] } as unknown as ReleaseDecision)
+    watch.note({ sequence, reports: named, members: [], excluded: [] } as unknown as ReleaseDecision)
     return name
   })
 }
