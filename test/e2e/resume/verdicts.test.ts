@@ -81,7 +81,12 @@ it('a limit that was broken for good stays broken, and one that could still be m
   first.kill('SIGINT')
   await runs.end(first, 130)
 
-  const { checks } = await runs.end(runs.resume(), 7)
+  const { checks, answers } = await runs.end(runs.resume(), 7)
+  const rows = answers.flatMap(({ expectations }) => expectations)
+  expect(rows).toHaveLength(4)
+  expect(rows.flatMap(({ isMet, value }) => (isMet ? [] : value))).toEqual(
+    Array(2).fill(expect.stringContaining('before the interruption')),
+  )
   expect(
     checks
       .filter(({ verdict }) => verdict === 'not_met')

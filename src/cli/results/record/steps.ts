@@ -2,6 +2,7 @@
 
 import {
   type AnswerPoint,
+  type Cause,
   type Check,
   checksFrom,
   type MetricExpectation,
@@ -10,21 +11,31 @@ import {
   type StageOutline,
   type StageSummary,
 } from '../../model/mod.ts'
-import { appliesToEachStep, type Chosen, judgeLimitAtStep } from '../checks/expectations.ts'
+import { appliesToEachStep, type Chosen, judgeLimitAtStep, keyOf } from '../checks/expectations.ts'
 
 /** A point of a stage's answer, with its iterations. */
-export type MeasuredPoint = AnswerPoint & Chosen
+export type MeasuredPoint = AnswerPoint &
+  Chosen & {
+    /** What its interrupted iterations had found before the run was resumed. */
+    readonly standing: readonly Cause[]
+  }
 
 /** Without the rounds that only come before the runs. `iterations`: those of the stage. */
 export function pointsOf(stage: StageOutline, iterations: readonly StageSummary[], run: RunSummary): MeasuredPoint[] {
   const answering = new Set(stage.iterations.filter(({ role }) => role === 'answer').map(({ sequence }) => sequence))
   const among = (sequences: readonly number[]): StageSummary[] =>
     iterations.filter(({ sequence }) => sequences.includes(sequence))
+  const standing = (run.resumed ?? []).flatMap(({ causes }) => causes)
 
   return run.answers
     .flatMap(({ points }) => points)
     .filter(({ sequences }) => sequences.some((one) => answering.has(one)))
-    .map((point) => ({ ...point, results: among(point.counted), all: among(point.sequences) }))
+    .map((point) => ({
+      ...point,
+      results: among(point.counted),
+      all: among(point.sequences),
+      standing: standing.filter(({ sequence }) => point.sequences.includes(sequence)),
+    }))
 }
 
 /** False for a limit on gets at a step or in a part that has only puts. */
@@ -41,5 +52,6 @@ export function mustMeet(step: MeasuredPoint, limit: MetricExpectation): boolean
 }
 
 export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {
-  return checksFrom(stage.name, judgeLimitAtStep(limit, step, stage.iterations))[0]
+  const standing = step.standing.filter(({ check }) => check === keyOf(limit))
+  return checksFrom(stage.name, [...judgeLimitAtStep(limit, step, stage.iterations), ...standing])[0]
 }

@@ -41,7 +41,7 @@ import { describeUnsteady } from '../figures/steady.ts'
 import { exceedsErrorShare } from '../figures/step-load.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
 import { type AnswerRules, answerOf } from './answers.ts'
-import { standingIn } from './earlier-attempts.ts'
+import { showBrokenLimits, standingIn } from './earlier-attempts.ts'
 
 /** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
 const USUAL_METRICS = ['ops', 'throughput', 'p99']
@@ -147,6 +147,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
 
   // 4. All other causes make the checks, and the worst check makes the verdict.
   const standing = standingIn(stage, run.resumed, excused)
+  showBrokenLimits(results, standing)
   const checks = checksOfStage({
     stage,
     iterations: excused,

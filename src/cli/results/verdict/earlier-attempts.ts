@@ -1,6 +1,16 @@
 /** Which causes of the earlier attempts of a resumed run count for a stage. Pure. */
 
-import { type Cause, type EndedAttempt, isCurve, isExpectation, type StageOutline } from '../../model/mod.ts'
+import {
+  type Cause,
+  describeLimit,
+  describeReached,
+  type EndedAttempt,
+  isCurve,
+  isExpectation,
+  type LimitValues,
+  type StageOutline,
+  type StageSummary,
+} from '../../model/mod.ts'
 import type { Checked } from '../checks/iteration.ts'
 
 /** An interrupted step of a curve is judged like its repetition: only the answer has limits, and an overload may have errors. */
@@ -21,4 +31,21 @@ export function standingIn(
       const mayBeOverload = cause.check === 'no_errors' || cause.check === 'no_pause'
       return mayBeOverload && repetition?.overload !== undefined ? [] : cause
     })
+}
+
+/** In `expectations`, a limit that was broken for good takes the place of the good value of the repetition. */
+export function showBrokenLimits(results: readonly StageSummary[], standing: readonly Cause[]): void {
+  for (const cause of standing.filter(({ code }) => code === 'LIMIT_MISSED')) {
+    const values = cause.values as unknown as LimitValues
+    const broken = { text: describeLimit(values), value: describeReached(values), isMet: false }
+    const isOfLimit = ({ text }: typeof broken): boolean => text === broken.text
+
+    const into = results.findLast(({ expectations }) => expectations.some(isOfLimit)) ?? results.at(-1)
+    if (into === undefined) return
+
+    // Several entries are of several parts or sizes, which each names. They stay.
+    const isSingle = results.flatMap(({ expectations }) => expectations).filter(isOfLimit).length === 1
+    const at = isSingle ? into.expectations.findIndex((one) => isOfLimit(one) && one.isMet) : -1
+    into.expectations = at < 0 ? [...into.expectations, broken] : into.expectations.with(at, broken)
+  }
 }
