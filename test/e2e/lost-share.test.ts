@@ -1,5 +1,6 @@
 /** The others finish the share of a lost agent on a file system. test/hosts has the same for a bucket. */
 
+import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, statSync, truncateSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -63,3 +64,27 @@ it('deletes the objects of its integrity stage, and its lock files, in the last 
 
   expect(filesIn(cluster).slice(0, 5), cluster.timeline()).toEqual([])
 }, 180_000)
+
+it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
+  'deletes the fio files and audited objects of an agent that was lost before the cleanup',
+  async () => {
+    await using cluster = await Cluster.of(['a', 'b', 'c'])
+    const submitter = await submit(cluster, [
+      { type: 'fio', job: `[job]\ndirectory=${fileURLToPath(cluster.target)}\nsize=64k\nnrfiles=2\n` },
+      { type: 'integrity', duration: '1s', objects: 10 },
+      { name: 'wait', type: 'custom', command: 'sh', args: ['-c', '[ "$PACELINE_PEER" != c ] || sleep 30'] },
+      { type: 'cleanup' },
+    ])
+    await cluster.until(
+      'a waits',
+      () => cluster.of('barrier.waiting', 'a').some(({ stage }) => stage === 'wait'),
+      90_000,
+    )
+    expect(filesIn(cluster).map((file) => path.basename(file))).toContain('c.job.0.1')
+    await cluster.kill('c')
+    await submitter.ended
+
+    expect(filesIn(cluster).slice(0, 5), submitter.stderr).toEqual([])
+  },
+  180_000,
+)

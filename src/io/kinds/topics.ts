@@ -7,6 +7,7 @@ import { handoverTopic } from '../engine/handover.ts'
 import { mountsTopic } from '../engine/known-mounts.ts'
 import { deviceTopic } from '../engine/plan-devices.ts'
 import { brokenTopic, roundsTopic } from './consistency/topic.ts'
+import { newFilesTopic } from './fio/new-files.ts'
 import { auditTopic } from './integrity/audit-notes.ts'
 import { secondReadsTopic } from './integrity/second-reads.ts'
 import { checkedTopic, ledgerTopic } from './integrity/topic.ts'
@@ -22,10 +23,18 @@ export const TOPICS: readonly Topic[] = [
   deviceTopic,
   commandsTopic,
   mountsTopic,
+  newFilesTopic,
 ]
 
 /** The states that an agent gets when it comes back. Ledgers come last: if an answer is cut short, a run must not lack its evidence. */
-export const HANDED_OVER: readonly Topic[] = [mountsTopic, brokenTopic, checkedTopic, auditTopic, ledgerTopic]
+export const HANDED_OVER: readonly Topic[] = [
+  mountsTopic,
+  newFilesTopic,
+  brokenTopic,
+  checkedTopic,
+  auditTopic,
+  ledgerTopic,
+]
 
 /** Hundreds of messages arrive a second, so the first of each topic compiles its schema. */
 const postSchemaOf = ({ name, schema }: Topic) =>

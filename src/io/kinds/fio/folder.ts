@@ -69,7 +69,7 @@ export function checkWritable(sections: readonly (JobSection & SectionFiles)[], 
   for (const file of changedFiles) attempt(file, () => closeSync(openSync(file, 'r+')))
 }
 
-function nearestExisting(folder: string): string {
+export function nearestExisting(folder: string): string {
   return existsSync(folder) || folder === '/' ? folder : nearestExisting(path.dirname(folder))
 }
 

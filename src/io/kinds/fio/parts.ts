@@ -1,9 +1,12 @@
 /** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
 
+import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
+import type { Channel } from '../../engine/channel.ts'
 import type { PlanDevices } from '../../engine/plan-devices.ts'
+import type { PlanRuntime } from '../../engine/runtime.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
@@ -18,6 +21,7 @@ import { checkWritable, describeFolder, workingFolder } from './folder.ts'
 import { JobClock, withDelayLeft } from './job-clock.ts'
 import { isReported, optionOf } from './job-file.ts'
 import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
+import { describeNewFiles, type NewFiles, newFilesTopic, reachedFiles } from './new-files.ts'
 import { namesDevice } from './paths.ts'
 import { FioRun } from './process.ts'
 import { type FioWatch, whileLayingOut, whileRunning, whileWorking } from './silence.ts'
@@ -29,6 +33,9 @@ const UNREADABLE = 'fio ended without results that Paceline can read: check "fio
 export class FioStages {
   readonly #containment: Containment
   readonly #devices: PlanDevices
+  readonly #channel: Channel
+  /** IDs of the notes about new files that this process has sent, or has cleaned up after. */
+  readonly #settled = new Set<string>()
   /** Files that didn't exist before fio created them. */
   readonly #made = new Set<string>()
   readonly #madeFolders = new Set<string>()
@@ -37,14 +44,29 @@ export class FioStages {
   #job: PlacedJob | null = null
   #patience = patienceOf({})
 
-  constructor({ containment, devices }: { readonly containment: Containment; readonly devices: PlanDevices }) {
+  constructor({ containment, devices, channel }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel'>) {
+    this.#channel = channel
     this.#devices = devices
     this.#containment = containment
   }
 
-  /** Files that fio has created in this plan. */
-  get made(): ReadonlySet<string> {
-    return this.#made
+  /** Files that fio has created in this plan, also for the former processes of this agent. */
+  madeBy(agent: string): string[] {
+    return [...this.#made, ...this.#leftBy([agent]).flatMap((group) => reachedFiles(group, this.#containment))]
+  }
+
+  /** What other processes with these names have laid out. */
+  #leftBy(agents: readonly string[]): NewFiles[] {
+    const notes = this.#channel.snapshot(newFilesTopic)
+    return notes.flatMap(({ agent, id, groups }) => (agents.includes(agent) && !this.#settled.has(id) ? groups : []))
+  }
+
+  #tellNew(missing: readonly string[], { agent }: StageContext): void {
+    if (missing.length === 0) return
+
+    const id = randomUUID()
+    this.#settled.add(id)
+    this.#channel.send(newFilesTopic, { agent, id, groups: describeNewFiles(missing) })
   }
 
   /** The job that was laid out last. */
@@ -114,6 +136,7 @@ export class FioStages {
       const files = new Set(job.sections.flatMap((section) => section.files))
       const missing = [...files].filter((file) => !namesDevice(file) && !existsSync(file))
       for (const file of missing) this.#made.add(file)
+      this.#tellNew(missing, context)
       // fio creates them for names with a slash.
       for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
         for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
@@ -231,7 +254,7 @@ export class FioStages {
   }
 
   /** Deletes the files that fio created in this plan. A large file can take minutes, so this doesn't block the thread. */
-  async remove(signal: AbortSignal): Promise<Removed> {
+  async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     const uris = [...new Set([...this.#made].map((file) => `file://${path.dirname(file)}/`))]
     const count = { deleted: 0 }
     const watch = { ...this.watchOf(signal), uris }
@@ -240,10 +263,42 @@ export class FioStages {
         "Deleting fio's files",
         watch,
         () => count.deleted,
-        () => this.#removeAll(count),
+        () => this.#removeWithInherited(count, context),
       )
     } catch (error) {
       return { ...count, failure: messageOf(error) }
+    }
+  }
+
+  async #removeWithInherited(count: { deleted: number }, { agent, gone = [] }: StageContext): Promise<Removed> {
+    await this.#inherit([agent])
+    const { failure } = await this.#removeAll(count)
+
+    // A lost agent may have had other rights, so this can't fail the cleanup. The last lines say that its files may stay.
+    await this.#inherit(gone)
+    await this.#removeAll(count)
+
+    // From now on, a file with such a name is somebody else's.
+    for (const note of this.#channel.snapshot(newFilesTopic)) {
+      if (gone.includes(note.agent)) this.#settled.add(note.id)
+
+      const isRemoved = note.agent === agent && note.groups.length > 0 && failure === undefined
+      if (isRemoved) this.#channel.send(newFilesTopic, { ...note, groups: [] })
+    }
+    return { ...count, failure }
+  }
+
+  async #inherit(agents: readonly string[]): Promise<void> {
+    for (const group of this.#leftBy(agents)) {
+      // A dead mount must hang here, where it doesn't block the thread.
+      if ((await stat(group.folder).catch(() => null)) === null) continue
+
+      for (const file of reachedFiles(group, this.#containment)) {
+        this.#made.add(file)
+        for (let one = path.dirname(file); one.length > path.resolve(group.folder).length; one = path.dirname(one)) {
+          this.#madeFolders.add(one)
+        }
+      }
     }
   }
 
@@ -258,7 +313,8 @@ export class FioStages {
         await (stats.isDirectory() ? rmdir(file) : unlink(file))
         count.deleted += 1
       } catch (error) {
-        failures.push(messageOf(error))
+        // Another agent may have deleted it just now.
+        if (codeOf(error) !== 'ENOENT') failures.push(messageOf(error))
       }
     }
     // Inner folders first.

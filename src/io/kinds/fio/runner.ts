@@ -25,7 +25,7 @@ export const fio: Runner<FioWork> = {
   effects: () => ({ isUnknown: true }),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
-    for (const file of runtime.stateOf(FioStages).made) runtime.harmless.add(file)
+    for (const file of runtime.stateOf(FioStages).madeBy(context.agent)) runtime.harmless.add(file)
     try {
       return lossesOfJob(placeJob(work, context, runtime.containment), runtime.harmless)
     } catch (error) {

@@ -30,6 +30,7 @@ import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, 
 import { regionOf, regionOfWriter } from './device/regions.ts'
 import { folderOf, writerOf } from './ledger.ts'
 import { Load } from './load.ts'
+import { removedBefore, withLostAudits } from './lost-auditors.ts'
 import { isOfAgent } from './reach.ts'
 import { isSilent, keepTelling } from './tell.ts'
 import { checkedTopic, EVIDENCE_MAX, ledgerTopic } from './topic.ts'
@@ -138,18 +139,19 @@ class IntegrityStages {
 
   /** After a restart, this agent learns what its former processes have written and audited. */
   #catchUp(context: StageContext): void {
-    for (const { run, agent, serial, writers, evidence, idle = [], isCut, isRemoved } of this.#channel.snapshot(
-      checkedTopic,
-    )) {
+    const notes = this.#channel.snapshot(checkedTopic)
+    for (const { run, agent, serial, writers, evidence, idle = [], isCut, isRemoved } of notes) {
       const work = this.#missed.get(run)
       // The former process's part in this iteration doesn't count: its cleanup is repeated, and its audit was never reported.
       const isOpen = serial === context.sequence ? isRemoved : !isRemoved
       if (work === undefined || agent !== context.agent || !isOpen || this.#removable.has(run)) continue
+
+      const removed = removedBefore(context.sequence, run, notes)
       // Without all names of the evidence, no object is safe to remove.
       this.#removable.set(run, {
         run,
         work,
-        writers: isCut ? [] : writers,
+        writers: isCut ? [] : writers.filter((writer) => !removed.includes(writer)),
         evidence: new Set(evidence),
         untouched: [],
         idle,
@@ -433,7 +435,8 @@ class IntegrityStages {
     const silent = new Set<string>()
     let deleted = 0
     let failure: string | undefined
-    for (const removable of context.makeUp === undefined ? this.#removable.values() : this.#inherited(context)) {
+    const own = [...this.#removable.values()].map((one) => withLostAudits(one, context, this.#runtime))
+    for (const removable of context.makeUp === undefined ? own : this.#inherited(context)) {
       const { work, run, writers, evidence } = removable
       const uri = work.bases[0] + folderOf(run)
       this.#removable.delete(run)

@@ -1,0 +1,110 @@
+/** Before a layout, an agent tells which files fio will create. So a later attempt, or another agent, can delete exactly those. */
+
+import { statSync } from 'node:fs'
+import { hostname } from 'node:os'
+import path from 'node:path'
+import { z } from 'zod'
+import type { Topic } from '../../engine/channel.ts'
+import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
+import { orElse } from '../../shared/errors.ts'
+import { isOfOneHost } from '../../shared/file-systems.ts'
+import { resolvePath } from '../../shared/paths.ts'
+import { type Data, text } from '../../shared/results/result-values.ts'
+import type { Containment } from '../../shared/types.ts'
+import { mountOf } from '../../stores/mounts.ts'
+import { isInside, nearestExisting } from './folder.ts'
+
+/** Every agent gets each note. Only their own process deletes the files that don't fit. */
+const NOTE_CHARS_MAX = 32_000
+const SERIES_FILES_MAX = 100_000
+
+/** Files whose names differ in their last number: `job.0.` with 3 numbers from 0. Without numbers, `stem` is one whole name. */
+const seriesSchema = z.object({
+  stem: text(NOTE_CHARS_MAX),
+  from: z.number().int().min(0),
+  numbers: z.number().int().min(0).max(SERIES_FILES_MAX),
+})
+type Series = z.infer<typeof seriesSchema>
+
+/** `folder` existed before the layout, and the names begin there. */
+const groupSchema = z.object({
+  folder: text(NOTE_CHARS_MAX),
+  identity: text(NOTE_CHARS_MAX),
+  series: z.array(seriesSchema).max(NOTE_CHARS_MAX),
+})
+export type NewFiles = Data<typeof groupSchema>
+
+/** After its cleanup, the agent sends the note again without groups. */
+const noteSchema = z.object({ agent: text(256), id: text(64), groups: z.array(groupSchema).max(NOTE_CHARS_MAX) })
+
+export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
+  name: 'fioFiles',
+  schema: noteSchema,
+  authorOf: ({ agent }) => agent,
+  state: {
+    keyOf: ({ agent, id }) => `${agent} ${id}`,
+    serialOf: ({ groups }) => (groups.length === 0 ? 2 : 1),
+    keptAs: 'fioFiles',
+    isRare: true,
+  },
+}
+
+/** `missing`: absolute paths. */
+export function describeNewFiles(missing: readonly string[]): NewFiles[] {
+  const groups: NewFiles[] = []
+  let room = NOTE_CHARS_MAX
+  const fits = (part: object): boolean => {
+    room -= JSON.stringify(part).length
+    return room >= 0
+  }
+
+  for (const [parent, files] of Map.groupBy(missing, (file) => path.dirname(file))) {
+    const folder = nearestExisting(parent)
+    const identity = identityOf(folder)
+    if (identity === null) continue
+    if (!fits({ folder, identity })) break
+
+    groups.push({ folder, identity, series: seriesOf(files.map((file) => path.relative(folder, file))).filter(fits) })
+  }
+  return groups
+}
+
+function seriesOf(names: readonly string[]): Series[] {
+  const all: Series[] = []
+  for (const name of names) {
+    const [, stem = name, digits] = /^(.*?)(0|[1-9]\d{0,8})$/.exec(name) ?? []
+    const last = all.at(-1)
+    const isOpen = last?.stem === stem && last.numbers > 0 && last.numbers < SERIES_FILES_MAX
+
+    if (isOpen && last.from + last.numbers === Number(digits)) last.numbers += 1
+    else all.push({ stem, from: Number(digits ?? 0), numbers: digits === undefined ? 0 : 1 })
+  }
+  return all
+}
+
+/** The paths that this agent may delete. None if the folder's path leads to another storage here, whose files are foreign. */
+export function reachedFiles({ folder, identity, series }: NewFiles, containment: Containment): string[] {
+  if (identityOf(folder) !== identity) return []
+
+  const namesIn = ({ stem, from, numbers }: Series): string[] =>
+    numbers === 0 ? [stem] : Array.from({ length: numbers }, (_, at) => `${stem}${from + at}`)
+  const files = series.flatMap(namesIn).map((name) => path.join(folder, name))
+
+  // The same rules as for a job of its own. The files of a group have one parent, so that is checked only once.
+  const allowed = ([parent, own]: [string, string[]]): string[] => {
+    checkExecAllowed('fio', containment)
+    if (containment.mayDestroyIn === undefined) checkAllowed(`file://${parent}`, containment)
+    return isInside(folder, parent) ? own : []
+  }
+  return [...Map.groupBy(files, (file) => path.dirname(file))].flatMap((one) => orElse(() => allowed(one), []))
+}
+
+/** Equal for one folder on all hosts that mount it from one source, also after a reboot. Null if it can't be read. */
+function identityOf(folder: string): string | null {
+  return orElse(() => {
+    const { ino, birthtimeMs } = statSync(folder, { bigint: true })
+    const { fileSystem = '', device = '' } = mountOf(resolvePath(folder)) ?? {}
+    const owner = fileSystem === '' || isOfOneHost(fileSystem) ? hostname() : device
+    return `${owner} ${fileSystem} ${ino} ${birthtimeMs}`
+  }, null)
+}
