@@ -93,7 +93,8 @@ class PlanEngine implements AgentEngine {
       const { status, code, reason } = await armed.run({ startAt: now(), signal })
       if (status !== 'ok') throw new IoError(isIoErrorCode(code) ? code : 'FAILED', reason)
     }
-    await checkNeeded(resumption, context, runtime, { signal })
+    const ofKinds = resumption.later.flatMap((one) => runnerOf(one.work).needs?.(one.work, one.context, runtime) ?? [])
+    await checkNeeded(resumption, ofKinds, context, runtime, { signal })
   }
 
   /** One failure doesn't keep the later stages from being recalled. Throws the first. */

@@ -6,6 +6,7 @@ import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
 import { ownAbout } from '../agent/own-about.ts'
 import type { Options } from '../arguments/command-table.ts'
+import { safeName } from '../results/mod.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkNodes } from '../session/resume/former-agents.ts'
 import { cannotResume, stillRunning } from '../session/resume/refusals.ts'
@@ -49,14 +50,14 @@ export async function formerHere(unfinished: Unfinished, { secretFile }: Options
   const isSilent = mesh === null && performance.now() - askedAt >= ANSWER_MS
   if (mesh !== null) await checkNodes(mesh, unfinished).finally(() => mesh.close())
 
-  const folders = (await ofSameAttempt(unfinished, await leftInTemp())).map(({ dir }) => dir)
+  const folders = (await ofSameAttempt(unfinished, await leftInTemp(run))).map(({ dir }) => dir)
   const wasHere = !isSilent && (await loadRun(run)) === null
   const stopped = machines.filter(({ host }) => wasHere && host === ownAbout().host).map(({ name }) => name)
   return { stopped, folders }
 }
 
 /** The result folders of local peers whose commands were killed. Those of other users aren't trusted. */
-async function leftInTemp(): Promise<string[]> {
+async function leftInTemp(run: string): Promise<string[]> {
   const entriesOf = async (dir: string): Promise<string[]> =>
     (await readdir(dir).catch(() => [])).map((name) => path.join(dir, name))
 
@@ -67,7 +68,7 @@ async function leftInTemp(): Promise<string[]> {
 
     for (const out of await entriesOf(path.join(scratch, 'results'))) folders.push(...(await entriesOf(out)))
   }
-  return folders
+  return folders.filter((folder) => path.basename(folder).startsWith(safeName(run)))
 }
 
 /** Only asks the hosts that the flags name. `draft`: an empty folder for copies of their results. Throws STILL_RUNNING. */

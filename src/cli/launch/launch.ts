@@ -41,7 +41,7 @@ export async function launch(
   const skipped = skippedTypes(command)
   const plan =
     own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
-  const noted = { note: { origin: originOf(command, plan, isResumable) } }
+  const noted = { note: { origin: originOf(command, plan, inputs, isResumable) } }
   return await launchPlan(command, { plan, inputs, tell, announcement, noted }, ownFolders)
 }
 
@@ -54,7 +54,7 @@ export function checkFlags(command: Options<'run'>): void {
   }
 }
 
-function originOf(command: Options<'run'>, { stages }: Plan, isResumable: boolean): Origin {
+function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly string[], isResumable: boolean): Origin {
   const usesFio = stages.some(({ type }) => kinds[type].programs?.includes('fio'))
   const worksHere = usesFio && command.allow.length === 0 && !hasLauncher(command) && !isSlurmTask(command)
 
@@ -62,6 +62,7 @@ function originOf(command: Options<'run'>, { stages }: Plan, isResumable: boolea
     version: ownVersion(),
     ...(command.endpoint !== null && { endpoint: command.endpoint }),
     ...(worksHere && { workingFolder: process.cwd() }),
+    ...(inputs.length > 0 && { inputs: [...inputs] }),
     ...(!isResumable && { isGenerated: true }),
   }
 }

@@ -1,5 +1,6 @@
 /** `paceline run --resume`: starts the next attempt of a plan, on the hosts that its own flags name. */
 
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -32,13 +33,15 @@ export async function resumeRun(given: Options<'run'>, dir: string): Promise<num
   const { former, unfinished } = await lookBack(read, command)
   tellUnknown(unfinished, former.stopped)
   const { plan, note, past } = nextAttempt(unfinished)
+  // As in a first run, a file that isn't here must be where the agents are.
+  const inputs = (note.origin.inputs ?? []).filter((file) => existsSync(file))
 
   const written: string[] = []
   const tell: typeof tellEnd = (end, ...rest) => {
     if (end.results !== null && end.isWhole) written.push(end.results.dir)
     tellEnd(end, ...rest)
   }
-  const exit = await launchPlan(command, { plan, inputs: [], tell, noted: { note, past } })
+  const exit = await launchPlan(command, { plan, inputs, tell, noted: { note, past } })
 
   for (const folder of written) await former.moveTo?.(path.join(folder, `attempt-${note.attempts?.length}`))
   return exit

@@ -48,6 +48,7 @@ export const absenceSchema = z.object({
   lostIn: number.describe('`sequence` of the iteration in which its process was lost'),
   backIn: number.nullable().describe("`sequence` of the iteration in which it was admitted again; null if it wasn't"),
   isInTime: z.boolean().describe('it came back within `rejoin`'),
+  isResumed: z.literal(true).optional().describe('it came back because the run was [resumed](#resumed)'),
   from: number.describe("its last sign of life: Unix time in ms by the leader's clock"),
   until: number.nullable().describe('when it worked or waited again; null if it never did'),
   lacking: z.array(number).describe('`sequence` of each iteration that lacks its work, in whole or in part'),

@@ -14,8 +14,8 @@ const TOO_LATE = { names: [], result: 'broken', verdict: 'passed', mark: '!', to
 /** Lines among the checks. An agent that never came back has a warning already. */
 export function shownReturns(run: RunSummary): ShownCheck[] {
   const returns = (run.away ?? []).filter(({ backIn }) => backIn !== null)
-  return [...Map.groupBy(returns, ({ isInTime }) => isInTime)].flatMap(([isInTime, own]) => {
-    const how = isInTime ? 'came back within rejoin' : 'came back later than rejoin allows'
+  return [...Map.groupBy(returns, howBack)].flatMap(([how, own]) => {
+    const isInTime = own.every((one) => one.isInTime)
     const texts = own.map((one) => {
       const lacking = one.lacking.length === 0 ? '' : `. ${whatLacks(one, run)} ${lackingText([one], run)}`
       const since = `from ${formatTimeOfDay(one.from)} UTC`
@@ -28,10 +28,16 @@ export function shownReturns(run: RunSummary): ShownCheck[] {
   })
 }
 
+function howBack({ isInTime, isResumed }: Absence): string {
+  if (isResumed) return 'came back when the run was resumed'
+  return isInTime ? 'came back within rejoin' : 'came back later than rejoin allows'
+}
+
 export function absencesTable(run: RunSummary): Table {
   const rows = (run.away ?? []).map((one): Row => {
     const { agent, from, until, isInTime } = one
-    const back = until === null ? ['-', '-', 'no'] : [formatTimeOfDay(until), formatSeconds(secondsOf(one)), 'too late']
+    const late = one.isResumed ? 'on resuming' : 'too late'
+    const back = until === null ? ['-', '-', 'no'] : [formatTimeOfDay(until), formatSeconds(secondsOf(one)), late]
     const texts = [
       agent,
       formatTimeOfDay(from),

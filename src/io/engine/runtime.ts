@@ -11,6 +11,7 @@ import { Attendance } from './attendance.ts'
 import { Channel, type Topic } from './channel.ts'
 import { Handover } from './handover.ts'
 import type { Effects } from './inventory/effects.ts'
+import type { Need } from './inventory/interruption.ts'
 import type { Inventory } from './inventory/inventory.ts'
 import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
 import { KnownMounts } from './known-mounts.ts'
@@ -60,6 +61,8 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
   /** For a resumed plan: an earlier attempt may have begun this stage. It must not use the storage. */
   noteInterrupted?(work: Work, context: StageContext, runtime: PlanRuntime): void
+  /** For a resumed plan: the objects of earlier stages that this one reads, if the inventory doesn't count them. */
+  needs?(work: Work, context: StageContext, runtime: PlanRuntime): readonly Need[]
   /** Takes the place of `arm` on an agent that has no work in this step or turn. */
   beforeIdle?(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Promise<void>
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */

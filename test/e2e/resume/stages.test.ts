@@ -1,7 +1,7 @@
 /** What each kind of stage does when its run is resumed, and what is refused. */
 
 import { spawnSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { readSummary } from '../../../src/cli/results/mod.ts'
@@ -101,6 +101,50 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
     expect(filesIn(data)).toEqual({})
   },
 )
+
+it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
+  'removes the files of an interrupted fio layout, and no others',
+  async () => {
+    await using runs = await Runs.create()
+    const { folder } = runs.cluster
+    const data = path.join(folder, 'data')
+    mkdirSync(data, { recursive: true })
+    writeFileSync(path.join(data, 'theirs'), Buffer.alloc(65_536))
+    writeFileSync(
+      path.join(folder, 'job.fio'),
+      `[global]\ndirectory=${data}\nsize=64k\n[new]\nfilename=ours\n[old]\nfilename=theirs\n`,
+    )
+
+    // This fio hangs in its layout, after a part of the file.
+    const real = spawnSync('sh', ['-c', 'command -v fio'], { encoding: 'utf8' }).stdout.trim()
+    const script = `#!/bin/sh\n[ -e ${folder}/validated ] || exec ${real} "$@"\necho half > ${data}/ours\nexec sleep 60\n`
+    writeFileSync(path.join(folder, 'fio'), script, { mode: 0o755 })
+    writeFileSync(
+      path.join(folder, 'plan.yaml'),
+      `stages: [{ type: validation }, { type: custom, command: touch, args: [${folder}/validated] }, { type: fio, job_file: job.fio }, ${CLEAN}]`,
+    )
+    const first = runs.command(['run', 'plan.yaml', '--agents', '1'], {
+      env: { PATH: `${folder}:${process.env.PATH}` },
+    })
+    await until(() => existsSync(path.join(data, 'ours')) || first.end !== null)
+    first.kill('SIGINT')
+    await runs.end(first, 130)
+
+    const { resumed } = await runs.end(runs.resume(), 0)
+    expect([resumed?.[0]?.sequence, Object.keys(filesIn(data))]).toEqual([3, ['theirs']])
+  },
+)
+
+it('refuses if a part of a checkpoint that will be read is gone', async () => {
+  await using runs = await Runs.create()
+  const first = runs.start(planOf(['{ name: save, type: checkpoint, size: 64KiB, ranks: 4, count: 2, every: 60s }']))
+  await until(async () => (await runs.soFar())?.past.releases.length === 2)
+  first.kill('SIGINT')
+  await runs.end(first, 130)
+
+  runs.bucket.lose(runs.bucket.names('checkpoints/obj_')[0] ?? '')
+  await expectRefusal(runs.resume(), 1, 'lacks at least 1 of the objects that the plan needs')
+})
 
 it('a failed command runs again, also on Deno, and --no-cleanup stays', async () => {
   await using runs = await Runs.create()

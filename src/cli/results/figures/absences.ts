@@ -1,31 +1,37 @@
 /** When agents were away from a plan with `rejoin`. It only reads decisions, so all result folders say the same. Pure. */
 
 import type { Exclusion } from '../../../barrier/mod.ts'
-import type { Absence, RunSummary, StageSummary } from '../../model/mod.ts'
+import type { Absence, EndedAttempt, RunSummary, StageSummary } from '../../model/mod.ts'
 import { type DecisionLine, figuredAgents, returnedAt, type StageRecord } from '../reports/plan-record.ts'
 
 export function absencesOf(
   lines: readonly DecisionLine[],
   records: readonly StageRecord[],
   stages: readonly StageSummary[],
+  attempts: readonly Pick<EndedAttempt, 'sequence'>[],
 ): Pick<RunSummary, 'away'> {
   const away = records.flatMap((record) => {
     const { sequence: lostIn, decision } = record
     return (decision?.kind === 'release' ? decision.excluded : []).flatMap((lost): Absence[] => {
       const { name: agent, lostAt } = lost
       const inStage = returnOf(lost, record)
-      const back = inStage === undefined ? laterReturn(agent, lostIn, lines) : { backIn: lostIn, until: inStage.until }
+      const admitted =
+        inStage === undefined ? laterReturn(agent, lostIn, lines) : { backIn: lostIn, until: inStage.until }
       // Only a barrier with `rejoin` says when it lost an agent.
-      if (back === undefined && lostAt === undefined) return []
-      const during = stages.filter(
-        ({ sequence }) => sequence >= lostIn && sequence <= (back?.backIn ?? Number.POSITIVE_INFINITY),
-      )
+      if (admitted === undefined && lostAt === undefined) return []
+
+      const resumed = returnByResume(lostIn, attempts, stages)
+      const isResumed = resumed !== undefined && resumed.backIn <= (admitted?.backIn ?? Number.POSITIVE_INFINITY)
+      const back = isResumed ? resumed : admitted
+      const lastMissed = isResumed ? resumed.backIn - 1 : (admitted?.backIn ?? Number.POSITIVE_INFINITY)
+      const during = stages.filter(({ sequence }) => sequence >= lostIn && sequence <= lastMissed)
       return [
         {
           agent,
           lostIn,
           backIn: back?.backIn ?? null,
           isInTime: inStage?.isInTime ?? false,
+          ...(isResumed && { isResumed }),
           from: lostAt ?? lastSeen(agent, during[0], lines),
           until: back?.until ?? null,
           lacking: during.filter(({ counted }) => !counted.includes(agent)).map(({ sequence }) => sequence),
@@ -61,6 +67,19 @@ export function wasReplacedAtBarrier(
   { returned = [] }: Pick<StageSummary, 'returned'>,
 ): boolean {
   return (reason === 'dead' || reason === 'left') && returned.includes(name)
+}
+
+/** The next attempt begins with all agents. Undefined until its first iteration has a report. */
+function returnByResume(
+  lostIn: number,
+  attempts: readonly Pick<EndedAttempt, 'sequence'>[],
+  stages: readonly StageSummary[],
+) {
+  const backIn = attempts.find(({ sequence }) => sequence > lostIn)?.sequence
+  const { agents = [] } = stages.find(({ sequence }) => sequence === backIn) ?? {}
+  if (backIn === undefined || agents.length === 0) return undefined
+
+  return { backIn, until: Math.min(...agents.map(({ startedAt, offsetMs }) => startedAt + offsetMs)) }
 }
 
 /** The first admission of this name in a later stage. */

@@ -14,6 +14,8 @@ const originSchema = z.object({
   endpoint: text.optional(),
   /** Where fio works, for agents on the user's machine. */
   workingFolder: text.optional(),
+  /** Files of the user's machine that pods get a copy of. */
+  inputs: z.array(text).optional(),
   /** A command such as `profile` has made the plan, and does more than run it. */
   isGenerated: z.literal(true).optional(),
 })

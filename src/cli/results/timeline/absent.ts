@@ -23,7 +23,8 @@ export function absencesIn(stage: StageSummary, away: readonly Absence[]): Distu
 
   const ofLosses = absent.flatMap((name) => {
     const timed = away.filter(
-      ({ agent, lostIn, backIn }) => agent === name && (lostIn === sequence || backIn === sequence),
+      ({ agent, lostIn, backIn, isResumed }) =>
+        agent === name && (lostIn === sequence || (backIn === sequence && !isResumed)),
     )
     const own = agents.find((one) => one.name === name)
     const knownMs = own?.processes?.at(-1)?.untilMs ?? 0

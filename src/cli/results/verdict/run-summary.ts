@@ -38,7 +38,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     reason,
     unilateral,
     agents,
-    ...absencesOf(record.lines, record.stages, stages),
+    ...absencesOf(record.lines, record.stages, stages, resumed),
     ...(resumed.length > 0 && { resumed }),
     stages,
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),

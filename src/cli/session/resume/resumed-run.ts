@@ -134,6 +134,10 @@ function isOfExcludedAgent(dir: string, { status, agents }: RunSummary): boolean
   return status === 'excluded' && 2 * logged.length <= agents.length
 }
 
+function tellDamaged(why: string): undefined {
+  say(`warning: what only one former agent knew may be missing, because its folder is damaged: ${why}`)
+}
+
 /** Those of these folders that have the same attempt, each with the number of its agreed decisions. The furthest comes first. */
 export async function ofSameAttempt(
   { id }: Unfinished,
@@ -141,7 +145,10 @@ export async function ofSameAttempt(
 ): Promise<{ readonly dir: string; readonly agreed: number }[]> {
   const same: { dir: string; agreed: number }[] = []
   for (const dir of folders) {
-    const lines = await readDecisions(dir).catch(() => [])
+    const lines = await readDecisions(dir).catch(({ message }: Error) => tellDamaged(message))
+    if (lines === undefined) continue
+
+    if (lines.length === 0) tellDamaged(`${path.join(dir, 'decisions.jsonl')} is missing or has no whole line`)
     if (lines[0]?.id === id) same.push({ dir, agreed: lines.filter(({ unilateral }) => !unilateral).length })
   }
   return same.sort((a, b) => b.agreed - a.agreed)
@@ -174,7 +181,7 @@ export async function withNewsOf(
 async function readTogether(named: string, all: readonly string[]): Promise<{ furthest: string; read: ReadAttempt }> {
   const isReadable = (reading: Promise<unknown>): Promise<boolean> =>
     reading.then(Boolean, ({ message }: Error) => {
-      say(`warning: what only one former agent knew may be missing, because its folder is damaged: ${message}`)
+      tellDamaged(message)
       return false
     })
 

@@ -76,6 +76,8 @@ function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inven
 export interface Need<Wanted extends ToList = ToList> {
   readonly work: ExecuteWork
   readonly wanted: Wanted
+  /** How many it must find. Default: what the inventory says. */
+  readonly count?: number
 }
 
 /** The objects that these stages use and don't make themselves. Each agent looks for the prepared ones that it has made. */

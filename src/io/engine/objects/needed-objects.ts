@@ -12,6 +12,7 @@ import type { PlanRuntime } from '../runtime.ts'
 import { onServer } from '../target-log.ts'
 import { compute } from '../tasks/run-task.ts'
 import { KeptListings } from './kept-listings.ts'
+import { listingKey } from './op-listing.ts'
 
 /** Sends no request. Throws IoError OTHER_ENDPOINT. */
 export async function checkServers({ servers, later }: Resumption, { endpoint }: PlanRuntime): Promise<void> {
@@ -30,6 +31,7 @@ export async function checkServers({ servers, later }: Resumption, { endpoint }:
 /** `context`: of the first stage that will run. Throws IoError, such as OBJECTS_GONE. */
 export async function checkNeeded(
   { later }: Resumption,
+  ofKinds: readonly Need[],
   context: StageContext,
   runtime: PlanRuntime,
   options: ArmingOptions,
@@ -40,7 +42,7 @@ export async function checkNeeded(
     crew: crewOf(one.context),
   }))
 
-  for (const need of await compute(runtime, 'needsOf', inventory, stages)) {
+  for (const need of [...(await compute(runtime, 'needsOf', inventory, stages)), ...ofKinds]) {
     const count = await countMissing(need, inventory, new LaneStage(context, runtime), options)
     if (count === 0) continue
 
@@ -51,7 +53,7 @@ export async function checkNeeded(
 }
 
 async function countMissing(
-  { work, wanted }: Need,
+  { work, wanted, count }: Need,
   inventory: Inventory,
   stage: LaneStage,
   options: ArmingOptions,
@@ -64,11 +66,13 @@ async function countMissing(
   const job = { toList: [wanted], putShards, startsTogether: true, ...puts, work, context, containment, remote }
 
   try {
-    const { warnings } = await new KeptListings(runtime, null).list(job, options)
+    const { warnings, objects } = await new KeptListings(runtime, null).list(job, options)
+    if (count !== undefined) return Math.max(0, count - (objects.get(listingKey(wanted, work))?.found ?? 0))
+
     return Number(warnings.find(({ code }) => code === 'OBJECTS_MISSING')?.values.count ?? 0)
   } catch (error) {
-    // A plan may read prepared objects without the right to list them. Its reads then find those that are missing.
-    if ('set' in wanted && classOf(error) === 'denied') return 0
+    // A plan may read objects with known names without the right to list them. Its reads then find those that are missing.
+    if (('set' in wanted || count !== undefined) && classOf(error) === 'denied') return 0
     throw error
   }
 }

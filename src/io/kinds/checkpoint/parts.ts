@@ -1,12 +1,13 @@
 /** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
 
 import type { Attendance } from '../../engine/attendance.ts'
+import type { Need } from '../../engine/inventory/interruption.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPS } from '../../shared/operations.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { isUnderWay, withSoFar } from '../../shared/results/editions.ts'
-import { supports } from '../../shared/schemes.ts'
+import { kindOf, supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
 import { ReplayRows } from '../replay/log-rows.ts'
@@ -66,6 +67,22 @@ export async function scriptOfCheckpoint(
       }
     },
   }
+}
+
+/** The listing of the parts that this agent has written. `work` reads them, and `context` is of the stage that wrote them. */
+export function needsOfCheckpoint(work: ExecuteWork, spec: CheckpointSpec, context: StageContext): Need[] {
+  return work.ops.flatMap((entry) => {
+    const folders = patternsOf(entry).map(({ folder }) => folder)
+    const own = partsOf(spec, folders, context).filter(
+      ({ writer, uri }) => writer === context.agent && kindOf(uri) !== 'nothing',
+    )
+    if (own.length === 0) return []
+
+    const pattern = `${laneTag(context, 0)}rank-*`
+    const op = { ...entry, op: 'stat' as const, pattern, uris: folders.map((folder) => folder + pattern) }
+    const wanted = { op, onlyPuts: true, hasEachMade: false, isThinned: false }
+    return { work: { ...work, ops: [op] }, wanted, count: own.length }
+  })
 }
 
 /** `context`: of the stage that writes them. Their names are like those of puts, so a cleanup deletes them. */

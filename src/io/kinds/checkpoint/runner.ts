@@ -7,12 +7,21 @@ import type { ExecuteWork, StageContext, StageWork } from '../../shared/types.ts
 import { claimsOfWorkload } from '../execute/effects.ts'
 import { armWorkload, workload } from '../execute/runner.ts'
 import type { CheckpointSpec } from './data.ts'
-import { scriptOfCheckpoint } from './parts.ts'
+import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
 
 type Work = ExecuteWork & { readonly checkpoint: CheckpointSpec }
 
 export function isCheckpoint(work: StageWork): work is Work {
   return 'checkpoint' in work && work.checkpoint !== undefined
+}
+
+/** The checkpoints whose parts a former process of this agent has written, by sequence. */
+class SavedCheckpoints {
+  readonly contexts = new Map<number, StageContext>()
+
+  async close(): Promise<void> {
+    this.contexts.clear()
+  }
 }
 
 export const checkpoint: Runner<Work> = {
@@ -24,8 +33,16 @@ export const checkpoint: Runner<Work> = {
   timeLeft: (work) => work,
   // Its names are its own, so it changes no other data.
   effects: (work) => ({ ...claimsOfWorkload(work), scripts: work }),
-  recall({ work, startAt }, runtime) {
+  recall({ work, context, startAt, ownResult }, runtime) {
     runtime.lastStart = Math.max(startAt, runtime.lastStart + work.checkpoint.everyMs)
+
+    const own = ownResult()
+    const isSaved = own?.status === 'ok' && own.checkpoint?.op === 'put'
+    if (isSaved) runtime.stateOf(SavedCheckpoints).contexts.set(context.sequence, context)
+  },
+  needs(work, { sequence }, runtime) {
+    const saved = runtime.stateOf(SavedCheckpoints).contexts.get(sequence - (work.checkpoint.stagesAgo ?? 0))
+    return saved === undefined ? [] : needsOfCheckpoint(work, work.checkpoint, saved)
   },
   arm: (work, context, runtime, inventory) =>
     armWorkload(work, new LaneStage(context, runtime), inventory, async () => ({

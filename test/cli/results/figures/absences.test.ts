@@ -196,3 +196,15 @@ it("makes the same results from a node's journal, and again from the reports", a
   expect(await rebuildResults(dir)).toEqual(summary)
   expect((await readdir(path.join(dir, 'agents'))).sort()).toEqual(['a', 'b', 'c'])
 })
+
+it('counts a resume as the return of a lost agent', () => {
+  const { start, decisions } = runOf([['bc', lost('a', { lostAt: STARTED_AT + 300 })], ['bc'], ['bc']])
+  const ended = { folder: 'old', plan: 1, id: 'id', status: 'aborted', reason: '', isClean: true, mayHaveGoneOn: false }
+  const attempts = [{ ...ended, sequence: 3, interrupted: [], causes: [] }]
+  const note = JSON.stringify({ origin: { version: '1' }, attempts })
+  const results = new ResultsSoFar('made-up', { ...start, spec: { ...start.spec, note } })
+  for (const decision of decisions) results.add(decision, false, 0)
+
+  expect(results.summary(END).away).toMatchObject([{ agent: 'a', backIn: 3, isResumed: true, lacking: [1, 2] }])
+  expect(JSON.stringify(reportOf(results.folder(END), { madeBy: '1' }))).toContain('came back when the run was resumed')
+})
