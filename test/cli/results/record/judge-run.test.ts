@@ -155,3 +155,15 @@ it.each([
 
   expect(recordFor('expect: { ops_above: 100 }', work).isAccepted).toBe(isAccepted)
 })
+
+it("doesn't accept a step that broke its limit before a resume, although it isn't the best one", () => {
+  const yaml = planOf('type: execute, steps: { concurrency: [1, 4] }, expect: { p99_below: 5ms }')
+  const slow = summaryOf(yaml, [gets(100, 20), gets(400, 20)]).checks.find(({ name }) => name === 'p99_below')
+  const causes = slow?.causes.map((cause) => ({ ...cause, check: 'p99_below', sequence: 1 })) ?? []
+  const ended = { folder: 'old', plan: 1, id: 'id', status: 'aborted', reason: '', isClean: true } as const
+  const resumed = [{ ...ended, sequence: 1, mayHaveGoneOn: false, interrupted: [], causes }]
+  const summary = { ...summaryOf(yaml, [gets(100), gets(400)]), resumed }
+
+  const { isAccepted, runs } = recordOf([{ name: 'plan', outline: summary.outline, summary, folder: null, reason: '' }])
+  expect([isAccepted, runs[0]?.steps.map(({ limits }) => limits[0]?.result)]).toEqual([false, ['broken', 'held']])
+})
