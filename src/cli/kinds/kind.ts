@@ -243,6 +243,8 @@ export type Shares<Work extends StageWork = StageWork> = readonly WorkShare<Work
 
 export interface StageWorks<Work extends StageWork = StageWork> {
   readonly iterations: readonly Shares<Work>[]
+  /** Only if the plan has several measured stages, which a sentence must tell apart. */
+  readonly name?: string | undefined
   /** A rule may leave out the last iterations. */
   readonly mayEndEarly: boolean
   /** The plan has a cleanup stage after this one. */

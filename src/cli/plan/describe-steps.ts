@@ -10,6 +10,8 @@ export function describeSteps({ stages }: Outline): string[] {
   })
 }
 
+const KNEE = 'the knee, or the best step if the curve has no knee before its last step'
+
 const SENTENCES = { turns: ofTurns, search: ofSearch, list: ofList }
 
 function ofTurns(): string[] {
@@ -17,11 +19,12 @@ function ofTurns(): string[] {
 }
 
 function ofSearch({ limit, hasErrorShare }: StageOutline): string[] {
-  const answer = limit === undefined ? 'the knee, or else the best step' : 'the best step within stop_when'
+  const answer = limit === undefined ? KNEE : 'the best step within stop_when'
+  const which = limit === undefined ? 'any step' : 'any step within stop_when'
 
   return [
     `a search: limits judge ${answer}`,
-    'A lower limit on the rate is also met by any step within stop_when that meets all limits',
+    `A lower limit on the rate is also met by ${which} that meets all limits`,
     `Overload after a good step is no failure${hasErrorShare ? ', up to max_error_share' : ''}`,
   ]
 }
@@ -32,7 +35,7 @@ function ofList({ iterations }: StageOutline): string[] {
   const hasSizes = steps.some(({ setting }) => setting === 'size')
 
   return [
-    'a list: limits judge the knee, or else the best step',
+    `a list: limits judge ${KNEE}`,
     'A lower limit on the rate is also met by any step that meets all limits',
     ...(hasSizes ? ['Each size must meet the limits on latency and errors'] : []),
     ...(turn === undefined ? [] : [`The values of ${turn.setting} are turns, and each has its own list`]),

@@ -219,9 +219,11 @@ function effectsOf(plan: Plan, shares: readonly Shares[]): string[] {
   const { stages, cleanupRun, resumesAt = 1 } = plan
   const left = stagesLeft(plan)
   const lastCleanup = stages.findLast(({ cleans }) => cleans)?.position ?? 0
-  const all = left.map(({ type, iterations, steady }) => {
+  const measured = plan.outline.stages.filter(({ metrics }) => metrics.length > 0)
+  const all = left.map(({ name, type, iterations, steady }) => {
     const isCleaned = (iterations[0]?.sequence ?? 0) < lastCleanup
     const effects = kinds[type as StageType].effects({
+      name: measured.length > 1 ? name : undefined,
       iterations: iterations.map(({ sequence }) => shares[sequence - 1] ?? []),
       mayEndEarly: steady !== null || iterations.some(({ sequence }) => stages[sequence - 1]?.stopWhen != null),
       isCleaned,

@@ -17,16 +17,17 @@ export function resumedLines({ resumed = [], outline }: RunSummary): string[] {
 
 export function interruptedTable({ resumed = [] }: RunSummary): Table {
   const rows = resumed
-    .flatMap(({ interrupted }) => interrupted)
-    .flatMap(({ sequence, name, seconds, ops }) =>
+    .flatMap(({ interrupted }, at) => interrupted.map((one) => ({ ...one, attempt: at + 1 })))
+    .flatMap(({ sequence, name, seconds, ops, attempt }) =>
       ops.map(({ op, count, errors, opsPerSecond, p99Us, maxUs }): Row => {
         const latencies = [p99Us, maxUs].map((us) => (count === 0 ? '-' : formatMeasured(us, 'us')))
         const counts = [formatCount(count), formatCount(errors), formatRate(opsPerSecond)]
-        const texts = [`${sequence} ${name}`, op, formatSeconds(seconds), ...counts, ...latencies]
+        const texts = [`${sequence} ${name}`, op, `${attempt}`, formatSeconds(seconds), ...counts, ...latencies]
         return { cells: texts.map((text) => ({ text })) }
       }),
     )
 
-  const columns = textColumns('interrupted', 'op', 'time', 'count', 'errors', 'ops/s', 'p99', 'max')
+  const numbers = ['attempt', 'time', 'ops', 'errors', 'ops/s', 'p99', 'max'].map((title) => ({ title }))
+  const columns = [...textColumns('interrupted', 'op'), ...numbers]
   return { title: 'Interrupted iterations, which are in no answer', isExact: true, columns, rows }
 }

@@ -82,6 +82,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     series,
     curves,
     yaml: plan,
+    ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
   }
 }

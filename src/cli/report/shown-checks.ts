@@ -35,7 +35,7 @@ interface Reasons {
   readonly remarks: readonly Warning[]
 }
 
-type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'checks'>
+type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'checks' | 'resumed'>
 type Outcome = Pick<Check, 'name' | 'result' | 'verdict'>
 
 /** `isRunning`: the evidence for unchecked checks may still come, so they are left out. */

@@ -46,6 +46,8 @@ export interface ReportData extends Readonly<Summary> {
   readonly yaml: string
   /** Names of the files beside the page; empty for pages without a folder. */
   readonly files: readonly string[]
+  /** How often the run was resumed. Missing if it wasn't. */
+  readonly resumes?: number
   /** How the numbers were calculated: clocks, resolution, limits. */
   readonly notes: readonly string[]
 }

@@ -2,7 +2,7 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import type { CauseValues } from '../../io/mod.ts'
-import { type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../model/mod.ts'
+import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../model/mod.ts'
 import { listed, plural } from '../shared/format.ts'
 import { besideCulprits } from './causes/culprits.ts'
 import { inShort, type Mention, mentionsOfIterations } from './causes/mentions.ts'
@@ -15,7 +15,7 @@ export interface Warning extends Sentence {
   readonly stages: readonly string[]
 }
 
-type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers'>
+type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'resumed'>
 
 /** Up to this many agents or iterations are named, else counted. */
 const NAMED_MAX = 3
@@ -119,10 +119,14 @@ function agentsOf(mentions: readonly Mention[]): string[] {
 }
 
 /** The stages that these causes are about, or their iterations if they are few. */
-export function stageNames(mentions: readonly Mention[], { stages, answers }: Run): string[] {
-  const wholeStages = mentions.flatMap(({ sequence, decides }) =>
-    sequence === undefined ? (decides?.stage ?? []) : [],
-  )
+export function stageNames(mentions: readonly Mention[], { stages, answers, resumed = [] }: Run): string[] {
+  const interrupted = resumed.flatMap((attempt) => attempt.interrupted.map(({ name }) => interruptedName(name)))
+  const wholeStages = mentions.flatMap(({ sequence, decides, iterations = [] }) => {
+    const earlier = iterations.filter((name) => interrupted.includes(name))
+    if (earlier.length > 0) return earlier
+
+    return sequence === undefined ? (decides?.stage ?? []) : []
+  })
 
   const sequences = new Set(mentions.map(({ sequence }) => sequence))
   const own = stages.filter(({ sequence }) => sequences.has(sequence))

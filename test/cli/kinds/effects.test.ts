@@ -146,3 +146,8 @@ it('says whether a cleanup deletes the blocks of a KV cache, and not that it lea
   expect(effectsOf([trace, 'type: cleanup'])).toContain(`to ${X}kv-cache/. The cleanup deletes them.`)
   expect(effectsOf([trace, 'type: cleanup'])).not.toContain('The cleanup leaves')
 })
+
+it('names the stage of each rate if there are several', () => {
+  const stages = ['one', 'two'].map((name) => `name: ${name}, type: execute, io_rate: 5, workload: [{ ${GET} }]`)
+  expect(effectsOf(stages)).toMatch(/15 ops\/s in stage "one"\. .* 15 ops\/s in stage "two"\.$/)
+})

@@ -39,6 +39,16 @@ describe('stages at the top', () => {
   })
 })
 
+it('the implied prepare and cleanup get the policy of the plan, but not the time limits of its workload', () => {
+  const prepare = 'prepare: { cleanup: true, ensure_objects: [{ count: 1, size: 1 }] }'
+  const barriersOf = (keys: string) =>
+    parsePlan(`${LOAD}${prepare}\nbarrier: { ${keys} }`).stages.map(({ spec }) => spec.barrier)
+  const plain = barriersOf('')
+  const given = barriersOf('type: majority, rejoin: 1m, agent_barrier_timeout: 5s, straggler_grace: 3s')
+
+  for (const at of [1, 3]) expect(given[at]).toEqual({ ...plain[at], policy: 'majority', rejoinMs: 60_000 })
+})
+
 describe('a path as target', () => {
   const WRITES = 'workload: [{ op: put, path: n/, size: 1 }, { op: write, path: "n/*" }]'
 

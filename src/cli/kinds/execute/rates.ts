@@ -103,7 +103,7 @@ interface Announced {
 }
 
 /** The highest fixed rate of the stage, and of each entry that has its own. */
-export function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
+export function ratesText({ iterations, name }: StageWorks<ExecuteWork>): string[] {
   const all = iterations.flatMap((shares): Announced[] => {
     const work = shares[0]?.work
     if (work === undefined) return []
@@ -120,9 +120,10 @@ export function ratesText({ iterations }: StageWorks<ExecuteWork>): string[] {
 
   const highestFirst = (own: Announced[]): Announced[] => own.sort((a, b) => totalOf(b) - totalOf(a))
   const fixed = all.filter(({ agents }) => agents > 0)
+  const where = name === undefined ? '' : ` in stage "${name}"`
   return [...Map.groupBy(fixed, ({ who }) => who)].map(([who, own]) => {
     const texts = highestFirst(own).map(({ rate, agents }) => rateText(rate, agents))
-    return `${who} runs at ${new Set(texts).size > 1 ? 'up to ' : ''}${texts[0]}.`
+    return `${who} runs at ${new Set(texts).size > 1 ? 'up to ' : ''}${texts[0]}${where}.`
   })
 }
 

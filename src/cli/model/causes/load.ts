@@ -222,13 +222,15 @@ export const LOAD_CAUSES = {
     ...failure,
     checks: ['no_corruption'],
     result: 'broken',
-    text: '{count:read} returned wrong data, such as {example}',
+    text: '{atLeast}{count:read} returned wrong data, such as {example}',
+    phrases: lowerBound,
   },
   WRONG_DATA_UNSURE: {
     ...failure,
     checks: ['no_corruption'],
     result: 'unchecked',
-    text: '{count:read} returned unexpected data, such as {example}. The storage may have changed it, or it was written that way: by another program, with other settings, or by writes that overlapped',
+    phrases: lowerBound,
+    text: '{atLeast}{count:read} returned unexpected data, such as {example}. The storage may have changed it, or it was written that way: by another program, with other settings, or by writes that overlapped',
     advice: 'To be sure, let this plan write the objects (force_overwrite: true), and keep puts away from them',
   },
   VERIFIED: {
@@ -238,3 +240,8 @@ export const LOAD_CAUSES = {
     text: 'Verified {reads:read} ({mib} MiB)',
   },
 } as const satisfies CauseRows
+
+/** `unexplained`: failed operations whose reason is in no report. */
+function lowerBound({ unexplained }: { unexplained?: number }): { atLeast?: string } {
+  return unexplained === undefined ? {} : { atLeast: 'At least ' }
+}

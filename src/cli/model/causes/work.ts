@@ -83,6 +83,7 @@ export const WORK_CAUSES = {
 
   UNSEEN_ITERATION: { ...unseen, text: 'There are no results of {iteration}' },
   UNSEEN_AGENTS: { ...unseen, text: 'The work of {count:agent} is missing', advice: 'Repeat the test with all agents' },
+  UNSEEN_BEFORE_LOSS: { ...unseen, text: 'Some checks are open for what {agents} did before the others took over' },
   UNSEEN_REST: { ...unseen, text: 'The stage was stopped early, so some checks are open' },
   NO_AGENT_RESULTS: {
     checks: ['reached_storage', 'client_had_room'],
@@ -97,7 +98,7 @@ export const WORK_CAUSES = {
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
   AGENT_LOST: { ...absence, text: '{agents} {was} lost' },
   SHARE_MADE_UP: {
-    severity: 'note',
+    severity: 'warning',
     shown: 'as_answer',
     text: 'The others finished the share of {agents} on their storage',
   },

@@ -167,7 +167,7 @@ export const planSchema = z.strictObject({
   stages: stages.describe('What the agents do, in the order of the list. Each stage ends at a barrier.'),
   ...stageKeys,
   barrier: commonKeys.barrier.describe(
-    'Barrier settings for all stages. In a plan without stages, only for the stage that runs the workload.',
+    'Barrier settings for all stages. Without stages: for the workload, and `type` with `rejoin` also for the prepare and the cleanup.',
   ),
   multi_endpoint: multiEndpoint
     .optional()

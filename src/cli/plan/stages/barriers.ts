@@ -18,13 +18,21 @@ function givenFor(written: WrittenPlan, type: StageType, own: WrittenBarrier | u
   const sync = written.distributed.barrier_sync
   const older = Object.entries(sync ?? {}).filter(([key]) => key.startsWith('default_'))
   const defaults = Object.fromEntries(older.map(([key, value]) => [key.slice('default_'.length), value]))
-  // Without a list of stages, the plan's `barrier` is that of the stage that runs the workload.
-  const ofPlan = listedStages(written) === null ? undefined : written.barrier
+  const ofPlan = listedStages(written) === null ? forImplied(written.barrier, type) : written.barrier
   return [ofPlan, sync, defaults, sync?.[type], own].map(settingOf).reduce((given, next) => {
     // A stage that asks for all_or_nothing doesn't inherit the plan's `rejoin`.
     const { rejoinMs: _, ...strict } = given
     return { ...(next.policy === 'all_or_nothing' ? strict : given), ...next }
   })
+}
+
+/**
+ * Without a list of stages, the plan's `barrier` is that of the stage that runs the workload. The prepare and the cleanup take its policy,
+ * so that lost shares get finished, but not its time limits, which could end a healthy prepare.
+ */
+function forImplied(barrier: WrittenBarrier | undefined, type: StageType): WrittenBarrier | undefined {
+  if (barrier?.type === undefined || type === 'validation') return undefined
+  return { type: barrier.type, rejoin: barrier.rejoin }
 }
 
 /** `byDefault`: the rule for limits that the plan doesn't write. A limit that it writes always applies, and switches no other on. */

@@ -36,8 +36,13 @@ function facts(data: ReportData): HTMLElement[] {
   return [
     h('time', { datetime: new Date(data.origin).toISOString() }, formatDate(data.origin)),
     h('span', {}, data.overview.verdict.tone === 'running' ? `${time} so far` : `took ${time}`),
+    ...resumed(data),
     ...losses(data),
   ]
+}
+
+function resumed({ resumes = 0 }: ReportData): HTMLElement[] {
+  return resumes === 0 ? [] : [h('strong', {}, `resumed after ${plural(resumes, 'interruption')}`)]
 }
 
 /** "1 agent lost", "2 agents excluded". */

@@ -102,8 +102,10 @@ function unseenCauses(causes: readonly Cause[], iterations: readonly Checked[], 
   const agents = [...new Set(iterations.flatMap(({ result, excused }) => unreported(result, excused)))]
   if (agents.length === 0) return []
 
+  const isMadeUp = agents.every((name) => iterations.every(({ result }) => result.madeUp?.includes(name)))
+  const ofLoss = isMadeUp ? 'UNSEEN_BEFORE_LOSS' : 'UNSEEN_AGENTS'
   // An abort stops all agents, and the end of the run says why.
-  const code = iterations.every(({ result }) => isReleased(result)) ? 'UNSEEN_AGENTS' : 'UNSEEN_REST'
+  const code = iterations.every(({ result }) => isReleased(result)) ? ofLoss : 'UNSEEN_REST'
   return held
     .filter((check) => !checkRuleOf(check).survivesLoss)
     .map((check) => causeOf(code, { count: agents.length }, { check, agents }))

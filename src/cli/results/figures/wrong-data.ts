@@ -1,6 +1,6 @@
 /** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
 
-import { type Failure, isRemote } from '../../../io/mod.ts'
+import { type Failure, isRemote, type StageResult } from '../../../io/mod.ts'
 import { type Cause, causeOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { heardIn } from '../reports/format-5.ts'
@@ -31,13 +31,25 @@ export function wrongDataIn(stage: StageRecord, { stages, start }: PlanRecord): 
     if (origin === 'prepared' && hasCrashedSince && !isRemote(object)) return false
     return origin === 'recognized' || (origin === 'prepared' && hasPreparedAll)
   }
+  const unexplained = sum(newestProcesses(stage), ({ result }) => unexplainedIn(result))
+
   return [...Map.groupBy(reads, isProof)].map(([isSure, own]) => {
     const { object, reason = '' } = own[0] ?? {}
-    const values = { count: sum(own, ({ count }) => count), example: object ?? reason }
+    const values = {
+      count: sum(own, ({ count }) => count),
+      example: object ?? reason,
+      ...(unexplained > 0 && { unexplained }),
+    }
     return causeOf(isSure ? 'WRONG_DATA' : 'WRONG_DATA_UNSURE', values, {
       agents: [...new Set(own.map(({ agent }) => agent))],
     })
   })
+}
+
+/** An edition reads the counters of its lanes directly, but their reasons come in messages, a moment later. */
+function unexplainedIn({ soFar, stats, failures }: StageResult): number {
+  if (soFar === undefined) return 0
+  return Math.max(0, sum(stats, ({ errors }) => errors) - sum(failures, ({ count }) => count))
 }
 
 /** A put that failed, or whose agent was lost, may have left a short file. */

@@ -382,10 +382,11 @@ export class CleanupLane implements Script {
     const { at: store, ref, error } = op
     const failed = { op: name === 'list' ? LIST : DELETE, name, bytes: 0, measured: true }
     recordFailure(this.#lane, failed, op)
-    if (this.#batches !== null && name === 'delete' && this.#leftCount++ < NAMED_MAX)
-      this.#left.push(store.describe(ref))
     // Whoever has stopped the stage gives the reason.
     if (codeOf(error) === 'CANCELLED') return
+
+    if (this.#batches !== null && name === 'delete' && this.#leftCount++ < NAMED_MAX)
+      this.#left.push(store.describe(ref))
 
     if (this.#work.mode !== 'best_effort') {
       // If only deletes hang, the listings between them look like progress, and each batch would wait for its own timeout.

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../../src/cli/plan/mod.ts'
 import { skippedTypes } from '../../../../src/cli/plan/stages/skip.ts'
+import { overviewOf } from '../../../../src/cli/report/mod.ts'
 import type { StageSketch, Work } from '../../samples.ts'
 import { summaryOf } from '../runs.ts'
 
@@ -37,4 +38,17 @@ it('counts the whole share of an agent without a report, unless all helpers have
   expect(endOf({ ...lost, works: { a: helper(0), b: DONE } })).toEqual(['failed', 100])
   expect(endOf(lost, 'distributed: { shared_filesystem: false }')).toEqual(['failed', 300])
   expect(endOf(lost, '', false)).toEqual(['doubtful', undefined])
+})
+
+it("says that the others finished a share, and doesn't ask for a repetition", () => {
+  const yaml = 'target: s3://bucket/\nstages: [{ type: prepare, ensure_objects: [{ count: 300, size: 1 }] }]'
+  const linesWith = (objectsToDo: number): string => {
+    const work = { ...helper(objectsToDo), latenciesNs: [1000] }
+    const last = { works: { a: work, b: work }, excluded: LOST }
+    const { checks } = overviewOf(summaryOf(yaml, [DONE], { agents: ['a', 'b', 'c'], last }))
+    return checks.map(({ text }) => text).join('\n')
+  }
+
+  expect(linesWith(0)).toContain('The others finished the share of c')
+  expect([0, 4].map((left) => linesWith(left).includes('Repeat the test'))).toEqual([false, true])
 })

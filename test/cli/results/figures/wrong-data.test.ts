@@ -2,10 +2,12 @@
 
 import { expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../../src/cli/mod.ts'
-import { exitAfterSignal, exitOf } from '../../../../src/cli/model/mod.ts'
+import { causeOf, exitAfterSignal, exitOf, interruptedName, type RunSummary } from '../../../../src/cli/model/mod.ts'
+import { stageNames } from '../../../../src/cli/report/warnings.ts'
 import { decodeReport, encodeReport } from '../../../../src/cli/results/reports/stage-report.ts'
 import type { Failure, StageResult } from '../../../../src/io/mod.ts'
-import { madeUpRun, type StageSketch } from '../../samples.ts'
+import { madeUpRun, type StageSketch, statsOf } from '../../samples.ts'
+import { planOf, summaryOf } from '../runs.ts'
 
 function verdictAfter(existed: number, result: Partial<StageResult>) {
   const objects = { created: 4, existed, deleted: 0, missing: 0 }
@@ -74,4 +76,23 @@ it('a stage that verified nothing has not passed', () => {
 
 it('only lost data keeps its exit code after a signal', () => {
   expect((['data_lost', 'failed'] as const).map((one) => exitAfterSignal(exitOf('aborted', one)))).toEqual([8, 130])
+})
+
+it.each([
+  [7, 'a: 7 reads returned wrong data'],
+  [8, 'a: At least 7 reads returned wrong data'],
+])('an edition with 7 wrong reads among %i errors: %s', (errors, words) => {
+  const result = { stats: [statsOf('get', [1000], errors)], failures: [{ ...WRONG, count: 7 }] }
+  const { checks } = summaryOf(planOf('type: execute'), [{ seconds: 1, soFar: {}, result }], { agents: ['a'] })
+
+  expect(checks.find(({ name }) => name === 'no_corruption')?.text).toContain(words)
+})
+
+it("doesn't blame the repetition for the wrong data of an interrupted iteration", () => {
+  const cause = { ...causeOf('WRONG_DATA', { count: 1, example: 'x' }), iterations: [interruptedName('read')] }
+  const resumed = [{ interrupted: [{ name: 'read' }] }] as RunSummary['resumed']
+
+  expect(stageNames([cause], { stages: [], agents: [], answers: [], resumed })).toEqual([
+    'read before the interruption',
+  ])
 })
