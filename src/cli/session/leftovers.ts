@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { foldersOf, isRemote, kindOf, localPath } from '../../io/mod.ts'
+import { effectsOf, foldersOf, isRemote, kindOf, localPath, treeFiles } from '../../io/mod.ts'
 import { type Options, PORT_DEFAULT, run } from '../arguments/command-table.ts'
 import { hosts } from '../arguments/common-flags.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
@@ -11,6 +11,7 @@ import { kinds, type StageKind } from '../kinds/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatBytes, plural } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
 import { printable, shellWord } from '../shared/width.ts'
 import type { SessionEnd } from './session.ts'
 import { isReached, unreachedAgents } from './unreached.ts'
@@ -24,7 +25,7 @@ type SavePlan = (yaml: string) => string | null
 /** Lines for people; none if the plan ended as it announced, or wrote nothing. */
 export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
   const { source: plan, summary } = end
-  const hasStarted = end.results !== null || summary !== null
+  const hasStarted = end.results !== null || summary !== null || end.lacksObjects === true
   if (plan === undefined || !hasStarted || end.mayGoOn) return []
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
@@ -107,7 +108,7 @@ function objectsLeft(
   save: SavePlan | undefined,
 ): string[] {
   const { summary } = end
-  const agents = summary?.agents ?? ['']
+  const agents = agentsIn(end) ?? ['']
   const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
   const isCompleted = end.status === 'completed' && !(plan.onlyPrepares && summary?.verdict === 'failed')
   const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
@@ -117,13 +118,35 @@ function objectsLeft(
   const mayMove = 'slurm' in command && command.slurm && !places.every(isRemote)
   const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
   // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
-  const copy = end.results === null ? (save?.(plan.yaml) ?? null) : path.join(end.results.dir, 'plan.yaml')
+  const folder = end.results?.dir ?? command.resume
+  const copy = folder === null ? (save?.(plan.yaml) ?? null) : path.join(folder, 'plan.yaml')
   const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
   const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0)
+  const also = alsoDeleted(plan, agents)
   return [
-    printable(`This run ${amount} in ${someOf(places)}.${nodes} ${unsaved}${how}`),
+    printable(`This run ${amount} in ${someOf(places)}.${also}${nodes} ${unsaved}${how}`),
     `  ${words.map(shellWord).join(' ')}`,
   ]
+}
+
+/** A resumed plan knows its agents even without results. */
+function agentsIn({ summary, source }: SessionEnd): readonly string[] | undefined {
+  if (summary !== null) return summary.agents
+  return source?.resumesAt !== undefined && source.wanted.kind === 'names' ? source.wanted.names : undefined
+}
+
+/** `--cleanup-run` deletes the plan's prepared objects even if this run has no prepare. Empty if it has one, or there are none. */
+function alsoDeleted(plan: Plan, agents: readonly string[]): string {
+  const prepares = plan.stages.some(({ workFor }) => effectsOf(workFor(agents[0] ?? '', agents)).prepares !== undefined)
+  if (prepares || plan.cleanupRun !== undefined) return ''
+
+  const claims = agents.map((agent) => plan.claimFor(agent))
+  const counts = claims.map(({ objects, trees }) => sum(objects, ({ count }) => count) + sum(trees, treeFiles))
+  const count = hasOwnFiles(plan, agents) ? sum(counts, (own) => own) : Math.max(0, ...counts)
+  if (count === 0) return ''
+
+  const places = [...new Set(claims.flatMap((claim) => foldersOf({ ...claim, putUris: [] })))]
+  return ` The command below also deletes the ${plural(count, 'object')} that an earlier run has prepared in ${someOf(places)}.`
 }
 
 /** The folders that `--cleanup-run` empties, except those that this run has only read. */
@@ -151,7 +174,7 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
     const lacksDeletes = sinceCleanup.some((stage) => plan.stages[stage.sequence - 1]?.cleans && lacksReports(stage))
     if (lacksDeletes) return 'may have left objects'
-    if (hasWorked || mayHaveWorked) return amountOf(sinceCleanup, summary.agents, summary.status === 'quorum_lost')
+    if (hasWorked || mayHaveWorked) return amountOfAttempts(plan, summary, sinceCleanup)
   }
   if (cleanupAt < 0) return null
 
@@ -180,13 +203,36 @@ function hasCleaned({ outcome, agents, missing, causes, madeUp = [] }: StageSumm
   return [...missing, ...unfinished].every((name) => madeUp.includes(name))
 }
 
-/** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. */
-function amountOf(stages: readonly StageSummary[], names: readonly string[], hasGaps: boolean): string {
+/** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */
+function amountOfAttempts(plan: Plan, summary: RunSummary, stages: readonly StageSummary[]): string {
+  const { resumed = [], agents, status } = summary
+  const interrupted = resumed
+    .flatMap(({ interrupted, isClean }) => interrupted.map((one) => ({ ...one, isClean })))
+    .filter(({ sequence }) => stages.some((stage) => stage.sequence === sequence))
+
+  const unclean = interrupted.filter(({ isClean }) => !isClean)
+  if (unclean.some(({ sequence }) => plan.stages[sequence - 1]?.cleans)) return 'may have left objects'
+
+  // A prepare that overwrites creates the same objects again.
+  const earlier = interrupted.flatMap(({ sequence, ops }) => {
+    const work = plan.stages[sequence - 1]?.workFor(agents[0] ?? '', agents)
+    return work !== undefined && effectsOf(work).prepares?.forceOverwrite ? [] : ops
+  })
+  return amountOf(stages, agents, status === 'quorum_lost' || unclean.length > 0, earlier)
+}
+
+/** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. `earlier`: that of earlier attempts. */
+function amountOf(
+  stages: readonly StageSummary[],
+  names: readonly string[],
+  hasGaps: boolean,
+  earlier: StageSummary['ops'] = [],
+): string {
   const figures = stages.flatMap(({ agents }) =>
     agents.filter(({ name }) => names.includes(name)).flatMap(({ ops }) => ops),
   )
   const total = (kinds: readonly string[], field: 'count' | 'bytes'): number =>
-    figures.reduce((sum, one) => sum + (kinds.includes(one.op) ? one[field] : 0), 0)
+    sum([...earlier, ...figures], (one) => (kinds.includes(one.op) ? one[field] : 0))
   const created = total(['put', 'copy'], 'count')
   const objects = created - total(['delete'], 'count')
   if (objects <= 0) return 'may have left objects'
@@ -216,16 +262,10 @@ function hasOwnFiles(plan: Plan, [agent = '']: readonly string[]): boolean {
   return plan.claimFor(agent).sharing === 'isolated'
 }
 
-function cleanupWords(
-  plan: string,
-  { summary }: SessionEnd,
-  runId: string,
-  command: Started,
-  needsAll: boolean,
-): string[] {
+function cleanupWords(plan: string, end: SessionEnd, runId: string, command: Started, needsAll: boolean): string[] {
   const { secretFile } = command
   const cleanupRun = command.cleanupRun ?? runId
-  const agents = summary?.agents.length.toString() ?? command.agents?.toString() ?? null
+  const agents = agentsIn(end)?.length.toString() ?? command.agents?.toString() ?? null
   if ('peer' in command) {
     const { peer, noMdns } = command
     const flags = { cleanupRun, runId, peer, secretFile, noMdns, agents: needsAll ? agents : null }

@@ -110,6 +110,8 @@ export interface SessionEnd {
   readonly source?: Plan
   /** Tells this run of the plan from all others. Missing if it never started. */
   readonly planId?: string | undefined
+  /** A resume was refused, because needed objects are gone. The others are still there. */
+  readonly lacksObjects?: boolean
   /** See `Origin`. */
   readonly isGenerated?: boolean | undefined
   /** A cause of the end that only the launcher knows, such as the time limit of a job. `reason` includes it. */
@@ -453,8 +455,8 @@ class Session {
     const plan = this.#accepted
     const { unilateral } = this.#view
     const nothing = { plan, unilateral, results: this.#results, isWhole: false, summary: null }
-    const { refusal } = this.#resumeCheck
-    if (refusal !== null) return { ...nothing, status: 'rejected', reason: refusal, exit: 1 }
+    const { refusal, lacksObjects } = this.#resumeCheck
+    if (refusal !== null) return { ...nothing, status: 'rejected', reason: refusal, exit: 1, lacksObjects }
 
     switch (end.kind) {
       case 'accepted':

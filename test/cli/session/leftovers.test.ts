@@ -3,6 +3,7 @@ import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import type { RunSummary } from '../../../src/cli/model/mod.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
+import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
 import { integrityFolder } from '../../../src/io/mod.ts'
 import { summaryOf } from '../results/runs.ts'
 
@@ -88,4 +89,39 @@ it('names the objects of an integrity stage whose auditor was lost before the cl
   const whole = summaryOf(yaml, Array(3).fill({ seconds: 1 }), { agents: ['a', 'b', 'c'] })
   const stages = whole.stages.map((stage) => (stage.sequence === 3 ? { ...stage, absent: ['c'] } : stage))
   expect(linesOf(yaml, { ...whole, stages })).toEqual([byHand(1).replace('stay', 'may stay')])
+})
+
+const FILLS = `target: s3://b/
+stages:
+  - { type: prepare, ensure_objects: [{ base_uri: data/, count: 200, size: 1 }] }
+  - { type: execute, workload: [{ op: put, path: new/, size: 1 }] }
+`
+const STOPPED = { status: 'aborted', last: { aborted: 'cancelled' }, agents: ['a', 'b'] } as const
+
+it('says that the command also deletes what an earlier run has prepared', () => {
+  const sentenceOf = (yaml: string) => linesOf(yaml, summaryOf(yaml, [{ seconds: 1 }], STOPPED))[0]
+
+  expect(sentenceOf(`${FILLS}skip: [prepare]`)).toMatch(/also deletes the 200 objects .* in s3:\/\/b\/data\/\./)
+  expect(sentenceOf(FILLS)).not.toContain('also deletes')
+})
+
+it.each([
+  [true, 'about'],
+  [false, 'at least'],
+])('counts the objects of an interrupted iteration, whose end was clean: %s', (isClean, word) => {
+  const interrupted = [{ sequence: 1, ops: [{ op: 'put', count: 50, bytes: 50 }] }]
+  const resumed = [{ id: 'first', sequence: 1, isClean, interrupted }] as RunSummary['resumed']
+  const summary = summaryOf(FILLS, [{ seconds: 1 }], STOPPED)
+
+  expect(linesOf(FILLS, { ...summary, resumed })[0]).toContain(`has left ${word} 50 objects`)
+})
+
+it('offers the command after a refused resume only if objects are gone', () => {
+  const source = { ...parsePlan(FILLS), resumesAt: 2, wanted: { kind: 'names', names: ['a', 'b'] } } as const
+  const { options } = parseCommandLine(['run', '--resume', '/old'], {}) as { options: Started }
+  const linesIf = (lacksObjects: boolean) =>
+    describeLeftovers({ ...QUIT_BY_HAND, status: 'rejected', source, lacksObjects }, 'r', options)
+
+  expect(linesIf(true)[1]).toBe('  paceline run /old/plan.yaml --cleanup-run r --agents 2')
+  expect(linesIf(false)).toEqual([])
 })

@@ -143,7 +143,9 @@ it('refuses if a part of a checkpoint that will be read is gone', async () => {
   await runs.end(first, 130)
 
   runs.bucket.lose(runs.bucket.names('checkpoints/obj_')[0] ?? '')
-  await expectRefusal(runs.resume(), 1, 'lacks at least 1 of the objects that the plan needs')
+  const lacking = runs.resume()
+  await expectRefusal(lacking, 1, 'lacks at least 1 of the objects that the plan needs')
+  expect(lacking.stderr).toContain('--cleanup-run')
 })
 
 it('a failed command runs again, also on Deno, and --no-cleanup stays', async () => {

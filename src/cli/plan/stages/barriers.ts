@@ -1,7 +1,7 @@
 /** Barrier settings come from the stage's `barrier`, then `barrier_sync.<type>`, then `barrier_sync`, then the plan's `barrier`, then our defaults. */
 
 import type { BarrierSpec, LimitRule } from '../../../barrier/mod.ts'
-import type { StageType } from '../../kinds/mod.ts'
+import { kinds, type StageType } from '../../kinds/mod.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
 import type { WrittenPlan } from '../keys/schema.ts'
@@ -31,7 +31,7 @@ function givenFor(written: WrittenPlan, type: StageType, own: WrittenBarrier | u
  * so that lost shares get finished, but not its time limits, which could end a healthy prepare.
  */
 function forImplied(barrier: WrittenBarrier | undefined, type: StageType): WrittenBarrier | undefined {
-  if (barrier?.type === undefined || type === 'validation') return undefined
+  if (barrier?.type === undefined || !kinds[type].isMadeUp) return undefined
   return { type: barrier.type, rejoin: barrier.rejoin }
 }
 

@@ -85,6 +85,12 @@ function restored({ line, ready, reports }: Past['releases'][number], start: Sta
   return { decision, unilateral: line.unilateral === true, waitedMs: decision.waitedMs }
 }
 
+/** Whether an agent refuses to resume because needed objects are gone. */
+export function lacksObjects({ reports }: AbortDecision): boolean {
+  const results = reports.map(({ payload }) => ifReadable(decodeReport, payload)?.result)
+  return results.some((result) => result?.code === 'OBJECTS_GONE')
+}
+
 function whyRefused({ reason, reports }: AbortDecision): string {
   for (const { name, payload } of reports) {
     const result = ifReadable(decodeReport, payload)?.result

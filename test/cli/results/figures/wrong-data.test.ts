@@ -83,7 +83,12 @@ it.each([
   [8, 'a: At least 7 reads returned wrong data'],
 ])('an edition with 7 wrong reads among %i errors: %s', (errors, words) => {
   const result = { stats: [statsOf('get', [1000], errors)], failures: [{ ...WRONG, count: 7 }] }
-  const { checks } = summaryOf(planOf('type: execute'), [{ seconds: 1, soFar: {}, result }], { agents: ['a'] })
+  const last: Partial<StageSketch> = {
+    works: { b: { seconds: 1 } },
+    lost: [['a', { seconds: 1, result }]],
+    excluded: [{ name: 'a', reason: 'dead' }],
+  }
+  const { checks } = summaryOf(planOf('type: execute'), [{ seconds: 1 }], { agents: ['a', 'b'], last })
 
   expect(checks.find(({ name }) => name === 'no_corruption')?.text).toContain(words)
 })
