@@ -153,8 +153,9 @@ it('a broken promise stays, also in a folder that lacks the earlier figures', as
   const room = (note.past?.length ?? 0) - 1
   expect(packPast(past, room)).toBeNull()
 
-  const smaller = JSON.stringify({ ...note, past: packPast(withoutFigures(past), room) })
-  const spec = withNote(toPlanSpec(plan, 'submission'), smaller, note.origin.version)
+  // In a run this small, the note about the missing figures may be longer than they are.
+  const bare = JSON.stringify({ ...note, past: packPast(withoutFigures(past), Number.POSITIVE_INFINITY) })
+  const spec = withNote(toPlanSpec(plan, 'submission'), bare, note.origin.version)
   const start = { ...startOf(unfinished.start, spec), spec }
   const results = new ResultsSoFar('run', start, unfinished.summary.outline)
   for (const { decision } of inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }))
@@ -162,6 +163,7 @@ it('a broken promise stays, also in a folder that lacks the earlier figures', as
 
   const run = results.summary({ status: 'running', reason: '', unilateral: false })
   expect(run.stages.map(({ name }) => name)).toEqual(['check', 'fill'])
+  expect(run.stages.flatMap(({ ops }) => ops)).toEqual([])
   expect(run.checks.find(isBroken)?.verdict).toBe('not_met')
   expect(objections(run)).toContain('FIGURES_NOT_SENT')
 })
