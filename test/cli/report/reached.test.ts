@@ -24,12 +24,13 @@ describe('shares of the storage', () => {
   })
 
   it('are unknown if a result folder on the disk could explain the writes', () => {
-    const ofBytes = (bytes: number) =>
+    const ofBytes = (bytes: number, written = bytes) =>
       deviceShares([
-        { ...agent(0, bytes, { devices: [disk('vda', 0, bytes)], ownRead: 0, hasResults: true }), seconds: 10 },
+        { ...agent(0, bytes, { devices: [disk('vda', 0, written)], ownRead: 0, hasResults: true }), seconds: 10 },
       ])
 
     expect(ofBytes(200_000)).toMatchObject({ toDevice: null, toDeviceMax: 1 })
+    expect(ofBytes(200_000, 1_300_000).toDevice).toBeNull()
     expect(ofBytes(GIB).toDevice).toBe(1)
   })
 

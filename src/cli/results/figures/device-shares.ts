@@ -43,7 +43,9 @@ export function deviceShares(results: readonly Moved[]): Pick<StageSummary, 'fro
   const ofResults = sum(results, ({ traffic, seconds = 0 }) =>
     traffic?.hasResults ? RESULT_BYTES_PER_SECOND * seconds : 0,
   )
-  const least = share(Math.max(0, written - ofResults), transferred('put')) ?? 0
+  // That rate is an estimate. If the load is below it, a small error of the estimate would pass for the whole load.
+  const ofLoad = transferred('put') < ofResults ? 0 : Math.max(0, written - ofResults)
+  const least = share(ofLoad, transferred('put')) ?? 0
   const isBlurred = toDevice !== null && toDevice - least > 1 - REACHED_MIN
 
   return isBlurred ? { fromDevice, toDevice: null, toDeviceMax: toDevice } : { fromDevice, toDevice }
