@@ -111,3 +111,14 @@ it.each([
   const told = notices.filter(({ message }) => message.includes('a storage of its own'))
   expect(told.map(({ message }) => /stage "(s\d)/.exec(message)?.[1])).toEqual(named)
 })
+
+it.each([
+  ['a folder that the prepare will make', 'd1_1', ['data/']],
+  ['any other folder', 'typo', ['data/', 'data/typo/']],
+])('has the validation look at what must exist for a read of %s', (_, folder, checked) => {
+  const tree = 'directory_structure: { width: 2, depth: 1, files_per_dir: 2, dir_mask: d%d_%d }'
+  const read = epoch('get').replace('data/', `"data/${folder}/*"`)
+  const [validation] = parsePlan(yamlOf(['{ type: validation }', prepare(0, tree), read])).stages
+
+  expect(validation?.workFor('a')).toMatchObject({ targets: checked.map((path) => ({ uri: `file:///bench/${path}` })) })
+})

@@ -2,6 +2,8 @@
 
 import {
   credentialsIn,
+  kindOf,
+  mayMatch,
   meanBytes,
   OPERATIONS,
   placesOf,
@@ -84,6 +86,17 @@ interface Target {
   readonly blocks: Set<number>
 }
 
+/** A folder of a tree or a shard, such as `tree/d1_1/`, only exists after the prepare. So the base of its set is checked instead. */
+function foldersToRead(op: WorkloadOp, { objects, trees }: ReturnType<typeof setsOf>): string[] {
+  return placesOf(op).map((folder) => {
+    if (kindOf(folder) !== 'files') return folder
+
+    const isAbove = (base: string): boolean => isBelow(folder, base) && !isBelow(base, folder)
+    const set = [...objects, ...trees].find((one) => one.baseUris.some(isAbove) && mayMatch(op, one))
+    return set?.baseUris.find(isAbove) ?? folder
+  })
+}
+
 function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): ValidationWork['targets'] {
   const targets = new Map<string, Target>()
   const keyOf = (uri: string, credentials: Target['credentials']): string => JSON.stringify([uri, credentials])
@@ -103,8 +116,9 @@ function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): Validati
   for (const { baseUris } of [...objects, ...trees]) for (const uri of baseUris) addOwned(uri)
   for (const { folders = [] } of whole.needs(place)) for (const uri of folders) add(uri, undefined, true)
 
+  const made = setsOf(whole.prepares, place)
   for (const op of expandOps(whole.ops, place)) {
-    const folders = placesOf(op)
+    const folders = OPERATIONS[op.op].does === 'read' ? foldersToRead(op, made) : placesOf(op)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
     const isMade = folders.some((folder) => targets.get(keyOf(folder, op.credentials))?.writes === true)
     for (const folder of folders) add(folder, op.credentials, isMade || OPERATIONS[op.op].does !== 'read', op)
