@@ -13,6 +13,8 @@ export interface Chooser {
   readonly refills: boolean
   /** Points `ref` to the next object and returns its store, or null if none is left. */
   next(ref: ObjectRef): Store | null
+  /** See `Picker`. The contents and the size of a put follow from its choice. */
+  remember(): () => void
 }
 
 /** Fills in the objects of an operation, and returns their store. Null if there are none. */
@@ -69,8 +71,13 @@ function repeated(times: number, chooser: Chooser): Choose {
   const ref = new ObjectRef()
   let store: Store | null = null
   let done = 0
+  let chooseAgain = (): void => {}
   return (op) => {
-    if (done++ % times === 0) store = chooser.next(ref)
+    if (done++ % times === 0) {
+      store = chooser.next(ref)
+      chooseAgain = chooser.remember()
+    } else chooseAgain()
+
     op.ref.copy(ref)
     return store
   }

@@ -51,7 +51,11 @@ class Action implements LaneAction {
     this.#spec = spec
     this.position = position
     this.#picker = picker
-    const chooser: Chooser = { refills: this.refills, next: (ref) => picker.next(position, ref) }
+    const chooser: Chooser = {
+      refills: this.refills,
+      next: (ref) => picker.next(position, ref),
+      remember: () => picker.remember(),
+    }
     this.#choose = specialChoice(spec, chooser, lane, picker.laneNumber(position)) ?? (({ ref }) => chooser.next(ref))
     this.#lane = lane
     const isBalanced = work.endpointStrategy === 'least_connections' && spec.uris.length > 1 && spec.op !== 'copy'

@@ -214,6 +214,17 @@ export class Picker {
     return this.#tags[position]
   }
 
+  /** Returns a function that makes the last choice the last one again, after other entries have chosen. */
+  remember(): () => void {
+    const part = this.#part
+    const number = this.#number
+    return () => {
+      this.#part = part
+      this.#number = number
+      this.#offset = -1
+    }
+  }
+
   /** The size that a put gives the object that was chosen last. If it replaces a file, it draws a new size each time. */
   putSize(spec: SizeSpec): number {
     if (spec.kind === 'fixed') return spec.bytes
