@@ -39,7 +39,7 @@ import {
   onReject,
   tickElection,
 } from './leadership/election.ts'
-import { noteEnded } from './leadership/ended.ts'
+import { noteEnded, noteRefusal } from './leadership/ended.ts'
 import { loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
 import {
   endQuery,
@@ -178,7 +178,7 @@ function take(step: Step, input: Input): void {
       if (step.state.peers.get(input.peer)?.connected === false) stopAwaiting(step, input.peer)
       return
     case 'ended':
-      return noteEnded(step.state, [input])
+      return input.isRefusal === true ? noteRefusal(step, input) : noteEnded(step.state, [input])
     case 'crowd':
       return onCrowd(step, input.crowd)
     case 'submit':

@@ -36,8 +36,8 @@ export type Input =
   | { readonly type: 'peer_down'; readonly peer: PeerId }
   /** Its host refused the connection that `probe` asked for: nothing listens there, or another incarnation does. */
   | { readonly type: 'unreachable'; readonly peer: PeerId }
-  /** The driver has other proof that this process has ended: its launcher saw that, or a successor has its port or its folder. */
-  | ({ readonly type: 'ended' } & ProcessId)
+  /** The driver has other proof that this process has ended: its launcher saw that, or a successor has its port or its folder. `isRefusal`: a dial found it gone. */
+  | ({ readonly type: 'ended'; readonly isRefusal?: boolean } & ProcessId)
   | { readonly type: 'crowd'; readonly crowd: Crowd }
   /** This peer's own plan submission, or one handed to it by a client. */
   | { readonly type: 'submit'; readonly spec: PlanSpec }

@@ -373,8 +373,8 @@ export interface PendingSubmit {
 export interface CoreState {
   readonly self: Member
   peers: Map<PeerId, PeerState>
-  /** The processes that the driver or another peer knows to have ended (leadership/ended.ts). */
-  readonly ended: Set<string>
+  /** The processes that are known to have ended, and when the proof came (leadership/ended.ts). */
+  readonly ended: Map<string, 'in_time' | 'late'>
   /** Peers with an open query. */
   asked: Set<PeerId>
   promised: Ballot
@@ -446,7 +446,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
   return {
     self,
     peers: new Map(),
-    ended: new Set(),
+    ended: new Map(),
     asked: new Set(),
     promised: NO_BALLOT,
     termSeen: 0,

@@ -119,7 +119,8 @@ class RunningMesh implements Mesh {
       onHearsay: (peer) => this.#rendezvous?.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
       onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
-      onEnded: ({ peerId, incarnation }) => this.noteEnded({ peer: peerId, incarnation }),
+      onEnded: ({ peerId, incarnation }, proof) =>
+        this.#driver?.feed({ type: 'ended', peer: peerId, incarnation, isRefusal: proof === 'refusal' }),
       onUnreached: (address, why, name) => {
         // A client needs only one peer, and often has no route to the others.
         if (role === 'agent' || why.kind === 'large_packets') this.#warnUnreached(address, why, name)

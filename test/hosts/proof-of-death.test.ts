@@ -8,20 +8,30 @@ import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const MESH = ['--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
 const STAGE = { ...putStage('load', '25s'), expect: { max_below: '20s', p50_below: '20s' } }
-const PLAN = JSON.stringify({ target: 's3://bucket/', barrier: { type: 'majority', rejoin: '1m' }, stages: [STAGE] })
+const PLAN = { target: 's3://bucket/', barrier: { type: 'majority', rejoin: '1m' }, stages: [STAGE] }
 
 const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
+
+/** Resolves after 3 s of the load. */
+async function startLoad(network: HostNetwork, cluster: Cluster, plan: object) {
+  const bucket = await CountingBucket.start(cluster, network.hub.address, on(network.hub))
+  for (const host of network.hosts.slice(0, 3))
+    cluster.start(host.name, { ...on(host), ...bucket.access(host.name, MESH) })
+  await cluster.met()
+  const submitter = await cluster.submit(
+    JSON.stringify(plan),
+    ['--peer', 'host1:4001', '--agents', '3'],
+    on(network.host(0)),
+  )
+  await expect.poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 }).toBeGreaterThan(3 * PUTS_PER_SECOND)
+  return { bucket, submitter }
+}
 
 /** Resolves to the results of the limits, and the puts of h3 that the server has and the results don't. */
 async function replace(successorHas: 'nothing' | 'its address' | 'its folder') {
   await using network = HostNetwork.create({ hosts: 4 })
   await using cluster = await Cluster.create()
-  const bucket = await CountingBucket.start(cluster, network.hub.address, on(network.hub))
-  for (const host of network.hosts.slice(0, 3))
-    cluster.start(host.name, { ...on(host), ...bucket.access(host.name, MESH) })
-  await cluster.met()
-  const submitter = await cluster.submit(PLAN, ['--peer', 'host1:4001', '--agents', '3'], on(network.host(0)))
-  await expect.poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 }).toBeGreaterThan(3 * PUTS_PER_SECOND)
+  const { bucket, submitter } = await startLoad(network, cluster, PLAN)
 
   const lost = network.host(2)
   let spare = network.host(3)
@@ -54,6 +64,21 @@ describe.skipIf(whyNoNamespaces() !== null)('a silent process', { timeout: 180_0
     expect(missing).toBeGreaterThan(10 * PUTS_PER_SECOND)
     expect(unseen.find(({ why }) => why === 'worked_on')?.atMostOps).toBeGreaterThanOrEqual(missing)
     expect(stdout).toContain('NOT MET   1 limit is unchecked, none is broken')
+  })
+
+  it('may have worked on if it is killed later, although its host then refuses connections', async () => {
+    await using network = HostNetwork.create({ hosts: 3 })
+    await using cluster = await Cluster.create()
+    const { bucket, submitter } = await startLoad(network, cluster, { ...PLAN, barrier: { type: 'majority' } })
+
+    network.split([network.host(2)], [network.host(0), network.host(1)])
+    await expect.poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 }).toBeGreaterThan(9 * PUTS_PER_SECOND)
+    await cluster.kill('h3')
+    network.heal()
+
+    await submitter.ended
+    const { checks } = (await cluster.summary()) as unknown as RunSummary
+    expect(checks.find(({ name }) => name === 'max_below')?.result).toBe('unchecked')
   })
 
   it.each(['its address', 'its folder'] as const)('has ended if its successor has %s', async (proof) => {

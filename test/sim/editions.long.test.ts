@@ -225,6 +225,24 @@ it.each([
   expect(story.decision().excluded.map((one) => [one.backAt !== undefined, one.isSilent])).toEqual([[true, isSilent]])
 })
 
+it.each([
+  [500, 'first', undefined],
+  [500, 'w', undefined],
+  [8000, 'first', true],
+  [8000, 'w', true],
+] as const)('a refusal only rules out unseen work if it comes soon: after %i ms, to %s', (ms, who, isSilent) => {
+  const story = new Story({ stageMs: 30_000 })
+  const { cluster } = story.world
+  story.wait(2500)
+  cluster.crash(story.z, 'power')
+
+  for (const waitMs of [ms, 5000]) {
+    story.wait(waitMs)
+    cluster.feed(story[who], { type: 'ended', ...story.z.member, isRefusal: true })
+  }
+  expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([isSilent])
+})
+
 it('a message of a process refutes that it has ended', () => {
   const story = new Story()
   story.world.cluster.feed(story.first, { type: 'ended', ...story.z.member })

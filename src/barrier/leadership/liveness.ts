@@ -22,7 +22,7 @@ import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from '../state.ts'
 import type { Step } from '../step.ts'
-import { noteAlive, noteEnded } from './ended.ts'
+import { noteAlive, noteEnded, noteRefusal } from './ended.ts'
 
 /** True if the peer was restarted: it is a new incarnation, without the promises of the old one. */
 export function onPeerUp(step: Step, member: Member): boolean {
@@ -71,7 +71,10 @@ export function onUnreachable(step: Step, peer: PeerId): void {
   if (known === undefined || known.connected || known.query === null) return
   const { query } = known
   if (query.attempts < attemptsMax(step.state)) ask(step, known, query)
-  else giveUp(step, known, 'dead')
+  else {
+    noteRefusal(step, known.member)
+    giveUp(step, known, 'dead')
+  }
 }
 
 export function heard({ state, now }: Step, known: PeerState): void {

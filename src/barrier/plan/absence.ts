@@ -3,7 +3,7 @@
  * the members how much is left, so that the next leader continues the count.
  */
 
-import { hasEnded } from '../leadership/ended.ts'
+import { hasEndedInTime } from '../leadership/ended.ts'
 import { mayRejoin } from '../membership.ts'
 import type { Exclusion } from '../protocol/decisions.ts'
 import type { Message, ReadinessDigest } from '../protocol/messages.ts'
@@ -89,7 +89,7 @@ export function withSilence(step: Step, plan: PlanState, one: Exclusion): Exclus
   if (!plan.editions.areKept || (one.reason !== 'dead' && one.reason !== 'left')) return one
   const member = plan.members.find(({ peer }) => peer === one.peer)
   // One that has left the plan was cut off before that, and worked on meanwhile.
-  const isSilent = member === undefined || !hasEnded(step.state, member) || plan.gone.has(one.peer)
+  const isSilent = member === undefined || !hasEndedInTime(step.state, member) || plan.gone.has(one.peer)
   const heardForMs = Math.max(0, lastSignOf(step, plan, one.name) - (plan.loadAt ?? plan.openedAt))
   return { ...one, heardForMs, ...(isSilent && { isSilent }) }
 }

@@ -12,7 +12,7 @@ export interface Exclusion {
   readonly peer: PeerId
   readonly name: string
   readonly reason: ExclusionReason
-  /** Only if the drivers keep editions: it was lost without proof that its process had ended, so it may have worked on. */
+  /** Only if the drivers keep editions: it was lost without timely proof that its process had ended, so it may have worked on. */
   readonly isSilent?: true | undefined
   /** For each lost member, if the drivers keep editions: from the start of the stage's load to its last sign of life, ms. */
   readonly heardForMs?: number | undefined

@@ -45,7 +45,7 @@ export interface PeersEvents {
   onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void
   onUnreachable(peer: string): void
   /** The host of a lost peer refuses connections, or a successor listens at its address and port. */
-  onEnded?(peer: PeerInfo): void
+  onEnded?(peer: PeerInfo, proof: 'refusal' | 'successor'): void
   /** The network keeps this peer from using an address. `name`: of the peer there, if it has said hello. */
   onUnreached?(address: string, why: Unreached, name: string | undefined): void
   /** The connection to a peer failed several times within minutes, and recovered. */
@@ -520,7 +520,7 @@ export class Peers {
   async #dropPredecessors(record: PeerRecord): Promise<void> {
     for (const old of [...this.#records.all()]) {
       if (old === record || old.info === undefined || old.info.name !== record.info?.name) continue
-      if (this.where.hasTakenOver(record, old.addrs)) this.#events.onEnded?.(old.info)
+      if (this.where.hasTakenOver(record, old.addrs)) this.#events.onEnded?.(old.info, 'successor')
 
       if (!old.up || !this.where.areOnOneHost(old.id, record.id)) continue
       if ((await this.#reach(old)) === 'gone') this.#dialer.hangUp(old, 'another process took its place')
@@ -529,7 +529,7 @@ export class Peers {
 
   async #reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
     const found = await this.#dialer.reach(record)
-    if (found === 'gone' && record.info !== undefined && !this.#closed) this.#events.onEnded?.(record.info)
+    if (found === 'gone' && record.info !== undefined && !this.#closed) this.#events.onEnded?.(record.info, 'refusal')
     return found
   }
 
