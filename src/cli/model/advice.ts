@@ -43,12 +43,19 @@ export function adviceOnAbort({
   excluded,
   members,
   policy,
-}: Pick<StageSummary, 'agents' | 'excluded' | 'members' | 'policy'>): string {
+  sequence,
+  ops,
+}: Pick<StageSummary, 'agents' | 'excluded' | 'members' | 'policy' | 'sequence' | 'ops'>): string {
   const failed = agents.filter(({ status, partial }) => status === 'failed' && !partial)
   const [advice] = failed.map(({ code = '', cause = '' }) => adviceOnFailure(code, cause)).filter((text) => text !== '')
   if (advice !== undefined) return advice
   const reasons = new Set(excluded.map(({ reason }) => reason))
   if (reasons.size === 0 || reasons.has('failed')) return ''
+
+  // Nothing is lost yet. And an implied validation needs all agents, whatever the plan's policy.
+  const isBeforeWork = sequence === 1 && ops.length === 0
+  if (isBeforeWork && !reasons.has('straggler')) return 'restart the lost agents, and run the plan again'
+
   // `majority` only helps if more than half of the members stay.
   const next = policy === 'all_or_nothing' && 2 * excluded.length < members.length ? 'majority' : 'best_effort'
   if (reasons.has('straggler'))

@@ -10,9 +10,9 @@ import { barrierSpec } from '../../barrier/plans.ts'
 import { type Changes, gets, planOf, summaryOf } from '../results/runs.ts'
 import type { Work } from '../samples.ts'
 
-function lastLine(works: readonly Work[], last: Changes['last'], agents = ['a']): string {
+function lastLine(works: readonly Work[], last: Changes['last'], agents = ['a'], type = 'execute'): string {
   const end = { status: 'aborted', reason: 'the reason', unilateral: false } as const
-  const summary = summaryOf(planOf('type: execute'), [works], {
+  const summary = summaryOf(planOf(`type: ${type}`), [works], {
     ...end,
     agents,
     last: { aborted: end.reason, ...last },
@@ -51,6 +51,18 @@ describe('an agent that failed', () => {
   ])('%s because of %s: "%s"', (code, cause, advice) => {
     expect(adviceOnFailure(code, cause).split(',')[0]).toBe(advice)
   })
+})
+
+it('different reasons are separated, and name their agents', () => {
+  const excluded = ['a', 'b'].map((name) => ({ name, reason: 'failed' as const }))
+  const works = ['Disk full.', 'No mount'].map((failed) => ({ seconds: 1, failed }))
+  expect(lastLine(works, { excluded }, ['a', 'b'])).toContain('on a: Disk full; on b: No mount')
+})
+
+it('a loss in a validation advises no policy, which the plan may have already', () => {
+  const last = { policy: 'all_or_nothing', excluded: [{ name: 'c', reason: 'dead' }] } as const
+  const line = lastLine(Array(3).fill({ seconds: 1 }), last, ['a', 'b', 'c'], 'validation')
+  expect(line).toContain('To fix it, restart the lost agents, and run the plan again')
 })
 
 describe.each([

@@ -44,14 +44,23 @@ export function describeEnd(run: Pick<RunSummary, 'status' | 'reason' | 'stages'
 
   const stage = abortedIn(run)
   const failed = failedAtEnd(run)
-  const errors = [...new Set(failed.map((agent) => agent.reason))].filter((text) => !reason.includes(text))
+  const errors = reasonsOf(failed.filter((agent) => !reason.includes(agent.reason)))
   const where = stage === undefined ? '' : ` in stage ${stage.name}`
   const advice = stage === undefined ? '' : adviceOnAbort(stage)
   return [
-    [ENDS[status] + where, reason, ...errors].filter((text) => text !== '').join(': ') + codesOf(failed),
+    [ENDS[status] + where, reason, errors].filter((text) => text !== '').join(': ') + codesOf(failed),
     ...(advice === '' ? [] : [`To fix it, ${advice}`]),
     ...(notReached.length === 0 ? [] : [`There are no results of ${listed(notReached)}`]),
   ].join('. ')
+}
+
+/** If the reasons differ, each begins with its agents. */
+function reasonsOf(agents: StageSummary['agents']): string {
+  const byReason = Map.groupBy(agents, ({ reason }) => reason)
+  if (byReason.size <= 1) return agents[0]?.reason ?? ''
+
+  const parts = [...byReason].map(([reason, same]) => `on ${listed(same.map(({ name }) => name))}: ${reason}`)
+  return parts.map((part) => part.replace(/\.$/, '')).join('; ')
 }
 
 /** " [ENOSPC]": the error codes of these agents, to look up in docs/reference/troubleshooting.md. */
