@@ -1,5 +1,6 @@
 /** The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage. */
 
+import { checkAllowedAhead } from './engine/allowed-ahead.ts'
 import { crewOf } from './engine/attendance.ts'
 import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
 import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
@@ -47,6 +48,7 @@ class PlanEngine implements AgentEngine {
   #armed: Armed | null = null
   #past: PastStage[] = []
   #hasCaughtUp = false
+  #allowed: Promise<void> = Promise.resolve()
   /** Settles when the last requested stage is armed. Stages are armed one after another. */
   #arming: Promise<unknown>
   readonly #closing = new AbortController()
@@ -66,6 +68,11 @@ class PlanEngine implements AgentEngine {
   recall(stages: readonly PastStage[]): void {
     // Only for a stage that is armed from now on.
     this.#arming = this.#arming.then(() => this.#past.push(...stages))
+  }
+
+  checkAllowed(stages: Resumption['later']): void {
+    this.#allowed = this.#arming.then(() => checkAllowedAhead(stages, this.#runtime))
+    this.#arming = this.#allowed.catch(() => {})
   }
 
   checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void> {
@@ -186,6 +193,7 @@ class PlanEngine implements AgentEngine {
     const effects = runtime.effectsOf(work)
     try {
       await this.#disarm()
+      await this.#allowed
       await untilAnswering(uris, ms, runtime.closing)
       await this.#catchUp(context)
       targets = [...(context.targets ?? []), ...(runner.targets?.(work, runtime, context) ?? [])]

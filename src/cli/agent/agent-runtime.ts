@@ -194,7 +194,18 @@ export class AgentRuntime {
       lease: this.lease,
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })
+    engine.checkAllowed(this.#unvalidatedIn(own))
     return { agreed: plan, plan: own, noDirect, containment, engine }
+  }
+
+  /** The stages whose missing `--allow` can be known at the start, but would only show when they begin. */
+  #unvalidatedIn(plan: Plan): Part[] {
+    if (this.isReturned || this.firstSequence > 1 || plan.stages.some(({ validates }) => validates)) return []
+
+    // A command may change links and files, so nothing is known about the stages after it.
+    const command = plan.stages.find(({ isCommand, during = [] }) => isCommand === true || during.length > 0)
+    const later = plan.stages.slice(1, command?.position).filter(({ spec }) => !spec.optional)
+    return later.map(({ position }) => this.#partIn(plan, position, this.start.members))
   }
 
   #interruptionsOf(plan: Plan): Interruption<Part>[] {

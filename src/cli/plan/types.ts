@@ -32,6 +32,8 @@ export interface PlanStage {
   readonly dropsCache: boolean
   /** It checks the other stages, and that all agents run the same version. */
   readonly validates?: boolean
+  /** Its work is a command of the user. */
+  readonly isCommand?: true
   readonly during?: readonly PlannedCommand[]
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */
   readonly isDelayed?: boolean

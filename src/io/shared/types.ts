@@ -535,6 +535,8 @@ export interface Engine {
 export interface AgentEngine extends Engine {
   /** For an agent that comes back: the next `arm` first learns what these stages have left. */
   recall(stages: readonly PastStage[]): void
+  /** Call it before the first `arm`. If one of these stages lacks an `--allow`, every stage fails with NOT_ALLOWED. */
+  checkAllowed(stages: Resumption['later']): void
   /** Call it after `recall`, with the context of the first stage that is left. Throws IoError if the plan can't go on. */
   checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void>
   /**

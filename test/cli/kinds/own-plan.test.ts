@@ -121,3 +121,19 @@ it('refuses a replay that writes where it was logged, and names the flag, before
   )
   expect(reason).toContain(`--allow file://${folder}/logged`)
 })
+
+it('finds the missing --allow of a later stage before the start, also without a validation', async () => {
+  const withLater = (op: string, isOptional = false) => `
+target: file://${folder}/
+stages:
+  - { ${FILL} }
+  - { type: execute, duration: 1s, optional: ${isOptional}, workload: [{ op: ${op}, path: "theirs/*" }] }
+`
+  const refusal = { code: 'NOT_ALLOWED', reason: expect.stringContaining('theirs/') }
+  expect(await firstStage(withLater('delete'))).toMatchObject(refusal)
+  expect(await firstStage(withLater('get'), withLater('get'), [`${folder}/data`])).toMatchObject(refusal)
+  expect(readdirSync(folder)).toEqual([])
+
+  expect(await firstStage(withLater('get'))).toMatchObject({ status: 'ok' })
+  expect(await firstStage(withLater('delete', true))).toMatchObject({ status: 'ok' })
+})

@@ -140,6 +140,7 @@ export class Schedule {
         workFor: (agent, members, rate) => this.#workOf(one, this.placeOf(agent, members), rate),
         dropsCache: role !== 'setup' && of.dropsCache === true,
         validates: stage.validates === true,
+        ...(kinds[stage.type].isCommand && { isCommand: true }),
         during: commandsOf(one),
         ...(of.isDelayed && { isDelayed: true }),
         ...(role !== 'setup' && kinds[stage.type].waitsUntilArmed && { waitsUntilArmed: true }),
