@@ -16,7 +16,7 @@ import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
 import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
-import { lacksLease } from './lanes/lane-lease.ts'
+import { blockUntilLeased, lacksLease } from './lanes/lane-lease.ts'
 import { isPaced, isWorkload } from './lanes/lane-plan.ts'
 import type { LoadEntry } from './lanes/load/load.ts'
 import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
@@ -128,7 +128,10 @@ async function runJob(job: Job): Promise<void> {
   const receivedAt = now()
   const addresses = new AddressCounts()
   const remote = await remoteFor(job, addresses)
-  const onListing = (): void => void Atomics.add(control, CONTROL.FOLDER_READS, 1)
+  const onListing = (): void => {
+    Atomics.add(control, CONTROL.FOLDER_READS, 1)
+    blockUntilLeased(state)
+  }
   const state = openJob(job, new Stores(job.containment, remote, job.kept.folders, onListing))
   const { outcome, control } = state
   let threads: LaneThreads | null = null

@@ -1,9 +1,9 @@
 /** How the threads of lanes keep to the agent's lease. As `await_lease` in native/lane.c. */
 
 import { sleep } from '../system/clock.ts'
-import { LEASE_LOOK_MS } from '../system/lease.ts'
+import { blockWhile, LEASE_LOOK_MS } from '../system/lease.ts'
 import { CONTROL } from './counters/board.ts'
-import { beat, type LaneContext } from './lane.ts'
+import type { LaneContext } from './lane.ts'
 
 type Leased = Pick<LaneContext, 'job' | 'timing' | 'control'>
 
@@ -29,9 +29,12 @@ export async function untilLeased(lane: Leased, deadline = Number.POSITIVE_INFIN
 
 /** For calls that block the thread anyway. False if the stage was stopped without a lease. */
 export function blockUntilLeased(lane: Leased): boolean {
-  while (mustWait(lane)) {
-    beat(lane)
-    Atomics.wait(lane.control, CONTROL.STOP, 0, LEASE_LOOK_MS)
-  }
+  if (!lacksLease(lane)) return true
+
+  // As in a listing, the boards of this thread's lanes stand still meanwhile.
+  blockWhile(
+    () => mustWait(lane),
+    () => Atomics.add(lane.control, CONTROL.FOLDER_READS, 1),
+  )
   return !lacksLease(lane)
 }

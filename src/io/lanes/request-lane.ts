@@ -188,12 +188,13 @@ async function performRow(op: Operation, thread: FileThread | null, lane: LaneCo
   const at = queue.at(queue.extra)
   queue.clear(queue.extra, 0, -1)
   queue.times[MARK_TIME.DEADLINE] = Number.POSITIVE_INFINITY
-  // The lane has just checked its lease.
-  queue.renew(Number.POSITIVE_INFINITY)
+  queue.renew(leaseEnd(lane))
   store.write(op, queue, queue.extra)
   queue.resume(HALT.AGAIN, 0)
   thread.wake()
   for (let looks = 0; !queue.isHalted; looks++) {
+    queue.renew(leaseEnd(lane))
+    if (isStopped(lane) && lacksLease(lane)) queue.stop()
     showRow(lane, queue)
     await (looks < LOOKS_MAX ? nextTurn() : pause(LOOK_MS))
   }

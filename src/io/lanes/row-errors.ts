@@ -27,6 +27,7 @@ export function errorOf(op: Operation, result: number, detail: number, offset = 
         'NOT_ALLOWED',
         'has another name (a hard link), maybe in a place where this node must not write: remove it',
       )
+    case RESULT.NOT_DONE:
     case RESULT.CANCELLED:
       return new IoError('CANCELLED', 'The stage was stopped')
     default:

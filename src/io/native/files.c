@@ -464,6 +464,19 @@ static int64_t write_file(Files *io, const Row *r, int fd) {
   return !failed && length != size ? call(SYS_ftruncate, fd, size, 0, 0, 0) : failed;
 }
 
+/** Waits for a lease, which isn't part of the row's time. False if the stage is stopped without one. */
+__attribute__((noinline, cold)) static bool gets_lease(Files *io) {
+  enum { LOOK_NS = 20000000 };
+  while (clock_of(io) >= GET_NOW(io->marks->lease)) {
+    if (GET_NOW(io->marks->stop)) return false;
+    double from = clock_of(io);
+    sleep_ns(LOOK_NS);
+    note_progress(io->marks, io->origin);
+    io->apart += clock_of(io) - from;
+  }
+  return true;
+}
+
 static int64_t put(Files *io, Row *r, const char *name) {
   int64_t fd = open_to_put(io, r, name);
   if (fd < 0) return fd;
@@ -472,9 +485,9 @@ static int64_t put(Files *io, Row *r, const char *name) {
   if (!failed && r->flags & SYNC) failed = call_on(io, is_much, SYS_fsync, fd, 0, 0, 0);
   int64_t closed = finish_file(io, is_much, fd);
   if (!failed) failed = closed;
-  // An incomplete file would be read as a good one later. But while this agent stood still, the others may have finished its share.
+  // An incomplete file would be read as a good one later. But while this agent stood still, the others may have taken over its share.
   bool is_made_up = failed == CANCELLED && is_there(io, r, name);
-  if (failed && !is_made_up) unlinkat(r->folder, name, 0);
+  if (failed && !is_made_up && gets_lease(io)) unlinkat(r->folder, name, 0);
   return failed ? failed : r->flags & HOLLOW ? 0 : (int64_t)r->size;
 }
 

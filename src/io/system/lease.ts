@@ -5,6 +5,29 @@ import { now, sleep } from './clock.ts'
 /** Work without a lease looks for a new one this often, ms. */
 export const LEASE_LOOK_MS = 20
 
+/** A lease as plain data, for a task in another thread. */
+export interface SharedLease {
+  readonly end: Float64Array
+  /** Each thread may have its own clock, so they compare theirs with the wall clock. */
+  readonly aheadOfWallMs: number
+}
+
+/** Returns a function that says whether the lease is over. Call it when the task begins. */
+export function watchLease({ end, aheadOfWallMs }: SharedLease): () => boolean {
+  const toEngineClock = Date.now() + aheadOfWallMs - performance.now()
+  return () => performance.now() + toEngineClock >= (end[0] as number)
+}
+
+const neverWoken = new Int32Array(new SharedArrayBuffer(4))
+
+/** Blocks the thread. `beat` must show progress, so that the wait doesn't count as silence of the storage. */
+export function blockWhile(isHeld: () => boolean, beat: () => void): void {
+  while (isHeld()) {
+    beat()
+    Atomics.wait(neverWoken, 0, 0, LEASE_LOOK_MS)
+  }
+}
+
 export class Lease {
   /** Its only element is the end of the lease, by the engine's clock, ms. Infinite for work that needs none. */
   readonly end: Float64Array = new Float64Array(new SharedArrayBuffer(8)).fill(Number.POSITIVE_INFINITY)
@@ -25,6 +48,10 @@ export class Lease {
   /** All time without a lease so far. */
   get lapsedMs(): number {
     return this.#lapsedMs + Math.max(0, now() - Math.max(this.#renewedAt, this.end[0] as number))
+  }
+
+  share(): SharedLease {
+    return { end: this.end, aheadOfWallMs: now() - Date.now() }
   }
 
   /** Also resolves at the signal. */

@@ -30,7 +30,7 @@ import { PROGRESS_BYTES } from '../shared/progress.ts'
 import { Schedule } from '../shared/schedule.ts'
 import type { DataSpec } from '../shared/types.ts'
 import { guessUnit, pageAligned, SECTOR_MIN } from './direct-io.ts'
-import { LEASE_LOOK_MS } from './lease.ts'
+import { blockWhile, LEASE_LOOK_MS } from './lease.ts'
 import { RowQueue } from './queue.ts'
 import { RowProgress } from './row-progress.ts'
 import { countFiles, hasHoles } from './row-searches.ts'
@@ -306,6 +306,21 @@ function openToWrite(row: Row): number {
   return fd
 }
 
+function leaseEnd(): number {
+  return times[MARK_TIME.LEASE] ?? 0
+}
+
+/** Waits for a lease, which isn't part of the row's time. False if the stage is stopped without one. */
+function getsLease(): boolean {
+  const from = clock()
+  blockWhile(
+    () => clock() >= leaseEnd() && !isStopped(),
+    () => progress.note(),
+  )
+  apart += clock() - from
+  return clock() < leaseEnd()
+}
+
 function put(row: Row): number {
   const fd = openToWrite(row)
   const isMuch = row.size > PROGRESS_BYTES
@@ -318,9 +333,9 @@ function put(row: Row): number {
     if (row.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
   } catch (error) {
     closeSync(fd)
-    // While this agent stood still, the others may have finished its share.
+    // While this agent stood still, the others may have taken over its share.
     const isMadeUp = error instanceof Refusal && isStopped() && lstatSync(row.path).size === row.size
-    if (!isMadeUp) unlinkSync(row.path)
+    if (!isMadeUp && getsLease()) unlinkSync(row.path)
     throw error
   }
   progress.call(isMuch, () => closeSync(fd))
@@ -453,7 +468,6 @@ function turnOf({ at }: Row, deadline: number): number {
 
 /** Returns the row's turn, which is later if it had to wait for a lease. */
 function withLease(turn: number, deadline: number): number {
-  const leaseEnd = (): number => times[MARK_TIME.LEASE] ?? 0
   if (turn < leaseEnd()) return turn
 
   let at = waitUntil(Math.min(turn, deadline))

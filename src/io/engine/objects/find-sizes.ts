@@ -29,6 +29,7 @@ export async function findSizes(
       // By its name, because a store remembers the sizes of numbered objects, and two listings have the same numbers.
       names.locate(number, place)
       ref.name(place.dir, place.name)
+      if (store instanceof FileStore) reader.blockUntilLeased()
       sizes[number] = store instanceof FileStore ? store.sizeOf(ref) : await (store as HttpStore).findSize(ref)
       reader.beat()
     }

@@ -9,6 +9,7 @@ import { OPERATIONS } from '../../shared/operations.ts'
 import { onlyRaised, patienceOf } from '../../shared/progress.ts'
 import type { ArmingOptions, Containment, ExecuteWork, StageWork, WorkloadOp } from '../../shared/types.ts'
 import type { Watched } from '../../system/answering.ts'
+import type { Lease } from '../../system/lease.ts'
 import type { Attendance } from '../attendance.ts'
 import { rivalsOf } from '../inventory/listed-shares.ts'
 import { mayNeedListing } from '../inventory/outlook.ts'
@@ -39,6 +40,7 @@ export interface Course extends Surroundings {
 interface Host extends Threads {
   readonly containment: Containment
   readonly attendance: Attendance
+  readonly lease: Lease
   readonly places: ReadonlyMap<string, string>
 }
 
@@ -74,7 +76,7 @@ export class KeptListings {
   async list(job: ListJob, { signal, onListed }: ArmingOptions): Promise<Listed> {
     const { work, context } = job
     const { sequence } = context
-    const { containment, pool } = this.#host
+    const { containment, pool, lease } = this.#host
     const withTargets = allowReads(containment, context.targets ?? [])
     const ask = (asked: Asked, of: ExecuteWork): Query => queryOf(asked, of, job, containment, withTargets)
 
@@ -102,7 +104,7 @@ export class KeptListings {
     const known = new Map([...this.#kept].flatMap(([key, { objects }]) => (keys.has(key) ? [[key, objects]] : [])))
 
     const folders = job.toList.flatMap(({ op }) => patternsOf(op)).map(({ folder }) => folder)
-    const { watched, access } = watchListing(folders, job, signal)
+    const { watched, access } = watchListing(folders, job, signal, lease)
     const tell = (): void => {
       const count = access.counters[COUNTER.NAMES] as number
       if (count > 0) onListed?.(count)
@@ -232,6 +234,7 @@ export function watchListing(
   folders: readonly string[],
   { work, containment, remote }: Pick<ListJob, 'work' | 'containment' | 'remote'>,
   signal: AbortSignal,
+  lease: Lease | null,
 ): { watched: Watched; access: ListAccess } {
   const counters = new Float64Array(new SharedArrayBuffer(8 * COUNTER.LENGTH))
   const limits = onlyRaised(work)
@@ -245,6 +248,6 @@ export function watchListing(
       progress,
       signal,
     },
-    access: { containment, remote, limits, counters },
+    access: { containment, remote, limits, counters, lease: lease?.share() },
   }
 }

@@ -12,6 +12,7 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import { Stores } from '../../stores/mod.ts'
 import { openRemote, type RemoteSettings } from '../../stores/remote.ts'
 import type { Store } from '../../stores/types.ts'
+import { blockWhile, type SharedLease, watchLease } from '../../system/lease.ts'
 import { encodeName } from '../../system/names.ts'
 
 /** Positions in `ListAccess.counters`: the names so far, whether they match or not, and a number that changes with any progress. */
@@ -30,6 +31,8 @@ export interface ListAccess {
   readonly limits: TimeLimits
   /** In shared memory. Only the thread that lists writes them. */
   readonly counters: Float64Array
+  /** Default: the listing needs none. */
+  readonly lease?: SharedLease | undefined
 }
 
 export interface Reader {
@@ -37,27 +40,34 @@ export interface Reader {
   open(folder: string, profile?: string | null): Store
   /** Shows that the work goes on. */
   beat(): void
+  /** Call it before a call on a file. Listings and requests wait by themselves. */
+  blockUntilLeased(): void
   count(names: number): void
   close(): void
 }
 
 /** Its requests outlast a busy storage. A task needs no `signal`: it is cancelled by ending its thread. */
 export async function openReader(
-  { containment, remote, limits, counters }: ListAccess,
+  { containment, remote, limits, counters, lease }: ListAccess,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Reader> {
-  const persistence = new Persistence({ limitMs: patienceOf(limits).silenceMs })
-  const stores = new Stores(containment, remote && (await openRemote(remote, { limits, persistence, signal })))
   const add = (counter: number, amount: number): void => {
     counters[counter] = (counters[counter] as number) + amount
   }
   const beat = (): void => add(COUNTER.BEATS, 1)
+  const isHeld = lease === undefined ? () => false : watchLease(lease)
+  const blockUntilLeased = (): void => blockWhile(isHeld, beat)
+
+  const persistence = new Persistence({ limitMs: patienceOf(limits).silenceMs, isHeld })
+  const client = remote && (await openRemote(remote, { limits, persistence, signal }))
+  const stores = new Stores(containment, client, undefined, blockUntilLeased)
 
   // Requests have limits of their own, so waiting for one counts as progress. A call that hangs on a mount stops this timer too.
   const timer = setInterval(beat, BEAT_MS)
   return {
     open: (folder, profile) => stores.open(folder, profile),
     beat,
+    blockUntilLeased,
     count: (names) => add(COUNTER.NAMES, names),
     close() {
       clearInterval(timer)

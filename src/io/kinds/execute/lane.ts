@@ -15,6 +15,7 @@ import {
   recordFailure,
   type Script,
 } from '../../lanes/lane.ts'
+import { blockUntilLeased } from '../../lanes/lane-lease.ts'
 import { basesOf } from '../../lanes/load/load.ts'
 import { Picker } from '../../lanes/load/picker.ts'
 import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
@@ -261,6 +262,8 @@ export class ExecuteLane implements Script {
   /** Gives renamed files their names back. */
   tidy(): void {
     for (const op of this.#picker.renamed(new Operation())) {
+      // After a stop it goes on without a lease, because no other agent knows the former names.
+      blockUntilLeased(this.#lane)
       beat(this.#lane)
       try {
         if (op.store instanceof FileStore) op.store.renameBack(op)

@@ -20,6 +20,7 @@ import { OPERATIONS, OPS } from '../../shared/operations.ts'
 import type { ExecuteWork, ReplaySpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../../shared/uri.ts'
 import { settingsFor } from '../../stores/remote.ts'
+import type { Lease } from '../../system/lease.ts'
 import { encodeName } from '../../system/names.ts'
 import { isWriting } from '../replay/lane.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
@@ -91,7 +92,7 @@ async function meetsForeign(
   const key = JSON.stringify([namesFolders(op) ? op.uris : folder, context.sequence])
   if (runtime.harmless.has(key)) return false
 
-  const { watched, access } = await listingOf(folder, work, runtime)
+  const { watched, access } = await listingOf(folder, work, runtime, runtime.lease)
   const { claims } = runtime.ownership(context)
   const { containment } = runtime
   const isFound = namesFolders(op)
@@ -112,9 +113,10 @@ async function listingOf(
   folder: string,
   work: ExecuteWork,
   runtime: PlanRuntime,
+  lease: Lease | null,
 ): Promise<ReturnType<typeof watchListing>> {
   const remote = isRemote(folder) ? await settingsFor([folder], runtime, work.store) : null
-  return watchListing([folder], { work, containment: runtime.containment, remote }, runtime.closing)
+  return watchListing([folder], { work, containment: runtime.containment, remote }, runtime.closing, lease)
 }
 
 /** A log names each object, so it only destroys those that exist before it starts. */
@@ -138,12 +140,17 @@ async function* lossesOfReplay(
   // Other agents may have begun the stage, so by then each looks only for the objects that it changes itself.
   const isOwn = (share: number): boolean => isAhead || share % context.agents.length === context.agentIndex
   const owned = runtime.ownership(context)
+  // A stage is armed between two stages, when nobody renews the lease.
+  const lease = isAhead ? runtime.lease : null
   for (const [base, changes] of await changesIn(log, isOwn)) {
     if (!isAllowed(base, containment)) {
       yield { uri: base, what: `The replay of ${spec.log} has no target, so it writes or deletes in ${base}` }
       continue
     }
-    for await (const name of isRemote(base) ? objectsAmong(base, changes, work, runtime) : filesAmong(base, changes)) {
+    const existing = isRemote(base)
+      ? objectsAmong(base, changes, work, runtime, lease)
+      : filesAmong(base, changes, lease, runtime.closing)
+    for await (const name of existing) {
       const uri = base + name
       if (owned.has(uri)) continue
       yield { uri, what: `The replay of ${spec.log} ${changes.get(name)} ${uri}, which this plan doesn't create` }
@@ -171,11 +178,19 @@ async function changesIn(log: ReplayLog, isOwn: (share: number) => boolean): Pro
   return new Map(all.filter(([, changes]) => changes.size > 0))
 }
 
-async function* filesAmong(base: string, changes: Changes): AsyncGenerator<string> {
+async function* filesAmong(
+  base: string,
+  changes: Changes,
+  lease: Lease | null,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
   const { scheme, path } = parseUri(base)
   if (!isLocal(scheme)) return
   const names = changes.keys()
   for (let from = 0; from < changes.size; from += LOOKUPS_AT_ONCE) {
+    await lease?.untilValid(signal)
+    signal.throwIfAborted()
+
     const batch = [...names.take(LOOKUPS_AT_ONCE)]
     const found = await Promise.all(batch.map((name) => exists(path + name)))
     yield* batch.filter((_, at) => found[at])
@@ -195,13 +210,14 @@ async function* objectsAmong(
   changes: Changes,
   work: ExecuteWork,
   runtime: PlanRuntime,
+  lease: Lease | null,
 ): AsyncGenerator<string> {
   let [start = ''] = changes.keys()
   await inTurns(changes.keys(), (name) => {
     while (!name.startsWith(start) || !start.isWellFormed()) start = start.slice(0, -1)
   })
 
-  const reader = await openReader((await listingOf(base, work, runtime)).access, runtime.closing)
+  const reader = await openReader((await listingOf(base, work, runtime, lease)).access, runtime.closing)
   try {
     for await (const { names } of pagesIn(base, reader, { start })) yield* names.filter((name) => changes.has(name))
   } finally {

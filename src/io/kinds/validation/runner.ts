@@ -65,6 +65,7 @@ async function validate(
     // Further checks would wait for the same mount.
     if (failures.some((failure) => codeOf(failure) === 'LANE_LOST')) return
     try {
+      await runtime.lease.untilValid(signal)
       signal.throwIfAborted()
       await check()
     } catch (error) {
