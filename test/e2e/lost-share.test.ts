@@ -46,7 +46,7 @@ it('deletes the objects of its integrity stage, and its lock files, in the last 
   await using cluster = await Cluster.of(['a', 'b', 'c'])
   await cluster.until('one leads', () => cluster.of('leader.elected').length >= 3)
   const lost = cluster.leader() === 'a' ? 'b' : 'a'
-  await submit(cluster, [
+  const submitter = await submit(cluster, [
     { type: 'validation' },
     { type: 'prepare', ensure_objects: OBJECTS },
     { type: 'integrity', duration: '2s', objects: 20 },
@@ -63,6 +63,8 @@ it('deletes the objects of its integrity stage, and its lock files, in the last 
   await cluster.until('the others are done', () => cluster.of('run.finished').length === 2, 90_000)
 
   expect(filesIn(cluster).slice(0, 5), cluster.timeline()).toEqual([])
+  await submitter.ended
+  expect(submitter.stderr).not.toContain('may stay')
 }, 180_000)
 
 it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
@@ -85,6 +87,7 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
     await submitter.ended
 
     expect(filesIn(cluster).slice(0, 5), submitter.stderr).toEqual([])
+    expect(submitter.stderr).not.toContain('may stay')
   },
   180_000,
 )

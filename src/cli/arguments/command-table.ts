@@ -353,7 +353,7 @@ const meet = command({
   ],
 })
 
-const verify = command({
+export const verify = command({
   name: 'verify',
   summary: 'check again that the storage has all that an integrity stage wrote',
   options: {

@@ -6,6 +6,7 @@ import { hasOwnCommands } from '../control/timed-commands.ts'
 import { localPeerNames, type Plan, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../plan/mod.ts'
 import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
+import { withNamesFromResults } from '../session/left-behind.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
@@ -62,7 +63,8 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
   await checkAnswering(file)
-  const plan = await readPlanFile(file, skippedTypes(command), command.cleanupRun)
+  const read = await readPlanFile(file, skippedTypes(command), command.cleanupRun)
+  const plan = await withNamesFromResults(read, file, command.cleanupRun)
   checkDetach(plan, command)
   if (plan.needsNames === true) {
     const advice = 'give each one an id in distributed.agents, or start the plan with "paceline run"'

@@ -1,7 +1,7 @@
 /** What every kind of stage provides. The table of kinds is in table.ts; CONTRIBUTING.md shows how to add one. */
 
 import type { z } from 'zod'
-import type { DeviceRegion, ExecuteWork, FioWork, ObjectSet, StageWork, TreeSpec } from '../../io/mod.ts'
+import type { DeviceRegion, ExecuteWork, FioWork, LeftBehind, ObjectSet, StageWork, TreeSpec } from '../../io/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
@@ -45,14 +45,20 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
   needs?(work: Work, place: AgentPlace): Needs
   /**
-   * Data that `--cleanup-run` can't delete, because only the agents that ran the stage know its names. After an interrupted run,
-   * the last lines name its places. `what` starts that sentence.
+   * Data whose names `--cleanup-run` can only learn from the result folder. If some may be left, the last lines name its places.
+   * `what` starts that sentence.
    */
   readonly leaves?: {
     readonly what: string
     /** Default: for every work. */
     appliesTo?(work: Work): boolean
-    places(work: Work, planId: string, sequence: number): readonly string[]
+    places(work: Work): readonly string[]
+    /** The folder that an iteration makes for itself below each of its places. */
+    folder?(planId: string, sequence: number): string
+    /** The causes with which a cleanup says that it has left some. Default: each agent deletes all that is on its storage. */
+    readonly causes?: readonly string[]
+    /** `paceline verify` can check it, and a cleanup only deletes what was checked. */
+    readonly isEvidence?: boolean
   }
   /** The most memory that an agent needs for one iteration, if the kind doesn't use the engine's lanes. Default: none. */
   memoryBytes?(work: Work, agents: number): number
@@ -77,6 +83,8 @@ export interface PlanContext extends PlacesContext {
   readonly region: DeviceRegion
   /** From `agent_names`; null until a launcher has set it. */
   readonly agentNames: readonly string[] | null
+  /** From `left_behind`. */
+  readonly leftBehind?: LeftBehind | undefined
   readonly durationMs: number
   readonly concurrency: number
   /** Null: each agent chooses. */

@@ -7,6 +7,7 @@ import { kinds } from '../kinds/mod.ts'
 import { type Plan, PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
 import type { Origin } from '../results/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
+import { withNamesFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { ownVersion } from '../shared/version.ts'
@@ -39,8 +40,9 @@ export async function launch(
   if (text === undefined) await refuseTarget(command.plan)
   const own = text ?? (await fittedExample(command))
   const skipped = skippedTypes(command)
-  const plan =
+  const read =
     own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
+  const plan = await withNamesFromResults(read, command.plan, command.cleanupRun)
   const noted = { note: { origin: originOf(command, plan, inputs, isResumable) } }
   return await launchPlan(command, { plan, inputs, tell, announcement, noted }, ownFolders)
 }

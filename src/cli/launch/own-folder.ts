@@ -8,6 +8,7 @@ import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
 import { describeLeftovers, type Started } from '../session/leftovers.ts'
+import { withOwnFolders } from '../session/own-data.ts'
 import { ownFolderName, removeOwnFolder } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { describeFailure } from '../shared/failure.ts'
@@ -115,8 +116,12 @@ async function launchWithObjects(
   const exit = await launch(command, { text, tell, announcement })
   for (const [end, started] of unfinished) {
     const { source: _, ...tidy } = end
+    const hasEvidence =
+      end.summary?.verdict === 'data_lost' ||
+      end.summary?.stages.some(({ causes }) => causes.some(({ code }) => code === 'EVIDENCE_KEPT'))
+    const cleanup = hasEvidence ? text : withOwnFolders(text, end)
     // After a second Ctrl-C, the user doesn't want to wait for another run.
-    const isTidy = end.status !== 'interrupted' && (await cleanUp(command, text))
+    const isTidy = end.status !== 'interrupted' && (await cleanUp(command, cleanup)) && !hasEvidence
     tellOwn(isTidy ? tidy : end, command.runId, started)
   }
   return exit

@@ -8,7 +8,7 @@ export { type CurveStep, type Expectation, isRepeat, type LoadCurve } from './de
 export { describedOutline, describePlan, type PlanDescription, renderPlanDescription, tenantsOf } from './describe.ts'
 export { planInFolder } from './in-folder.ts'
 export { planSchema } from './keys/schema.ts'
-export { parsePlan, readablePlan, toPlanSpec, withAgents, withAnyAgents } from './parse.ts'
+export { parsePlan, readablePlan, toPlanSpec, withAgents, withAnyAgents, withLeftBehind } from './parse.ts'
 export { readPlanFile, readPlanText } from './read.ts'
 export { curveName, NEVER, SEARCH_GAP, type SteadyRule, type StopRule } from './stages/iterations.ts'
 export { planOfLog } from './stages/one-stage.ts'

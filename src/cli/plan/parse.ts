@@ -3,8 +3,17 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PlanSpec, Wanted } from '../../barrier/mod.ts'
-import { type ErrorLimitSpec, effectsOf, onlySilence, orElse, type RetrySpec, type SharingMode } from '../../io/mod.ts'
-import { checkDevices, claimOf, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
+import {
+  type ErrorLimitSpec,
+  effectsOf,
+  type LeftBehind,
+  leftBehindSchema,
+  onlySilence,
+  orElse,
+  type RetrySpec,
+  type SharingMode,
+} from '../../io/mod.ts'
+import { checkDevices, claimOf, kinds, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
@@ -49,6 +58,13 @@ export function parsePlan(
   const stages = all.filter(({ type }) => !skip.includes(type))
   if (stages.length === 0 && implied !== null) stages.push(impliedStage(implied, { source, plan: context, jobFiles }))
   if (stages.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
+  const needsNames = all.some(({ type, mayPut = [] }) => kinds[type].leaves !== undefined && mayPut.length === 0)
+  if (implied === 'cleanup' && needsNames && written.left_behind === undefined) {
+    source.notice(
+      [],
+      "the data of fio, integrity and consistency stages is only found with the plan.yaml in the run's result folder",
+    )
+  }
   checkDevices(source, context, all)
   const schedule = new Schedule(source, context, stages, all)
   noteUnused(source, written, context, all)
@@ -105,6 +121,21 @@ export function parsePlan(
 function setKey(source: PlanSource, key: string, value: string): void {
   if (source.has([key])) source.replace([key], () => `${key}: ${value}`)
   else source.prepend(`${key}: ${value}`)
+}
+
+/** The text of a plan whose cleanup deletes this too. */
+export function withLeftBehind(yaml: string, left: LeftBehind): string {
+  const source = new PlanSource(yaml, 'the plan')
+  setKey(source, 'left_behind', JSON.stringify(JSON.stringify(left)))
+  return source.changed
+}
+
+function readLeftBehind(source: PlanSource, { left_behind: text }: WrittenPlan): LeftBehind | undefined {
+  if (text === undefined) return undefined
+
+  const left = orElse(() => leftBehindSchema.parse(JSON.parse(text)), undefined)
+  if (left === undefined) source.problem(['left_behind'], 'is not what --cleanup-run has written: remove it')
+  return left
 }
 
 /** The plan for a run with these agents. Throws PlanError if a stage would then have no objects to work on. */
@@ -172,6 +203,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
     target: written.target ?? impliedTarget(source, written, prepare),
     endpoints: multi_endpoint?.endpoints ?? null,
     endpointStrategy: multi_endpoint?.strategy ?? 'round_robin',
+    leftBehind: readLeftBehind(source, written),
     agentNames: written.agent_names ?? null,
     durationMs: written.duration,
     concurrency: written.concurrency,

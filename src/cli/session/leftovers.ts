@@ -2,19 +2,20 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { effectsOf, foldersOf, isRemote, kindOf, localPath, treeFiles } from '../../io/mod.ts'
-import { type Options, PORT_DEFAULT, run } from '../arguments/command-table.ts'
+import { effectsOf, foldersOf, isRemote, kindOf, treeFiles } from '../../io/mod.ts'
+import { type Options, PORT_DEFAULT, run, verify } from '../arguments/command-table.ts'
 import { hosts } from '../arguments/common-flags.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import { kinds, type StageKind } from '../kinds/mod.ts'
+import { kinds, placesLeftBehind } from '../kinds/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatBytes, plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { printable, shellWord } from '../shared/width.ts'
+import { type Left, leavesOf, ownDataLeft, withOwnFolders } from './own-data.ts'
 import type { SessionEnd } from './session.ts'
-import { isReached, unreachedAgents } from './unreached.ts'
+import { hasCleaned, isReached, lacksReports, unreachedAgents } from './unreached.ts'
 
 /** The command line that started or followed the plan. */
 export type Started = Options<'run'> | Options<'submit'>
@@ -30,103 +31,54 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
   const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
-  return [...leftToUser(plan, end, outlives), ...objectsLeft(plan, end, runId, command, outlives, save)]
+  const own = ownDataLeft(plan, end, outlives)
+  const objects = objectsLeft(plan, end, outlives)
+  const all = [...own, ...objects]
+  if (all.length === 0) return []
+
+  const away = 'peer' in command && summary !== null ? neededAgents(plan, summary) : []
+  const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
+  const mayMove = 'slurm' in command && command.slurm && !all.every(({ places }) => places.every(isRemote))
+  const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
+  const also = alsoDeleted(plan, agentsIn(end) ?? [''])
+  const what = `${all.map(({ sentence }) => sentence).join(' ')}${also}${nodes}`
+
+  // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
+  const folder = end.results?.dir ?? command.resume
+  const copy = folder === null ? (save?.(withOwnFolders(plan.yaml, end)) ?? null) : path.join(folder, 'plan.yaml')
+  const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
+  const cleanup = commandLine(cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0))
+  if (folder === null || !own.some(({ isEvidence }) => isEvidence))
+    return [printable(`${what} ${unsaved}${how}`), cleanup]
+
+  return [
+    printable(`${what} To check the evidence first:`),
+    commandLine(verifyWords(folder, command)),
+    printable(how),
+    cleanup,
+  ]
 }
 
-/** The user needs each place to delete it, so far more are named than in other lists. */
-const NAMED_MAX = 50
-
-/** What `--cleanup-run` can't find. */
-function leftToUser(
-  { stages }: Plan,
-  { status, summary, planId }: SessionEnd,
-  outlives: (place: string) => boolean,
-): string[] {
-  if (summary === null || planId === undefined) return []
-  const reached = stages.slice(0, summary.stages.length)
-  const cleanupAt = reached.findLastIndex(
-    ({ cleans }, at) => cleans && !lacksReports(summary.stages[at]) && !lacksOwner(stages, summary, at),
-  )
-  const uncleaned = reached.slice(cleanupAt + 1)
-  // An agent that was lost in a cleanup may have deleted all of its share, or nothing.
-  const isUnsure = uncleaned.some(({ cleans }) => cleans)
-  if (status === 'completed' && !isUnsure) return []
-  // Only the agents know which names are devices on their hosts.
-  const devices = summary.storage.filter(({ fileSystem, device }) => fileSystem === '' && device.startsWith('/'))
-  const isDevice = (place: string): boolean => devices.some(({ uri }) => localPath(uri) === place)
-  return [...Map.groupBy(uncleaned, (stage) => leavesOf(stage, summary))].flatMap(([leaves, own]) => {
-    const all = own.flatMap((stage) =>
-      summary.agents.flatMap((agent) =>
-        plansThatRan(stage.position, planId, summary).flatMap(
-          (id) => leaves?.places(stage.workFor(agent, summary.agents), id, stage.position) ?? [],
-        ),
-      ),
-    )
-    const places = [...new Set(all)].filter((place) => outlives(place) && !isDevice(place))
-    // Such a stage may not even have its folder.
-    const isRefused = own.every((stage) =>
-      summary.stages[stages.indexOf(stage)]?.agents.some(({ code }) => code === 'NOT_WRITABLE'),
-    )
-    return places.length === 0
-      ? []
-      : printable(
-          `${leaves?.what} ${isUnsure || isRefused ? 'may stay' : 'stay'}: ${places.length > NAMED_MAX ? someOf(places) : places.join(', ')}. Delete them by hand.`,
-        )
-  })
+function commandLine(words: readonly string[]): string {
+  return `  ${words.map(shellWord).join(' ')}`
 }
 
-/** Their IDs. In a resumed run, several attempts may have begun one iteration. */
-function plansThatRan(position: number, planId: string, { resumed = [] }: RunSummary): string[] {
-  const attempts = [...resumed, { id: planId, sequence: Number.POSITIVE_INFINITY }]
-  const ran = attempts.filter(
-    ({ sequence }, at) => (resumed[at - 1]?.sequence ?? 1) <= position && position <= sequence,
-  )
-  return ran.map(({ id }) => id)
+function verifyWords(folder: string, command: Started): string[] {
+  const given = Object.entries('peer' in command ? {} : placeFlags(command))
+  const flags = given.filter(([name]) => verify.flags.some(({ key }) => key === name))
+  return ['paceline', 'verify', folder, ...flagWords(Object.fromEntries(flags))]
 }
 
-/** An agent has finished a stage whose names only it knew, and was lost before the cleanup at this position. */
-function lacksOwner(stages: Plan['stages'], summary: RunSummary, cleanupAt: number): boolean {
-  const earlier = stages.slice(0, cleanupAt)
-  const at = earlier.findLastIndex((stage) => stage.cleans || leavesOf(stage, summary) !== undefined)
-  if (earlier[at]?.cleans) return false
-
-  const { absent = [] } = summary.stages[cleanupAt] ?? {}
-  return summary.stages[at]?.counted.some((agent) => absent.includes(agent)) === true
-}
-
-function leavesOf(stage: Plan['stages'][number], { agents }: RunSummary): StageKind['leaves'] {
-  const { leaves } = kinds[stage.type]
-  return leaves?.appliesTo?.(stage.workFor(agents[0] ?? '', agents)) === false ? undefined : leaves
-}
-
-function objectsLeft(
-  plan: Plan,
-  end: SessionEnd,
-  runId: string,
-  command: Started,
-  outlives: (place: string) => boolean,
-  save: SavePlan | undefined,
-): string[] {
+/** What the plan has prepared and put. */
+function objectsLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => boolean): Left[] {
   const { summary } = end
   const agents = agentsIn(end) ?? ['']
   const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
   const isCompleted = end.status === 'completed' && !(plan.onlyPrepares && summary?.verdict === 'failed')
   const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
   if (places.length === 0 || amount === null) return []
-  const away = 'peer' in command && summary !== null ? neededAgents(plan, summary) : []
-  const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
-  const mayMove = 'slurm' in command && command.slurm && !places.every(isRemote)
-  const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
-  // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
-  const folder = end.results?.dir ?? command.resume
-  const copy = folder === null ? (save?.(plan.yaml) ?? null) : path.join(folder, 'plan.yaml')
-  const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
-  const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0)
-  const also = alsoDeleted(plan, agents)
-  return [
-    printable(`This run ${amount} in ${someOf(places)}.${also}${nodes} ${unsaved}${how}`),
-    `  ${words.map(shellWord).join(' ')}`,
-  ]
+
+  return [{ sentence: `This run ${amount} in ${someOf(places)}.`, places }]
 }
 
 /** A resumed plan knows its agents even without results. */
@@ -152,12 +104,15 @@ function alsoDeleted(plan: Plan, agents: readonly string[]): string {
 /** The folders that `--cleanup-run` empties, except those that this run has only read. */
 function ownedFolders(plan: Plan, agent: string): string[] {
   const written = plan.placesFor(agent).filter(({ uri, writes }) => writes && kindOf(uri) !== 'nothing')
-  return foldersOf(plan.claimFor(agent)).filter((folder) => written.some(({ uri }) => folder.startsWith(uri)))
+  const claimed = foldersOf(plan.claimFor(agent)).filter((folder) => written.some(({ uri }) => folder.startsWith(uri)))
+  const work = plan.stages.find(({ cleans }) => cleans)?.workFor(agent)
+  const cleanup = work && effectsOf(work).cleans
+  return cleanup === undefined ? claimed : [...claimed, ...placesLeftBehind(cleanup)]
 }
 
 /** Null if nothing is left, or only what the plan was meant to leave. */
 function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): string | null {
-  // The plan has announced that these writes stay, or `leftToUser` names them.
+  // The plan has announced that these writes stay, or `ownDataLeft` names them.
   const isKept = (stage: StageSummary): boolean => {
     const planned = plan.stages[stage.sequence - 1]
     if (planned === undefined) return false
@@ -183,24 +138,6 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   // Where agents may have one storage, the others may have deleted everything.
   const isKnown = hasOwnFiles(plan, summary.agents) && !lacksReports(summary.stages[cleanupAt])
   return `${isKnown ? amountOf(summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
-}
-
-/** An agent has no report, or only an edition, so it may have done more than the results say. */
-function lacksReports(stage: StageSummary | undefined): boolean {
-  if (stage === undefined || stage.missing.length > 0) return true
-  return stage.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
-}
-
-/** Causes of a cleanup that another one may mend. */
-const LEFT_OVER = ['OBJECTS_LEFT', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
-
-function hasCleaned({ outcome, agents, missing, causes, madeUp = [] }: StageSummary): boolean {
-  if (outcome === 'aborted' || outcome === 'failed' || causes.some(({ code }) => LEFT_OVER.includes(code))) return false
-
-  const unfinished = agents
-    .filter(({ status, partial, ops }) => status !== 'ok' || partial || ops.some(({ errors }) => errors > 0))
-    .map(({ name }) => name)
-  return [...missing, ...unfinished].every((name) => madeUp.includes(name))
 }
 
 /** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */

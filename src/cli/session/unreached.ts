@@ -59,3 +59,21 @@ export function isReached(agent: string, others: readonly string[], plan: Plan, 
   // Any of them may have got a part of the agent's objects to delete.
   return alike.length > 0 && alike.every(reaches) && (!isIsolated || alike.length === others.length)
 }
+
+/** An agent has no report, or only an edition, so it may have done more than the results say. */
+export function lacksReports(stage: StageSummary | undefined): boolean {
+  if (stage === undefined || stage.missing.length > 0) return true
+  return stage.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
+}
+
+/** Causes of a cleanup that another one may mend. */
+const LEFT_OVER = ['OBJECTS_LEFT', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
+
+export function hasCleaned({ outcome, agents, missing, causes, madeUp = [] }: StageSummary): boolean {
+  if (outcome === 'aborted' || outcome === 'failed' || causes.some(({ code }) => LEFT_OVER.includes(code))) return false
+
+  const unfinished = agents
+    .filter(({ status, partial, ops }) => status !== 'ok' || partial || ops.some(({ errors }) => errors > 0))
+    .map(({ name }) => name)
+  return [...missing, ...unfinished].every((name) => madeUp.includes(name))
+}

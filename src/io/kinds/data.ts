@@ -36,3 +36,5 @@ export const KIND_CAUSES = {
   ...fioCauses,
   ...integrityCauses,
 }
+
+export type { LeftBehind } from './cleanup/data.ts'

@@ -1,6 +1,6 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
-import type { FioWork, KindWork, KindWorks } from '../kinds/data.ts'
+import type { FioWork, KindWork, KindWorks, LeftBehind } from '../kinds/data.ts'
 import type { Attempt } from './attempts.ts'
 import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
@@ -298,6 +298,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly isShared?: boolean
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
   readonly removesFolders?: boolean
+  /** Is deleted too. Its folders are below each of `bases`. */
+  readonly leftBehind?: LeftBehind & OnStores & { readonly bases: readonly string[] }
   readonly sharing: SharingMode
   readonly concurrency: number
   readonly mode: 'strict' | 'tolerant' | 'best_effort'

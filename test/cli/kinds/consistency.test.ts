@@ -206,7 +206,7 @@ it('a stage without any report has not passed', () => {
 
 it.each([
   ['s3://bucket/x/', /^This run may have left objects in s3:\/\/bucket\/x\/consistency\/.*--cleanup-run id/s],
-  ['/tmp/x', /^Files of the consistency stage stay: \w+:\/\/\/tmp\/x\/consistency-\w+\/\. Delete them by hand\.$/],
+  ['/tmp/x', /^Files of the consistency stage may stay: \w+:\/\/\/tmp\/x\/consistency-\w+\/\. .*--cleanup-run id/s],
 ])('an aborted run on %s says what it has left', (target, lines) => {
   const yaml = planOf('', target)
   const summary = summaryOf(yaml, [work(report('a', [broken]))], { status: 'aborted' })

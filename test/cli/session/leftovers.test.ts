@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import type { RunSummary } from '../../../src/cli/model/mod.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { parsePlan, withLeftBehind } from '../../../src/cli/plan/mod.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
 import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
 import { integrityFolder } from '../../../src/io/mod.ts'
+import { type AgentCause, causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { summaryOf } from '../results/runs.ts'
 
 /** The last lines of a run that was aborted in the last of these stages. */
@@ -27,25 +28,26 @@ function linesOf(yaml: string, summary: RunSummary): string[] {
   )
 }
 
-const byHand = (sequence: number): string =>
-  `Objects of the integrity stage stay: file:///mnt/test/${integrityFolder('id', sequence)}. Delete them by hand.`
+const integrityLines = (sequence: number, more = ''): string[] => [
+  `Objects of the integrity stage may stay: file:///mnt/test/${integrityFolder('id', sequence)}.${more} To check the evidence first:`,
+  '  paceline verify out',
+  'To delete them:',
+  expect.stringContaining('  paceline run out/plan.yaml --cleanup-run r'),
+]
+const PREPARED = ' This run may have left objects in file:///mnt/test/.'
 
-it("doesn't offer --cleanup-run for the objects of an integrity stage, which it can't find", () => {
-  expect(linesAfter('type: integrity')).toEqual([byHand(1)])
+it('offers verify and then --cleanup-run for the objects of an integrity stage', () => {
+  expect(linesAfter('type: integrity')).toEqual(integrityLines(1))
 })
 
-it('still offers it for the other objects of that plan', () => {
+it('offers one command for them and the other objects of that plan', () => {
   const lines = linesAfter('type: prepare, ensure_objects: [{ count: 1, size: 1 }]', 'type: integrity')
-  expect(lines).toEqual([
-    byHand(2),
-    expect.stringContaining('To delete them'),
-    expect.stringContaining('--cleanup-run r'),
-  ])
+  expect(lines).toEqual(integrityLines(2, PREPARED))
 })
 
 it('names only the folders in which --cleanup-run deletes something', () => {
   const workload = '[{ op: put, path: new/, size: 1 }, { op: setattr, path: theirs/* }]'
-  const [sentence] = linesAfter(`type: execute, workload: ${workload}`, 'type: integrity').slice(1)
+  const [sentence] = linesAfter(`type: execute, workload: ${workload}`)
   expect(sentence).toMatch(/ in file:\/\/\/mnt\/test\/new\/\. To delete them:$/)
 })
 
@@ -60,11 +62,9 @@ it('says what may be left if an agent was lost during the cleanup of a plan that
   const linesWith = (last: object) =>
     linesOf(yaml, summaryOf(yaml, Array(4).fill(work), { agents: ['a', 'b', 'c'], last }))
   expect(linesWith({})).toEqual([])
-  expect(linesWith({ works: { a: work, b: work }, excluded: [{ name: 'c', reason: 'dead' }] })).toEqual([
-    byHand(2).replace('stay', 'may stay'),
-    expect.stringMatching(/^This run may have left objects in /),
-    expect.stringContaining('--cleanup-run r'),
-  ])
+  expect(linesWith({ works: { a: work, b: work }, excluded: [{ name: 'c', reason: 'dead' }] })).toEqual(
+    integrityLines(2, PREPARED),
+  )
 })
 
 it.each([
@@ -84,11 +84,26 @@ it.each([
   expect(lines.join().includes('--cleanup-run r')).toBe(isOffered)
 })
 
-it('names the objects of an integrity stage whose auditor was lost before the cleanup', () => {
-  const yaml = 'target: file:///mnt/test/\nstages: [{ type: integrity }, { type: cleanup }]\n'
-  const whole = summaryOf(yaml, Array(3).fill({ seconds: 1 }), { agents: ['a', 'b', 'c'] })
-  const stages = whole.stages.map((stage) => (stage.sequence === 3 ? { ...stage, absent: ['c'] } : stage))
-  expect(linesOf(yaml, { ...whole, stages })).toEqual([byHand(1).replace('stay', 'may stay')])
+it.each([
+  ['type: integrity', causeOf('AUDITOR_LOST', { auditor: 'c', folder: 'x' })],
+  ['type: integrity', causeOf('EVIDENCE_KEPT', { count: 1, folder: 'x' })],
+  ['type: fio, job: "[a]\\nsize=1m\\ndirectory=/mnt/test"', causeOf('FIO_FILES_LEFT', { owner: 'c' })],
+])('after a make-up, offers the command only if the others have left something (%s)', (keys, cause) => {
+  const yaml = `target: file:///mnt/test/\nbarrier: { type: majority }\nstages: [{ ${keys} }, { type: cleanup }]\n`
+  const linesWith = (diagnostics: AgentCause[]): string[] => {
+    const madeUp = { lost: ['c'], reached: ['c'], helpers: 2, isDone: true }
+    const helped = { seconds: 1, result: { madeUp, ...diagnosedWith(diagnostics) } }
+    const last = { works: { a: helped, b: helped }, excluded: [{ name: 'c', reason: 'dead' }] } as const
+    return linesOf(yaml, summaryOf(yaml, Array(3).fill({ seconds: 1 }), { agents: ['a', 'b', 'c'], last }))
+  }
+
+  expect(linesWith([])).toEqual([])
+  expect(linesWith([cause]).at(-1)).toContain('--cleanup-run r')
+})
+
+it.each(['data/', '../integrity-0123456789ab/', ''])('refuses to delete the folder "%s" as left behind', (folder) => {
+  const yaml = withLeftBehind('target: s3://b/\nstages: [{ type: cleanup }]\n', { folders: [folder], files: [] })
+  expect(() => parsePlan(yaml)).toThrow('left_behind')
 })
 
 const FILLS = `target: s3://b/

@@ -33,7 +33,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   {
     reason: 'They are other ways to write something that is generated.',
     keys: {
-      plan: 'agent_names',
+      plan: 'agent_names left_behind',
       'plan.prepare': 'file_size fill dedup_factor compress_factor',
       distributed: 'stages barrier_sync',
       stage: 'order barrier',

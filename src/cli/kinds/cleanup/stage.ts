@@ -1,6 +1,6 @@
 /** Cleanup stages delete the objects that the plan's prepare names, and those that the run has put. */
 
-import { type Claim, type CleanupWork, isRemote } from '../../../io/mod.ts'
+import { type Claim, type CleanupWork, devicePath, isRemote } from '../../../io/mod.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { flag } from '../../language/schema-values.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
@@ -11,10 +11,12 @@ import {
   lanesOf,
   lanesText,
   markedSetsOf,
+  opIn,
   ownedStoreOf,
   placesText,
   putUrisOf,
   setsOf,
+  storeOf,
   threadsOf,
   urisOf,
 } from '../work.ts'
@@ -41,8 +43,10 @@ export const cleanup = stageKind({
     })
     return { metrics: [], parts: [{ work }], cleans: true }
   },
-  needs: ({ removesFolders }, { target, endpoints }) =>
-    removesFolders === true ? { folders: endpoints ?? (target === null ? [] : [target]) } : {},
+  needs({ removesFolders, leftBehind }, { target, endpoints }) {
+    if (removesFolders === true) return { folders: endpoints ?? (target === null ? [] : [target]) }
+    return leftBehind === undefined ? {} : { folders: leftBehind.bases }
+  },
   describe: (work) => `deletes prepared and put objects, ${lanesText(work)}`,
   estimate: (work, agents) => secondsOfSets(work, agents, false),
   effects({ iterations, cleanupRun }) {
@@ -51,7 +55,9 @@ export const cleanup = stageKind({
     const prepared = sets.flatMap(({ baseUris }) => baseUris).filter(isStored)
     const puts = works.flatMap(({ putUris }) => putUris).filter(isStored)
     const whose = cleanupRun === undefined ? 'this run puts' : `run ${cleanupRun} has put`
+    const left = works.flatMap(placesLeftBehind)
     const deleted = [
+      ...(left.length === 0 ? [] : [`what an earlier run has left in ${placesText(left)}`]),
       ...(puts.length === 0 ? [] : [`what ${whose} into ${placesText(puts)}`]),
       ...(prepared.length === 0
         ? []
@@ -78,6 +84,20 @@ export function claimOf(plan: PlanContext, whole: Whole, place: AgentPlace): Cla
   }
 }
 
+export function placesLeftBehind({ leftBehind }: CleanupWork): string[] {
+  const { bases = [], folders = [], files = [] } = leftBehind ?? {}
+  return [...bases.flatMap((base) => folders.map((folder) => base + folder)), ...files.map(({ folder }) => folder)]
+}
+
+function leftBehindOf({ plan, place }: Scene): Pick<CleanupWork, 'leftBehind'> {
+  const { leftBehind } = plan
+  if (leftBehind === undefined) return {}
+
+  const hasFolders = leftBehind.folders.length > 0 && devicePath(place.target ?? '') === null
+  const bases = hasFolders ? urisOf([{ ...opIn('', 'put', 0), path: '' }], place) : []
+  return { leftBehind: { ...leftBehind, ...storeOf(plan), bases } }
+}
+
 function allPutUris(whole: Whole, place: Place): string[] {
   return [...putUrisOf(whole, place), ...urisOf(whole.mayPut, place)]
 }
@@ -91,6 +111,7 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
     ...ownedStoreOf(on),
     ...claimOf(plan, whole, place),
     ...markedSetsOf(on, whole.prepared),
+    ...leftBehindOf(on),
     ...(plan.endpointsShared && { isShared: true }),
     ...(putSharers === undefined ? {} : { putSharers }),
     ...(whole.puts.length > 0 && whole.mayPut.length === 0 && { putsAreShallow: true }),

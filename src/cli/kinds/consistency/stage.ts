@@ -92,7 +92,8 @@ export const consistency = stageKind({
   leaves: {
     what: 'Files of the consistency stage',
     appliesTo: ({ bases }) => !bases.some(isRemote),
-    places: ({ bases }, planId, sequence) => bases.map((base) => base + consistencyFolder(planId, sequence)),
+    places: ({ bases }) => bases,
+    folder: consistencyFolder,
   },
   effects({ iterations, isCleaned }) {
     const bases = iterations.flat().flatMap(({ work }) => work.bases)

@@ -79,7 +79,7 @@ export const fio = stageKind({
       ? 'creates the files of the next stage'
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
-  leaves: { what: 'Files that fio created', places: ({ job, env }) => jobLeaves(job, env) },
+  leaves: { what: 'Files that fio created', places: ({ job, env }) => jobLeaves(job, env), causes: ['FIO_FILES_LEFT'] },
   estimate({ phase, job, env, group }, agents) {
     const { ms, bytes, blocks } = jobAmounts(job, env, group?.plannedAtMs)
     if (phase === 'run' && ms !== null) return ms / 1000

@@ -107,8 +107,10 @@ export const integrity = stageKind({
   isUnrepeatable: true,
   leaves: {
     what: 'Objects of the integrity stage',
-    places: ({ phase, bases, device }, planId, sequence) =>
-      phase === 'load' && device === undefined ? bases.map((base) => base + integrityFolder(planId, sequence)) : [],
+    places: ({ phase, bases, device }) => (phase === 'load' && device === undefined ? bases : []),
+    folder: integrityFolder,
+    causes: ['EVIDENCE_KEPT', 'AUDITOR_LOST'],
+    isEvidence: true,
   },
   estimate({ objects, size, concurrency, bases, limitMs }, agents) {
     if (limitMs !== undefined) return limitMs / 1000

@@ -198,6 +198,10 @@ export const planSchema = z.strictObject({
     .refine((id) => plainName.pattern.test(id), `must be ${plainName.words}`)
     .optional()
     .describe("Only delete the plan's prepared objects, and what the run with this ID has put, as --cleanup-run does."),
+  left_behind: z
+    .string()
+    .optional()
+    .describe('Names of fio, integrity and consistency data to delete. --cleanup-run sets it from the result folder.'),
   agent_names: z
     .array(peerName())
     .min(1)

@@ -14,6 +14,7 @@ import { checkAllowed, narrowed } from '../../shared/containment.ts'
 import { asMadeUp, withRemoved } from '../../shared/results/result.ts'
 import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
+import { removeLeftBehind } from './left-behind.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
@@ -42,6 +43,7 @@ export const cleanup: Runner<CleanupWork> = {
         const removed = await Promise.all(
           [...runtime.states.values()].flatMap((state) => state.remove?.(options.signal, context) ?? []),
         )
+        removed.push(...(await removeLeftBehind(work, context.agent, runtime, options.signal)))
         const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
         const result = complete(await run(amending(options, complete)))
         return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)

@@ -6,7 +6,7 @@ import { forTimeLeft } from '../../engine/late-start.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { attemptOf } from '../../shared/attempts.ts'
-import { describeReason, IoError } from '../../shared/errors.ts'
+import { IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
@@ -17,11 +17,11 @@ import { uncheckedServers } from '../../stores/remote.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import type { Access, Outcome } from './access/access.ts'
-import { openAccess } from './access/open.ts'
 import { Caller, type CallerOptions } from './caller.ts'
 import type { ConsistencyWork, Report } from './data.ts'
 import { folderOf, Leader, OVERTIME_MS } from './leader.ts'
 import { Peers, RETURNED } from './peers.ts'
+import { openWays, removeFolders, removeThrough } from './stage-folder.ts'
 import { brokenTopic } from './topic.ts'
 
 const clock = { now, sleep }
@@ -79,7 +79,7 @@ class ConsistencyStages {
     let warnings: readonly AgentCause[]
     try {
       warnings = await uncheckedServers(work.bases, this.#runtime, work.store)
-      accesses = await this.#open(work, run)
+      accesses = await openWays({ ...work, folder: folderOf(run) }, this.#runtime)
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
@@ -101,19 +101,6 @@ class ConsistencyStages {
     return {
       disarm: async () => close(),
       run: (options) => runStage(options, (startedAt) => this.#run(running, options, startedAt)).finally(close),
-    }
-  }
-
-  async #open({ bases, opTimeoutMs: timeoutMs, store = {} }: ConsistencyWork, run: string): Promise<Access[]> {
-    const { containment, endpoint } = this.#runtime
-    const options = { folder: folderOf(run), timeoutMs, store, containment, endpoint }
-    const accesses: Access[] = []
-    try {
-      for (const base of bases) accesses.push(await openAccess({ ...options, base }))
-      return accesses
-    } catch (error) {
-      for (const access of accesses) access.close()
-      throw error
     }
   }
 
@@ -194,37 +181,11 @@ class ConsistencyStages {
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
   }
 
-  async remove(signal: AbortSignal): Promise<Removed> {
-    const silent = new Set<string>()
-    let deleted = 0
-    let failure: string | undefined
-    for (const [run, work] of this.#removable) {
-      this.#removable.delete(run)
-      // Each run would wait for the same storage again.
-      if (silent.has(work.bases.join())) continue
-
-      const from = now()
-      let accesses: Access[] = []
-      try {
-        accesses = await this.#open(work, run)
-        deleted += await within(Number.POSITIVE_INFINITY, removeThrough(accesses, new Set()), signal)
-      } catch (error) {
-        if (now() - from >= work.opTimeoutMs) silent.add(work.bases.join())
-        failure ??= `Could not clean up ${work.bases[0]}${folderOf(run)}: ${describeReason(error)}`
-      }
-      for (const access of accesses) access.close()
-    }
-    return { deleted, failure }
+  remove(signal: AbortSignal): Promise<Removed> {
+    const folders = [...this.#removable].map(([run, work]) => ({ ...work, folder: folderOf(run) }))
+    this.#removable.clear()
+    return removeFolders(folders, this.#runtime, signal)
   }
-}
-
-/** Through every way, because they may have diverged. Only throws if it fails for all of them. */
-async function removeThrough(accesses: readonly Access[], except: ReadonlySet<string>): Promise<number> {
-  const outcomes: Outcome<number>[] = []
-  for (const access of accesses) outcomes.push(await access.removeAll(except))
-  const reasons = outcomes.flatMap((one) => ('reason' in one ? one.reason : []))
-  if (reasons.length === accesses.length) throw new IoError('CLEANUP_INCOMPLETE', reasons[0] ?? '')
-  return outcomes.reduce((sum, one) => sum + (one.is === 'done' ? one.value : 0), 0)
 }
 
 /** Only a call without an answer counts as failed: a lost race is the storage at work. A conflict or a refusal must not hide a pause. */

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { RESULT_JSON_BYTES_MAX } from '../../shared/limits.ts'
-import { amount, text } from '../../shared/results/result-values.ts'
+import { amount, type Data, text } from '../../shared/results/result-values.ts'
 
 /** A fio job takes two stages: `layout` creates its files and starts fio's threads, and `run` starts their I/O. */
 export interface FioWork {
@@ -21,6 +21,26 @@ export interface FioWork {
   /** Drop the cached pages of the job's files before the start. Default: no. */
   readonly dropsCache?: boolean
 }
+
+/** Every agent gets each note about new files. Only their own process deletes the files that don't fit. */
+export const NOTE_CHARS_MAX = 32_000
+export const SERIES_FILES_MAX = 100_000
+
+/** Files whose names differ in their last number: `job.0.` with 3 numbers from 0. Without numbers, `stem` is one whole name. */
+const seriesSchema = z.object({
+  stem: text(NOTE_CHARS_MAX),
+  from: z.number().int().min(0),
+  numbers: z.number().int().min(0).max(SERIES_FILES_MAX),
+})
+export type Series = z.infer<typeof seriesSchema>
+
+/** `folder` existed before the layout, and the names begin there. */
+export const groupSchema = z.object({
+  folder: text(NOTE_CHARS_MAX),
+  identity: text(NOTE_CHARS_MAX),
+  series: z.array(seriesSchema).max(NOTE_CHARS_MAX),
+})
+export type NewFiles = Data<typeof groupSchema>
 
 export const fioResult = {
   /** fio's last JSON document. */
@@ -49,6 +69,10 @@ export const fioCauses = {
   FIO_ENDED_IN_RAMP: {
     severity: 'warning',
     text: 'fio job {job} ended during its ramp_time, so it has no results. Set time_based and runtime, or shorten ramp_time',
+  },
+  FIO_FILES_LEFT: {
+    severity: 'note',
+    text: 'The cleanup may have missed files that fio created for a lost process of {owner}',
   },
   FIO_SPACE_UNCHECKED: {
     severity: 'note',

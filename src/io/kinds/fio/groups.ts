@@ -4,7 +4,7 @@ import path from 'node:path'
 import { devicePath } from '../../shared/schemes.ts'
 import { datalessEngine } from './engines.ts'
 import { groupsOf, type JobSection, jobOfGroup, optionOf, readJobFile, writes } from './job-file.ts'
-import { bytesIn, splitPaths } from './paths.ts'
+import { bytesIn, splitPaths, WITHOUT_FILES } from './paths.ts'
 import { checkOptions } from './refused.ts'
 import { msIn } from './timing.ts'
 
@@ -70,14 +70,17 @@ export function jobDevices(text: string, env: Readonly<Record<string, string>>):
   return writersIn(text, env).flatMap((section) => namesIn(section, env).filter(isDevice))
 }
 
-/** Where the job may leave files, for a person who deletes them. It never names what is or may be a device. */
+/** Where the job may leave files; fio also creates those that it reads. It never names what is or may be a device. */
 export function jobLeaves(text: string, env: Readonly<Record<string, string>>): string[] {
-  const files = writersIn(text, env).flatMap((section) => namesIn(section, env).filter((file) => !isDevice(file)))
+  const writtenIn = optionsWith(env)
+  const written = writersIn(text, env).flatMap((section) => namesIn(section, env))
+  const sections = readJobFile(text).filter((section) => !WITHOUT_FILES.has(writtenIn(section, 'ioengine') ?? ''))
+  const files = sections.flatMap((section) => namesIn(section, env).filter((file) => !isDevice(file)))
   return files.map((file) => {
-    // Only the agent knows what a relative name or a pattern leads to.
+    // Only the agent knows what a relative name or a pattern leads to, and whether a file to read was there.
     const folder = path.dirname(file)
     if (!path.isAbsolute(file)) return `files in ${folder === '.' ? "fio's working folder" : folder}`
-    return file.includes('$') ? `files in ${folder}` : file
+    return file.includes('$') || !written.includes(file) ? `files in ${folder}` : file
   })
 }
 

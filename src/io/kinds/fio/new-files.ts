@@ -12,30 +12,19 @@ import { resolvePath } from '../../shared/paths.ts'
 import { type Data, text } from '../../shared/results/result-values.ts'
 import type { Containment } from '../../shared/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
+import { groupSchema, type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from './data.ts'
 import { isInside, nearestExisting } from './folder.ts'
 
-/** Every agent gets each note. Only their own process deletes the files that don't fit. */
-const NOTE_CHARS_MAX = 32_000
-const SERIES_FILES_MAX = 100_000
-
-/** Files whose names differ in their last number: `job.0.` with 3 numbers from 0. Without numbers, `stem` is one whole name. */
-const seriesSchema = z.object({
-  stem: text(NOTE_CHARS_MAX),
-  from: z.number().int().min(0),
-  numbers: z.number().int().min(0).max(SERIES_FILES_MAX),
-})
-type Series = z.infer<typeof seriesSchema>
-
-/** `folder` existed before the layout, and the names begin there. */
-const groupSchema = z.object({
-  folder: text(NOTE_CHARS_MAX),
-  identity: text(NOTE_CHARS_MAX),
-  series: z.array(seriesSchema).max(NOTE_CHARS_MAX),
-})
-export type NewFiles = Data<typeof groupSchema>
-
 /** After its cleanup, the agent sends the note again without groups. */
-const noteSchema = z.object({ agent: text(256), id: text(64), groups: z.array(groupSchema).max(NOTE_CHARS_MAX) })
+const noteSchema = z.object({
+  agent: text(256),
+  id: text(64),
+  groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
+  /** By the wall clock of the agent's host, ms. */
+  toldAt: z.number().exactOptional(),
+  /** The groups lack some of the files. */
+  isCut: z.boolean().exactOptional(),
+})
 
 export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
   name: 'fioFiles',
@@ -82,13 +71,18 @@ function seriesOf(names: readonly string[]): Series[] {
   return all
 }
 
-/** The paths that this agent may delete. None if the folder's path leads to another storage here, whose files are foreign. */
-export function reachedFiles({ folder, identity, series }: NewFiles, containment: Containment): string[] {
-  if (identityOf(folder) !== identity) return []
-
+export function filesIn({ folder, series }: NewFiles): string[] {
   const namesIn = ({ stem, from, numbers }: Series): string[] =>
     numbers === 0 ? [stem] : Array.from({ length: numbers }, (_, at) => `${stem}${from + at}`)
-  const files = series.flatMap(namesIn).map((name) => path.join(folder, name))
+  return series.flatMap(namesIn).map((name) => path.join(folder, name))
+}
+
+/** The paths that this agent may delete. None if the folder's path leads to another storage here, whose files are foreign. */
+export function reachedFiles(group: NewFiles, containment: Containment): string[] {
+  const { folder, identity } = group
+  if (identityOf(folder) !== identity) return []
+
+  const files = filesIn(group)
 
   // The same rules as for a job of its own. The files of a group have one parent, so that is checked only once.
   const allowed = ([parent, own]: [string, string[]]): string[] => {

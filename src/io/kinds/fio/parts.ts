@@ -2,29 +2,32 @@
 
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import type { Channel } from '../../engine/channel.ts'
 import type { PlanDevices } from '../../engine/plan-devices.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { IoError } from '../../shared/errors.ts'
 import { patienceOf } from '../../shared/progress.ts'
+import { causeOf } from '../../shared/results/causes.ts'
 import { failResult, type Removed } from '../../shared/results/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
+import type { Lease } from '../../system/lease.ts'
 import { type PlacedJob, placeJob } from './check-job.ts'
+import type { NewFiles } from './data.ts'
 import { holdDevicesOf } from './devices.ts'
 import { datalessEngine } from './engines.ts'
 import { checkWritable, describeFolder, workingFolder } from './folder.ts'
 import { JobClock, withDelayLeft } from './job-clock.ts'
 import { isReported, optionOf } from './job-file.ts'
 import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
-import { describeNewFiles, type NewFiles, newFilesTopic, reachedFiles } from './new-files.ts'
+import { describeNewFiles, filesIn, newFilesTopic, reachedFiles } from './new-files.ts'
 import { namesDevice } from './paths.ts'
 import { FioRun } from './process.ts'
-import { type FioWatch, whileLayingOut, whileRunning, whileWorking } from './silence.ts'
+import { FileRemoval, foldersBetween } from './removal.ts'
+import { type FioWatch, whileLayingOut, whileRunning } from './silence.ts'
 import { firstMeasuredMs, plannedMs } from './timing.ts'
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
@@ -34,6 +37,7 @@ export class FioStages {
   readonly #containment: Containment
   readonly #devices: PlanDevices
   readonly #channel: Channel
+  readonly #lease: Lease
   /** IDs of the notes about new files that this process has sent, or has cleaned up after. */
   readonly #settled = new Set<string>()
   /** Files that didn't exist before fio created them. */
@@ -44,7 +48,13 @@ export class FioStages {
   #job: PlacedJob | null = null
   #patience = patienceOf({})
 
-  constructor({ containment, devices, channel }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel'>) {
+  constructor({
+    containment,
+    devices,
+    channel,
+    lease,
+  }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel' | 'lease'>) {
+    this.#lease = lease
     this.#channel = channel
     this.#devices = devices
     this.#containment = containment
@@ -66,7 +76,9 @@ export class FioStages {
 
     const id = randomUUID()
     this.#settled.add(id)
-    this.#channel.send(newFilesTopic, { agent, id, groups: describeNewFiles(missing) })
+    const groups = describeNewFiles(missing)
+    const isCut = groups.flatMap(filesIn).length < missing.length
+    this.#channel.send(newFilesTopic, { agent, id, groups, toldAt: Date.now(), isCut })
   }
 
   /** The job that was laid out last. */
@@ -253,82 +265,42 @@ export class FioStages {
     }
   }
 
-  /** Deletes the files that fio created in this plan. A large file can take minutes, so this doesn't block the thread. */
-  async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
-    const uris = [...new Set([...this.#made].map((file) => `file://${path.dirname(file)}/`))]
-    const count = { deleted: 0 }
-    const watch = { ...this.watchOf(signal), uris }
-    try {
-      return await whileWorking(
-        "Deleting fio's files",
-        watch,
-        () => count.deleted,
-        () => this.#removeWithInherited(count, context),
-      )
-    } catch (error) {
-      return { ...count, failure: messageOf(error) }
-    }
+  /** Deletes the files that fio created in this plan. */
+  remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
+    const removal = new FileRemoval(this.#containment, this.#lease, this.watchOf(signal))
+    const folders = [...this.#made].map((file) => path.dirname(file))
+    return removal.watched(folders, () => this.#removeWithInherited(removal, context))
   }
 
-  async #removeWithInherited(count: { deleted: number }, { agent, gone = [] }: StageContext): Promise<Removed> {
-    await this.#inherit([agent])
-    const { failure } = await this.#removeAll(count)
+  async #removeWithInherited(
+    removal: FileRemoval,
+    { agent, gone = [] }: StageContext,
+  ): Promise<Omit<Removed, 'deleted'>> {
+    const told = this.#channel.snapshot(newFilesTopic).filter(({ groups }) => groups.length > 0)
+    const inherited = told.filter((note) => [agent, ...gone].includes(note.agent) && !this.#settled.has(note.id))
 
-    // A lost agent may have had other rights, so this can't fail the cleanup. The last lines say that its files may stay.
-    await this.#inherit(gone)
-    await this.#removeAll(count)
-
-    // From now on, a file with such a name is somebody else's.
-    for (const note of this.#channel.snapshot(newFilesTopic)) {
-      if (gone.includes(note.agent)) this.#settled.add(note.id)
-
-      const isRemoved = note.agent === agent && note.groups.length > 0 && failure === undefined
-      if (isRemoved) this.#channel.send(newFilesTopic, { ...note, groups: [] })
-    }
-    return { ...count, failure }
-  }
-
-  async #inherit(agents: readonly string[]): Promise<void> {
-    for (const group of this.#leftBy(agents)) {
-      // A dead mount must hang here, where it doesn't block the thread.
-      if ((await stat(group.folder).catch(() => null)) === null) continue
-
-      for (const file of reachedFiles(group, this.#containment)) {
-        this.#made.add(file)
-        for (let one = path.dirname(file); one.length > path.resolve(group.folder).length; one = path.dirname(one)) {
-          this.#madeFolders.add(one)
-        }
-      }
-    }
-  }
-
-  async #removeAll(count: { deleted: number }): Promise<Removed> {
-    const failures: string[] = []
-    for (const file of this.#made) {
-      const stats = await stat(file).catch(() => null)
-      // A device may have got this name since.
-      if (stats === null || stats.isBlockDevice() || stats.isCharacterDevice()) continue
-      try {
-        // The engine dircreate makes folders in place of files.
-        await (stats.isDirectory() ? rmdir(file) : unlink(file))
-        count.deleted += 1
-      } catch (error) {
-        // Another agent may have deleted it just now.
-        if (codeOf(error) !== 'ENOENT') failures.push(messageOf(error))
-      }
-    }
-    // Inner folders first.
-    for (const folder of [...this.#madeFolders].sort().reverse()) {
-      try {
-        await rmdir(folder)
-      } catch (error) {
-        // Other agents may have files there, or have removed it just now.
-        if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(codeOf(error))) failures.push(messageOf(error))
-      }
-    }
+    let failure = await removal.remove([...this.#made], [...this.#madeFolders])
     this.#made.clear()
     this.#madeFolders.clear()
-    return { ...count, failure: failures[0] && `${failures.length} files of fio could not be deleted: ${failures[0]}` }
+
+    const missed = new Set<string>()
+    for (const note of inherited) {
+      if (note.isCut) missed.add(note.agent)
+      for (const group of note.groups) {
+        const files = await removal.reached(group)
+        const why = await removal.remove(files, foldersBetween(group.folder, files))
+        if (files.length === 0 || why !== undefined) missed.add(note.agent)
+        // A lost agent may have had other rights, so its files can't fail the cleanup.
+        if (note.agent === agent) failure ??= why
+      }
+      // From now on, a file with such a name is somebody else's.
+      if (note.agent !== agent) this.#settled.add(note.id)
+    }
+
+    if (failure === undefined && !missed.has(agent)) {
+      for (const note of told) if (note.agent === agent) this.#channel.send(newFilesTopic, { ...note, groups: [] })
+    }
+    return { failure, notes: [...missed].map((owner) => causeOf('FIO_FILES_LEFT', { owner })) }
   }
 
   /** Ends a job that created its files but was never started. */

@@ -12,10 +12,12 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import { settingsFor } from '../../stores/remote.ts'
 import type { Call, Store } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
-import type { Disk, Home, Region, Witness } from './data.ts'
+import { type Permit, untilPermitted } from '../cleanup/permit.ts'
+import { listObjects, removeObjects } from '../cleanup/permitted-objects.ts'
+import type { Disk, Home, IntegrityWork, Region, Witness } from './data.ts'
 import { placeOf } from './device/regions.ts'
 import type { FileCalls, FileSettings } from './file-worker.ts'
-import { runIn, writerOf } from './ledger.ts'
+import { folderOf, runIn, writerOf } from './ledger.ts'
 
 /** One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. */
 export interface Access {
@@ -27,8 +29,8 @@ export interface Access {
   read(folder: string, name: string, witness?: Witness): Promise<Buffer | null>
   /** When a large read last made progress, by the engine's clock. */
   movedAt?(): number
-  list(folder: string): Promise<string[]>
-  remove(folder: string, names: readonly string[]): Promise<void>
+  list(folder: string, permit?: Permit): Promise<string[]>
+  remove(folder: string, names: readonly string[], permit?: Permit): Promise<void>
 }
 
 /** The storage, with one Access for each lane. */
@@ -77,8 +79,8 @@ export async function openPlace(options: PlaceOptions): Promise<Place> {
       write: (folder, ...rest) => of(folder).write(folder, ...rest),
       read: (folder, ...rest) => of(folder).read(folder, ...rest),
       movedAt: () => objects.lanes[lane]?.movedAt?.() ?? 0,
-      list: (folder) => of(folder).list(folder),
-      remove: (folder, names) => of(folder).remove(folder, names),
+      list: (folder, permit) => of(folder).list(folder, permit),
+      remove: (folder, ...rest) => of(folder).remove(folder, ...rest),
     }
   })
   const close = (): void => {
@@ -136,18 +138,14 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
       await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
       return await store.read(name)
     },
-    list: async (folder) => {
-      const names: string[] = []
-      for await (const page of storeOf(folder).walk('')) names.push(...page)
-      return names
-    },
-    remove: async (folder, names) => {
+    list: async (folder, permit) => await listObjects(storeOf(folder), permit),
+    remove: async (folder, names, permit) => {
       const store: HttpStore & Pick<Store, 'abortUploads'> = storeOf(folder)
-      const [failure] = (await store.removeMany(names)).values()
-      if (failure !== undefined) throw failure
+      await removeObjects(store, names, permit)
       const removed = new Set(names)
       // Old versions and parts stay if the bucket or the credentials don't allow listing them.
       await store.removeHidden({ start: '', hasObject: (name) => removed.has(name) }).catch(() => {})
+      await untilPermitted(permit)
       if (store.usesParts) await store.abortUploads?.({ start: '', hasObject: () => true }).catch(() => {})
     },
   }
@@ -179,6 +177,17 @@ async function openFiles({
   }
   const all = device === null ? threads : threads.map((one) => deviceAccess(one, `direct://${device}`, regionOf))
   return { isAtomic: false, lanes: all, isCached: () => threads.some(({ isCached }) => isCached), close }
+}
+
+/** Calls `action` with the run's folder through each endpoint in turn. Only throws if it fails for all of them. */
+export async function onAnyEndpoint(
+  { bases }: IntegrityWork,
+  run: string,
+  action: (folder: string) => Promise<void>,
+): Promise<void> {
+  const errors: unknown[] = []
+  for (const base of bases) await action(base + folderOf(run)).catch((error) => errors.push(error))
+  if (errors.length === bases.length) throw errors[0]
 }
 
 /** Bases end with a slash, but the URI of a raw device doesn't. */
@@ -219,8 +228,8 @@ class FileAccess extends FileThread<FileCalls> implements Access {
   readonly create: Access['create'] = (folder, former) => this.call('create', pathOf(folder), former)
   readonly write: Access['write'] = (folder, ...args) => this.call('write', pathOf(folder), ...args)
   readonly list: Access['list'] = (folder) => this.callWhileMoving(this.#silenceMs, 'list', pathOf(folder))
-  readonly remove: Access['remove'] = (folder, names) =>
-    this.callWhileMoving(this.#silenceMs, 'remove', pathOf(folder), names)
+  readonly remove: Access['remove'] = (folder, ...args) =>
+    this.callWhileMoving(this.#silenceMs, 'remove', pathOf(folder), ...args)
 
   async read(folder: string, name: string, witness: Witness = {}): Promise<Buffer | null> {
     const later = witness.folder && pathOf(witness.folder)

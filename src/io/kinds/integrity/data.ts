@@ -300,6 +300,10 @@ export const integrityCauses = {
     verdict: 'doubtful',
     text: '{uri} has no direct I/O, so reads may have come from the page cache and hidden a loss',
   },
+  AUDITOR_LOST: {
+    severity: 'note',
+    text: 'Objects that the lost agent {auditor} had to audit may stay in {folder}: they may be evidence, or are out of reach',
+  },
   EVIDENCE_KEPT: {
     severity: 'note',
     text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt, diverged or unchecked',

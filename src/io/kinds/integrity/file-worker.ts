@@ -9,6 +9,7 @@ import type { Containment } from '../../shared/types.ts'
 import { inFolder, namesIn, serve, tellProgress, withFile } from '../../stores/file-thread.ts'
 import { Folders, type HeldFolder } from '../../stores/folders.ts'
 import { pageAligned } from '../../system/direct-io.ts'
+import { blockUntilPermitted, type Permit } from '../cleanup/permit.ts'
 import type { Disk, Home, Witness } from './data.ts'
 import { deviceCalls } from './device/calls.ts'
 import { hasMount, homeOf, isBack } from './disk.ts'
@@ -133,13 +134,15 @@ function write({ prefix }: HeldFolder, name: string, data: Uint8Array, isNew: bo
   if (syncs && isNew) syncFolder(prefix)
 }
 
-function remove(folder: string, names: readonly string[]): void {
+function remove(folder: string, names: readonly string[], permit?: Permit): void {
   inFolder(folders, folder, ({ prefix }) => {
     for (const name of names) {
+      blockUntilPermitted(permit)
       fs.rmSync(prefix + name, { force: true })
       tellProgress()
     }
   })
+  blockUntilPermitted(permit)
   try {
     fs.rmdirSync(folder)
   } catch {

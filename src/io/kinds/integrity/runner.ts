@@ -1,4 +1,4 @@
-/** Runs the load and the audit of integrity stages, and removes their objects in a cleanup. */
+/** Runs the load and the audit of integrity stages. */
 
 import { createHash } from 'node:crypto'
 import type { Channel } from '../../engine/channel.ts'
@@ -7,8 +7,8 @@ import { forTimeLeft, onStageClock } from '../../engine/late-start.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
-import { attemptOf, isRepeated } from '../../shared/attempts.ts'
-import { codeOf, describeReason, IoError } from '../../shared/errors.ts'
+import { attemptOf } from '../../shared/attempts.ts'
+import { describeReason, IoError } from '../../shared/errors.ts'
 import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
@@ -20,20 +20,20 @@ import { uncheckedServers } from '../../stores/remote.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
-import { openPlace, type Place, withoutDeviceSlash } from './access.ts'
+import { onAnyEndpoint, openPlace, type Place, withoutDeviceSlash } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
-import { AuditStage, type Checked, type PastLoad } from './audit-stage.ts'
+import { AuditStage, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
 import { heardLoadAfterMs, missedMsOf } from './cut-off/common-end.ts'
 import { leasedReads } from './cut-off/leased-reads.ts'
 import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region, timesMax } from './data.ts'
 import { regionOf, regionOfWriter } from './device/regions.ts'
-import { folderOf, writerOf } from './ledger.ts'
+import { folderOf } from './ledger.ts'
 import { Load } from './load.ts'
-import { removedBefore, withLostAudits } from './lost-auditors.ts'
 import { isOfAgent } from './reach.ts'
+import { Removal } from './removal.ts'
 import { isSilent, keepTelling } from './tell.ts'
-import { checkedTopic, EVIDENCE_MAX, ledgerTopic } from './topic.ts'
+import { ledgerTopic } from './topic.ts'
 
 const clock = { now, sleep }
 
@@ -55,10 +55,6 @@ interface Held {
   /** The hot objects that fit. */
   readonly objects: number
   readonly lost: AbortSignal
-}
-
-interface Removable extends Checked {
-  readonly work: IntegrityWork
 }
 
 /** The ID of a run of a stage. `planId`: that of the channel. */
@@ -91,11 +87,9 @@ export const integrity: Runner<IntegrityWork> = {
 class IntegrityStages {
   readonly #runtime: PlanRuntime
   readonly #channel: Channel
-  /** Both are by the ID of a run. `#missed` has the loads before this process came back. */
+  /** The loads before this process came back, by the ID of their run. */
   readonly #missed = new Map<string, IntegrityWork>()
-  readonly #removable = new Map<string, Removable>()
-  /** The runs whose own part this agent has removed. */
-  readonly #cleaned = new Map<string, IntegrityWork>()
+  readonly #removal: Removal
   /** Only the latest load is kept. The audit of earlier runs has their ledgers. */
   #latest: { readonly run: string; readonly load: Load } | null = null
   /** Loads on a raw device: how many the plan has, and the sequences of those so far. Each has its own slice. */
@@ -104,6 +98,7 @@ class IntegrityStages {
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
     this.#channel = runtime.channel
+    this.#removal = new Removal(runtime, this.#missed, (work) => this.#open(work, 1))
     runtime.handover.addTo(ledgerTopic, (one) => this.#loadOf(one.run)?.withMarks(one) ?? one)
   }
 
@@ -135,39 +130,6 @@ class IntegrityStages {
     const { region: first, objects } = regionOf(work, whole, load, agent)
     const region = regionOfWriter(first, work.size, writerNumber(context))
     return region && { region, objects, lost }
-  }
-
-  /** After a restart, this agent learns what its former processes have written and audited. */
-  #catchUp(context: StageContext): void {
-    const notes = this.#channel.snapshot(checkedTopic)
-    for (const { run, agent, serial, writers, evidence, idle = [], isCut, isRemoved } of notes) {
-      const work = this.#missed.get(run)
-      // The former process's part in this iteration doesn't count: its cleanup is repeated, and its audit was never reported.
-      const isOpen = serial === context.sequence ? isRemoved : !isRemoved
-      if (work === undefined || agent !== context.agent || !isOpen || this.#removable.has(run)) continue
-
-      const removed = removedBefore(context.sequence, run, notes)
-      // Without all names of the evidence, no object is safe to remove.
-      this.#removable.set(run, {
-        run,
-        work,
-        writers: isCut ? [] : writers.filter((writer) => !removed.includes(writer)),
-        evidence: new Set(evidence),
-        untouched: [],
-        idle,
-      })
-    }
-  }
-
-  #tellChecked({ run, writers, evidence, untouched, idle }: Checked, context: StageContext, isRemoved: boolean): void {
-    const names = [...evidence].filter((name) => writers.includes(writerOf(name) ?? ''))
-    this.#channel.send(checkedTopic, {
-      ...{ run, agent: context.agent, serial: context.sequence, isRemoved },
-      writers: writers.filter((writer) => !untouched.includes(writer)),
-      evidence: names.slice(0, EVIDENCE_MAX),
-      ...(idle.length > 0 && { idle }),
-      isCut: names.length > EVIDENCE_MAX,
-    })
   }
 
   /** An agent that has come back only writes to the disk that it had. */
@@ -380,13 +342,13 @@ class IntegrityStages {
 
   async #audit(running: Running): Promise<StageResult> {
     const { work, context, place, startedAt, options } = running
-    this.#catchUp(context)
+    this.#removal.catchUp(context)
     const ledgers = this.#channel.snapshot(ledgerTopic)
     const pastOf = (age: number): PastLoad => {
       // Each run has two iterations.
       const sequence = context.sequence - 1 - 2 * age
       const run = runOf(this.#channel.id, sequence)
-      const evidence = this.#removable.get(run)?.evidence ?? new Set()
+      const evidence = this.#removal.evidenceOf(run)
       const writers = this.#runtime.attendance.membersOf(sequence).began
       const heard = new Set(ledgers.flatMap((ledger) => (ledger.run === run ? ledger.writer : [])))
       const idle = writers.filter(
@@ -416,75 +378,13 @@ class IntegrityStages {
       withSoFar({ ...resultSince(startedAt), audit: stage.wrongSoFar() }, { unknown: ['findings'] }),
     )
     const { audited, checked } = await stage.run().finally(() => meter.finish())
-    for (const found of checked) {
-      // A cleanup leaves a device as it is.
-      const one = work.device === undefined ? found : { ...found, writers: [] }
-      this.#removable.set(one.run, { ...one, work })
-      this.#tellChecked(one, context, false)
-    }
+    for (const found of checked) this.#removal.add(found, work, context)
     // Its reads aren't a measurement: they would blur the figures of the load.
     return { ...resultSince(startedAt), audit: audited }
   }
 
-  /** Deletes what the audits so far have found right. */
-  async remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
-    this.#catchUp(context)
-    // A former process or attempt, or the pass before this one, may have removed the folders.
-    const mayBeGone = (context.lateByMs ?? context.makeUp) !== undefined || isRepeated(context)
-    const notes: AgentCause[] = []
-    const silent = new Set<string>()
-    let deleted = 0
-    let failure: string | undefined
-    const own = [...this.#removable.values()].map((one) => withLostAudits(one, context, this.#runtime))
-    for (const removable of context.makeUp === undefined ? own : this.#inherited(context)) {
-      const { work, run, writers, evidence } = removable
-      const uri = work.bases[0] + folderOf(run)
-      this.#removable.delete(run)
-      if (work.device !== undefined) continue
-      this.#cleaned.set(run, work)
-      if (context.makeUp === undefined) this.#tellChecked(removable, context, true)
-      // The evidence also names objects on the storage of other hosts.
-      const kept = [...evidence].filter((name) => writers.length === 0 || writers.includes(writerOf(name) ?? ''))
-      if (kept.length > 0) notes.push(causeOf('EVIDENCE_KEPT', { count: kept.length, folder: uri }))
-      // Each run would wait for the same storage again.
-      if (silent.has(work.bases.join())) continue
-
-      const from = now()
-      try {
-        deleted += await this.#remove(removable, signal)
-      } catch (error) {
-        if (now() - from >= SILENCE_MS) silent.add(work.bases.join())
-        else if (mayBeGone && codeOf(error) === 'NOT_REACHABLE') continue
-        failure ??= `Could not clean up ${uri}: ${describeReason(error)}`
-      }
-    }
-    return { deleted, notes, failure }
-  }
-
-  /** What agents that were lost in this cleanup had to remove, as their audits have told. */
-  #inherited({ makeUp, heirOf = [] }: StageContext): Removable[] {
-    return this.#channel.snapshot(checkedTopic).flatMap(({ run, agent, writers, evidence, isCut, idle = [] }) => {
-      const work = this.#cleaned.get(run)
-      if (work === undefined || isCut || !heirOf.includes(agent) || !makeUp?.lost.includes(agent)) return []
-      return { run, work, writers, evidence: new Set(evidence), untouched: [], idle }
-    })
-  }
-
-  /** Through every endpoint, because they may have diverged. One that works is enough. */
-  async #remove({ work, run, writers, evidence }: Removable, signal: AbortSignal): Promise<number> {
-    if (writers.length === 0) return 0
-    const place = await this.#open(work, 1)
-    const deleted = new Set<string>()
-    const remove = onAnyEndpoint(work, run, async (folder) => {
-      const [access] = place.lanes
-      // A listing also finds objects whose writes were never acknowledged.
-      const listed = (await access?.list(folder)) ?? []
-      const names = listed.filter((name) => writers.includes(writerOf(name) ?? '') && !evidence.has(name))
-      await access?.remove(folder, names)
-      for (const name of names) deleted.add(name)
-    })
-    await within(Number.POSITIVE_INFINITY, remove, signal).finally(() => place.close())
-    return deleted.size
+  remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
+    return this.#removal.remove(signal, context)
   }
 }
 
@@ -519,17 +419,6 @@ async function create({ work, run, place, held }: Running, former: Disk | undefi
   const ids = homes.map(({ id }) => id).sort()
   // With several endpoints, one disk says nothing about the others.
   return { ...(work.bases.length === 1 && homes[0]), ...(held && { region: held.region }), id: hashOf(ids.join('\n')) }
-}
-
-/** Calls `action` with the run's folder through each endpoint in turn. Only throws if it fails for all of them. */
-async function onAnyEndpoint(
-  { bases }: IntegrityWork,
-  run: string,
-  action: (folder: string) => Promise<void>,
-): Promise<void> {
-  const errors: unknown[] = []
-  for (const base of bases) await action(base + folderOf(run)).catch((error) => errors.push(error))
-  if (errors.length === bases.length) throw errors[0]
 }
 
 function meterOf({ work, context, place, startedAt, options }: Running, done: (seconds: number) => number): CallMeter {

@@ -68,7 +68,7 @@ export abstract class HttpStore implements Store {
   readonly place: string
   readonly endpoint: Endpoint
   protected readonly options: StoreOptions
-  protected readonly layout: Layout
+  readonly layout: Layout
   readonly #buffers: BodyBuffers
   /** The path of all objects starts with it; encoded. */
   readonly #root: string

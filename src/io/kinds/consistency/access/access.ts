@@ -4,6 +4,7 @@
  */
 
 import type { Containment, OnStores } from '../../../shared/types.ts'
+import type { Permit } from '../../cleanup/permit.ts'
 import type { Way } from '../data.ts'
 
 /**
@@ -68,7 +69,7 @@ export interface Access {
   /** Files only: one rmdir. */
   removeFolder(name: string): Promise<Outcome>
   /** Removes the stage's folder with all in it, except these names and what is below them. Gives the number of removed files or objects. */
-  removeAll(except: ReadonlySet<string>): Promise<Outcome<number>>
+  removeAll(except: ReadonlySet<string>, permit?: Permit): Promise<Outcome<number>>
   /** Releases all locks, and makes the calls that still run `unknown`. Doesn't wait for the storage. */
   close(): void
 }

@@ -12,6 +12,7 @@ import { Folders } from '../../../stores/folders.ts'
 import { now } from '../../../system/clock.ts'
 import { moduleAdvice, native } from '../../../system/native.ts'
 import { systemError } from '../../../system/system-error.ts'
+import { blockUntilPermitted, type Permit } from '../../cleanup/permit.ts'
 import type { LockKind, Outcome } from './access.ts'
 import { DONE, isKept, unknown } from './outcomes.ts'
 
@@ -189,7 +190,7 @@ function release(_root: string, id: number): Outcome {
 }
 
 /** Like `rm -rf`, it goes on after an error, and throws the first one at the end. Returns the number of removed files. */
-function removeTree(root: string, except: ReadonlySet<string>): number {
+function removeTree(root: string, except: ReadonlySet<string>, permit: Permit | undefined): number {
   const failures: unknown[] = []
   let count = 0
   const attempt = (action: () => void): void => {
@@ -201,6 +202,7 @@ function removeTree(root: string, except: ReadonlySet<string>): number {
     }
   }
   const removeEntry = (file: string, name: string): void => {
+    blockUntilPermitted(permit)
     tellProgress()
     if (fs.lstatSync(file).isDirectory()) removeFolder(`${name}/`)
     else {
@@ -213,6 +215,7 @@ function removeTree(root: string, except: ReadonlySet<string>): number {
       const entries = namesIn({ prefix }).filter((entry) => !isKept(folder + entry, except))
       for (const entry of entries) attempt(() => removeEntry(prefix + entry, folder + entry))
     })
+    blockUntilPermitted(permit)
     try {
       fs.rmdirSync(root + folder)
     } catch (error) {
@@ -258,9 +261,10 @@ const calls = {
     at(root, name === '' ? '' : asFolder(name), (folder) => ({ is: 'done', value: fs.readdirSync(folder) })),
   remove: (root: string, name: string) => ifThere(root, name, fs.unlinkSync, () => DONE),
   removeFolder: (root: string, name: string) => ifThere(root, name.replace(/\/$/, ''), fs.rmdirSync, () => DONE),
-  removeAll(root: string, except: readonly string[]): Outcome<number> {
+  removeAll(root: string, except: readonly string[], permit?: Permit): Outcome<number> {
+    blockUntilPermitted(permit)
     if (fs.lstatSync(root, { throwIfNoEntry: false }) === undefined) return { is: 'missing' }
-    return { is: 'done', value: removeTree(root, new Set(except)) }
+    return { is: 'done', value: removeTree(root, new Set(except), permit) }
   },
   lock: timed(lock),
   writeLocked,

@@ -72,8 +72,12 @@ export async function openFiles({ base, folder, timeoutMs, containment }: Access
       list: (name) => deadlines.run(() => leastBusy().call('list', root, name)),
       remove: (name) => deadlines.run(() => leastBusy().call('remove', root, name)),
       removeFolder: (name) => deadlines.run(() => leastBusy().call('removeFolder', root, name)),
-      removeAll: (except) =>
-        deadlines.run(() => leastBusy().callWhileMoving(timeoutMs, 'removeAll', root, [...except]), undefined, false),
+      removeAll: (except, permit) =>
+        deadlines.run(
+          () => leastBusy().callWhileMoving(timeoutMs, 'removeAll', root, [...except], permit),
+          undefined,
+          false,
+        ),
       close,
     }
   } catch (error) {

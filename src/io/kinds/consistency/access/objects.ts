@@ -11,6 +11,8 @@ import { parseFault } from '../../../stores/http/xml.ts'
 import { serversOf, settingsFor } from '../../../stores/remote.ts'
 import type { Store } from '../../../stores/types.ts'
 import { now, sleep } from '../../../system/clock.ts'
+import { type Permit, untilPermitted } from '../../cleanup/permit.ts'
+import { listObjects, removeObjects } from '../../cleanup/permitted-objects.ts'
 import type { Access, AccessOptions, Outcome } from './access.ts'
 import { Deadlines, DONE, hostName, isKept, unknown } from './outcomes.ts'
 
@@ -82,7 +84,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
     read: (name) => deadlines.run(() => read(store, name, bare)),
     list: (name) => deadlines.run(() => list(store, name)),
     remove: (name) => deadlines.run(async () => outcomeOf(await store.deleteOne(name, isThrottled), null)),
-    removeAll: (except) => deadlines.run(() => removeAll(store, except), undefined, false),
+    removeAll: (except, permit) => deadlines.run(() => removeAll(store, except, permit), undefined, false),
     createFolder: onlyFiles,
     removeFolder: onlyFiles,
     append: onlyFiles,
@@ -199,14 +201,13 @@ async function list(store: HttpStore, folder: string): Promise<Outcome<string[]>
   return { is: 'done', value: [...names] }
 }
 
-async function removeAll(store: HttpStore, except: ReadonlySet<string>): Promise<Outcome<number>> {
+async function removeAll(store: HttpStore, except: ReadonlySet<string>, permit?: Permit): Promise<Outcome<number>> {
   const hasObject = (name: string): boolean => !isKept(name, except)
-  const names: string[] = []
-  for await (const page of store.walk('')) names.push(...page.filter(hasObject))
-  const [failure] = (await store.removeMany(names)).values()
-  if (failure !== undefined) throw failure
+  const names = (await listObjects(store, permit)).filter(hasObject)
+  await removeObjects(store, names, permit)
   // Old versions and open uploads stay if the bucket or the credentials don't allow listing them.
   await (store as Store).abortUploads?.({ start: '', hasObject }).catch(() => {})
+  await untilPermitted(permit)
   await store.removeHidden({ start: '', hasObject }).catch(() => {})
   return { is: 'done', value: names.length }
 }

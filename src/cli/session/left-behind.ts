@@ -1,0 +1,60 @@
+/** Gives `--cleanup-run` the names that only the run's result folder knows. */
+
+import { existsSync } from 'node:fs'
+import { readdir, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { type LeftBehind, newFilesTopic } from '../../io/mod.ts'
+import { type Plan, parsePlan, readablePlan, readPlanText, withLeftBehind } from '../plan/mod.ts'
+import { type RunSummary, readAttempt, readHeard } from '../results/mod.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { sum } from '../shared/numbers.ts'
+import { say } from '../terminal/say.ts'
+import { foldersOf, leavesOf } from './own-data.ts'
+
+/** The storage's clock may be this far ahead, ms. */
+const CLOCK_SLACK_MS = 60_000
+
+/** `plan` was read from `file`. It stays as it is, unless that is the copy in a result folder of the run `cleanupRun`. */
+export async function withNamesFromResults(plan: Plan, file: string, cleanupRun: string | null): Promise<Plan> {
+  const dir = path.dirname(file)
+  const isCopy = path.basename(file) === 'plan.yaml' && existsSync(path.join(dir, 'decisions.jsonl'))
+  if (cleanupRun === null || !isCopy) return plan
+
+  try {
+    const { stages = [] } = readablePlan(await readPlanText(file)) ?? {}
+    if (stages.every((stage) => leavesOf(stage, null) === undefined)) return plan
+
+    const { summary, start } = await readAttempt(dir)
+    if (summary.run !== cleanupRun || start.id === undefined) return plan
+
+    // Without an agreed end, the agents may have come further than the folder knows.
+    const begun = summary.status === 'aborted' && !summary.unilateral ? stages.slice(0, summary.stages.length) : stages
+    const folders = begun.flatMap((stage) => foldersOf(stage, { summary, planId: start.id }))
+    return parsePlan(withLeftBehind(plan.yaml, { folders, files: await filesOfFio(dir, summary) }), file)
+  } catch (error) {
+    say(`warning: the data of fio, integrity and consistency stages will stay: ${describeFailure(error).message}`)
+    return plan
+  }
+}
+
+async function filesOfFio(dir: string, { stages }: RunSummary): Promise<LeftBehind['files']> {
+  const notes = (await readHeard(dir)).statesOf(newFilesTopic).filter(({ groups }) => groups.length > 0)
+  const cut = notes.find(({ isCut }) => isCut)
+  if (cut !== undefined)
+    say(
+      `warning: fio created more files than the results can name, so some will stay. Look into ${cut.groups[0]?.folder}`,
+    )
+
+  const endedAt = await lastChangeIn(dir)
+  const runMs = 1000 * sum(stages, ({ seconds }) => seconds)
+  return notes.flatMap(({ agent, groups, toldAt = 0 }) => {
+    // A later run of the job uses the same names. The agent's clock may be ahead of this host's.
+    const madeBefore = Math.ceil(Math.max(endedAt, toldAt + runMs)) + CLOCK_SLACK_MS
+    return groups.map((group) => ({ ...group, agent, madeBefore }))
+  })
+}
+
+async function lastChangeIn(dir: string): Promise<number> {
+  const all = await Promise.all((await readdir(dir)).map((name) => stat(path.join(dir, name))))
+  return Math.max(...all.map(({ mtimeMs }) => mtimeMs))
+}

@@ -1,0 +1,31 @@
+/** Lists and deletes a kind's own objects. Each page and each batch needs the lease, and so does the caller's next request. */
+
+import type { HttpStore } from '../../stores/http/store.ts'
+import { type Permit, untilPermitted } from './permit.ts'
+
+export async function listObjects(store: HttpStore, permit: Permit | undefined): Promise<string[]> {
+  const names: string[] = []
+  await untilPermitted(permit)
+  for await (const page of store.walk('')) {
+    names.push(...page)
+    await untilPermitted(permit)
+  }
+  return names
+}
+
+/** It goes on after an object that can't be deleted, and throws the first such error at the end. */
+export async function removeObjects(
+  store: HttpStore,
+  names: readonly string[],
+  permit: Permit | undefined,
+): Promise<void> {
+  const { batchMax } = store.layout
+  let failure: unknown
+  await untilPermitted(permit)
+  for (let at = 0; at < names.length; at += batchMax) {
+    const [first] = (await store.removeMany(names.slice(at, at + batchMax))).values()
+    failure ??= first
+    await untilPermitted(permit)
+  }
+  if (failure !== undefined) throw failure
+}

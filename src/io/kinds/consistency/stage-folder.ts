@@ -1,0 +1,75 @@
+/** Opens and removes a folder that a stage has for itself, on files or object storage. */
+
+import type { PlanRuntime } from '../../engine/runtime.ts'
+import { describeReason, IoError } from '../../shared/errors.ts'
+import type { Removed } from '../../shared/results/result.ts'
+import { now, within } from '../../system/clock.ts'
+import { type Permit, permitOf } from '../cleanup/permit.ts'
+import type { Access, Outcome } from './access/access.ts'
+import { openAccess } from './access/open.ts'
+import type { ConsistencyWork } from './data.ts'
+
+interface StageFolder extends Pick<ConsistencyWork, 'bases' | 'opTimeoutMs' | 'store'> {
+  /** Below each base. Ends with a slash. */
+  readonly folder: string
+}
+
+type Runtime = Pick<PlanRuntime, 'containment' | 'endpoint' | 'lease'>
+
+export async function openWays(
+  { bases, folder, opTimeoutMs: timeoutMs, store = {} }: StageFolder,
+  { containment, endpoint }: Runtime,
+): Promise<Access[]> {
+  const accesses: Access[] = []
+  try {
+    for (const base of bases) accesses.push(await openAccess({ base, folder, timeoutMs, store, containment, endpoint }))
+    return accesses
+  } catch (error) {
+    for (const access of accesses) access.close()
+    throw error
+  }
+}
+
+/** With all that is in them. */
+export async function removeFolders(
+  folders: readonly StageFolder[],
+  runtime: Runtime,
+  signal: AbortSignal,
+): Promise<Removed> {
+  const permit = permitOf(runtime.lease, signal)
+  const leasedNow = (): number => now() - runtime.lease.lapsedMs
+  const silent = new Set<string>()
+  let deleted = 0
+  let failure: string | undefined
+
+  for (const one of folders) {
+    // Each folder would wait for the same storage again.
+    if (silent.has(one.bases.join())) continue
+
+    const from = leasedNow()
+    let accesses: Access[] = []
+    try {
+      signal.throwIfAborted()
+      accesses = await openWays(one, runtime)
+      deleted += await within(Number.POSITIVE_INFINITY, removeThrough(accesses, new Set(), permit), signal)
+    } catch (error) {
+      if (leasedNow() - from >= one.opTimeoutMs) silent.add(one.bases.join())
+      failure ??= `Could not clean up ${one.bases[0]}${one.folder}: ${describeReason(error)}`
+    }
+    for (const access of accesses) access.close()
+  }
+  return { deleted, failure }
+}
+
+/** Through every way, because they may have diverged. Only throws if it fails for all of them. */
+export async function removeThrough(
+  accesses: readonly Access[],
+  except: ReadonlySet<string>,
+  permit?: Permit,
+): Promise<number> {
+  const outcomes: Outcome<number>[] = []
+  for (const access of accesses) outcomes.push(await access.removeAll(except, permit))
+  const reasons = outcomes.flatMap((one) => ('reason' in one ? one.reason : []))
+  if (reasons.length === accesses.length) throw new IoError('CLEANUP_INCOMPLETE', reasons[0] ?? '')
+  return outcomes.reduce((sum, one) => sum + (one.is === 'done' ? one.value : 0), 0)
+}
