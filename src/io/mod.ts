@@ -30,7 +30,6 @@ export { samplesMax } from './engine/meters/samples.ts'
 export { folderRenameFault } from './engine/objects/folder-shares.ts'
 export { skewFault } from './engine/objects/skew-fault.ts'
 export { deviceTopic } from './engine/plan-devices.ts'
-export { type LeftBehind, leftBehindSchema } from './kinds/cleanup/data.ts'
 export {
   type ConsistencyWork,
   PROMISES,
@@ -52,11 +51,12 @@ export {
   waysApart,
 } from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
+export { type LeftBehind, leftBehindSchema } from './kinds/data.ts'
+export { newFilesTopic } from './kinds/fio/cleaning/new-files.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
 export { jobAmounts, jobDevices, jobFileWrites, jobLeaves } from './kinds/fio/groups.ts'
 export { isTimeBased } from './kinds/fio/job-clock.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
-export { newFilesTopic } from './kinds/fio/new-files.ts'
 export { withoutDeviceSlash } from './kinds/integrity/access.ts'
 export { auditTopic } from './kinds/integrity/audit-notes.ts'
 export { judgeLoad } from './kinds/integrity/audited.ts'

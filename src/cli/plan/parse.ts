@@ -58,11 +58,11 @@ export function parsePlan(
   const stages = all.filter(({ type }) => !skip.includes(type))
   if (stages.length === 0 && implied !== null) stages.push(impliedStage(implied, { source, plan: context, jobFiles }))
   if (stages.length === 0 && all.length > 0) source.problem(['skip'], 'leaves no stage to run')
-  const needsNames = all.some(({ type, mayPut = [] }) => kinds[type].leaves !== undefined && mayPut.length === 0)
-  if (implied === 'cleanup' && needsNames && written.left_behind === undefined) {
+  const unnamed = all.filter(({ type, mayPut = [] }) => kinds[type].leaves !== undefined && mayPut.length === 0)
+  if (implied === 'cleanup' && unnamed.length > 0 && written.left_behind === undefined) {
     source.notice(
       [],
-      "the data of fio, integrity and consistency stages is only found with the plan.yaml in the run's result folder",
+      `the data of ${[...new Set(unnamed.map(({ type }) => type))].join(' and ')} stages is only found with the plan.yaml in the run's result folder`,
     )
   }
   checkDevices(source, context, all)

@@ -32,7 +32,7 @@ export async function withNamesFromResults(plan: Plan, file: string, cleanupRun:
     const folders = begun.flatMap((stage) => foldersOf(stage, { summary, planId: start.id }))
     return parsePlan(withLeftBehind(plan.yaml, { folders, files: await filesOfFio(dir, summary) }), file)
   } catch (error) {
-    say(`warning: the data of fio, integrity and consistency stages will stay: ${describeFailure(error).message}`)
+    say(`warning: the data whose names only ${dir} knows will stay: ${describeFailure(error).message}`)
     return plan
   }
 }

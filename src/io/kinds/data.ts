@@ -1,9 +1,11 @@
 /** What the kinds add to the general data of the engine. Unlike the table of runners, this table loads no code that runs a stage. */
 
+import { z } from 'zod'
+import { type Data, text } from '../shared/results/result-values.ts'
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointCauses, checkpointResult } from './checkpoint/data.ts'
 import { type ConsistencyWork, consistencyResult } from './consistency/data.ts'
-import { type FioWork, fioCauses, fioResult } from './fio/data.ts'
+import { type FioWork, fioCauses, fioResult, groupSchema } from './fio/data.ts'
 import { type IntegrityWork, integrityCauses, integrityResult } from './integrity/data.ts'
 import { type KvCacheWork, kvCacheCauses, kvCacheResult } from './kv-cache/data.ts'
 
@@ -37,4 +39,11 @@ export const KIND_CAUSES = {
   ...integrityCauses,
 }
 
-export type { LeftBehind } from './cleanup/data.ts'
+/** The data of an earlier run whose names don't follow from its plan and its ID. */
+export const leftBehindSchema = z.object({
+  /** Below the targets. They are deleted with all that is in them, so no other name is accepted. */
+  folders: z.array(z.string().regex(/^(integrity|consistency)-[0-9a-f]{12}\/$/)),
+  /** Those of fio. `madeBefore`: wall clock, ms. */
+  files: z.array(groupSchema.extend({ agent: text(256), madeBefore: z.number() })),
+})
+export type LeftBehind = Data<typeof leftBehindSchema>

@@ -4,10 +4,12 @@ import type { Effects } from '../engine/inventory/effects.ts'
 import type { Runner } from '../engine/runtime.ts'
 import type { StageWork, Works } from '../shared/types.ts'
 import { checkpoint, isCheckpoint } from './checkpoint/runner.ts'
-import { cleanup } from './cleanup/runner.ts'
+import { cleanupWith } from './cleanup/runner.ts'
 import { consistency } from './consistency/runner.ts'
+import { removeLeftFolders } from './consistency/stage-folder.ts'
 import { custom } from './custom/runner.ts'
 import { workload } from './execute/runner.ts'
+import { removeLeftFiles } from './fio/cleaning/left-behind.ts'
 import { fio } from './fio/runner.ts'
 import { integrity } from './integrity/runner.ts'
 import { prepare } from './prepare/runner.ts'
@@ -20,7 +22,7 @@ const runners: Runners = {
   prepare,
   execute: workload,
   hybrid: workload,
-  cleanup,
+  cleanup: cleanupWith([removeLeftFolders, removeLeftFiles]),
   custom,
   fio,
   integrity,

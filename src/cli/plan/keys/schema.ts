@@ -201,7 +201,7 @@ export const planSchema = z.strictObject({
   left_behind: z
     .string()
     .optional()
-    .describe('Names of fio, integrity and consistency data to delete. --cleanup-run sets it from the result folder.'),
+    .describe('Further files and folders of an earlier run to delete. --cleanup-run sets it from the result folder.'),
   agent_names: z
     .array(peerName())
     .min(1)

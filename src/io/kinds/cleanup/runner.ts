@@ -7,19 +7,28 @@ import { leftoversOf } from '../../engine/inventory/leftovers.ts'
 import { areFew } from '../../engine/inventory-keeper.ts'
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
-import type { Armed, Runner } from '../../engine/runtime.ts'
+import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { checkAllowed, narrowed } from '../../shared/containment.ts'
-import { asMadeUp, withRemoved } from '../../shared/results/result.ts'
+import { asMadeUp, type Removed, withRemoved } from '../../shared/results/result.ts'
 import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
-import { removeLeftBehind } from './left-behind.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
 
-export const cleanup: Runner<CleanupWork> = {
+interface Cleaning {
+  readonly work: CleanupWork
+  readonly agent: string
+  readonly runtime: PlanRuntime
+  readonly signal: AbortSignal
+}
+
+/** Deletes a part of what an earlier run has left. */
+export type RemoveLeft = (left: NonNullable<CleanupWork['leftBehind']>, cleaning: Cleaning) => Promise<Removed>
+
+export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork> => ({
   ...onLanes,
   inherits: true,
   // The former process has deleted some of the objects.
@@ -43,14 +52,19 @@ export const cleanup: Runner<CleanupWork> = {
         const removed = await Promise.all(
           [...runtime.states.values()].flatMap((state) => state.remove?.(options.signal, context) ?? []),
         )
-        removed.push(...(await removeLeftBehind(work, context.agent, runtime, options.signal)))
+        const { leftBehind } = work
+        if (leftBehind !== undefined) {
+          const cleaning = { work, agent: context.agent, runtime, signal: options.signal }
+          for (const remove of removers) removed.push(await remove(leftBehind, cleaning))
+        }
+
         const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
         const result = complete(await run(amending(options, complete)))
         return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)
       },
     }
   },
-}
+})
 
 async function setUp(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
   const { context, runtime } = stage

@@ -2,9 +2,11 @@
 
 import type { PlanRuntime } from '../../engine/runtime.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
+import { patienceOf } from '../../shared/progress.ts'
 import type { Removed } from '../../shared/results/result.ts'
 import { now, within } from '../../system/clock.ts'
 import { type Permit, permitOf } from '../cleanup/permit.ts'
+import type { RemoveLeft } from '../cleanup/runner.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { openAccess } from './access/open.ts'
 import type { ConsistencyWork } from './data.ts'
@@ -28,6 +30,13 @@ export async function openWays(
     for (const access of accesses) access.close()
     throw error
   }
+}
+
+/** Those of an earlier run, whichever kind has made them. */
+export const removeLeftFolders: RemoveLeft = (left, { work, runtime, signal }) => {
+  const opTimeoutMs = patienceOf(work).silenceMs
+  const folders = left.bases.length === 0 ? [] : left.folders.map((folder) => ({ ...left, folder, opTimeoutMs }))
+  return removeFolders(folders, runtime, signal)
 }
 
 /** With all that is in them. */

@@ -3,14 +3,14 @@
 import type { Stats } from 'node:fs'
 import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
-import { codeOf, messageOf } from '../../shared/errors.ts'
-import type { Removed } from '../../shared/results/result.ts'
-import type { Containment } from '../../shared/types.ts'
-import type { Lease } from '../../system/lease.ts'
-import { type Permit, permitOf, untilPermitted } from '../cleanup/permit.ts'
-import type { NewFiles } from './data.ts'
+import { codeOf, messageOf } from '../../../shared/errors.ts'
+import type { Removed } from '../../../shared/results/result.ts'
+import type { Containment } from '../../../shared/types.ts'
+import type { Lease } from '../../../system/lease.ts'
+import { type Permit, permitOf, untilPermitted } from '../../cleanup/permit.ts'
+import type { NewFiles } from '../data.ts'
+import { type FioWatch, whileWorking } from '../silence.ts'
 import { reachedFiles } from './new-files.ts'
-import { type FioWatch, whileWorking } from './silence.ts'
 
 export class FileRemoval {
   readonly #containment: Containment
