@@ -24,6 +24,20 @@ import { count, duration, flag, optional, path, place, repeatable, size, toggle 
 
 const runTime = duration.refine((ms) => ms >= 1000 && ms <= 86_400_000, 'must be between 1s and 24h')
 
+/** The rows of a profile, in the order in which they run. */
+export const PROFILE_STAGES = [
+  'sequential-write',
+  'sequential-read',
+  'random-write',
+  'random-read',
+  'latency',
+  'sync',
+  'small-files',
+  'peak-read',
+  'peak-iops',
+  'peak-write',
+] as const
+
 export const profile = command({
   name: 'profile',
   summary: 'measure a folder, a bucket or a raw device in about a minute, without a plan',
@@ -34,6 +48,25 @@ export const profile = command({
       'SIZE',
       size.refine((bytes) => bytes >= 2 ** 22 && bytes <= 2 ** 44, 'must be between 4MiB and 16TiB'),
       'most data that each agent stores (default: 4GiB or half the free space; 1GiB in folders of other hosts)',
+    ),
+    only: optional(
+      'STAGE,...',
+      path
+        .transform((list) => list.split(',').map((name) => name.trim()))
+        .pipe(
+          z.array(z.enum(PROFILE_STAGES, `must be some of ${PROFILE_STAGES.join(', ')}, with commas between them`)),
+        ),
+      `run only these stages, after creating the data that they need: ${PROFILE_STAGES.join(', ')}`,
+    ),
+    concurrency: optional(
+      'N',
+      count(4096),
+      'queue depth of each agent in the chosen stages; for a peak, its largest depth (default: 1 to 32; peaks: 256)',
+    ),
+    blockSize: optional(
+      'SIZE',
+      size.refine((bytes) => bytes >= 1 && bytes <= 2 ** 30, 'must be between 1 byte and 1GiB'),
+      'size of the reads and writes in the chosen stages; on object storage, that of the objects',
     ),
     buffered: toggle(
       'for folders of other hosts that have no direct I/O: sync writes, and drop the cache before reads',
