@@ -31,6 +31,7 @@ import {
   proxy,
   runId,
   secretFile,
+  set,
   skips,
   skipsPrepare,
 } from './common-flags.ts'
@@ -62,9 +63,14 @@ const resume = optional(
 )
 const resumesAlone = {
   given: ['resume'],
-  with: ['plan', 'attach', 'cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
+  with: ['plan', 'set', 'attach', 'cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
   error:
-    '--resume: the folder has the plan, so it takes no plan, --attach, --cleanup-run or flags that leave out stages',
+    '--resume: the folder has the plan, so it takes no plan, --set, --attach, --cleanup-run or flags that leave out stages',
+} as const
+const setsNewPlan = {
+  given: ['set'],
+  with: ['attach'],
+  error: '--set: cannot be combined with --attach, which follows a plan that was submitted before',
 } as const
 
 export const run = command({
@@ -72,6 +78,7 @@ export const run = command({
   summary: 'run a plan on this machine or on other hosts, and show the results',
   options: {
     plan: flag('PLAN.yaml', path.default(QUICKSTART)),
+    set,
     ...hosts,
     ssh: toggle('run on the addresses of the agents in the plan, with its SSH settings'),
     port,
@@ -109,6 +116,7 @@ export const run = command({
   rules: [
     lingerAlone,
     resumesAlone,
+    setsNewPlan,
     skipsPrepare,
     {
       given: ['cleanupRun'],
@@ -248,6 +256,7 @@ const submit = command({
   summary: 'submit a plan and wait for the results',
   options: {
     plan: optional('PLAN.yaml', path),
+    set,
     ...client,
     runId: flag('ID', peerName.default(''), 'name of the run; needed unless --resume is given'),
     agents: agents('agents to wait for (default: those in the plan, else all peers)'),
@@ -264,6 +273,7 @@ const submit = command({
   rules: [
     { without: ['runId', 'resume'], error: 'submit needs --run-id ID' },
     resumesAlone,
+    setsNewPlan,
     {
       without: ['plan', 'attach', 'resume'],
       error: 'PLAN.yaml: a plan is needed, or --attach for the one that the run has',
@@ -323,7 +333,7 @@ const abort = command({
 const validate = command({
   name: 'validate',
   summary: 'check a plan and show its stages, objects and bytes, without touching storage',
-  options: { plan: flag('PLAN.yaml', path), agents: agents('assume this many agents'), ...skips, json },
+  options: { plan: flag('PLAN.yaml', path), set, agents: agents('assume this many agents'), ...skips, json },
   rules: [skipsPrepare],
   notes: [planFile, 'Exit codes: 0 valid; 2 not valid.'],
 })

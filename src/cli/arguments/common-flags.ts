@@ -104,6 +104,13 @@ export const skips = {
   skipPrepare: toggle('use objects that an earlier run has created'),
   noCleanup: toggle('keep the objects'),
 }
+const settings = (help: string) => repeatable('KEY=VALUE', z.string(), help)
+export const set = settings(
+  'change a key of the plan, as in --set duration=10s --set target=s3://other/ --set stages.mixed.concurrency=64; stages.*.duration: in all stages that have one',
+)
+export const setForRequests = settings(
+  'set a key for all requests to object storage, as in --set encryption=sse-kms or --set headers.NAME=VALUE; may be repeated',
+)
 export const cleanupRun = optional(
   'ID',
   peerName,

@@ -19,6 +19,7 @@ import {
   port,
   proxy,
   secretFile,
+  setForRequests,
 } from './common-flags.ts'
 import { count, duration, flag, optional, path, place, repeatable, size, toggle } from './flags.ts'
 
@@ -72,6 +73,7 @@ export const profile = command({
       'for folders of other hosts that have no direct I/O: sync writes, and drop the cache before reads',
     ),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
+    set: setForRequests,
     ...hosts,
     port,
     agents: agents('number of local peers (default: 1) or pods (default: 3)'),
@@ -111,6 +113,7 @@ export const check = command({
         .pipe(z.array(z.enum(PROMISES, `must be some of ${PROMISES.join(', ')}, with commas between them`))),
       `test only these, and end with exit code 7 if one can't be checked: ${PROMISES.join(', ')} (default: all for this storage)`,
     ),
+    set: setForRequests,
     ...hosts,
     port,
     agents: agents('number of local peers or pods (default: 3)'),
@@ -146,6 +149,7 @@ export const diagnose = command({
       'size of the large reads and writes (default: 1MiB)',
     ),
     concurrency: flag('N', count(1024).prefault('16'), 'operations that each agent has in flight (default: 16)'),
+    set: setForRequests,
     ...hosts,
     port,
     agents: agents('number of local peers or pods (default: 3)'),

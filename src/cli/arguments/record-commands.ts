@@ -17,6 +17,7 @@ import {
   port,
   proxy,
   secretFile,
+  setForRequests,
 } from './common-flags.ts'
 import { flag, optional, path, place, repeatable, several, share, toggle } from './flags.ts'
 
@@ -34,6 +35,7 @@ export const accept = command({
     for: repeatable('NAME|PLAN', path, 'a name from --list, or a plan with expect; may be repeated'),
     list: toggle('show the requirements that come with Paceline, each with its source'),
     junit,
+    set: setForRequests,
     ...hosts,
     port,
     agents: agents('number of local peers or pods (default: as in each plan, else 3)'),
