@@ -26,6 +26,14 @@ describe('a plan that puts', () => {
     expect([owned.has(uri), owned.isForeign(uri)]).toEqual([false, true])
   })
 
+  it('knows its puts through another way of the same entry', () => {
+    const mount = 'file:///mnt2/data/'
+
+    expect(owned.isForeignIn(mount, `new-${PUT}`, [BASE, mount])).toBe(false)
+    expect(owned.isForeignIn(mount, `new-${PUT}`, [mount])).toBe(true)
+    expect(owned.isForeignIn(mount, 'new-notes.txt', [BASE, mount])).toBe(true)
+  })
+
   it.each(['.paceline-in-use', PUT])('neither owns nor objects to %s, a mark or a renamed file', (name) => {
     expect([owned.has(BASE + name), owned.isForeign(BASE + name)]).toEqual([false, false])
   })

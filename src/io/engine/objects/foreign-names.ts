@@ -9,6 +9,7 @@ import { type ListedObjects, type Query, survey } from './survey.ts'
 /** `claims` and `owners` stand for an Ownership, which can't be sent to a thread. */
 export async function hasForeignObject(
   folder: string,
+  ways: readonly string[],
   claims: readonly Claim[],
   owners: Owners,
   access: ListAccess,
@@ -17,7 +18,7 @@ export async function hasForeignObject(
   const reader = await openReader(access)
   try {
     for await (const { names } of pagesIn(folder, reader)) {
-      if (names.some((path) => owned.isForeign(folder + path))) return true
+      if (names.some((path) => owned.isForeignIn(folder, path, ways))) return true
     }
     return false
   } finally {
@@ -35,7 +36,9 @@ export function foreignBases(
   const owned = new Ownership(claims, owners)
   const outer = objects.folders === undefined ? null : outerFolders(listing)
   const isForeign = (base: string, path: string): boolean =>
-    outer === null ? owned.isForeign(base + path) : !outer.has(path) && owned.isForeignFolder(base + path)
+    outer === null
+      ? owned.isForeignIn(base, path, listing.bases)
+      : !outer.has(path) && owned.isForeignFolder(base + path)
 
   const names = new ListedNames(listing)
   const found = new Set<string>()

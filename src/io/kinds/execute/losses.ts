@@ -45,9 +45,11 @@ export async function* lossesOfWorkload(
 
   const asked = { ...work, ops: destroying }
   for (const op of areFew(EMPTY_INVENTORY, work) ? listingOps(asked) : await compute(runtime, 'listingOps', asked)) {
+    // Its folders may be ways to one storage, so puts through any of them count.
+    const followsPuts = patternsOf(op).some(({ folder }) => runtime.ownership(context).putsInto(folder))
+
     for (const loss of unallowedLosses(op, runtime)) {
-      const mayBeOwn =
-        (namesFolders(op) || runtime.ownership(context).putsInto(loss.uri)) && isAllowed(loss.uri, runtime.containment)
+      const mayBeOwn = (namesFolders(op) || followsPuts) && isAllowed(loss.uri, runtime.containment)
       // The stage itself needs no look at the folder: `checkListed` sees each name that it may destroy.
       if (!mayBeOwn || (isAhead && (await meetsForeign(op, loss.uri, work, context, runtime)))) yield loss
     }
@@ -95,6 +97,7 @@ async function meetsForeign(
   const { watched, access } = await listingOf(folder, work, runtime, runtime.lease)
   const { claims } = runtime.ownership(context)
   const { containment } = runtime
+  const ways = patternsOf(op).map((pattern) => pattern.folder)
   const isFound = namesFolders(op)
     ? await inOwnThread(
         watched,
@@ -104,7 +107,7 @@ async function meetsForeign(
         context,
         access,
       )
-    : await inOwnThread(watched, 'hasForeignObject', folder, claims, context, access)
+    : await inOwnThread(watched, 'hasForeignObject', folder, ways, claims, context, access)
   if (!isFound) runtime.harmless.add(key)
   return isFound
 }

@@ -71,6 +71,14 @@ export class Ownership {
     return !hasNameStart(uri, this.#runTag) && !isMark(uri) && !this.has(uri)
   }
 
+  /** The same for one of an entry's folders. They may be mounts or gateways of one storage, so each may show the puts of the others. */
+  isForeignIn(folder: string, path: string, ways: readonly string[]): boolean {
+    if (!this.isForeign(folder + path)) return false
+
+    const hasPutName = this.puts.some((puts) => puts.hasObject(path))
+    return !hasPutName || !ways.some((way) => this.has(way + path))
+  }
+
   /** The same for a folder, without a slash at its end. Those of a mkdir have names like puts; a prepare makes trees and shards. */
   isForeignFolder(uri: string): boolean {
     return this.isForeign(uri) && !this.#isOwned(uri, (owned, path) => owned.hasFolder?.(`${path}/`) === true)
