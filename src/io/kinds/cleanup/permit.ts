@@ -2,12 +2,12 @@
 
 import { IoError } from '../../shared/errors.ts'
 import { tellProgress } from '../../stores/file-thread.ts'
-import { now, sleep } from '../../system/clock.ts'
-import { LEASE_LOOK_MS, type Lease } from '../../system/lease.ts'
+import { sleep } from '../../system/clock.ts'
+import { blockWhile, LEASE_LOOK_MS, type Lease, type SharedLease, watchLease } from '../../system/lease.ts'
 
 /** Shared memory, so it can be sent to a thread. */
 export interface Permit {
-  readonly leaseEnd: Float64Array
+  readonly lease: SharedLease
   /** Its only element is 1 once the stage is cancelled. */
   readonly cancelled: Int32Array
 }
@@ -15,12 +15,13 @@ export interface Permit {
 export function permitOf(lease: Lease, signal: AbortSignal): Permit {
   const cancelled = new Int32Array(new SharedArrayBuffer(4)).fill(Number(signal.aborted))
   signal.addEventListener('abort', () => cancelled.fill(1), { once: true })
-  return { leaseEnd: lease.end, cancelled }
+  return { lease: lease.share(), cancelled }
 }
 
 /** Throws IoError CANCELLED if the stage ends without a lease. */
-function mustWait({ leaseEnd, cancelled }: Permit): boolean {
-  if (now() < (leaseEnd[0] as number)) return false
+function mustWait({ lease, cancelled }: Permit): boolean {
+  const hasLapsed = watchLease(lease)
+  if (!hasLapsed()) return false
   if (cancelled[0] === 1) throw new IoError('CANCELLED', 'the stage ended while this agent had no lease')
   return true
 }
@@ -31,8 +32,5 @@ export async function untilPermitted(permit: Permit | undefined): Promise<void> 
 
 /** For a `FileThread`. The wait counts as progress, because it isn't the storage's. */
 export function blockUntilPermitted(permit: Permit | undefined): void {
-  while (permit !== undefined && mustWait(permit)) {
-    tellProgress()
-    Atomics.wait(permit.cancelled, 0, 0, LEASE_LOOK_MS)
-  }
+  if (permit !== undefined) blockWhile(() => mustWait(permit), tellProgress)
 }
