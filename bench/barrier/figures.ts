@@ -1,4 +1,4 @@
-/** Calculates results and ratios from the members' rounds. Pure. */
+/** Calculates results from the members' rounds. Pure. */
 
 import { median, quantile, sum } from '../statistics.ts'
 import type { Round } from './member.ts'
@@ -36,12 +36,6 @@ export function lineOf(system: string, blocks: readonly Block[]): string {
     `   start spread p50 ${ms(median(spread))} p99 ${ms(quantile(spread, 0.99))}` +
     `   CPU busiest ${ms(median(blocks.map((one) => one.cpuBusiest)))} all ${ms(median(blocks.map((one) => one.cpuAll)))}`
   )
-}
-
-/** Compares neighbouring blocks, which had the same noise: the median ratio of their median releases, and its range. */
-export function ratioOf(own: readonly Block[], other: readonly Block[]): { middle: number; low: number; high: number } {
-  const ratios = own.map((block, at) => median(block.release) / median(other[at]?.release ?? []))
-  return { middle: median(ratios), low: Math.min(...ratios), high: Math.max(...ratios) }
 }
 
 function ms(value: number): string {

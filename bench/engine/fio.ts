@@ -18,13 +18,13 @@ const report = z.object({
 /**
  * How fio is used: blocking calls, the same with a buffer that begins 64 bytes into its page, io_uring in a thread per core, or io_uring in
  * a single thread. On some CPUs, the place of fio's buffer changes the speed of the kernel's copies several times over.
- * `fio-refill` makes new contents for each write, as Paceline does.
+ * With `-refill`, it makes new contents for each write, as Paceline does.
  */
-export type FioWay = 'fio' | 'fio-align' | 'fio-refill' | 'fio-uring' | 'fio-ring1'
+export type FioWay = 'fio' | 'fio-align' | 'fio-refill' | 'fio-uring' | 'fio-ring1' | 'fio-ring1-refill'
 
 /** `folder` contains the files to read, or is empty for cases that create files. */
 export async function runFio(way: FioWay, one: Case, folder: string, timing: Timing): Promise<Figures> {
-  const rings = { fio: 0, 'fio-align': 0, 'fio-refill': 0, 'fio-uring': os.availableParallelism(), 'fio-ring1': 1 }[way]
+  const rings = way === 'fio-uring' ? os.availableParallelism() : Number(way.startsWith('fio-ring1'))
   const jobs = Math.min(one.threads, rings || one.threads)
   const engine =
     rings > 0
@@ -40,7 +40,7 @@ export async function runFio(way: FioWay, one: Case, folder: string, timing: Tim
     `--numjobs=${jobs}`,
     `--direct=${one.direct ? 1 : 0}`,
     ...engine,
-    ...(way === 'fio-refill' ? ['--refill_buffers'] : []),
+    ...(way.endsWith('-refill') ? ['--refill_buffers'] : []),
     // Of options that are given twice, fio takes the last.
     ...argumentsOf(one, jobs, folder, timing),
   ]

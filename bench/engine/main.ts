@@ -4,10 +4,11 @@
  *
  *   npm run bench:engine -- [--repeat 3] [--seconds 1.5] [--warmup 1] [--threads 1,4,16] [--runtimes node,deno,confined]
  *                           [--only REGEX] [--folder DIR] [--small-folder DIR] [--json FILE] [--huge-pages]
+ *                           [--peers REGEX] [--against CHECKOUT]
  *
  * By default small files are created in memory (/dev/shm). On ext4, creating files takes much longer for a minute after
  * others were deleted, so the result would depend on the order of turns. For each case it prints the medians, the
- * median ratios of neighbouring turns with their ranges, and the ratio of CPU times, which depends less on other programs.
+ * median ratios of neighbouring turns in two runs, and the ratio of CPU times, which depends less on other programs.
  * Programs that aren't installed are left out: gcc for the limit, fio, elbencho (with small files only in a --small-folder outside
  * /dev). All programs run without transparent huge pages, because only some of them ask for those; `--huge-pages` permits them.
  */
@@ -18,7 +19,8 @@ import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { median, sum, withRange } from '../statistics.ts'
+import { median, sum } from '../statistics.ts'
+import { describeRatio, ITSELF, ratiosOf, repeatedRatio, takeTurns } from '../turns.ts'
 import { allCases, type Case, CURVE, MIB, READ_FILES, type Unit } from './cases.ts'
 import { hasElbencho, runElbencho, suitsElbencho } from './elbencho.ts'
 import { type Figures, rateOf, type Timing } from './figures.ts'
@@ -38,6 +40,8 @@ const { values } = parseArgs({
     folder: { type: 'string', default: os.tmpdir() },
     'small-folder': { type: 'string' },
     json: { type: 'string' },
+    peers: { type: 'string', default: '' },
+    against: { type: 'string' },
     'huge-pages': { type: 'boolean', default: false },
   },
 })
@@ -55,6 +59,9 @@ const commands: Readonly<Record<string, readonly string[]>> = {
     ...['run', '--no-prompt', '--allow-read', '--allow-write', '--allow-env', '--allow-sys', '--allow-ffi'],
   ],
 }
+
+/** The checkout of `--against`. */
+const OTHER = 'other'
 
 interface System {
   readonly name: string
@@ -107,8 +114,17 @@ function systemsFor(one: Case, folder: string, limit: string | null): System[] {
   const runtimes = values.runtimes
     .split(',')
     .map((name): System => ({ name, run: (...args) => runPaceline(commands[name] ?? [name], ...args) }))
+  const [first] = runtimes as [System]
+  runtimes.push({ ...first, name: ITSELF })
+  if (values.against !== undefined) {
+    const checkout = path.resolve(values.against)
+    runtimes.push({
+      name: OTHER,
+      run: (...args) => runPaceline(commands[first.name] ?? [first.name], ...args, checkout),
+    })
+  }
+
   if (one.kind === 'read' && one.skew !== undefined) {
-    const [first] = runtimes as [System]
     return [{ name: 'uniform', run: (_, ...args) => first.run({ ...one, skew: undefined }, ...args) }, ...runtimes]
   }
 
@@ -117,11 +133,10 @@ function systemsFor(one: Case, folder: string, limit: string | null): System[] {
   if (limit !== null && usesFiles && !hasRate(one))
     systems.push({ name: 'limit', run: (...args) => runLimit(limit, ...args) })
   for (const way of waysOfFio(one)) systems.push({ name: way, run: (...args) => runFio(way, ...args) })
-  systems.push(...runtimes)
   // elbencho refuses folders below /dev.
   if (usesFiles && suitsElbencho(one) && !folder.startsWith('/dev/') && hasElbencho())
     systems.push({ name: 'elbencho', run: runElbencho })
-  return systems
+  return [...systems.filter(({ name }) => new RegExp(values.peers).test(name)), ...runtimes]
 }
 
 function waysOfFio(one: Case): FioWay[] {
@@ -134,6 +149,7 @@ function waysOfFio(one: Case): FioWay[] {
   if (!one.direct && copies) ways.push('fio-align')
   if (one.direct && hasRing()) ways.push('fio-uring')
   if (one.direct && hasRing() && one.threads > 1) ways.push('fio-ring1')
+  if (one.direct && hasRing() && writes) ways.push('fio-ring1-refill')
   return ways
 }
 
@@ -160,15 +176,10 @@ function makeReadFiles(folder: string): void {
   }
 }
 
-/** Systems take turns. Every second round has the opposite order, so that no system always follows the same one. */
 async function compare(one: Case, systems: readonly System[], folder: string): Promise<Row[]> {
-  const rows = systems.map((system) => ({ system, figures: [] as Figures[] }))
-  for (let round = 0; round < Number(values.repeat); round++) {
-    for (const { system, figures } of round % 2 === 0 ? rows : [...rows].reverse()) {
-      figures.push(await measure(one, system, folder))
-    }
-  }
-  return rows.map(({ system, figures }) => ({ case: one, system: system.name, figures }))
+  const programs = systems.map((system) => () => measure(one, system, folder))
+  const figures = await takeTurns(programs, Number(values.repeat))
+  return systems.map(({ name }, at) => ({ case: one, system: name, figures: figures[at] ?? [] }))
 }
 
 async function measure(one: Case, system: System, folder: string): Promise<Figures> {
@@ -184,28 +195,36 @@ async function measure(one: Case, system: System, folder: string): Promise<Figur
 }
 
 function heading(): string {
-  const shares = `${'of limit (range)'.padEnd(18)}${'of fastest peer'.padEnd(18)}by CPU`
-  return `${'case'.padEnd(34)} threads  system             rate   CPU an op or MiB   ${shares}`
+  const system = 'system'.padEnd(16)
+  return `${'case'.padEnd(34)} threads  ${system}           rate   CPU an op or MiB   Paceline / it (each run)  by CPU`
 }
 
-/** `rows`: of all systems in the same case. */
-function line({ case: one, system, figures }: Row, rows: readonly Row[]): string {
+/** `rows`: of all systems in the same case. The ratios are those of the first runtime. */
+function line(row: Row, rows: readonly Row[]): string {
+  const { case: one, system, figures } = row
   const cpu = cpuOf(figures, one.unit)
   const cells = [
     one.name.padEnd(34),
     String(one.threads).padStart(7),
-    ` ${system.padEnd(9)}`,
-    readable(median(figures.map((each) => rateOf(each, one.unit))), one.unit).padStart(14),
+    ` ${system.padEnd(16)}`,
+    readable(median(ratesOf(row)), one.unit).padStart(14),
     `${cpu.toFixed(2)} us`.padStart(18),
   ]
-  const [limit, peer] = [rows.find((row) => row.system === 'limit'), fastestPeer(rows)].map((other) =>
-    other?.system === system ? undefined : other,
-  )
-  const shares = [limit, peer].map((other) =>
-    (other === undefined ? '' : withRange(ratiosOf(figures, other.figures, one.unit))).padEnd(18),
-  )
-  const byCpu = peer === undefined ? '' : (cpuOf(peer.figures, one.unit) / cpu).toFixed(2)
-  return `${cells.join(' ')}   ${shares.join('')}${byCpu}`.trimEnd()
+
+  const own = firstRuntime(rows)
+  if (own === undefined || own === row) return cells.join(' ')
+
+  const ratio = describeRatio(ratiosOf(ratesOf(own), ratesOf(row)), ratiosToItself(rows))
+  const byCpu = (cpu / cpuOf(own.figures, one.unit)).toFixed(2)
+  return `${cells.join(' ')}   ${ratio.padEnd(26)}${byCpu}${row === fastestPeer(rows) ? `   ${BEST}` : ''}`
+}
+
+function firstRuntime(rows: readonly Row[]): Row | undefined {
+  return rows.find(({ system }) => system === values.runtimes.split(',')[0])
+}
+
+function ratiosToItself(rows: readonly Row[]): number[] {
+  return ratiosOf(ratesOf(firstRuntime(rows)), ratesOf(rows.find(({ system }) => system === ITSELF)))
 }
 
 /** How much of the highest rate each system keeps with more threads. */
@@ -225,29 +244,29 @@ const BEST = 'the fastest peer'
 
 /** Of fio's ways and elbencho, by its median in one case. The only peer of skewed reads is `uniform`. */
 function fastestPeer(rows: readonly Row[]): Row | undefined {
-  const rate = ({ figures, case: one }: Row): number => median(figures.map((each) => rateOf(each, one.unit)))
-  const peers = rows.filter(({ system }) => system !== 'limit' && !(system in commands))
+  const rate = (row: Row): number => median(ratesOf(row))
+  const peers = rows.filter(({ system }) => !['limit', ITSELF, OTHER].includes(system) && !(system in commands))
   return peers.sort((a, b) => rate(b) - rate(a))[0]
 }
 
-/** Geometric means over all turns of many cases, which show differences that the noise of a single case hides. */
+/** Geometric means of the ratios that repeat. */
 function overall(rows: readonly Row[]): string[] {
   const ours = rows.filter(
     ({ system, case: one }) => system in commands && one.kind !== 'null' && one.kind !== 'start' && !hasRate(one),
   )
   const groups = Map.groupBy(ours, ({ system, case: one }) => `${groupOf(one)}, ${system}`)
   return [...groups].map(([name, group]) => {
-    const shares = ['limit', 'fio', 'fio-align', 'fio-refill', 'fio-uring', 'fio-ring1', 'elbencho', BEST].flatMap(
-      (peer) => {
-        const logs = group.flatMap(({ case: one, figures }) => {
-          const own = rows.filter((row) => row.case === one)
-          const other = peer === BEST ? fastestPeer(own) : own.find(({ system }) => system === peer)
-          return other === undefined ? [] : ratiosOf(figures, other.figures, one.unit).map(Math.log)
-        })
-        return logs.length === 0 ? [] : [`${Math.exp(sum(logs) / logs.length).toFixed(2)} of ${peer}`]
-      },
-    )
-    return `${name}: ${shares.join(', ')}`
+    const shares = ['limit', BEST].flatMap((peer) => {
+      const logs = group.flatMap((row) => {
+        const all = rows.filter((each) => each.case === row.case)
+        const other = peer === BEST ? fastestPeer(all) : all.find(({ system }) => system === peer)
+        const ratio = repeatedRatio(ratiosOf(ratesOf(row), ratesOf(other)), ratiosToItself(all))
+        return ratio === null ? [] : Math.log(ratio)
+      })
+      const mean = Math.exp(sum(logs) / logs.length).toFixed(2)
+      return logs.length === 0 ? [] : `${mean} of ${peer} in ${logs.length} of ${group.length} cases`
+    })
+    return `${name}: ${shares.join(', ') || 'no ratio repeats'}`
   })
 }
 
@@ -259,8 +278,8 @@ function groupOf(one: Case): string {
   return kind === 'read' ? 'cached reads and mixes' : 'cached writes'
 }
 
-function ratiosOf(ours: readonly Figures[], theirs: readonly Figures[], unit: Unit): number[] {
-  return ours.map((each, i) => rateOf(each, unit) / rateOf(theirs[i] ?? each, unit))
+function ratesOf(row: Row | undefined): number[] {
+  return row?.figures.map((each) => rateOf(each, row.case.unit)) ?? []
 }
 
 /** CPU time per operation in us, or per MiB if operations differ in size. */

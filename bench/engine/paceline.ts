@@ -18,19 +18,20 @@ export async function runPaceline(
   one: Case,
   folder: string,
   timing: Timing,
+  checkout = root,
 ): Promise<Figures> {
   const [program = '', ...flags] = runtime
   const run = (...args: string[]) =>
-    promisify(execFile)(program, [...flags, ...args], { maxBuffer: 16 * MIB, cwd: root })
+    promisify(execFile)(program, [...flags, ...args], { maxBuffer: 16 * MIB, cwd: checkout })
   if (one.kind === 'start') {
-    const { stdout } = await run(path.join(import.meta.dirname ?? 'bench/engine', 'start.ts'), String(one.threads))
+    const { stdout } = await run(path.join(checkout, 'bench/engine/start.ts'), String(one.threads))
     return figuresSchema.parse(JSON.parse(stdout))
   }
   const scratch = mkdtempSync(path.join(os.tmpdir(), 'paceline-bench-'))
   try {
     writeFileSync(`${scratch}/plan.yaml`, JSON.stringify(planOf(one, folder, timing)))
     await run(
-      path.join(root, 'bin/paceline.js'),
+      path.join(checkout, 'bin/paceline.js'),
       'run',
       `${scratch}/plan.yaml`,
       '--agents',

@@ -13,6 +13,7 @@ import process from 'node:process'
 import { parseArgs } from 'node:util'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { median, withRange } from '../statistics.ts'
+import { describeRatio, ITSELF, ratiosOf, takeTurns } from '../turns.ts'
 import { MIB } from './cases.ts'
 import { buildLimit } from './limit.ts'
 import { ranWithSmallPages } from './pages.ts'
@@ -74,23 +75,27 @@ function fio(folder: string, blockBytes: number, ...more: string[]): Turn {
   return { mibPerSecond: write.bw_bytes / MIB, busyShare: (write.iops * write.lat_ns.mean) / 1e9 }
 }
 
-function compare(folder: string, blockBytes: number): void {
+async function compare(folder: string, blockBytes: number): Promise<void> {
   const { against } = values
+  const own = (): Turn => paceline(path.join(import.meta.dirname, '../..'), folder, blockBytes)
   // The first turn creates the file.
-  const systems = Object.entries({
-    paceline: () => paceline(path.join(import.meta.dirname, '../..'), folder, blockBytes),
+  const systems = {
+    paceline: own,
     fio: () => fio(folder, blockBytes),
+    [ITSELF]: own,
     'fio-refill': () => fio(folder, blockBytes, '--refill_buffers'),
     ...(against !== undefined && { other: () => paceline(against, folder, blockBytes) }),
-  }).map(([name, run]) => ({ name, run, turns: [] as Turn[] }))
-
-  for (let round = 0; round < Number(values.repeat); round++) {
-    for (const { run, turns } of round % 2 === 0 ? systems : systems.toReversed()) turns.push(run())
   }
 
-  const ofFio = systems.find(({ name }) => name === 'fio')?.turns ?? []
-  for (const { name, turns } of systems) {
-    const rates = turns.map(({ mibPerSecond }) => mibPerSecond)
+  const names = Object.keys(systems)
+  const all = await takeTurns(Object.values(systems), Number(values.repeat))
+  const turnsOf = (name: string): Turn[] => all[names.indexOf(name)] ?? []
+  const ratesOf = (name: string): number[] => turnsOf(name).map(({ mibPerSecond }) => mibPerSecond)
+  const ratiosTo = (name: string): number[] => ratiosOf(ratesOf('paceline'), ratesOf(name))
+
+  for (const name of names) {
+    const turns = turnsOf(name)
+    const ratio = name === 'paceline' ? '' : `Paceline / it: ${describeRatio(ratiosTo(name), ratiosTo(ITSELF))}`
     const verdicts = Map.groupBy(
       turns.flatMap(({ verdict }) => verdict ?? []),
       String,
@@ -98,8 +103,8 @@ function compare(folder: string, blockBytes: number): void {
     const cells = [
       `${blockBytes / MIB} MiB`.padStart(6),
       name.padEnd(10),
-      `${median(rates).toFixed(0)} MiB/s`.padStart(11),
-      `${withRange(rates.map((rate, at) => rate / (ofFio[at]?.mibPerSecond ?? Number.NaN)))} of fio`,
+      `${median(ratesOf(name)).toFixed(0)} MiB/s`.padStart(11),
+      ratio.padEnd(33),
       `${withRange(turns.map(({ busyShare }) => busyShare))} of the time in operations`,
       ...[...verdicts].map(([verdict, own]) => `${own.length} ${verdict}`),
     ]
@@ -113,7 +118,7 @@ try {
   if (limit === null) throw new Error('Cannot turn huge pages off without gcc: install it')
 
   if (values['huge-pages'] || !ranWithSmallPages(limit)) {
-    for (const blockBytes of [MIB, 16 * MIB]) compare(folder, blockBytes)
+    for (const blockBytes of [MIB, 16 * MIB]) await compare(folder, blockBytes)
   }
 } finally {
   rmSync(folder, { recursive: true, force: true })

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { median, sum } from '../statistics.ts'
+import { describeRatio, ITSELF, RUNS, ratiosOf, repeatedRatio } from '../turns.ts'
 import {
   type Extras,
   type Figures,
@@ -81,12 +82,12 @@ interface Line {
   /** The client that it is compared with. */
   readonly peer: string | null
   readonly run: (load: Load) => Promise<Figures>
-  /** Default: all turns. */
+  /** In each run. Default: all turns. */
   readonly turns?: number
 }
 
-/** The ratios of all cases, by "client / peer". */
-const ratios = new Map<string, number[]>()
+/** The ratios of all cases, by "client / peer". Null is noise. */
+const ratios = new Map<string, (number | null)[]>()
 
 function linesOf({ name, op, isTls }: Case, server: Server): Line[] {
   const paceline = (client: string, peer: string, extras: Extras): Line => ({
@@ -94,7 +95,11 @@ function linesOf({ name, op, isTls }: Case, server: Server): Line[] {
     peer,
     run: (load) => runPaceline(own, load, extras),
   })
-  const lines = [paceline('paceline', 'bare', {}), { client: 'bare', peer: null, run: runBare }]
+  const lines = [
+    paceline('paceline', 'bare', {}),
+    { client: 'bare', peer: null, run: runBare },
+    paceline(ITSELF, 'paceline', {}),
+  ]
   if (other !== null) lines.push({ client: 'other', peer: 'paceline', run: (load) => runPaceline(other, load, {}) })
   if (server.name === 'MinIO') return lines.map((line) => ({ ...line, turns: 1 }))
   const extras: Line[] = []
@@ -115,11 +120,15 @@ function linesOf({ name, op, isTls }: Case, server: Server): Line[] {
 async function compare(one: Case, server: Server): Promise<void> {
   const lines = linesOf(one, server)
   const measured = new Map<string, Figures[]>(lines.map(({ client }) => [client, []]))
-  for (let turn = 0; turn < turns; turn++) {
-    for (const line of lines.filter((line) => turn < (line.turns ?? turns))) {
+  for (let turn = 0; turn < RUNS * turns; turn++) {
+    for (const line of lines.filter((line) => turn < RUNS * (line.turns ?? turns))) {
       measured.get(line.client)?.push(await line.run({ ...one, ...settings, server, scratch }))
     }
   }
+
+  const ratesOf = (client: string): number[] => measured.get(client)?.map(({ perCpuSecond }) => perCpuSecond) ?? []
+  const toItself = ratiosOf(ratesOf(ITSELF), ratesOf('paceline'))
+
   for (const { client, peer } of lines) {
     const figures = measured.get(client) ?? []
     const middle = (key: keyof Figures): string =>
@@ -132,13 +141,10 @@ async function compare(one: Case, server: Server): Promise<void> {
       console.log(text)
       continue
     }
-    const shares = figures.map(
-      ({ perCpuSecond }, turn) => perCpuSecond / (measured.get(peer)?.[turn]?.perCpuSecond ?? Number.NaN),
-    )
-    const range = `${Math.min(...shares).toFixed(2)}-${Math.max(...shares).toFixed(2)}`
-    console.log(`${text}   ${median(shares).toFixed(2)} of ${peer} (${range})`)
+    const shares = ratiosOf(ratesOf(client), ratesOf(peer))
+    console.log(`${text}   ${describeRatio(shares, toItself)} of ${peer}`)
     const pair = `${client} / ${peer}`
-    if (server.name === 'nginx') ratios.set(pair, [...(ratios.get(pair) ?? []), median(shares)])
+    if (server.name === 'nginx') ratios.set(pair, [...(ratios.get(pair) ?? []), repeatedRatio(shares, toItself)])
   }
 }
 
@@ -160,12 +166,20 @@ function printMeans(): void {
     'paceline / bare': OF_BARE_MIN,
     'two threads / paceline': OF_ONE_THREAD_MIN,
   }
-  for (const [pair, shares] of ratios) {
+  for (const [pair, all] of ratios) {
+    const shares = all.filter((share) => share !== null)
+    if (shares.length === 0) continue
+
+    const unlessMissed = shares.length === all.length ? 'met' : 'unknown'
     const mean = Math.exp(sum(shares.map(Math.log)) / shares.length)
     const budget = values.deno ? undefined : budgets[pair]
     const verdict =
-      budget === undefined ? '' : `, budget ${budget} in each: ${Math.min(...shares) >= budget ? 'met' : 'MISSED'}`
-    console.log(`${pair}: ${mean.toFixed(2)} (geometric mean, cases: ${shares.length})${verdict}`)
+      budget === undefined
+        ? ''
+        : `, budget ${budget} in each: ${Math.min(...shares) >= budget ? unlessMissed : 'MISSED'}`
+    console.log(
+      `${pair}: ${mean.toFixed(2)} (geometric mean, ${shares.length} of ${all.length} cases repeat)${verdict}`,
+    )
   }
 }
 
