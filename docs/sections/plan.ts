@@ -201,7 +201,11 @@ export function planJsonSchema(): string {
 /** Strict validators refuse the keywords that only the parser and the manual know, and warn about lists of types. */
 function standard(key: string, value: JsonSchema | null): unknown {
   if (key === 'properties' || key === 'default' || value?.constructor !== Object) return value
-  const { kind: _, anyway: __, ignored: ___, ...known } = value
+  const { kind: _, anyway: __, ignored: ___, anyCase, ...known } = value
+  if (anyCase === true && known.enum !== undefined) {
+    known.enum = [...new Set([...known.enum, ...known.enum.map((word) => String(word).toUpperCase())])]
+  }
+
   const { type, ...rest } = known
   return Array.isArray(type) ? { ...rest, anyOf: type.map((one) => ({ type: one })) } : known
 }

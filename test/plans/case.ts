@@ -22,6 +22,11 @@ export type Op =
   | 'rename'
   | 'setattr'
 
+interface SizeRange {
+  min: number
+  max: number
+}
+
 export interface Entry extends OtherKeys {
   op: Op
   path: string
@@ -29,7 +34,7 @@ export interface Entry extends OtherKeys {
   /** Names, or numbers from 1. */
   agents?: (string | number)[]
   credentials?: string[]
-  size?: number
+  size?: number | SizeRange
   block_size?: number
   batch_size?: number
   versions?: number
@@ -38,8 +43,8 @@ export interface Entry extends OtherKeys {
 export interface ObjectSet extends OtherKeys {
   base_uri: string
   count: number
-  /** Missing if the sizes vary. */
-  size?: number
+  /** Missing if other keys give the sizes. */
+  size?: number | SizeRange
 }
 
 export interface Tree {
@@ -173,8 +178,11 @@ export function prepareOf(plan: Plan, stage: Stage): Prepare {
 
 /** Each key of the plan and each stage has one line. */
 export function yamlOf({ stages, ...keys }: Plan): string {
+  // So that some plans spell their operations as warp does.
+  const usesCapitals = stages.length % 3 === 0
+  const spelled = (key: string, value: unknown): unknown => key === 'op' && usesCapitals ? String(value).toUpperCase() : value
   const inLine = (value: unknown): string =>
-    stringify(value, { collectionStyle: 'flow', lineWidth: 0, aliasDuplicateObjects: false })
+    stringify(value, spelled, { collectionStyle: 'flow', lineWidth: 0, aliasDuplicateObjects: false })
 
   const top = Object.entries(keys).map(([key, value]) => `${key}: ${inLine(value)}`)
   return [...top, 'stages:\n', ...stages.map((stage) => `  - ${inLine(stage)}`)].join('')

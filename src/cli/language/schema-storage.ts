@@ -19,13 +19,13 @@ import {
   target,
   text,
   typeIn,
+  weight,
 } from '../language/schema-values.ts'
 import { profiles, requestKeys } from './object-storage.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
 export const objectsMax = 1_000_000_000_000
 const factorMax = 1_000_000
-const weightMax = 1_000_000_000
 /** Most lanes per agent. The engine may use fewer, and says so. */
 export const lanesMax = 65_536
 const endpointsMax = 256
@@ -65,11 +65,12 @@ const uniform = z.strictObject(uniformRange).refine(isOrdered, disorder)
 const lognormal = z.strictObject(lognormalRange).refine(isOrdered, disorder)
 
 const wrongType = ({ input }: { readonly input?: unknown }): string =>
-  notThis('uniform, lognormal or fixed', typeIn(input))
+  typeIn(input) === undefined ? 'is missing: write uniform, lognormal or fixed' : notThis('uniform, lognormal or fixed', typeIn(input))
 
 const sizeDistribution = z.union(
   [
     size().transform((bytes) => fixedSize({ size: bytes })),
+    z.strictObject({ min: size(), max: size() }).refine(isOrdered, disorder).transform(uniformSize),
     z.discriminatedUnion(
       'type',
       [
@@ -90,10 +91,10 @@ const fileSize = z.union([sizeDistribution, uniform.safeExtend({ dist: z.literal
 
 /** The keys for sizes. If a plan has several of them, the first one here counts and `sizeOf` says so. */
 const sizes = {
-  size_spec: sizeDistribution.optional().describe('Size of each object: fixed, uniform or lognormal.'),
+  size_spec: sizeDistribution.optional().describe('Size of each object: 4KiB, a range such as { min: 4KiB, max: 1MiB }, or a mapping with type uniform or lognormal.'),
   size_distribution: sizeDistribution.optional().describe('The same as size_spec.'),
-  object_size: size().optional().describe('One size for all objects.'),
-  size: size().optional().describe('The same as object_size.'),
+  object_size: sizeDistribution.optional().describe('The same as size_spec.'),
+  size: sizeDistribution.optional().describe('The same as size_spec.'),
   min_size: size().optional().describe('Smallest size of an even distribution.'),
   max_size: size().optional().describe('Largest size of an even distribution.'),
 }
@@ -291,6 +292,8 @@ const skew = z
     return { kind: 'hot', hot, share }
   })
 
+const wrongSync = ({ input }: { readonly input?: unknown }): string => notThis('true, false or end', input)
+
 const agent = z.union([z.number().int().min(1), text('the name of an agent', 200)])
 
 export const workload = z
@@ -302,9 +305,9 @@ export const workload = z
       path: path()
         .prefault('')
         .describe('The objects, with * and ? as wildcards. For put, list, versions, mkdir and rmdir: the folder.'),
-      weight: count(0, weightMax)
+      weight: weight()
         .prefault(1)
-        .describe('How often this operation is chosen, relative to the weights of the others.'),
+        .describe('How often this operation is chosen, relative to the weights of the others, such as 70 or 2.5.'),
       concurrency: count(1, lanesMax)
         .optional()
         .describe('Most lanes that perform this operation at the same time. Default: no limit.'),
@@ -324,7 +327,7 @@ export const workload = z
         ),
       skew: skew.optional().describe('Choose some objects more often; with read and write, some blocks. See skew.md.'),
       sync: z
-        .union([z.literal('end'), flag()], { error: ({ input }) => notThis('true, false or end', input) })
+        .union([z.literal('end', { error: wrongSync }), flag()], { error: wrongSync })
         .prefault(false)
         .describe(
           "Files: each put or write ends when the device has the data. end: each lane waits for its writes once, within the stage's time.",

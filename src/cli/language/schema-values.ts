@@ -22,6 +22,9 @@ const sizeBytesMax = 2 ** 52
 const durationMsMax = 366 * DAY_MS
 export const rateMax = 1_000_000_000
 const textCharsMax = 1024
+/** Lanes in C round a weight up to a multiple of 2^-20, which changes this one by less than 1 %. */
+const weightMin = 0.0001
+const weightMax = 1_000_000_000
 const speedMin = 0.001
 const speedMax = 1_000_000
 /** For a number with its unit. Parsing takes time that grows with the square of the length. */
@@ -119,6 +122,14 @@ export function amount(min: number, max: number) {
   return quantity('number', `a number from ${min} to ${max}`, (value) => within(parseNumber(value), min, max))
 }
 
+/** Relative to other weights. */
+export function weight() {
+  return quantity('number', `0, or a number from ${weightMin} to ${weightMax}`, (text) => {
+    const value = parseNumber(text)
+    return value === 0 ? 0 : within(value, weightMin, weightMax)
+  })
+}
+
 /** A share, 0.05 for `5%`. */
 export function percentage() {
   return quantity('percentage', 'a percentage such as 5%', parsePercentage)
@@ -207,8 +218,13 @@ export function asFlag(value: unknown): unknown {
   return typeof value === 'string' && /^(true|false)$/i.test(value) ? value.toLowerCase() === 'true' : value
 }
 
+/** One of these words, in small letters or capitals: other tools write GET and SSE-KMS. */
 export function oneOf<const T extends readonly string[]>(values: T) {
-  return z.enum(values, { error: ({ input }) => notThis(`one of ${values.join(', ')}`, input) })
+  const listed = z.enum(values, { error: ({ input }) => notThis(`one of ${values.join(', ')}`, input) })
+  const asListed = (written: unknown): unknown =>
+    values.find((value) => typeof written === 'string' && value === written.toLowerCase()) ?? written
+
+  return z.preprocess(asListed, listed.meta({ anyCase: true }))
 }
 
 /** A URI, or the full path of a folder. `checkPlan` checks the kind of storage. */

@@ -205,7 +205,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   for (const [key, ops] of Object.entries(opsOfKey)) {
     if (key === 'size' && hasRegion && source.mentions('/dev/')) continue
     if (ops.includes(op) || !source.has([...path, key])) continue
-    source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}`)
+    source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
   }
   const options = opOptionsOf(source, written, path)
   if (storageOfOp(op) === 'objects' && servicesIn(source).length === 0) {
@@ -223,7 +223,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
       path: written.path,
       ...(agents === undefined ? {} : { agents: agents.map(String) }),
       spread: written.use_multi_endpoint ?? null,
-      ...(hasRegion ? { region: { offset: written.offset ?? 0, bytes: written.size ?? null } } : {}),
+      ...(hasRegion ? { region: regionOf(source, written, path) } : {}),
       ...(written.skew === undefined ? {} : { skewAt: [...path, 'skew'] }),
       ...(needsSize && { needsSize }),
       ...(rate?.throughput && { byteRateAt: [...path, 'io_rate'] }),
@@ -253,6 +253,25 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   ]
 }
 
+/** The key that sets the bytes of one request. */
+const requestSizeKeys: Partial<Record<WrittenOp['op'], string>> = { read: 'block_size', write: 'block_size', get: 'range_size' }
+
+function sizeAdvice(op: WrittenOp['op'], key: string): string {
+  const meant = requestSizeKeys[op]
+  if (meant === undefined || !['size', 'object_size', 'block_size', 'range_size'].includes(key)) return ''
+
+  return `; ${meant} sets the bytes of one ${op}, and prepare.ensure_objects the size of the objects`
+}
+
+function regionOf(source: PlanSource, { op, offset = 0, size }: WrittenOp, path: Path): DeviceRegion {
+  if (size?.kind === 'fixed') return { offset, bytes: size.bytes }
+
+  if (size !== undefined) {
+    source.problem([...path, 'size'], `can't vary for a ${op}: for several sizes, write one entry for each block_size`)
+  }
+  return { offset, bytes: null }
+}
+
 function dataOf({ fill, dedup_factor, compress_factor }: WrittenOp | WrittenObjects): DataSpec {
   return { fill: fill === 'zero' ? 'zero' : 'random', dedupFactor: dedup_factor, compressFactor: compress_factor }
 }
@@ -279,10 +298,8 @@ function sizeOf(source: PlanSource, written: WrittenSizes, path: Path): SizeSpec
   if (used === undefined) return null
   const isRange = used === 'min_size' || used === 'max_size'
   if (!isRange) for (const key of spellings.slice(1)) source.notice([...path, key], `has no effect: ${used} counts`)
-  const exact = written.size_spec ?? written.size_distribution
+  const exact = written.size_spec ?? written.size_distribution ?? written.object_size ?? written.size
   if (exact !== undefined) return exact
-  const bytes = written.object_size ?? written.size
-  if (bytes !== undefined) return { kind: 'fixed', bytes }
   const min = written.min_size ?? written.max_size ?? 0
   const max = written.max_size ?? min
   if (min > max) source.problem([...path, 'min_size'], `is larger than max_size (${min} > ${max} bytes)`)

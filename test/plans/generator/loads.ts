@@ -175,7 +175,7 @@ function addRoles(random: Prng, given: Case, stage: Stage, workload: readonly En
     if (hasTenants && random.chance(0.8)) entry.credentials = [random.pick(TENANTS)]
     if (workload.length === 1) continue
 
-    if (random.chance(0.25)) entry.weight = random.int(2, 4)
+    if (random.chance(0.25)) entry.weight = random.pick([2, 2.5, 4])
     if (random.chance(0.15)) entry.name = `entry-${at + 1}`
     if (random.chance(0.08)) entry.concurrency = 1
     if (random.chance(0.05)) entry.io_rate = 200

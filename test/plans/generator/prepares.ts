@@ -48,7 +48,8 @@ function drawTree(random: Prng): Tree {
 export function drawContents(random: Prng): Record<string, unknown> {
   const size = random.weighted<object>([
     [{ size: random.pick([4096, 4096, 8192, 16_384]) }, 10],
-    [{ min_size: 4096, max_size: 10_000 }, 1],
+    [{ min_size: 4096, max_size: 10_000 }, 0.5],
+    [{ size: { min: 4096, max: 10_000 } }, 0.5],
     [{ size_spec: { type: 'lognormal', mean: 8192, std_dev: 2048, min: 4096, max: 16_384 } }, 1],
   ])
   const contents = random.pick([{ fill: 'zero' }, { dedup_factor: 2 }, { compress_factor: 2 }])

@@ -88,7 +88,7 @@ function missingOf(scene: Scene, set: ObjectSet, agent: string): string[] {
   const places = site === 'bucket on each host' ? scene.workers : placesOf(site, agent)
   const exists = (place: string, name: string): boolean => {
     const object = scene.after.get(keyOf({ place, name }))
-    return object !== undefined && object.size === (set.size ?? object.size)
+    return object !== undefined && (typeof set.size !== 'number' || object.size === set.size)
   }
 
   const names = namesOf(set, prepareOf(plan, scene.stage), isIsolated(plan) ? agent : undefined)

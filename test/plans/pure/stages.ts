@@ -152,7 +152,8 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
     let left = isTimed ? 1 + random.below(TIMED_OPS_MAX) : (work.opsMax ?? Number.POSITIVE_INFINITY)
 
     while (left > 0 && actions.length > 0) {
-      const lots = actions.flatMap((action) => Array.from({ length: action.weight }, () => action))
+      // Generated weights are multiples of 0.5.
+      const lots = actions.flatMap((action) => Array.from({ length: 2 * action.weight }, () => action))
       const action = lots[random.below(lots.length)] as (typeof lots)[number]
       const op = new Operation()
       if (action.next(op)) {

@@ -34,6 +34,10 @@ export const checkpoint = stageKind({
     count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
     every: duration().prefault(0).describe('Least time from the start of one checkpoint to the start of the next.'),
     path: path().prefault('checkpoints/').describe('Folder of the parts: below the target, or a URI.'),
+    cache: oneOf(['keep', 'drop'])
+      .refine((cache) => cache === 'drop', "can only be drop: a restore reads from the storage. To measure cached reads, use an execute stage")
+      .prefault('drop')
+      .describe('Cached pages of the parts are always dropped before the reads, so keep is refused.'),
     threads,
     ...expectOf(workloadOps),
   },

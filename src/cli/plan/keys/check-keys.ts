@@ -2,6 +2,7 @@
 
 import type { z } from 'zod'
 import { listSchemes, schemeOf, serviceOf, uriFault } from '../../../io/mod.ts'
+import { execute } from '../../kinds/mod.ts'
 import { asFlag, notThis } from '../../language/schema-values.ts'
 import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../../language/schema-walk.ts'
 import { type PlanSource, pathText } from '../../language/source.ts'
@@ -9,7 +10,7 @@ import { isRelative } from '../../language/storage.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
 import { type FullPath, fullPathsAmong, withUris } from './full-paths.ts'
-import { hintForStageKey, hintForWord } from './other-words.ts'
+import { hintForStageKey, hintForValue, hintForWord } from './other-words.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
 
 /** Storage that sai3-bench or other tools support and Paceline doesn't. */
@@ -88,7 +89,11 @@ function report(source: PlanSource, issue: z.core.$ZodIssue, above: Path): void 
   // If no alternative takes this kind of value, the union's own message lists them.
   if (inner?.some(({ code, path: below }) => code !== 'invalid_type' || below.length > 0)) {
     for (const one of inner) report(source, one, path)
-  } else source.problem(path, issue.message)
+    return
+  }
+
+  const hint = hintForValue(path, schemaAt(planSchema, source.value, path)?.value)
+  source.problem(path, hint === undefined ? issue.message : `${issue.message}; ${hint}`)
 }
 
 function unknownKey(source: PlanSource, path: Path, key: string): string {
@@ -102,11 +107,27 @@ function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Pat
   if (places.length > 0) return `it belongs in ${places.join(' or ')}`
   const known = path.includes('expect')
     ? undefined
-    : (hintForWord(key) ?? (isStage(path) ? hintForStageKey(key) : undefined))
+    : (hintForWord(key) ?? hintForEntryKey(key, schema, value, path) ?? (isStage(path) ? hintForStageKey(key) : undefined))
   if (known !== undefined) return known
   const { all, used } = keysFor(schema, value)
   const nearest = nearestWord(key, all)
   return nearest === undefined ? `allowed here: ${used.sort().join(', ')}` : `did you mean "${nearest}"?`
+}
+
+/** The lists whose entries have keys that other tools take for the whole job. */
+const entryLists: readonly Path[] = [['workload'], ['ensure_objects'], ['prepare', 'ensure_objects']]
+
+/** For a key that stands beside a list instead of in its entries, or the other way round. */
+function hintForEntryKey(key: string, schema: z.core.$ZodType, value: unknown, path: Path): string | undefined {
+  if (path.at(-2) === 'workload') {
+    if (key === 'type') return 'use "op"'
+    if (key === 'count') return 'use "count" in prepare.ensure_objects, or "expected_tasks" to limit the operations'
+    return Object.hasOwn(execute.keys, key) ? 'it belongs beside "workload", not in an entry' : undefined
+  }
+
+  const homes = entryLists.filter((list) => schemaAt(schema, value, [...list, 0, key]) !== undefined)
+  const names = homes.map((list) => `"${pathText([...path, ...list])}"`)
+  return names.length === 0 ? undefined : `it belongs in an entry of ${names.join(' or ')}`
 }
 
 /** The plan itself stands for a stage if it has none. */

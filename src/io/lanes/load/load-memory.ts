@@ -264,7 +264,7 @@ export class LoadMemory {
         size_seed: sizeSeedOf(context, laneTag(context, seat.index * this.entries.length + position)),
       }
     })
-    // Weights are whole numbers in plans, but need not be in the work that a program passes.
+    // Lanes in C take whole weights.
     const scale = all.every(({ weight }) => Number.isInteger(weight)) ? 1 : 2 ** 20
     return this.#writer.records(
       'Progress',
