@@ -141,7 +141,7 @@ export { type Device, describeDevice, lookAtDevice } from './stores/device/devic
 export { checkUnclaimed, checkWritable } from './stores/device/hold.ts'
 export { whyNotDirect } from './stores/direct.ts'
 export { serversOf } from './stores/remote.ts'
-export { lacksBucket } from './stores/s3/place.ts'
+export { bucketFault, lacksBucket } from './stores/s3/place.ts'
 export { untilAnswering } from './system/answering.ts'
 export { usableCpus } from './system/cpu.ts'
 export { Lease } from './system/lease.ts'

@@ -180,7 +180,8 @@ export function prepareOf(plan: Plan, stage: Stage): Prepare {
 export function yamlOf({ stages, ...keys }: Plan): string {
   // So that some plans spell their operations as warp does.
   const usesCapitals = stages.length % 3 === 0
-  const spelled = (key: string, value: unknown): unknown => key === 'op' && usesCapitals ? String(value).toUpperCase() : value
+  const spelled = (key: string, value: unknown): unknown =>
+    key === 'op' && usesCapitals ? String(value).toUpperCase() : value
   const inLine = (value: unknown): string =>
     stringify(value, spelled, { collectionStyle: 'flow', lineWidth: 0, aliasDuplicateObjects: false })
 

@@ -65,7 +65,9 @@ const uniform = z.strictObject(uniformRange).refine(isOrdered, disorder)
 const lognormal = z.strictObject(lognormalRange).refine(isOrdered, disorder)
 
 const wrongType = ({ input }: { readonly input?: unknown }): string =>
-  typeIn(input) === undefined ? 'is missing: write uniform, lognormal or fixed' : notThis('uniform, lognormal or fixed', typeIn(input))
+  typeIn(input) === undefined
+    ? 'is missing: write uniform, lognormal or fixed'
+    : notThis('uniform, lognormal or fixed', typeIn(input))
 
 const sizeDistribution = z.union(
   [
@@ -91,7 +93,11 @@ const fileSize = z.union([sizeDistribution, uniform.safeExtend({ dist: z.literal
 
 /** The keys for sizes. If a plan has several of them, the first one here counts and `sizeOf` says so. */
 const sizes = {
-  size_spec: sizeDistribution.optional().describe('Size of each object: 4KiB, a range such as { min: 4KiB, max: 1MiB }, or a mapping with type uniform or lognormal.'),
+  size_spec: sizeDistribution
+    .optional()
+    .describe(
+      'Size of each object: 4KiB, a range such as { min: 4KiB, max: 1MiB }, or a mapping with type uniform or lognormal.',
+    ),
   size_distribution: sizeDistribution.optional().describe('The same as size_spec.'),
   object_size: sizeDistribution.optional().describe('The same as size_spec.'),
   size: sizeDistribution.optional().describe('The same as size_spec.'),

@@ -254,7 +254,11 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
 }
 
 /** The key that sets the bytes of one request. */
-const requestSizeKeys: Partial<Record<WrittenOp['op'], string>> = { read: 'block_size', write: 'block_size', get: 'range_size' }
+const requestSizeKeys: Partial<Record<WrittenOp['op'], string>> = {
+  read: 'block_size',
+  write: 'block_size',
+  get: 'range_size',
+}
 
 function sizeAdvice(op: WrittenOp['op'], key: string): string {
   const meant = requestSizeKeys[op]

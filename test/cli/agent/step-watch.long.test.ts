@@ -22,7 +22,7 @@ const SERVERS: Readonly<Record<string, Server>> = {
 }
 
 const planWith = (keys = '', op = 'op: get, path: o') =>
-  parsePlan(`target: s3://b/
+  parsePlan(`target: s3://bb/
 workload: [{ ${op} }]
 stages: [{ name: s, type: execute, duration: 2s, steps: { io_rate: auto }, stop_when: { p99_above: 5ms }, ${keys} }]`)
 

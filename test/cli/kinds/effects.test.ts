@@ -50,9 +50,9 @@ it('names the rate of an entry, and what it overwrites', () => {
 })
 
 it('says that a cleanup deletes prepared objects that were there before, with all versions', () => {
-  expect(effectsOf([`type: execute, duration: 1s, ${MIX}`, 'type: cleanup'], '', 3, 's3://b/')).toBe(
-    'This plan writes as much as it can in 1 s to s3://b/new/. The cleanup deletes what this run puts into s3://b/new/, ' +
-      'and the prepared objects in s3://b/d/, even if they were there before. It deletes all their versions.',
+  expect(effectsOf([`type: execute, duration: 1s, ${MIX}`, 'type: cleanup'], '', 3, 's3://bb/')).toBe(
+    'This plan writes as much as it can in 1 s to s3://bb/new/. The cleanup deletes what this run puts into s3://bb/new/, ' +
+      'and the prepared objects in s3://bb/d/, even if they were there before. It deletes all their versions.',
   )
 })
 
@@ -117,7 +117,7 @@ it.each([
     'about 200 objects (200 KiB) in 100 operations',
   ],
 ])('counts the puts of %s with %s', (stage, entries, amount) => {
-  expect(effectsOf([`${stage}, workload: [${entries}]`], '', 3, 's3://b/')).toContain(`writes ${amount}`)
+  expect(effectsOf([`${stage}, workload: [${entries}]`], '', 3, 's3://bb/')).toContain(`writes ${amount}`)
 })
 
 it('counts the puts of an agent that an entry names, while the number of agents is open', () => {

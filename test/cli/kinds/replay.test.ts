@@ -11,7 +11,7 @@ function planWith(stage: string): string {
 it.each([
   ['', 1, 'repeats /l at its own speed, 16 lanes per agent'],
   ['speed: 0.5, concurrency: 3', 0.5, 'repeats /l at 0.5 times its speed, 3 lanes per agent'],
-  ['speed: max, target: s3://b/', null, 'repeats /l as fast as possible on s3://b/, 16 lanes per agent'],
+  ['speed: max, target: s3://bb/', null, 'repeats /l as fast as possible on s3://bb/, 16 lanes per agent'],
   ['speed: 0', null, 'repeats /l as fast as possible, 16 lanes per agent'],
 ])('a stage with "%s" has speed %s', (more, speed, text) => {
   const plan = parsePlan(planWith(`log: /l${more === '' ? '' : `, ${more}`}`))

@@ -6,10 +6,10 @@ import { TurnWatch } from '../../../src/cli/agent/turn-watch.ts'
 import { planOfDiagnosis } from '../../../src/cli/commands/diagnose-plan.ts'
 import { parsePlan, withAgents } from '../../../src/cli/plan/mod.ts'
 
-const ENDPOINTS = 'multi_endpoint: { endpoints: ["s3://gw1:9000/b/", "s3://gw2:9000/b/"] }'
+const ENDPOINTS = 'multi_endpoint: { endpoints: ["s3://gw1:9000/bb/", "s3://gw2:9000/bb/"] }'
 const planOf = (stages: readonly string[], top = '') =>
   parsePlan(
-    `target: s3://gw1:9000/b/\n${top}\nworkload: [{ op: put, path: a/, size: 1 }]\nstages:\n${stages.map((keys) => `  - { type: execute, ${keys} }\n`).join('')}`,
+    `target: s3://gw1:9000/bb/\n${top}\nworkload: [{ op: put, path: a/, size: 1 }]\nstages:\n${stages.map((keys) => `  - { type: execute, ${keys} }\n`).join('')}`,
   )
 const hosts = (length: number) => Array.from({ length }, (_, at) => `h${at + 1}`)
 
@@ -40,8 +40,8 @@ describe('turns of agents', () => {
 it('in the turn of an endpoint, all operations go through it', () => {
   const { stages } = planOf(['steps: { endpoint: each }'], ENDPOINTS)
   expect(stages.map(({ name, workFor }) => ({ name, ...workFor('a') }))).toMatchObject([
-    { name: 'execute-gw1_9000', ops: [{ uris: ['s3://gw1:9000/b/a/'] }] },
-    { name: 'execute-gw2_9000', ops: [{ uris: ['s3://gw2:9000/b/a/'] }] },
+    { name: 'execute-gw1_9000', ops: [{ uris: ['s3://gw1:9000/bb/a/'] }] },
+    { name: 'execute-gw2_9000', ops: [{ uris: ['s3://gw2:9000/bb/a/'] }] },
   ])
 })
 
@@ -83,7 +83,7 @@ describe('the members', () => {
   })
 })
 
-it.each(['s3://gw1:9000/b/own/', 'direct:///mnt/own/'])(
+it.each(['s3://gw1:9000/bb/own/', 'direct:///mnt/own/'])(
   'every measurement of a diagnosis of %s ends in time',
   (uri) => {
     const { stages } = parsePlan(planOfDiagnosis({ uris: [uri], timeMs: 2000, bytes: 2 ** 20, concurrency: 1 }))

@@ -107,8 +107,8 @@ describe('a path in place of another URI', () => {
   })
 
   it('stays below the target if the plan has one', () => {
-    const works = worksOf('target: s3://b/\nworkload: [{ op: put, path: /new/, size: 1 }]')
-    expect(works.at(-1)).toMatchObject({ ops: [{ uris: ['s3://b/new/'] }] })
+    const works = worksOf('target: s3://bb/\nworkload: [{ op: put, path: /new/, size: 1 }]')
+    expect(works.at(-1)).toMatchObject({ ops: [{ uris: ['s3://bb/new/'] }] })
   })
 
   it('must be a full path', () => {

@@ -59,11 +59,11 @@ it('a tenant owns the sets of all steps over the size', () => {
 })
 
 it.each([
-  ['alice', 's3://b/', /must be a list .* such as \[alice\]/],
-  ['[]', 's3://b/', /at least 1 profile/],
-  ['[""]', 's3://b/', /must not be empty/],
-  ['{ key: k }', 's3://b/', /Keys never go into a plan/],
-  [`[${'a'.repeat(101)}]`, 's3://b/', /give the entry a name/],
+  ['alice', 's3://bb/', /must be a list .* such as \[alice\]/],
+  ['[]', 's3://bb/', /at least 1 profile/],
+  ['[""]', 's3://bb/', /must not be empty/],
+  ['{ key: k }', 's3://bb/', /Keys never go into a plan/],
+  [`[${'a'.repeat(101)}]`, 's3://bb/', /give the entry a name/],
   ['[a]', '/mnt/bench', /needs s3:\/\/ or gs:\/\//],
   ['[a]', 'az://account/container/', /needs s3:\/\/ or gs:\/\//],
 ])('credentials: %s on %s is refused with its line', (value, target, message) => {

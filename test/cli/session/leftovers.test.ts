@@ -102,11 +102,11 @@ it.each([
 })
 
 it.each(['data/', '../integrity-0123456789ab/', ''])('refuses to delete the folder "%s" as left behind', (folder) => {
-  const yaml = withLeftBehind('target: s3://b/\nstages: [{ type: cleanup }]\n', { folders: [folder], files: [] })
+  const yaml = withLeftBehind('target: s3://bb/\nstages: [{ type: cleanup }]\n', { folders: [folder], files: [] })
   expect(() => parsePlan(yaml)).toThrow('left_behind')
 })
 
-const FILLS = `target: s3://b/
+const FILLS = `target: s3://bb/
 stages:
   - { type: prepare, ensure_objects: [{ base_uri: data/, count: 200, size: 1 }] }
   - { type: execute, workload: [{ op: put, path: new/, size: 1 }] }

@@ -35,7 +35,10 @@ export const checkpoint = stageKind({
     every: duration().prefault(0).describe('Least time from the start of one checkpoint to the start of the next.'),
     path: path().prefault('checkpoints/').describe('Folder of the parts: below the target, or a URI.'),
     cache: oneOf(['keep', 'drop'])
-      .refine((cache) => cache === 'drop', "can only be drop: a restore reads from the storage. To measure cached reads, use an execute stage")
+      .refine(
+        (cache) => cache === 'drop',
+        'can only be drop: a restore reads from the storage. To measure cached reads, use an execute stage',
+      )
       .prefault('drop')
       .describe('Cached pages of the parts are always dropped before the reads, so keep is refused.'),
     threads,

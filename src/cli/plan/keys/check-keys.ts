@@ -107,7 +107,9 @@ function hintFor(key: string, schema: z.core.$ZodType, value: unknown, path: Pat
   if (places.length > 0) return `it belongs in ${places.join(' or ')}`
   const known = path.includes('expect')
     ? undefined
-    : (hintForWord(key) ?? hintForEntryKey(key, schema, value, path) ?? (isStage(path) ? hintForStageKey(key) : undefined))
+    : (hintForWord(key) ??
+      hintForEntryKey(key, schema, value, path) ??
+      (isStage(path) ? hintForStageKey(key) : undefined))
   if (known !== undefined) return known
   const { all, used } = keysFor(schema, value)
   const nearest = nearestWord(key, all)

@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import { IoError } from '../../shared/errors.ts'
 import type { Service } from '../http/service.ts'
 import type { StoreParts } from '../http/store.ts'
-import { endpointFor, parsePlace } from './place.ts'
+import { endpointFor, fitsHostName, parsePlace } from './place.ts'
 import { connectionFor, readS3Settings, type S3Connection, type S3Settings } from './settings.ts'
 import { Signer } from './signer.ts'
 import { S3Store } from './store.ts'
@@ -17,7 +17,7 @@ function urlOf(uri: string, { endpoint, isVirtual }: S3Connection): string {
 
 /** Whether the bucket can be a part of the host's name. */
 function fitsHost(bucket: string, url: string): boolean {
-  return /^[a-z0-9][a-z0-9.-]*[a-z0-9]$/.test(bucket) && isIP(new URL(url).hostname.replace(/[[\]]/g, '')) === 0
+  return fitsHostName(bucket) && isIP(new URL(url).hostname.replace(/[[\]]/g, '')) === 0
 }
 
 export const service: Service<S3Settings> = {
