@@ -43,7 +43,18 @@ const output = (program: string, ...args: string[]): string =>
 /** Operations per second, by stage. */
 function profile(device: string, out: string): Map<string, number> {
   const program = path.join(import.meta.dirname, '../../bin/paceline.js')
-  const flags = ['--allow', device, '--time', `${Object.keys(JOBS).length * ms}ms`, '--out', out, '--json']
+  const stages = Object.keys(JOBS)
+  const flags = [
+    '--allow',
+    device,
+    '--only',
+    stages.join(),
+    '--time',
+    `${stages.length * ms}ms`,
+    '--out',
+    out,
+    '--json',
+  ]
   const { summary }: { summary: RunSummary } = JSON.parse(
     output(process.execPath, program, 'profile', device, ...flags),
   )

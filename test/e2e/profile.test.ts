@@ -6,6 +6,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
+import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
+import { Service } from '../../bench/calibration/storage/service.ts'
 import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
@@ -50,7 +52,7 @@ function expectSeven({ answers, stages }: RunSummary): void {
 
 it.each([4 * 2 ** 20, 10 ** 8, 2 ** 32, 2 ** 44])('the plan for %d bytes stores no more than that', (bytes) => {
   for (const target of ['direct:///mnt/x/', 'file:///mnt/x/', 's3://bucket/x/']) {
-    const plan = parsePlan(planOfProfile({ target, timeMs: 60_000, bytes, files: null }))
+    const plan = parsePlan(planOfProfile({ target, timeMs: 10_000, bytes, files: null }).text)
     const most = plan.stages
       .map((stage) => stage.workFor('a'))
       .map((work) =>
@@ -82,7 +84,7 @@ describe('a folder', { timeout: 180_000 }, () => {
     await using cluster = await Cluster.create()
     mkdirSync(path.join(cluster.folder, 'data/large'))
     writeFileSync(path.join(cluster.folder, 'data/large/theirs'), Buffer.alloc(2 ** 20))
-    const plan = planOfProfile({ target: cluster.target, timeMs: 1000, bytes: 2 ** 22, files: null })
+    const plan = planOfProfile({ target: cluster.target, timeMs: 1000, bytes: 2 ** 22, files: null }).text
     writeFileSync(path.join(cluster.folder, 'plan.yaml'), plan)
     const program = cluster.command(['run', 'plan.yaml', '--agents', '1'])
     expect([(await program.ended).code, program.stderr]).toEqual([1, expect.stringContaining('--allow')])
@@ -127,6 +129,7 @@ describe('a folder', { timeout: 180_000 }, () => {
     [['profile', 'data/mine'], "it isn't a folder"],
     [['profile', 'data', '--size', '15TiB'], 'Use a smaller --size'],
     [['profile', 'data', '--time', 'soon'], 'must be a time'],
+    [['profile', 'data', '--only', 'read'], 'sequential-read, random-write'],
     [['run', 'data'], 'paceline profile data'],
     [['run', 's3://bench/'], 'paceline profile s3://bench/'],
   ])('%j says what to do', async (args, advice) => {
@@ -136,6 +139,34 @@ describe('a folder', { timeout: 180_000 }, () => {
     expect(namesIn(cluster)).toEqual(['mine'])
   })
 })
+
+it.each([4, 20])(
+  'the peaks of two agents stay within %d MiB each on a bucket that answers "busy"',
+  async (mib) => {
+    await using cluster = await Cluster.create()
+    const service = new Service({ ms: 100, slots: 4, refuses: true, failStatus: 503 })
+    let mostBytes = 0
+    service.onServed = () => {
+      mostBytes = Math.max(
+        mostBytes,
+        service.objects.values().reduce((sum, { length }) => sum + length, 0),
+      )
+    }
+
+    const { endpoint, close } = await startBucket(service)
+    const load = ['--only', 'peak-iops,peak-write', '--concurrency', '16', '--time', '8s', '--size', `${mib}MiB`]
+    const args = ['profile', 's3://bucket/', '--endpoint', endpoint, '--agents', '2', ...load]
+    const { summary } = await finished(cluster, args, { env: BUCKET_ENVIRONMENT }).finally(close)
+
+    const limits = summary.answers.map(({ name, points }) => [name, points.find(({ isChosen }) => isChosen)?.limitedBy])
+    expect(Object.fromEntries(limits)).toEqual({ 'peak-iops': 'storage', 'peak-write': 'storage' })
+    expect(summary.checks.filter(({ name, result }) => name === 'no_errors' && result === 'broken')).toEqual([])
+    // Lock files have a few bytes.
+    expect(Math.floor(mostBytes / 2 ** 20)).toBeLessThanOrEqual(2 * mib)
+    expect(service.objects.size).toBe(0)
+  },
+  180_000,
+)
 
 it.skipIf(!hasProgram('minio'))(
   'on MinIO, the counts are those of the server, and nothing stays after Ctrl-C',

@@ -2,6 +2,8 @@
 
 import { z } from 'zod'
 
+const REFUSAL_MS = 10
+
 const milliseconds = z.number().min(0).max(3_600_000)
 const positive = z.int().min(1).max(1_000_000)
 
@@ -14,6 +16,8 @@ export const behaviorSchema = z.strictObject({
   tail: z.strictObject({ every: positive, ms: milliseconds }).optional(),
   /** This many requests are served at once, and the others wait in one queue. Default: all. */
   slots: positive.optional(),
+  /** A request that finds no free slot fails after 10 ms instead of waiting. Use it with `failStatus: 503`. */
+  refuses: z.boolean().optional(),
   /** After its time, each request sends its bytes through one link of this speed, in the order of arrival. */
   bytesPerSecond: z.number().positive().optional(),
   /** All work stands still from `atMs` after the first request, for `ms`. */
@@ -62,6 +66,8 @@ export class Timetable {
 
     const slot = this.#slotsFreeAt.indexOf(Math.min(...this.#slotsFreeAt))
     const beginsAt = Math.max(arrivedAt, this.#slotsFreeAt[slot] ?? arrivedAt)
+    if (this.#behavior.refuses && beginsAt > arrivedAt) return { endsAt: arrivedAt + REFUSAL_MS, fails: true }
+
     let endsAt = this.#endOfWork(beginsAt, this.#timeOf(op))
 
     if (bytesPerSecond !== undefined && !fails) {

@@ -20,7 +20,8 @@ const USED_SHARE_MIN = 0.7
 
 /** A line if the profile has measured with less data than it has announced: a cache may hold that. `bytes`: as below. */
 export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: number): string[] {
-  const agents = summary?.stages.find(({ name }) => name === 'sequential-write')?.agents ?? []
+  const agents =
+    summary?.stages.find(({ name }) => name === 'create-large' || name === 'sequential-write')?.agents ?? []
   if (agents.length === 0 || agents.some(({ status }) => status !== 'ok')) return []
 
   const used = sum(agents.flatMap(({ ops }) => ops).map((one) => one.bytes)) / agents.length
@@ -37,7 +38,9 @@ export function adviceOnProfile({ summary, results }: SessionEnd, command: Optio
   if (results !== null && agents.some(({ code }) => code === 'NOT_DELETABLE')) {
     const flags = flagWords({ noCleanup: true, ...placeFlags(command), agents: command.agents?.toString() ?? null })
     const words = ['paceline', 'run', path.join(results.dir, 'plan.yaml'), ...flags]
+    const hasPeak = summary?.outline.stages.some(({ name }) => name === 'peak-write')
     return [
+      ...(hasPeak ? ['A bucket with versions would also keep all that peak-write puts, which can exceed --size.'] : []),
       'To measure anyway, and leave all data of the profile in the bucket:',
       `  ${words.map(shellWord).join(' ')}`,
     ]

@@ -16,8 +16,11 @@ import { tellEnd } from '../session/ending.ts'
 import { whileAnswering } from '../session/mounts.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
+import { say } from '../terminal/say.ts'
 import { badTarget } from './own-target.ts'
+import { loadOf } from './profile-load.ts'
 import { planOfDevice } from './profile-plan.ts'
+import { onlyReads } from './profile-stages.ts'
 
 /** The device that a full path stands for; null if it is a folder. On other hosts, `--allow` for the path says that it is a device. */
 export async function deviceNamed(place: string, isHere: boolean, allow: readonly string[]): Promise<string | null> {
@@ -33,19 +36,23 @@ export async function profileDevice(
   runId: string,
   isHere: boolean,
 ): Promise<number> {
-  const { time, size, allow } = given
-  const writes = allow.length > 0
+  const { time, size, allow, only } = given
+  const writes = allow.length > 0 && !only?.every(onlyReads)
   if (given.buffered)
     throw badTarget('profile', device, 'a raw device is only used with direct I/O. Leave --buffered out')
   if (isHere) checkHere(device, given)
+
+  const target = devicePath(`file://${device}`) === null ? `direct://${device}` : device
+  const { text, notes } = planOfDevice({ ...loadOf(given, isHere), target, bytes: size, writes })
+  for (const note of notes) say(`note: ${note}`)
+
+  const offer = only === null ? ` With --allow ${device}, it would also write, and destroy the data there.` : ''
   const part = size === null ? device : `the first ${withoutZeros(formatBytes(size))} of ${device}`
-  const what = writes
-    ? `It overwrites and reads ${part}. The data there is lost.`
-    : `It only reads ${part}. With --allow ${device}, it would also write, and destroy the data there.`
+  const what = writes ? `It overwrites and reads ${part}. The data there is lost.` : `It only reads ${part}.${offer}`
   return await launch(
     { ...run.schema.parse({}).options, ...given, plan: 'profile.yaml', runId },
     {
-      text: planOfDevice(devicePath(`file://${device}`) === null ? `direct://${device}` : device, time, size, writes),
+      text,
       announcement: `The profile takes about ${withoutZeros(formatSeconds(time / 1000))}. ${what}`,
       tell: (end, id, started) => tellEnd(end, id, started, true),
     },

@@ -1,23 +1,48 @@
 /** The plan of `paceline profile`. Pure. */
 
 import { stringify } from 'yaml'
-import { isRemote } from '../../io/mod.ts'
+import { isRemote, schemeOf } from '../../io/mod.ts'
 import { durationText, sizeText } from '../language/quantities.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { listed } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import {
+  chosenStages,
+  depthsOf,
+  durationsOf,
+  isPeak,
+  onlyReads,
+  type ProfileLoad,
+  type StageName,
+  TIME_SHARES,
+  USUAL_LANES,
+} from './profile-stages.ts'
 
-export interface ProfileSettings {
+export interface ProfileSettings extends ProfileLoad {
   /** The new folder, as a URI. */
   readonly target: string
-  /** For the whole profile. */
-  readonly timeMs: number
   /** Most that one agent stores. */
   readonly bytes: number
   /** Most files that one agent creates; null: no limit. */
   readonly files: number | null
 }
 
-const [KIB, MIB] = [2 ** 10, 2 ** 20]
-/** Seven stages, and one part for the start and the cleanup. */
-const TIME_PARTS = 8
+export interface DeviceSettings extends ProfileLoad {
+  readonly target: string
+  /** How much of the device is used; null: all. */
+  readonly bytes: number | null
+  readonly writes: boolean
+}
+
+export interface ProfilePlan {
+  readonly text: string
+  /** What the user must know before the start. */
+  readonly notes: readonly string[]
+}
+
+const KIB = 2 ** 10
+const MIB = 2 ** 20
+const SECTOR_BYTES = 512
 /** Few enough to stay open during random I/O. */
 const LARGE_FILES_MAX = 256
 /**
@@ -27,97 +52,272 @@ const LARGE_FILES_MAX = 256
 const LARGE_BYTES_PER_SECOND = 24 * MIB
 /** Few enough to be deleted within seconds. */
 const SMALL_FILES_MAX = 20_000
-const LANES = { sequential: 4, random: 32, files: 16 }
+/** No time limit ends a prepare, so it creates only this many objects. */
+const PREPARED_MAX = 32
+/** More puts than one lane does in a step. */
+const PUTS_OF_ONE_NAME = 1_000_000
+/** A comparison estimates the noise from five rows of the log, so a plan with shorter steps logs more often. */
+const LOGGED_MS_MIN = 5000
 
-type Stage = Readonly<Record<string, unknown>>
+type Keys = Readonly<Record<string, unknown>>
+type Durations = ReadonlyMap<StageName, number>
+
+/** Objects that a stage puts until its time or its share of the space is used up. */
+interface Filling {
+  readonly path: string
+  readonly size: number
+  readonly share: number
+  readonly sync?: true
+}
 
 /**
  * The first stage writes until its time or its space is used up, and the next ones use what it wrote. So the plan fits storage of any
- * speed, and no read hits a part of a file that was never written.
+ * speed, and no read hits a part of a file that was never written. Throws PacelineError if the flags don't fit together.
  */
-export function planOfProfile({ target, timeMs, bytes, files }: ProfileSettings): string {
-  const duration = durationText(Math.round(timeMs / TIME_PARTS))
-  const isBuffered = target.startsWith('file:')
-  const timed = (name: string, concurrency: number, op: Stage): Stage => ({
-    ...{ name, type: 'execute', duration, concurrency },
-    ...(isBuffered && op.op === 'read' ? { cache: 'drop' } : {}),
-    workload: [op],
+export function planOfProfile(settings: ProfileSettings): ProfilePlan {
+  const { target, timeMs } = settings
+  if (target.startsWith('direct:')) checkSectors(settings)
+
+  const chosen = chosenStages(settings)
+  const durations = durationsOf(chosen, settings, (names) => {
+    const setups = setupsFor(names, settings).length
+    return timeMs * (1 - TIME_SHARES.overhead - setups * TIME_SHARES.filling)
   })
-  /** Puts objects of `size` bytes, up to a share of the space. */
-  const filling = (
-    name: string,
-    concurrency: number,
-    path: string,
-    size: number,
-    share: number,
-    more: Stage = {},
-  ): Stage => {
-    const countMax = size < MIB ? SMALL_FILES_MAX : Number.POSITIVE_INFINITY
-    const most = Math.min((share * bytes) / size, countMax, (files ?? Number.POSITIVE_INFINITY) / 2)
-    const workload = [{ op: 'put', path, size: sizeText(size), ...more }]
-    return { name, type: 'hybrid', duration, expected_tasks: Math.max(1, Math.floor(most)), concurrency, workload }
+  const notes = notesOnTime(chosen, durations)
+  if (durations.has('peak-write') && replacesObjects(target)) {
+    notes.push(
+      'peak-write replaces its objects many times. If the bucket keeps versions, these come on top of --size until the cleanup. --only can leave that stage out',
+    )
   }
-  const large = largeSize(bytes, timeMs / TIME_PARTS)
-  const block = { path: 'large/*', block_size: '4KiB' }
-  const measured = isRemote(target)
-    ? [
-        filling('sequential-write', LANES.sequential, 'large/', large, 3 / 4),
-        timed('sequential-read', LANES.sequential, { op: 'get', path: 'large/*' }),
-        filling('random-write', LANES.random, 'random/', 16 * KIB, 1 / 8),
-        timed('random-read', LANES.random, { op: 'get', path: 'random/*' }),
-        timed('latency', 1, { op: 'get', path: 'random/*' }),
-        // Object storage answers a put when the object is safe.
-        filling('sync', 1, 'sync/', 4 * KIB, 1 / 16),
-        filling('small-files', LANES.files, 'small/', 4 * KIB, 1 / 16),
-      ]
-    : [
-        filling('sequential-write', LANES.sequential, 'large/', large, 7 / 8, { sync: true }),
-        timed('sequential-read', LANES.sequential, { ...block, op: 'read', block_size: '1MiB', pattern: 'sequential' }),
-        timed('random-write', LANES.random, { op: 'write', ...block, ...(isBuffered ? { sync: 'end' } : {}) }),
-        timed('random-read', LANES.random, { op: 'read', ...block }),
-        timed('latency', 1, { op: 'read', ...block }),
-        timed('sync', 1, { op: 'write', ...block, sync: true }),
-        filling('small-files', LANES.files, 'small/', 4 * KIB, 1 / 8, isBuffered ? { sync: true } : {}),
-      ]
+
   const stages = [
-    { name: 'check', type: 'validation' },
-    ...measured,
+    ...(isRemote(target) ? stagesOnObjects(durations, settings) : stagesInFolder(durations, settings)),
     { name: 'cleanup', type: 'cleanup', remove_folders: true, barrier: { type: 'best_effort' } },
   ]
-  return planText({ target }, stages)
+  return { text: planText({ target }, stages, durations), notes }
+}
+
+/** Sequential stages come first, so that reads find written blocks. Throws like `planOfProfile`. */
+export function planOfDevice(settings: DeviceSettings): ProfilePlan {
+  const { target, timeMs, bytes, writes, only } = settings
+  checkSectors(settings)
+  if (only?.includes('small-files')) throw badFlags('A raw device has no small-files. Remove it from --only')
+
+  const writing = writes ? undefined : only?.find((name) => !onlyReads(name))
+  if (writing !== undefined) {
+    throw badFlags(`${writing} destroys the data on the device. To permit that, name the device with --allow`)
+  }
+
+  const chosen = chosenStages(settings).filter((name) => name !== 'small-files' && (writes || onlyReads(name)))
+  const durations = durationsOf(chosen, settings, () => timeMs)
+  const notes = notesOnTime(chosen, durations)
+  const stages = [...durations].map(([name, ms]) => ({
+    ...timed(name, ms, settings),
+    workload: [blockOp(name, settings)],
+  }))
+
+  return { text: planText({ target, ...(bytes !== null && { size: sizeText(bytes) }) }, stages, durations), notes }
+}
+
+function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[] {
+  const { target, blockSize } = settings
+  const isBuffered = target.startsWith('file:')
+  const large: Filling = { path: 'large/', size: largeFileSize(settings), share: 7 / 8, sync: true }
+  const small: Filling = { path: 'small/', size: blockSize ?? 4 * KIB, share: 1 / 8, ...(isBuffered && { sync: true }) }
+  const setups = setupsFor([...durations.keys()], settings).map((name) => setupStage(name, large, settings))
+
+  const measured = [...durations].map(([name, ms]): Keys => {
+    const stage = timed(name, ms, settings)
+    if (name === 'small-files') return filling(stage, small, settings)
+    if (name === 'sequential-write' && setups.length === 0) return filling(stage, large, settings)
+
+    // Large writes soon return to a block, and the page cache would join these writes before a sync at the end.
+    const sync = name === 'random-write' ? 'end' : true
+    return {
+      ...stage,
+      ...(isBuffered && onlyReads(name) && { cache: 'drop' }),
+      // Each lane stays within its own blocks. If 256 lanes each opened all files, a short step would measure these opens.
+      ...(name === 'peak-iops' && { shift: 0 }),
+      workload: [{ ...blockOp(name, settings), path: 'large/*', ...(isBuffered && !onlyReads(name) && { sync }) }],
+    }
+  })
+  return [...setups, ...measured]
+}
+
+function blockOp(name: StageName, { blockSize }: ProfileLoad): Keys {
+  return {
+    op: onlyReads(name) ? 'read' : 'write',
+    block_size: sizeText(blockSize ?? (isLarge(name) ? MIB : 4 * KIB)),
+    ...(isLarge(name) && { pattern: 'sequential' }),
+    ...(name === 'sync' && { sync: true }),
+  }
+}
+
+function isLarge(name: StageName): boolean {
+  return name.startsWith('sequential-') || name === 'peak-read' || name === 'peak-write'
+}
+
+function stagesOnObjects(durations: Durations, settings: ProfileSettings): Keys[] {
+  const names = [...durations.keys()]
+  const unmeasured = setupsFor(names, settings)
+  const fillings = objectsOf([...unmeasured, ...names], settings)
+  const setups = [...fillings].flatMap(([name, own]) =>
+    unmeasured.includes(name) ? [setupStage(name, own, settings)] : [],
+  )
+
+  const measured = [...durations].flatMap(([name, ms]): Keys[] => {
+    const stage = timed(name, ms, settings)
+    const own = fillings.get(name)
+    if (own !== undefined) return [filling(stage, own, settings)]
+
+    if (name === 'peak-write') {
+      // It is the last stage, and gets the space of all others.
+      const emptying = fillings.size > 0 ? [{ name: 'make-room', type: 'cleanup' }] : []
+      return [...emptying, ...peakOfPuts(stage, settings)]
+    }
+
+    const isRanged = name === 'peak-read' && settings.blockSize == null && largeSize(settings) > MIB
+    const path = isLarge(name) ? 'large/*' : 'random/*'
+    return [{ ...stage, workload: [{ op: 'get', path, ...(isRanged && { range_size: '1MiB' }) }] }]
+  })
+  return [...setups, ...measured]
+}
+
+/** What these stages put. They divide the whole space. */
+function objectsOf(names: readonly StageName[], settings: ProfileSettings): Map<StageName, Filling> {
+  const all: [StageName, Filling][] = [
+    ['sequential-write', { path: 'large/', size: largeSize(settings), share: 3 / 4 }],
+    ['random-write', { path: 'random/', size: 16 * KIB, share: 1 / 8 }],
+    // Object storage answers a put when the object is safe.
+    ['sync', { path: 'sync/', size: 4 * KIB, share: 1 / 16 }],
+    ['small-files', { path: 'small/', size: 4 * KIB, share: 1 / 16 }],
+  ]
+  const used = all.filter(([name]) => names.includes(name))
+  const shares = sum(used, ([, { share }]) => share)
+
+  return new Map(
+    used.map(([name, { path, size, share }]) => [
+      name,
+      { path, size: settings.blockSize ?? size, share: share / shares },
+    ]),
+  )
+}
+
+/** Google allows one write per second to each name, and that rule would be the peak. */
+function replacesObjects(target: string): boolean {
+  return isRemote(target) && schemeOf(target) !== 'gs'
+}
+
+function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
+  const depths = depthsOf('peak-write', settings)
+  const objects = { path: 'peak/', size: settings.blockSize ?? MIB, share: 1 }
+  if (!replacesObjects(settings.target)) return [filling(stage, { ...objects, share: 1 / depths.length }, settings)]
+
+  const put = { op: 'put', path: objects.path, size: sizeText(objects.size) }
+  const fitting = countOf(objects, settings)
+  // Some servers lock a name during a put, so each lane of each step has its own if the space allows that.
+  if (fitting >= sum(depths)) return [{ ...stage, workload: [{ ...put, versions: PUTS_OF_ONE_NAME }] }]
+
+  // Puts into a prepared tree replace its objects.
+  const tree = {
+    name: 'create-peak',
+    type: 'prepare',
+    ensure_objects: [{ base_uri: put.path, count: 0, size: put.size }],
+    directory_structure: { width: 1, depth: 1, files_per_dir: Math.min(fitting, PREPARED_MAX) },
+  }
+  return [tree, { ...stage, workload: [put] }]
+}
+
+/** The stages whose data `names` need, and don't create themselves. */
+function setupsFor(names: readonly StageName[], { target, blockSize }: ProfileSettings): StageName[] {
+  if (isRemote(target)) {
+    const makers = names.filter(onlyReads).map((name) => (isLarge(name) ? 'sequential-write' : 'random-write'))
+    return [...new Set(makers)].filter((name) => !names.includes(name))
+  }
+
+  // A put has no block size. With one, `sequential-write` overwrites the files instead.
+  const createsFiles = names.includes('sequential-write') && blockSize == null
+  return createsFiles || names.every((name) => name === 'small-files') ? [] : ['sequential-write']
+}
+
+/** Creates the data of the stage `maker`, without being a result. */
+function setupStage(maker: StageName, objects: Filling, settings: ProfileSettings): Keys {
+  const stage = {
+    name: `create-${objects.path.replace('/', '')}`,
+    setup: true,
+    duration: durationText(Math.round(TIME_SHARES.filling * settings.timeMs)),
+    concurrency: USUAL_LANES[objects.size < MIB ? maker : 'sequential-write'],
+  }
+  return filling(stage, objects, settings)
+}
+
+/** A stage without its workload. */
+function timed(name: StageName, ms: number, load: ProfileLoad): Keys {
+  const stage = { name, type: 'execute', duration: durationText(Math.round(ms)) }
+  if (!isPeak(name)) return { ...stage, concurrency: load.concurrency ?? USUAL_LANES[name] }
+
+  // Once the curve is flat, a deeper queue would only take longer to drain.
+  return { ...stage, steps: { concurrency: depthsOf(name, load) }, stop_when: { gain_below: '15%' }, answer: 'peak' }
+}
+
+function filling(stage: Keys, objects: Filling, settings: ProfileSettings): Keys {
+  const { path, size, sync } = objects
+  const workload = [{ op: 'put', path, size: sizeText(size), ...(sync && { sync }) }]
+  return { ...stage, type: 'hybrid', expected_tasks: countOf(objects, settings), workload }
+}
+
+/** How many of these objects one agent may create. */
+function countOf({ size, share }: Filling, { bytes, files }: ProfileSettings): number {
+  const fitting = (share * bytes) / size
+  if (fitting < 1) {
+    const needed = sizeText(MIB * Math.ceil(size / share / MIB))
+    throw badFlags(`This --block-size doesn't fit into the space. Use a smaller one, or a --size of ${needed} or more`)
+  }
+
+  const countMax = size < MIB ? SMALL_FILES_MAX : Number.POSITIVE_INFINITY
+  return Math.max(1, Math.floor(Math.min(fitting, countMax, (files ?? Number.POSITIVE_INFINITY) / 2)))
 }
 
 /** For example, 16 MiB with 4 GiB of space, and 1800 MiB with 2 TiB and a stage of 75 s. */
-function largeSize(bytes: number, stageMs: number): number {
-  const wanted = Math.min(bytes / LARGE_FILES_MAX, (LARGE_BYTES_PER_SECOND * stageMs) / 1000)
+function largeSize({ bytes, timeMs }: ProfileSettings): number {
+  const wanted = Math.min(bytes / LARGE_FILES_MAX, (LARGE_BYTES_PER_SECOND * TIME_SHARES.filling * timeMs) / 1000)
   const fitting = Math.min(bytes / 16, Math.max(16 * MIB, wanted))
   return MIB * Math.max(1, Math.floor(fitting / MIB))
 }
 
-/** `bytes`: how much of the device is used; null: all. Sequential stages come first, so that reads find written blocks. */
-export function planOfDevice(target: string, timeMs: number, bytes: number | null, writes: boolean): string {
-  const large = { block_size: '1MiB', pattern: 'sequential' }
-  const all = [
-    ['sequential-write', LANES.sequential, { op: 'write', ...large }],
-    ['sequential-read', LANES.sequential, { op: 'read', ...large }],
-    ['random-write', LANES.random, { op: 'write', block_size: '4KiB' }],
-    ['random-read', LANES.random, { op: 'read', block_size: '4KiB' }],
-    ['latency', 1, { op: 'read', block_size: '4KiB' }],
-    ['sync', 1, { op: 'write', block_size: '4KiB', sync: true }],
-  ] as const
-  const measured = all.filter(([, , { op }]) => writes || op === 'read')
-  const duration = durationText(Math.round(timeMs / measured.length))
-  return planText({ target, ...(bytes === null ? {} : { size: sizeText(bytes) }) }, [
-    { name: 'check', type: 'validation' },
-    ...measured.map(([name, concurrency, op]) => ({ name, type: 'execute', duration, concurrency, workload: [op] })),
-  ])
+/** A file holds at least one whole block. */
+function largeFileSize(settings: ProfileSettings): number {
+  return Math.max(largeSize(settings), settings.blockSize ?? 0)
 }
 
-function planText(keys: Stage, list: readonly Stage[]): string {
-  const stages = list.map(({ name, ...stage }, at) => ({ name, order: at + 1, ...stage }))
+function checkSectors(load: ProfileLoad): void {
+  const usesBlocks = chosenStages(load).some((name) => name !== 'small-files')
+  if (usesBlocks && (load.blockSize ?? 0) % SECTOR_BYTES !== 0) {
+    throw badFlags(`Direct I/O needs a --block-size that is a multiple of ${SECTOR_BYTES} bytes, such as 8KiB`)
+  }
+}
+
+/** Throws if no stage is left. */
+function notesOnTime(chosen: readonly StageName[], durations: Durations): string[] {
+  const leftOut = chosen.filter((name) => !durations.has(name))
+  if (leftOut.length === 0) return []
+
+  const reason = `--time is too short for ${listed(leftOut)}`
+  if (durations.size === 0) throw badFlags(`${reason}. Use a longer one, such as 30s`)
+  return [`the peaks are left out, because ${reason}. Use a longer one, such as 30s`]
+}
+
+function badFlags(message: string): PacelineError {
+  return new PacelineError('USAGE', message, { exitCode: 2 })
+}
+
+function planText(keys: Keys, list: readonly Keys[], durations: Durations): string {
+  const all: Keys[] = [{ name: 'check', type: 'validation' }, ...list]
+  const stages = all.map(({ name, type, ...stage }, at) => ({ name, order: at + 1, type, ...stage }))
+  const hasShortSteps = [...durations].some(([name, ms]) => isPeak(name) && ms < LOGGED_MS_MIN)
+  const log = hasShortSteps && { perf_log: { interval: '400ms' } }
+
   const head = '# Made by "paceline profile". You can edit this plan, and start it with "paceline run".\n'
-  return (
-    head +
-    stringify({ name: 'profile', ...keys, distributed: { stages } }, { lineWidth: 0, aliasDuplicateObjects: false })
-  )
+  const plan = { name: 'profile', ...keys, ...log, distributed: { stages } }
+  return head + stringify(plan, { lineWidth: 0, aliasDuplicateObjects: false })
 }

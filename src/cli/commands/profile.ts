@@ -9,6 +9,7 @@ import { say } from '../terminal/say.ts'
 import { badTarget, folderOf, writableDisk } from './own-target.ts'
 import { adviceOnProfile, BYTES_MIN, noteOnData } from './profile-advice.ts'
 import { deviceNamed, profileDevice } from './profile-device.ts'
+import { loadOf } from './profile-load.ts'
 import { planOfProfile } from './profile-plan.ts'
 
 /** For each agent. On other hosts the free space is unknown, so less is used there. */
@@ -28,7 +29,9 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
   const target = `${parent === null ? '' : `${scheme}://`}${ownFolderIn(parent ?? given.target, runId)}/`
   const bytes = bytesOf(given, disk, agents ?? 1, isHere || parent === null)
   const files = disk?.freeFiles == null ? null : disk.freeFiles / (agents ?? 1)
-  const text = planOfProfile({ target, timeMs: given.time, bytes, files })
+  const { text, notes } = planOfProfile({ ...loadOf(given, disk !== null), target, bytes, files })
+  for (const note of notes) say(`note: ${note}`)
+
   const command = {
     ...run.schema.parse({}).options,
     ...given,

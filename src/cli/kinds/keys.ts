@@ -85,7 +85,16 @@ export const stepped = {
     .describe('Leave out the remaining steps after one for which this is true.'),
 }
 
-/** The same keys for the kinds that run a program, whose rate and lanes Paceline can't set. */
+/** Only for loads whose lanes Paceline sets. */
+export const answered = {
+  answer: oneOf(['knee', 'peak'])
+    .optional()
+    .describe(
+      'The step of a curve over concurrency that answers for the stage. peak: its highest rate, with what limited it; see peaks.md. Default: knee.',
+    ),
+}
+
+/** The keys of a load curve for the kinds that run a program, whose rate and lanes Paceline can't set. */
 export const steppedProgram = {
   ...stepped,
   steps: stepped.steps.describe(
@@ -180,8 +189,9 @@ export function expectOf(ops: readonly string[]): { readonly expect: z.ZodOption
 export type Limits = { readonly [key: string]: number | Limits | undefined }
 
 /** The keys that the parser reads for every kind that has them. */
-export type WrittenRepeats = Partial<Written<typeof stepped & typeof repeat & typeof untilSteady>> & {
+export type WrittenRepeats = Partial<Written<typeof stepped & typeof answered & typeof repeat & typeof untilSteady>> & {
   readonly expect?: Limits | undefined
+  readonly setup?: boolean | undefined
   readonly io_rate?: RateSpec | undefined
   readonly pace?: { readonly needed: number } | undefined
 }

@@ -56,6 +56,10 @@ const pointSchema = z.object({
   provesRate: z.boolean().optional(),
   /** From this step on, more load mostly raises the latency. */
   isKnee: z.boolean(),
+  /** Only in the chosen step of a curve with `answer: peak`. `depth`: the rate still grew with the last step. */
+  limitedBy: z.enum(['storage', 'client', 'depth', 'unknown']).optional(),
+  /** A step of such a curve in which operations failed, all with "busy" answers. */
+  wasBusy: z.boolean().optional(),
   metrics: z.array(readingSchema),
   /** Ranges and slopes are shares of the mean rate of the last `window` rounds. */
   steady: z
@@ -104,7 +108,7 @@ export const answerSchema = z.object({
   points: z
     .array(pointSchema)
     .describe(
-      'one for each step and part, so three for `concurrency: [1, 8, 64]`. `counted` lists the iterations that its metrics come from. `isChosen` marks the points that give the answer: the best step of a curve, or all turns (`isTurn`), of which the worst counts. `provesRate`: lower limits on the rate judge this step instead. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
+      'one for each step and part, so three for `concurrency: [1, 8, 64]`. `counted` lists the iterations that its metrics come from. `isChosen` marks the points that give the answer: the best step of a curve, or all turns (`isTurn`), of which the worst counts. `provesRate`: lower limits on the rate judge this step instead. `limitedBy`: what limited a [peak](peaks.md); `wasBusy`: its failures were "busy" answers. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
     ),
 })
 
@@ -113,4 +117,5 @@ export type Unit = z.infer<typeof unitSchema>
 export type Reading = z.infer<typeof readingSchema>
 export type StageDiagnostic = z.infer<typeof diagnosticSchema>
 export type AnswerPoint = z.infer<typeof pointSchema>
+export type PeakLimit = NonNullable<AnswerPoint['limitedBy']>
 export type Answer = z.infer<typeof answerSchema>

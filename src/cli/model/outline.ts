@@ -81,7 +81,11 @@ const stageOutlineSchema = z.object({
   steady: z.object({ window: number, range: number, slope: number }).nullable(),
   /** What its steps are. Missing without steps, and before format 7. */
   stepKind: z.enum(['turns', 'search', 'list']).optional(),
-  /** Only in a search: the plan writes a `max_error_share`, so overload doesn't excuse more errors than that. */
+  /** `answer: peak`: the highest rate answers, not the knee. */
+  isPeak: z.boolean().optional(),
+  /** In a peak and a set-up, "busy" answers are no failure as long as some operations succeed. */
+  acceptsBusy: z.boolean().optional(),
+  /** Only in a search, or with `acceptsBusy`: the plan writes a `max_error_share`, so overload doesn't excuse more errors than that. */
   hasErrorShare: z.boolean().optional(),
   /** From `stop_when.p99_above`. `isSearch`: with `io_rate: auto`, the values of the first setting only number its steps: results have their rates, in `rateUnit` or ops/s. */
   limit: z.object({ p99Us: number, isSearch: z.boolean(), rateUnit: text.optional() }).optional(),

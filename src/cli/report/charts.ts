@@ -32,6 +32,8 @@ export interface Part {
   readonly explained: readonly string[]
   /** Of a curve: the p99 that its steps must stay below. */
   readonly limitUs: number | undefined
+  /** Its plan is that of `paceline profile`, whose user has flags instead of keys. */
+  readonly isOfProfile: boolean
   readonly points: readonly Point[]
   /** The point that the answer comes from. */
   readonly chosen: Point
@@ -94,9 +96,13 @@ function latencyByRate(points: readonly Point[], latency: string, isNamed: boole
   })
 }
 
-function markOf({ isKnee, isChosen, outside }: Point, limitUs: number | undefined): Omit<ChartPoint, 'x' | 'y'> {
+function markOf(
+  { isKnee, isChosen, outside, limitedBy }: Point,
+  limitUs: number | undefined,
+): Omit<ChartPoint, 'x' | 'y'> {
   if (outside !== undefined) return { text: '', isStrong: false, tone: 'bad' }
   if (isChosen && limitUs !== undefined) return { text: 'best', isStrong: true, tone: 'good' }
+  if (limitedBy !== undefined) return { text: 'peak', isStrong: true }
   return { text: isKnee ? 'knee' : '', isStrong: isKnee }
 }
 

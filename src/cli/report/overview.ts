@@ -40,7 +40,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   const ran = summary.stages.filter(({ skipped }) => skipped === '')
   // A curve with a limit overloads the storage on purpose.
   const outside = new Set(
-    parts.flatMap(({ points }) => points.flatMap((one) => (one.outside === undefined ? [] : one.all))),
+    parts.flatMap(({ points }) => points.flatMap((one) => (one.outside === undefined && !one.wasBusy ? [] : one.all))),
   )
   const troubled = ran.filter((one) => one.outcome !== 'complete' && !(one.outcome === 'degraded' && outside.has(one)))
   // A set-up stage with failures gets a row too, which shows how many there were.

@@ -9,6 +9,7 @@ import {
   isMeasurement,
   type MetricExpectation,
   metricOf,
+  type PeakLimit,
   type Reading,
   type RunSummary,
   readingIn,
@@ -63,6 +64,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
           statement: answer.text,
           expect,
           limitUs: limit?.p99Us,
+          isOfProfile: outline.name === 'profile',
           explained: [...new Set([...answer.main, ...metrics])],
           points,
           chosen,
@@ -192,6 +194,27 @@ const OUTSIDE_NOTES = {
   refuted: ': a later step broke the limit',
 } as const
 
+const PEAK_LIMITS: Readonly<Record<PeakLimit, string>> = {
+  storage: 'limited by the storage',
+  client: 'limited by the client',
+  depth: 'limited by the largest depth',
+  unknown: 'limit unknown',
+}
+
+function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: Part): Line {
+  const wasBusy = points.slice(points.indexOf(chosen)).some((point) => point.wasBusy)
+  const endings = {
+    storage: wasBusy ? ', which answered "busy"' : '',
+    client: ': the storage may have more. Use more hosts',
+    depth: `: the storage may have more. ${isOfProfile ? 'Raise --concurrency' : 'Add a higher step'}`,
+    unknown: ': the storage may have more',
+  }
+  // The row has the depth, but not a second setting.
+  const where = chosen.steps.length > 1 ? `at ${stepsText(chosen)}, ` : ''
+
+  return { text: where + PEAK_LIMITS[limit] + endings[limit] }
+}
+
 /** A row for each step, or without steps for each iteration. */
 function tableOf({ name, main, points, chosen }: Part): Table {
   const settings = chosen.steps.map(({ setting }) => setting)
@@ -202,7 +225,8 @@ function tableOf({ name, main, points, chosen }: Part): Table {
       const { scaling, outside } = point
       const isBest = point.isChosen && points.length > 1 && isCurve(point.steps)
       const why = OUTSIDE_NOTES[point.outsideBy?.why ?? 'p99']
-      const mark = point.isKnee ? 'knee' : isBest ? 'best' : outside && `outside${why}`
+      const usual = point.isKnee ? 'knee' : isBest ? 'best' : outside && `outside${why}`
+      const mark = point.limitedBy === undefined ? usual : `peak, ${PEAK_LIMITS[point.limitedBy]}`
       return {
         labels: [...point.steps.map(({ value }) => value), ...repeats],
         stages: point.results,
@@ -226,7 +250,10 @@ function tableOf({ name, main, points, chosen }: Part): Table {
 }
 
 /** Nothing for a curve with a limit: its statement names the step. */
-function stepLines({ points, chosen, statement, headline }: Part): Line[] {
+function stepLines(part: Part): Line[] {
+  const { points, chosen, statement, headline } = part
+  if (chosen.limitedBy !== undefined) return [peakLine(chosen.limitedBy, part)]
+
   const last = points.at(-1)
   const where = stepsText(chosen)
   const turns = points.filter(({ isChosen }) => isChosen)

@@ -59,7 +59,8 @@ it('only agents with the same device share its blocks', () => {
 })
 
 it('a profile only writes if it is asked to', () => {
-  const writes = (isAsked: boolean) => parsePlan(planOfDevice('/dev/none', 6000, null, isAsked)).placesFor('a')
+  const writes = (isAsked: boolean) =>
+    parsePlan(planOfDevice({ target: '/dev/none', timeMs: 60_000, bytes: null, writes: isAsked }).text).placesFor('a')
   expect([writes(false), writes(true)]).toMatchObject([[{ writes: false }], [{ writes: true }]])
 })
 

@@ -19,7 +19,7 @@ it.each([
 })
 
 it('the large files of a profile fit its time', () => {
-  expect(planOfProfile({ target: 'direct:///mnt/x/', timeMs: 600_000, bytes: 2 ** 41, files: null })).toContain(
+  expect(planOfProfile({ target: 'direct:///mnt/x/', timeMs: 600_000, bytes: 2 ** 41, files: null }).text).toContain(
     'size: 1800MiB',
   )
 })

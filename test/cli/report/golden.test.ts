@@ -1,6 +1,7 @@
 /** What a run prints at its end, at 80 columns. After a change, rewrite the files with --update and read the difference. */
 
 import { expect, it } from 'vitest'
+import { PROFILE_STAGES } from '../../../src/cli/arguments/planless-commands.ts'
 import { planOfProfile } from '../../../src/cli/commands/profile-plan.ts'
 import type { RunSummary } from '../../../src/cli/model/mod.ts'
 import { overviewOf, renderOverview } from '../../../src/cli/report/mod.ts'
@@ -24,7 +25,14 @@ function work(lanes: number, load: Load): Work {
 }
 
 function profile(): RunSummary {
-  const plan = planOfProfile({ target: 'direct:///mnt/bench/', timeMs: 80_000, bytes: 4096 * MIB, files: null })
+  const only = PROFILE_STAGES.slice(0, 7)
+  const plan = planOfProfile({
+    target: 'direct:///mnt/bench/',
+    timeMs: 80_000,
+    bytes: 4096 * MIB,
+    files: null,
+    only,
+  }).text
   return summaryOf(plan, [
     { seconds: 0.1 },
     work(4, { op: 'put', perSecond: 16.4, medianUs: 230_000, bytes: 16 * MIB }),

@@ -54,6 +54,8 @@ export function drawLoad(random: Prng, given: Case, name: string): Stage {
   if (stage.steps?.concurrency?.length === 3) stage.stop_when = { gain_below: '90%' }
   if (stage.duration === undefined && random.chance(0.05)) stage.io_rate = 400
   if (stage.epochs === undefined && random.chance(0.1)) stage.repeat = 2
+  if (stage.stop_when !== undefined && given.seed % 2 === 0) stage.answer = 'peak'
+  if (onlyFills(stage, workload) && given.seed % 4 === 0) stage.setup = true
   if (stage.epochs === undefined && random.chance(0.12)) stage.warmup_period = 0.05
   if (given.agents > 1 && random.chance(0.12)) stage.shift = random.int(0, 2)
   if (!isBucket(given.site) && random.chance(0.05)) stage.cache = 'drop'
@@ -76,6 +78,10 @@ function foldersOf({ plan, existing }: Case): string[] {
   })
   if (existing.some(({ kind }) => kind === 'listed')) paths.push(LISTED_FOLDER)
   return paths.length === 0 ? ['new/'] : paths.map(topFolderOf)
+}
+
+function onlyFills({ type, steps, repeat }: Stage, workload: readonly Entry[]): boolean {
+  return type === 'hybrid' && steps === undefined && repeat === undefined && workload.every(creates)
 }
 
 function drawLength(random: Prng, name: string, workload: readonly Entry[]): Stage {

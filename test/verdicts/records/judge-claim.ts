@@ -7,9 +7,9 @@ import { madeUpRun, type Work } from '../../cli/samples.ts'
 import { Prng } from '../../sim/prng.ts'
 import type { Claim } from './claim.ts'
 import { ofLongLatencies, ofMissedRate, ofRounds } from './evidence.ts'
-import { ofOverload, ofRates, ofTurns } from './steps.ts'
+import { ofOverload, ofPeaks, ofRates, ofTurns } from './steps.ts'
 
-const MAKERS = [ofTurns, ofRates, ofOverload, ofMissedRate, ofRounds, ofLongLatencies]
+const MAKERS = [ofTurns, ofRates, ofOverload, ofPeaks, ofMissedRate, ofRounds, ofLongLatencies]
 
 /** Null if all is right. */
 export function mistakeInClaim(seed: number): string | null {

@@ -129,3 +129,39 @@ export function ofOverload(random: Prng): Claim {
     verdict: isExcused ? verdictOf(checks) : unexcused,
   }
 }
+
+/** By docs/reference/peaks.md: limits judge the highest rate, and any step may get "busy" answers. */
+export function ofPeaks(random: Prng): Claim {
+  const error = random.pick([null, '503 SlowDown', '503 SlowDown', 'no space (ENOSPC)'])
+  const hit = random.pick(CURVE)
+  const share = random.pick([null, null, 0.2])
+  const runs = random.pick([1, 3])
+  const fails = error !== null && (share !== null || error.includes('ENOSPC'))
+  const rate = fails ? 50 : random.pick([250, 350])
+  const limitMs = random.pick([10, 100])
+
+  const tooMany = diagnosedWith([{ code: 'ERROR_SHARE_EXCEEDED', values: { percent: 100 * (share ?? 0.1) } }])
+  const works = CURVE.map((step) => ({
+    ...workOf(step),
+    ...(error !== null && step === hit && { failures: { [error]: 300 }, result: tooMany }),
+  }))
+  const checks = {
+    ops_above: heldIf(PEAK.rate > rate),
+    ...(error === null && { p99_below: heldIf(PEAK.ms < limitMs) }),
+  }
+
+  return {
+    facts: { error, hit },
+    stage: {
+      type: 'execute',
+      steps: { concurrency: [1, 8, 64] },
+      answer: 'peak',
+      ...(runs > 1 && { repeat: runs }),
+      expect: { ops_above: rate, ...(error === null && { p99_below: `${limitMs}ms` }) },
+    },
+    ...(share !== null && { errorHandling: { max_error_share: share } }),
+    works: works.flatMap((work) => Array.from({ length: runs }, () => [work])),
+    checks,
+    verdict: fails ? 'failed' : verdictOf(checks),
+  }
+}

@@ -19,7 +19,7 @@ import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
 import { formatBytes, formatCount } from '../../shared/format.ts'
-import { cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
+import { answered, cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
 import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import {
   isStored,
@@ -51,6 +51,7 @@ export const workloadKeys = {
     ),
   cache,
   ...stepped,
+  ...answered,
   ...repeat,
   ...expectOf(workloadOps),
 }

@@ -2,7 +2,7 @@
 
 import { type ExecuteWork, OPERATIONS } from '../../../io/mod.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
-import { count } from '../../language/schema-values.ts'
+import { count, flag } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
@@ -27,6 +27,11 @@ export const hybrid = stageKind({
     expected_tasks: count(1, objectsMax)
       .optional()
       .describe('Most operations per agent, after the warm-up. If they create or remove objects, there is no warm-up.'),
+    setup: flag()
+      .optional()
+      .describe(
+        'The stage only creates data for later ones, like a prepare with a time limit. It has no answer, and "busy" answers don\'t fail it. Default: false.',
+      ),
     ...workloadKeys,
   },
   completion: 'duration_or_tasks',
@@ -37,6 +42,12 @@ export const hybrid = stageKind({
     if (longest !== undefined && duration !== undefined) {
       at.source.notice([...at.keys, 'duration'], 'has no effect: max_duration counts')
     }
+    for (const key of ['expect', 'steps', 'repeat'] as const) {
+      if (written.setup && written[key] !== undefined) {
+        at.source.problem([...at.keys, key], "can't be combined with setup, which measures nothing")
+      }
+    }
+
     const ops = readOps(written, at)
     const durationMs = longest ?? duration ?? (opsMax === null ? at.plan.durationMs : null)
     const warmupMs = warmupOf(written.warmup_period, opsMax !== null && ops.some(createsOrRemoves), at)
@@ -47,7 +58,8 @@ export const hybrid = stageKind({
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, type: 'hybrid', opsMax, warmupMs }),
     }
-    return { metrics: ['ops', 'throughput', 'p99'], parts: [part], ...opsOfAllSteps(written, ops) }
+    const metrics = written.setup ? [] : (['ops', 'throughput', 'p99'] as const)
+    return { metrics, parts: [part], ...opsOfAllSteps(written, ops) }
   },
   describe: describeLoad,
   estimate: secondsOfLoad,

@@ -138,8 +138,11 @@ export function withoutInherited<
   return own
 }
 
+/** A plan without stages has no later stage to set up. */
+const { setup: _setup, ...hybridKeys } = hybrid.keys
+
 /** In a plan without stages, they belong to the stage that runs the workload. */
-export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybrid.keys }), ...commonKeys }
+export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybridKeys }), ...commonKeys }
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),

@@ -17,6 +17,7 @@ import { anyRate, count, size } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
 import type { IterationOutline } from '../../model/mod.ts'
+import { checkPeakSteps } from './peak-steps.ts'
 import type { ClassifiedSteps } from './step-kinds.ts'
 import { readTurns, type Turns } from './turns.ts'
 
@@ -52,7 +53,11 @@ export interface Repeats extends Omit<Turns, 'values'> {
   readonly settings: readonly { readonly setting: string; readonly values: readonly string[]; readonly isTurn?: true }[]
   readonly stopWhen: StopRule | null
   readonly stepKind: ClassifiedSteps['kind']
-  /** It is a search, and the plan writes no `max_error_share`. So an overloaded step may have any number of errors. */
+  /** The highest rate answers, not the knee. */
+  readonly isPeak: boolean
+  /** "Busy" answers are no failure, even in the first step. */
+  readonly acceptsBusy: boolean
+  /** It is a search or accepts "busy", and the plan writes no `max_error_share`. So an overloaded step may have any number of errors. */
   readonly mayOverload: boolean
   readonly rounds: { readonly count: number; readonly ms: number; readonly steady: SteadyRule } | null
   readonly runs: number | null
@@ -90,6 +95,7 @@ export function readRepeats(
 ): Repeats {
   const { source, keys } = at
   const { steps, stop_when: rule, repeat: runs = null } = written
+  const isPeak = written.answer === 'peak'
   if (steps === undefined && rule !== undefined) source.problem([...keys, 'stop_when'], 'needs steps, which it ends')
   if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
     source.problem(
@@ -103,7 +109,8 @@ export function readRepeats(
     const possible = kind.varies ?? []
     const isTurn = turns.includes(setting)
     if (isTurn && stepKind === 'search') {
-      source.problem(path, 'must run for every value: remove stop_when, and use lists instead of auto')
+      const cure = isPeak ? 'remove answer: peak' : 'remove stop_when, and use lists instead of auto'
+      source.problem(path, `must run for every value: ${cure}`)
     }
 
     if (
@@ -155,12 +162,17 @@ export function readRepeats(
       `goes up to ${most}, but distributed.agents has only ${at.plan.agents.length}`,
     )
   }
+  if (isPeak) checkPeakSteps(written, settings[0], at)
+
+  const acceptsBusy = isPeak || written.setup === true
   return {
     ...ofAgents,
     settings,
     stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written, settings[0]?.setting),
     stepKind,
-    mayOverload: stepKind === 'search' && !source.has(['error_handling', 'max_error_share']),
+    isPeak,
+    acceptsBusy,
+    mayOverload: (stepKind === 'search' || acceptsBusy) && !source.has(['error_handling', 'max_error_share']),
     rounds: readRounds(written, at),
     runs,
   }

@@ -213,9 +213,16 @@ function sameWorkloadOf(stage: Stage, all: readonly Stage[]): Pick<StageOutline,
   return { sameWorkloadAs: first.name }
 }
 
-function kindOfSteps({ repeats: { stepKind, mayOverload } }: Stage): Pick<StageOutline, 'stepKind' | 'hasErrorShare'> {
-  if (stepKind === null) return {}
-  return stepKind === 'search' && !mayOverload ? { stepKind, hasErrorShare: true } : { stepKind }
+function kindOfSteps({ repeats }: Stage): Pick<StageOutline, 'stepKind' | 'hasErrorShare' | 'isPeak' | 'acceptsBusy'> {
+  const { stepKind, mayOverload, isPeak, acceptsBusy } = repeats
+  const hasErrorShare = (stepKind === 'search' || acceptsBusy) && !mayOverload
+
+  return {
+    ...(stepKind !== null && { stepKind }),
+    ...(hasErrorShare && { hasErrorShare }),
+    ...(isPeak && { isPeak }),
+    ...(acceptsBusy && { acceptsBusy }),
+  }
 }
 
 function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {

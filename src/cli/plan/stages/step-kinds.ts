@@ -20,11 +20,14 @@ interface Surroundings {
 }
 
 /** A search would leave out turns, so the caller refuses steps that have both. */
-export function classifySteps({ steps = {}, stop_when: rule }: WrittenRepeats, stage: Surroundings): ClassifiedSteps {
+export function classifySteps(
+  { steps = {}, stop_when: rule, answer }: WrittenRepeats,
+  stage: Surroundings,
+): ClassifiedSteps {
   const settings = Object.keys(steps)
   if (settings.length === 0) return { kind: null, turns: [] }
 
-  const isSearch = rule !== undefined || Object.values(steps).includes('auto')
+  const isSearch = rule !== undefined || answer === 'peak' || Object.values(steps).includes('auto')
   const turns = settings.filter((setting) => isTurn(setting, isSearch, stage))
   if (isSearch) return { kind: 'search', turns }
 

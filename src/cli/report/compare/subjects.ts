@@ -69,7 +69,9 @@ export interface Digest extends Pick<RunSummary, 'hash' | 'status' | 'verdict' |
 export function digestOf(summary: RunSummary, folder?: string): Digest {
   const { hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const names = { name: `${summary.run} plan ${summary.plan}`, ...(folder === undefined ? {} : { folder }) }
-  const overloaded = answers.flatMap(({ points }) => points.flatMap((one) => (one.outside ? one.sequences : [])))
+  const overloaded = answers.flatMap(({ points }) =>
+    points.flatMap((one) => (one.outside || one.wasBusy ? one.sequences : [])),
+  )
   return {
     hash,
     status,
@@ -133,6 +135,14 @@ export function subjectsOf({ format, stages, answers, outline }: RunSummary, log
       for (const point of answer.points.filter(({ isChosen }) => isChosen)) {
         const rate = point.isWhole ? readingIn(point.metrics, 'ops') : undefined
         add(point.part, point, ['ops'], rate === undefined ? [] : [rate])
+      }
+      continue
+    }
+    if (outline.stages.some(({ isPeak, name }) => isPeak && name === answer.name)) {
+      // On a flat curve, chance chooses the depth of a peak, and with it the latency. So only its rate counts.
+      for (const point of answer.points.filter(({ isChosen }) => isChosen)) {
+        const followed = followedIn(point, answer, { stages, outline })
+        add(point.part, point, [followed[0]?.name ?? 'ops'], followed)
       }
       continue
     }

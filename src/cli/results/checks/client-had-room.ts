@@ -1,7 +1,7 @@
 /** The check `client_had_room`: no agent was held back by its threads, the CPUs that it may use, or its CPU quota. Pure. */
 
 import { CPU_FULL, type CpuRoom, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../../io/mod.ts'
-import { type Cause, causeOf, metricOf, resultOf } from '../../model/mod.ts'
+import { type Cause, causeOf, metricOf, resultOf, type StageSummary } from '../../model/mod.ts'
 import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
 
@@ -29,6 +29,16 @@ export function clientHadRoom(iteration: Checked): Cause[] {
     const own = roomOf(agent, byAgent.get(agent.name)?.map(({ cause }) => cause) ?? [], harmfulMs)
     return agent.room === undefined && !isAboutSpeed && resultOf(own) === 'unchecked' ? [] : [own]
   })
+}
+
+/** What the check finds for each agent that has worked, whether or not it counts for this iteration. */
+export function roomOfAgents({ agents, causes }: StageSummary): ReturnType<typeof resultOf>[] {
+  return agents
+    .filter(({ ops }) => ops.some(({ count }) => count > 0))
+    .map((agent) => {
+      const own = causes.filter((cause) => cause.agents.includes(agent.name))
+      return resultOf(roomOf(agent, own, Number.POSITIVE_INFINITY))
+    })
 }
 
 function roomOf(agent: Agent, own: readonly Cause[], harmfulMs: number): Cause {

@@ -11,6 +11,7 @@ import {
   FINDINGS,
   isReleased,
   resultOf,
+  rowOf,
   type StageOutline,
   weightOf,
 } from '../../model/mod.ts'
@@ -77,8 +78,10 @@ function inStep({ result, causes, isMeasured }: Checked): Cause[] {
 /** False for a cause that says how well figures were measured which aren't the answer: those of a set-up, or of an overloaded step. */
 export function concernsAnswer(
   cause: Cause,
-  { isMeasured, overload }: Pick<Checked, 'isMeasured' | 'overload'>,
+  { stage, isMeasured, overload }: Pick<Checked, 'stage' | 'isMeasured' | 'overload'>,
 ): boolean {
+  if (isToldByPeak(cause, stage)) return false
+
   const checks = checksOf(cause)
   if (checks.includes('in_step')) return isMeasured && overload === undefined
   if (overload === undefined) return true
@@ -86,6 +89,13 @@ export function concernsAnswer(
   // If the client held back the step that bounds the answer, the answer may be the client's limit.
   if (checks.includes('client_had_room')) return overload.isBound && resultOf(cause) === 'broken'
   return !checks.includes('reached_storage')
+}
+
+/** A peak raises the load until something is full, and its answer says if that was the client. A limit needs the check as its evidence. */
+export function isToldByPeak(cause: Cause, { isPeak, expect, limits = expect }: StageOutline): boolean {
+  if (isPeak !== true || limits.length > 0) return false
+
+  return [...checksOf(cause), ...(rowOf(cause.code)?.explainedBy ?? [])].includes('client_had_room')
 }
 
 /**

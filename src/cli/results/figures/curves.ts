@@ -13,6 +13,7 @@ import {
   type StageSummary,
   turnsIn,
 } from '../../model/mod.ts'
+import { areBusyAnswers } from './busy.ts'
 import { isOnlyBusy } from './failures.ts'
 import {
   exceedsErrorShare,
@@ -38,6 +39,7 @@ export interface Point extends AnswerPoint {
 export interface CurveRules {
   readonly limit: StageOutline['limit']
   readonly stepKind: StageOutline['stepKind']
+  readonly isPeak: boolean
   /** The metric by which the knee judges the latency. */
   readonly latency: 'p99' | 'mean'
   /** Agents whose work nobody expects in an iteration. Null for older formats, which judge a step by the agents that reported. */
@@ -117,7 +119,7 @@ function valueAt({ metrics }: Point, metric: string): number | undefined {
 }
 
 /** `{ concurrency: [1, 4, 16], block_size: [4KiB, 1MiB] }` makes two curves of three steps. */
-function curvesIn(points: readonly Point[]): Point[][] {
+export function curvesIn(points: readonly Point[]): Point[][] {
   return [...Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, steps.slice(1)])).values()]
 }
 
@@ -141,7 +143,11 @@ function markOverload(points: readonly Point[], rules: CurveRules): void {
     for (const point of curve) {
       const runs = point.results.map((result) => stepRunOf(result, point, rules))
       const overload = overloadIn(runs)
-      if (hasGoodStep && overload !== null) markOutside(point, overload)
+      const failures = point.results.flatMap((result) => result.failures)
+
+      // What a storage serves while it refuses the rest is its limit, so that step may be the peak.
+      if (rules.isPeak && failures.length > 0 && areBusyAnswers(failures)) point.wasBusy = true
+      else if (hasGoodStep && overload !== null) markOutside(point, overload)
 
       hasGoodStep ||= wasCarried(runs)
     }
@@ -207,6 +213,8 @@ function markAnswer(points: readonly Point[], headline: string, rules: CurveRule
 /** It also marks the knee. */
 function candidateOf(curve: readonly Point[], headline: string, rules: CurveRules): Point | undefined {
   if (endsWithAnswer(rules)) return curve.at(-1)
+
+  if (rules.isPeak) return bestOf(curve, headline)
 
   // The plan says which latency is acceptable, and all these steps have it.
   if (rules.limit !== undefined) return bestOf(curve, headline)

@@ -12,6 +12,7 @@ import {
   type StageSummary,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { areBusyAnswers } from '../figures/busy.ts'
 import { isOnlyBusy } from '../figures/failures.ts'
 import { absencesIn } from './absent.ts'
 import { RATE_SHARE_MIN } from './missed-rates.ts'
@@ -37,6 +38,8 @@ export interface Circumstances extends Losses {
   readonly limits: readonly MetLimit[]
   /** It is a step beyond the limit of its curve. Its window is the whole iteration. */
   readonly isOverloaded: boolean
+  /** "Busy" answers are excused even if they are too few to explain a pause. */
+  readonly acceptsBusy?: boolean
 }
 
 /** `eventful`: the iterations of the run that have `killed` or `returned`, in order. */
@@ -64,6 +67,7 @@ function isResult(disturbance: Disturbance, stage: StageSummary, given: Circumst
 
   // Too much load explains waiting and "busy", but no other errors.
   if (given.isOverloaded && (kind !== 'errors' || isOnlyBusy(stage.failures))) return true
+  if (kind === 'errors' && areAccepted(stage.failures, given)) return true
 
   // A fault only excuses its own window, and only if the storage recovered from it.
   const isInClosedWindow = stage.windows?.some(({ name, untilMs }) => name === fault && untilMs !== null)
@@ -74,6 +78,10 @@ function isResult(disturbance: Disturbance, stage: StageSummary, given: Circumst
 
   // The plan must say how long a pause may be. A limit is judged at one step of a curve, so the pauses of other steps may be longer.
   return given.limits.some((limit) => (limit.op === null || limit.op === op) && ms < limit.ms)
+}
+
+function areAccepted(failures: StageSummary['failures'], { acceptsBusy = false }: Circumstances): boolean {
+  return acceptsBusy && failures.length > 0 && areBusyAnswers(failures)
 }
 
 /** False if there are none: then nothing shows when it happened. */
@@ -112,6 +120,7 @@ function excuseOfAbsence({ agents, values }: Cause, stage: StageSummary, given: 
 function excuseOfErrors({ agents, values }: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
   const failures = stage.failures.filter(({ op }) => values.op === undefined || op === values.op)
   if (given.isOverloaded && isOnlyBusy(failures)) return 'overload'
+  if (areAccepted(failures, given)) return 'overload'
 
   // An outage explains errors, but never wrong data.
   if (failures.some(({ hasWrongData }) => hasWrongData)) return undefined

@@ -25,9 +25,10 @@ import { wasRateHeldUp } from '../checks/lease-waits.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { markRateSteps } from '../checks/rate-steps.ts'
-import { checksOfStage, concernsAnswer } from '../checks/stage-checks.ts'
+import { checksOfStage, concernsAnswer, isToldByPeak } from '../checks/stage-checks.ts'
 import { withinLimit } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
+import { wasThrottled } from '../figures/busy.ts'
 import {
   answersOfEachSize,
   type CurveRules,
@@ -42,6 +43,7 @@ import { exceedsErrorShare } from '../figures/step-load.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
 import { type AnswerRules, answerOf } from './answers.ts'
 import { showBrokenLimits, standingIn } from './earlier-attempts.ts'
+import { markPeaks } from './peaks.ts'
 
 /** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
 const USUAL_METRICS = ['ops', 'throughput', 'p99']
@@ -114,15 +116,17 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const results = iterations.map(({ result }) => result).filter(({ skipped }) => skipped === '')
 
   // 1. Join the runs of each step into a point, and choose the points that answer for the stage.
-  const { limit, stepKind } = stage
+  const { limit, stepKind, isPeak = false } = stage
   const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations, run.countsWaiting)
   const wanted = chooseAmong(points, metrics, {
     limit,
     stepKind,
+    isPeak,
     latency: run.latency,
     excusedIn: run.countsWaiting ? excusedIn : null,
   })
+  if (isPeak) markPeaks(points)
 
   // 2. Compare the answer with the limits of the plan.
   const isHeldUp = points.some(({ outsideBy, results }) => outsideBy !== undefined && results.some(wasRateHeldUp))
@@ -142,7 +146,9 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.
   const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
-  const answered = { stage, points, limits: metLimits(stage, expected) }
+  // A storage that refuses everything shows no limit.
+  const acceptsBusy = stage.acceptsBusy === true && results.some(({ ops }) => ops.some(({ count }) => count > 0))
+  const answered = { stage, points, acceptsBusy, limits: metLimits(stage, expected) }
   const excused = eventful.map((iteration) => excuseIteration(iteration, answered, run))
 
   // 4. All other causes make the checks, and the worst check makes the verdict.
@@ -205,28 +211,34 @@ interface AnsweredStage {
   readonly stage: StageOutline
   readonly points: readonly Point[]
   readonly limits: readonly MetLimit[]
+  readonly acceptsBusy: boolean
 }
 
 /** The only place that gives causes their `excuse`. Checks and reports read that mark. */
 function excuseIteration(
   { result, ...planned }: Iteration,
-  { stage, points, limits }: AnsweredStage,
+  { stage, points, limits, acceptsBusy }: AnsweredStage,
   run: Run,
 ): Checked & Pick<RunSummary, 'disturbances'> {
   const losses = lossesIn(result, run.losses)
   const overload = overloadOf(result, stage, points)
-  const given: Circumstances = { ...losses, limits, isOverloaded: overload !== undefined }
+  const isOverloaded = overload !== undefined || (acceptsBusy && wasThrottled(result))
+  const given: Circumstances = { ...losses, limits, isOverloaded, acceptsBusy }
 
   const hasFigures = points.some(({ sequences }) => sequences.includes(result.sequence))
   const role = {
+    stage,
     isMeasured: hasFigures && isMeasurement(result) && !onlyCleans(stage, result),
     isChosen: points.some((point) => isJudged(point) && point.results.includes(result)),
     ...(overload && { overload }),
   }
 
   result.causes = result.causes.map(({ excuse: _, ...cause }) => {
+    if (isToldByPeak(cause, stage)) return { ...cause, excuse: 'overload' }
+
     // A `max_error_share` that the plan writes applies to overloaded steps too.
-    const own = stage.hasErrorShare && exceedsErrorShare([cause]) ? { ...given, isOverloaded: false } : given
+    const own =
+      stage.hasErrorShare && exceedsErrorShare([cause]) ? { ...given, isOverloaded: false, acceptsBusy: false } : given
     const excuse = concernsAnswer(cause, role) ? excuseOf(cause, result, own) : 'no_answer'
     return excuse === undefined ? cause : { ...cause, excuse }
   })
@@ -234,7 +246,6 @@ function excuseIteration(
 
   return {
     result,
-    stage,
     planned,
     targets: run.targets,
     ...losses,

@@ -14,11 +14,13 @@ function jumpsBetweenFiles(op: WorkloadOp): boolean {
 }
 
 export function reopenNotes(
-  { context, sources, listings, kept }: Pick<Job, 'context' | 'sources' | 'listings' | 'kept'>,
-  { ops }: ExecuteWork,
+  { context, sources, listings, kept, lanes }: Pick<Job, 'lanes' | 'context' | 'sources' | 'listings' | 'kept'>,
+  { ops, shift }: ExecuteWork,
 ): AgentCause[] {
+  // With a shift, each lane stays within its own stretch of the files.
+  const filesMax = shift === undefined ? kept.files : kept.files * lanes
   const hasTooMany = ops.some(
-    (op, at) => isOwnOp(op, context) && jumpsBetweenFiles(op) && objectsIn(sources[at], listings) > kept.files,
+    (op, at) => isOwnOp(op, context) && jumpsBetweenFiles(op) && objectsIn(sources[at], listings) > filesMax,
   )
   if (!hasTooMany) return []
 

@@ -1,0 +1,68 @@
+/** Says what limited the highest rate of a curve with `answer: peak`. Pure. */
+
+import { type PeakLimit, readingIn, type StageSummary } from '../../model/mod.ts'
+import { medianOf, sum } from '../../shared/numbers.ts'
+import { roomOfAgents } from '../checks/client-had-room.ts'
+import { wasThrottled } from '../figures/busy.ts'
+import { curvesIn, type Point } from '../figures/curves.ts'
+
+/**
+ * A rate still follows the depth if it grows with at least this power of it: 2.5 times for four times the lanes. A storage that serves
+ * 128 requests at once only doubles its rate from 64 to 256 lanes.
+ */
+const GROWTH_POWER_MIN = 2 / 3
+
+/** Sets `limitedBy` in the chosen points. */
+export function markPeaks(points: readonly Point[]): void {
+  for (const curve of curvesIn(points.filter(({ role }) => role === 'answer'))) {
+    const peak = curve.find(({ isChosen }) => isChosen)
+    if (peak !== undefined && rateOf(peak) > 0) peak.limitedBy = limitOf(peak, curve)
+  }
+}
+
+function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
+  if (!peak.isWhole) return 'unknown'
+
+  const whole = curve.filter(({ isWhole }) => isWhole)
+  const at = whole.indexOf(peak)
+  // The step after the peak shows why more lanes didn't help.
+  const results = whole.slice(at, at + 2).flatMap((point) => point.results)
+
+  // Quick refusals can saturate a client, so they come first.
+  if (results.some(wasThrottled)) return 'storage'
+
+  const room = results.flatMap(roomOfAgents)
+  if (room.includes('broken')) return 'client'
+  if (results.some(hasLessLoad)) return 'unknown'
+
+  // A limit on open files may leave several steps with the same lanes.
+  const isDeepest = whole.every((point) => lanesOf(point) <= lanesOf(peak))
+  const before = whole.findLast((point) => lanesOf(point) < lanesOf(peak))
+  if (isDeepest && (before === undefined || followsDepth(before, peak))) {
+    return results.some(lacksLanes) ? 'client' : 'depth'
+  }
+
+  return room.includes('unchecked') ? 'unknown' : 'storage'
+}
+
+/** After a loss, or at a fixed rate, a flat curve says nothing about the storage. */
+function hasLessLoad({ missing, partial, agents }: StageSummary): boolean {
+  return missing.length + partial.length > 0 || agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
+}
+
+function lacksLanes({ causes }: StageSummary): boolean {
+  return causes.some(({ code }) => code === 'FEWER_LANES')
+}
+
+function followsDepth(before: Point, step: Point): boolean {
+  return rateOf(step) / rateOf(before) >= (lanesOf(step) / lanesOf(before)) ** GROWTH_POWER_MIN
+}
+
+function rateOf({ metrics }: Point): number {
+  return readingIn(metrics, 'ops')?.value ?? 0
+}
+
+/** Of all agents together. */
+function lanesOf({ results }: Point): number {
+  return medianOf(results.map(({ agents }) => sum(agents, ({ lanes = 0 }) => lanes)))
+}
