@@ -5,6 +5,7 @@ import { PacelineError } from '../shared/errors.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
 import { flagName } from './flags.ts'
+import { adviceOnKeyFlag, faultOfSetting } from './set-keys.ts'
 
 type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
 type Environment = Readonly<Record<string, string | undefined>>
@@ -109,8 +110,9 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
       continue
     }
     const flag = flags.find(({ name }) => token.rawName === `--${name}`)
-    if (flag === undefined) throw unknownFlag(spec, token.rawName)
+    if (flag === undefined) throw unknownFlag(spec, token.rawName, token.value ?? argv[token.index + 1])
     const value = flagValue(flag, token.value)
+    if (flag.key === 'set') checkSetting(spec, String(value))
     if (flag.repeatable) add(flag.key, value)
     else if (values[flag.key] === undefined) values[flag.key] = value
     else throw usageError(`--${flag.name} was given twice`)
@@ -142,7 +144,16 @@ function flagValue({ name, value: placeholder }: FlagSpec, value: string | undef
   return value
 }
 
-function unknownFlag(spec: CommandSpec, raw: string): PacelineError {
+function checkSetting(spec: CommandSpec, word: string): void {
+  const fault = faultOfSetting(spec, word)
+  if (fault !== null) throw usageError(fault)
+}
+
+/** `next`: the word after the flag. */
+function unknownFlag(spec: CommandSpec, raw: string, next: string | undefined): PacelineError {
+  const advice = adviceOnKeyFlag(spec, raw, next?.startsWith('--') ? undefined : next)
+  if (advice !== undefined) return usageError(`paceline ${spec.name} has no flag ${raw}: ${advice}`)
+
   // The flag of another command isn't mistyped, but it may be the start of one of this command.
   const isOfOther = COMMANDS.some(({ flags }) => flags.some(({ name }) => raw === `--${name}`))
   const own = [...spec.flags.map(({ name }) => `--${name}`), '--help']

@@ -7,7 +7,7 @@ import type { Options } from '../arguments/command-table.ts'
 import { REQUIREMENTS } from '../arguments/record-commands.ts'
 import { isSlurmTask } from '../arguments/where.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { type Plan, PlanError, planInFolder, readPlanFile, readPlanText } from '../plan/mod.ts'
+import { type Plan, PlanError, planInFolder, planOfText, readPlanFile, readPlanText } from '../plan/mod.ts'
 import { hasRows, type RecordedRun } from '../report/mod.ts'
 import { type tellEnd, whyOf } from '../session/ending.ts'
 import { describeLeftovers } from '../session/leftovers.ts'
@@ -48,6 +48,9 @@ export async function acceptTarget(given: Options<'accept'>): Promise<number> {
     const runIdAt = (at: number): string => `${command.runId}-${plans.length + at + 1}`
     plans.push(...(await prepare(await fileOf(name), scheme, parents, runIdAt)))
   }
+
+  // Each run applies --set itself, but the last plan must not refuse it after the others have run.
+  for (const { name, plan } of plans) await planOfText(plan.yaml, `${name}.yaml`, [], null, given.set)
 
   const out = path.resolve(given.out, command.runId)
   if (given.junit !== null) await checkJunit(given.junit)
@@ -158,9 +161,9 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
 
 async function runOne({ name, runId, parents, plan }: Prepared, command: Options<'run'>) {
   const ends: SessionEnd[] = []
-  const keep: typeof tellEnd = (end, id, started) => {
+  const keep: typeof tellEnd = (end, id, started, _isBrief, advice = []) => {
     ends.push(end)
-    for (const line of describeLeftovers(end, id, started)) say(line)
+    for (const line of [...advice, ...describeLeftovers(end, id, started)]) say(line)
   }
 
   const folders = parents.map((parent) => ownFolderIn(parent, runId))

@@ -2,7 +2,7 @@
 
 import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, parseCommandLine } from '../arguments/parse-arguments.ts'
-import { PlanError } from '../language/errors.ts'
+import { PlanError, type PlanProblem } from '../language/errors.ts'
 import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { printJson } from '../terminal/json.ts'
@@ -98,9 +98,13 @@ async function runPlan(command: Options<'run'>): Promise<number> {
 
 function failureDocument(error: unknown, command: string | undefined): object {
   const { code, message, exitCode: exit } = describeFailure(error)
-  const placed = error instanceof PlanError ? error.problems : []
+  const placed = error instanceof PlanError ? error.problems.map(withoutPlaceOfFlag) : []
   const problems = placed.length > 0 ? placed : [{ line: null, column: null, message }]
   return { error: { code, message }, ...(command === 'validate' ? { problems } : {}), exit }
+}
+
+function withoutPlaceOfFlag(problem: PlanProblem): object {
+  return problem.line === 0 ? { ...problem, line: null, column: null } : problem
 }
 
 function stackOf(error: unknown): string {

@@ -63,7 +63,7 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
   await checkAnswering(file)
-  const read = await readPlanFile(file, skippedTypes(command), command.cleanupRun)
+  const read = await readPlanFile(file, skippedTypes(command), command.cleanupRun, command.set)
   const plan = await withNamesFromResults(read, file, command.cleanupRun)
   checkDetach(plan, command)
   if (plan.needsNames === true) {

@@ -17,7 +17,7 @@ import { fitted } from '../terminal/say.ts'
 
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   await checkAnswering(command.plan)
-  const read = await readPlanFile(command.plan, skippedTypes(command))
+  const read = await readPlanFile(command.plan, skippedTypes(command), null, command.set)
   const plan = withAgents(read, localPeerNames(read, command.agents))
   const description = describePlan(plan, command.agents, ownAbout().memoryBytes, native() !== null)
   // Results and events call the position of a stage its sequence.

@@ -11,7 +11,7 @@ export type PlanErrorCode =
   /** Unknown keys, values out of bounds, stages without work. */
   | 'PLAN_INVALID'
 
-/** A problem at one place of a plan. Line and column count from 1. */
+/** A problem at one place of a plan. Line and column count from 1; they are 0 if the problem is in a flag. */
 export interface PlanProblem {
   readonly line: number
   readonly column: number

@@ -96,7 +96,7 @@ function noteOthers(source: PlanSource, path: Path, keys: readonly string[], nee
   const schemes = schemesWith(needs)
   if (schemes.some((scheme) => source.mentions(scheme))) return
   for (const key of keys)
-    if (source.has([...path, key])) source.notice([...path, key], `has no effect: it is for ${schemes.join(', ')}`)
+    if (source.has([...path, key])) source.noEffect([...path, key], `has no effect: it is for ${schemes.join(', ')}`)
 }
 
 /** Without profiles, all tenants would be the same user. `uri`: where an entry works; null if that depends on the endpoints. */

@@ -39,7 +39,7 @@ function alternatives(schema: Schema): readonly Schema[] {
   return inner instanceof z.ZodUnion ? inner._zod.def.options.flatMap(alternatives) : [inner]
 }
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
@@ -143,6 +143,15 @@ export function keysFor(schema: Schema, value: unknown): { readonly all: string[
   const all = Object.keys(shape)
   const used = Object.entries(shape).filter(([, entry]) => metaOf(entry).ignored === undefined)
   return { all, used: used.map(([key]) => key) }
+}
+
+export function takesList(schema: Schema): boolean {
+  return bare(schema) instanceof z.ZodArray
+}
+
+/** The words that a schema takes, if it lists them. */
+export function choicesOf(schema: Schema): string[] {
+  return alternatives(schema).flatMap((one) => (one instanceof z.ZodEnum ? one.options.map(String) : []))
 }
 
 const levelsBelow = 2

@@ -3,6 +3,7 @@
 import { devicePath } from '../../io/mod.ts'
 import { printable, sameColumns } from '../shared/width.ts'
 import { PlanError, type PlanErrorCode, type PlanProblem } from './errors.ts'
+import { startsWith } from './plain-values.ts'
 import type { Path } from './schema-walk.ts'
 import { YamlText } from './yaml.ts'
 
@@ -14,15 +15,33 @@ const lineCharsMax = 160
 /** Messages quote the plan, which may have very long values. */
 const messageCharsMax = 1000
 
+export interface Notice {
+  /** Something in the plan that has no effect, or not the one its author may expect; with file:line:column. */
+  readonly message: string
+  /** Only if a key has no effect at all. */
+  readonly unused?: { readonly path: Path; readonly why: string }
+}
+
+/** Where a text comes from that flags have changed. Messages name those flags, and otherwise the lines of the original. */
+export interface ChangedFrom {
+  readonly original: PlanSource
+  readonly flags: readonly { readonly path: Path; readonly name: string }[]
+}
+
+const IN_FLAG = { line: 0, column: 0 }
+
 /** Collects the problems and notices of one text. `finish` throws all problems at once. */
 export class PlanSource extends YamlText {
-  readonly notices: { readonly message: string }[] = []
+  readonly notices: Notice[] = []
   readonly #file: string
   readonly #lines: readonly string[]
+  readonly #original: PlanSource
+  readonly #flags: ChangedFrom['flags']
   #words: readonly string[] | undefined
 
   /** Throws PlanError if the text is too large or not YAML. */
-  constructor(text: string, file: string) {
+  constructor(text: string, origin: string | ChangedFrom) {
+    const file = typeof origin === 'string' ? origin : origin.original.#file
     if (Buffer.byteLength(text) > planBytesMax) {
       throw new PlanError('PLAN_TOO_LARGE', `${file} is too large: a plan can have at most ${planBytesMax} bytes`)
     }
@@ -30,6 +49,8 @@ export class PlanSource extends YamlText {
     super(text.replace(/\r(?!\n)/g, '\n'))
     this.#file = file
     this.#lines = text.split(/\r\n?|\n/)
+    this.#original = typeof origin === 'string' ? this : origin.original
+    this.#flags = typeof origin === 'string' ? [] : origin.flags
     this.finish('PLAN_SYNTAX')
   }
 
@@ -41,18 +62,40 @@ export class PlanSource extends YamlText {
 
   /** Reports a problem with the value at a path. */
   problem(path: Path, message: string): void {
-    this.problems.push({ ...this.placeOf(path, 'value'), message: sentence(path, message) })
+    this.problems.push(this.#placed(path, 'value', (shown) => sentence(shown, message)))
   }
 
   /** Reports a problem with the key at a path. */
   keyProblem(path: Path, message: string): void {
-    this.problems.push({ ...this.placeOf(path, 'key'), message })
+    this.problems.push(this.#placed(path, 'key', () => message))
   }
 
   /** Reports something that has no effect, or not the one its author may expect. */
   notice(path: Path, message: string): void {
-    const { line, column } = this.placeOf(path, 'key')
-    this.notices.push({ message: `${this.#file}:${line}:${column}: ${cut(sentence(path, message))}` })
+    this.notices.push({ message: this.#noticeText(path, message) })
+  }
+
+  /** A notice that a key does nothing at all. `--set` refuses such a key. */
+  noEffect(path: Path, why: string): void {
+    this.notices.push({ message: this.#noticeText(path, why), unused: { path, why } })
+  }
+
+  #noticeText(path: Path, message: string): string {
+    return this.#firstLine(this.#placed(path, 'key', (shown) => sentence(shown, message)))
+  }
+
+  /** `write` gets the part of the path that the place doesn't name already. */
+  #placed(path: Path, what: 'key' | 'value', write: (shown: Path) => string): PlanProblem {
+    // A flag also makes the mappings above its key.
+    const isNew = this.#flags.length > 0 && path.length > 0 && !this.#original.has(path)
+    const flag = this.#flags.findLast((one) => startsWith(path, one.path) || (isNew && startsWith(one.path, path)))
+    if (flag === undefined) return { ...this.#original.placeOf(path, what), message: write(path) }
+
+    return { ...IN_FLAG, message: `${flag.name}: ${write(path.slice(flag.path.length))}` }
+  }
+
+  #firstLine({ line, column, message }: PlanProblem): string {
+    return line === IN_FLAG.line ? cut(message) : `${this.#file}:${line}:${column}: ${cut(message)}`
   }
 
   /** Throws PlanError with every problem found so far. */
@@ -62,15 +105,25 @@ export class PlanSource extends YamlText {
     const shown = sorted.slice(0, problemsMax).map((problem) => this.#show(problem))
     const more = sorted.length - shown.length
     if (more > 0) shown.push(`... and ${more} more problems`)
-    throw new PlanError(code, shown.join('\n'), { problems: sorted })
+
+    const flags = [...new Set(this.#flags.map(({ name }) => name))].join(', ')
+    const hasLines = sorted.some(({ line }) => line !== IN_FLAG.line)
+    if (flags !== '' && hasLines) shown.push(cut(`The plan was checked with ${flags}`))
+
+    // A flag with * has the same problem in each item.
+    const distinct = flags === '' ? shown : [...new Set(shown)]
+    throw new PlanError(code, distinct.join('\n'), { problems: sorted })
   }
 
   /** The message with its line of the plan, of which long lines show the part around the column. */
-  #show({ line, column, message }: PlanProblem): string {
-    const whole = sameColumns(this.#lines[line - 1] ?? '')
+  #show(problem: PlanProblem): string {
+    const { line, column } = problem
+    if (line === IN_FLAG.line) return this.#firstLine(problem)
+
+    const whole = sameColumns(this.#original.#lines[line - 1] ?? '')
     const from = column > lineCharsMax ? column - lineCharsMax / 2 : 0
     const text = whole.slice(from, from + lineCharsMax)
-    return `${this.#file}:${line}:${column}: ${cut(message)}\n    ${text}\n    ${' '.repeat(column - 1 - from)}^`
+    return `${this.#firstLine(problem)}\n    ${text}\n    ${' '.repeat(column - 1 - from)}^`
   }
 }
 

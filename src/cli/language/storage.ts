@@ -94,7 +94,7 @@ function readTree(
     source.problem(key, `must be 0 or ${files}, the number of files in directory_structure, not ${set.count}`)
   }
   if (objects.length > 1) {
-    source.notice(
+    source.noEffect(
       [...path, 'ensure_objects', 1],
       'has no effect: the directory_structure is below the first base_uri only',
     )
@@ -205,7 +205,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   for (const [key, ops] of Object.entries(opsOfKey)) {
     if (key === 'size' && hasRegion && source.mentions('/dev/')) continue
     if (ops.includes(op) || !source.has([...path, key])) continue
-    source.notice([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
+    source.noEffect([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
   }
   const options = opOptionsOf(source, written, path)
   if (storageOfOp(op) === 'objects' && servicesIn(source).length === 0) {
@@ -301,7 +301,7 @@ function sizeOf(source: PlanSource, written: WrittenSizes, path: Path): SizeSpec
   const [used] = spellings
   if (used === undefined) return null
   const isRange = used === 'min_size' || used === 'max_size'
-  if (!isRange) for (const key of spellings.slice(1)) source.notice([...path, key], `has no effect: ${used} counts`)
+  if (!isRange) for (const key of spellings.slice(1)) source.noEffect([...path, key], `has no effect: ${used} counts`)
   const exact = written.size_spec ?? written.size_distribution ?? written.object_size ?? written.size
   if (exact !== undefined) return exact
   const min = written.min_size ?? written.max_size ?? 0

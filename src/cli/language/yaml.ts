@@ -107,6 +107,17 @@ export class YamlText {
     else this.#edits.set(from, { end: from, text: `${text}\n${this.#before(from)}` })
   }
 
+  /** Adds a key and its value after all others of the mapping at a path. Does nothing if that is empty. */
+  append(path: Path, text: string): void {
+    const map = this.#document.getIn(path, true)
+    if (!isMap(map) || map.range == null || map.items.length === 0) return
+
+    const [start, end] = map.range
+    const from = this.#text.slice(0, map.flow === true ? end - 1 : end).trimEnd().length
+    const gap = map.flow === true ? ', ' : `\n${' '.repeat(this.#before(start).length)}`
+    this.#edits.set(from, { end: from, text: gap + text })
+  }
+
   #before(offset: number): string {
     return this.#text.slice(this.#text.lastIndexOf('\n', offset - 1) + 1, offset)
   }

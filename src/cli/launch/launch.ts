@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { kinds } from '../kinds/mod.ts'
-import { type Plan, PlanError, parsePlan, readPlanFile, skippedTypes } from '../plan/mod.ts'
+import { type Plan, PlanError, planOfText, readPlanFile, requestSettingsOf, skippedTypes } from '../plan/mod.ts'
 import type { Origin } from '../results/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { withNamesFromResults } from '../session/left-behind.ts'
@@ -41,10 +41,15 @@ export async function launch(
   const own = text ?? (await fittedExample(command))
   const skipped = skippedTypes(command)
   const read =
-    own === null ? await readPlanFile(command.plan, skipped) : parsePlan(own, command.plan, new Map(), skipped)
+    own === null
+      ? await readPlanFile(command.plan, skipped, null, command.set)
+      : await planOfText(own, command.plan, skipped, null, command.set)
   const plan = await withNamesFromResults(read, command.plan, command.cleanupRun)
   const noted = { note: { origin: originOf(command, plan, inputs, isResumable) } }
-  return await launchPlan(command, { plan, inputs, tell, announcement, noted }, ownFolders)
+
+  const requests = requestSettingsOf(plan).join(', ')
+  const whole = announcement && requests ? `Requests use ${requests}. ${announcement}` : announcement
+  return await launchPlan(command, { plan, inputs, tell, announcement: whole, noted }, ownFolders)
 }
 
 /** The rules for flags that depend on the environment. */

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { supports } from '../../io/mod.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
@@ -52,10 +53,29 @@ export async function launchInOwnFolder(
   let exit: number | undefined
   const tellOwn: typeof tellEnd = (end, runId, started) => {
     exit = exitOf(end)
-    show({ ...end, exit }, runId, started, announcement !== undefined, advise(end))
+    show({ ...end, exit }, runId, started, announcement !== undefined, [
+      ...adviceOnDenial(end, parents),
+      ...advise(end),
+    ])
   }
   const launched = await launchAndRemove(command, text, parents, announcement, tellOwn)
   return exit ?? launched
+}
+
+/** A bucket policy that demands a header only answers "access denied", and these commands have no plan to edit. */
+function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
+  const isDenied = summary?.stages.some(
+    ({ agents, failures }) =>
+      agents.some(({ code }) => code === 'FORBIDDEN') || failures.some(({ classes }) => classes.includes('denied')),
+  )
+  if (!isDenied || !parents.some((parent) => supports(parent, 'encryption'))) return []
+
+  return [
+    "If the bucket's policy demands encryption or a header for puts, use one of these:",
+    '  --set encryption=sse-s3',
+    '  --set encryption=sse-kms, perhaps with --set kms_key_id=ID',
+    '  --set headers.NAME=VALUE',
+  ]
 }
 
 async function launchAndRemove(

@@ -111,6 +111,8 @@ export const outlineSchema = z.object({
   source: text.optional(),
   /** URIs of the storage under test. */
   targets: z.array(text).optional(),
+  /** What the plan adds to all requests to object storage, such as encryption=sse-kms. Since format 7. */
+  requests: z.array(z.string()).optional(),
   stages: z.array(stageOutlineSchema),
   /** The plan has `verify: true`, so the run is doubtful unless it verifies a read. */
   mustVerify: z.boolean().optional(),

@@ -17,6 +17,7 @@ import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } fro
 import { printable } from '../shared/width.ts'
 import { describeSteps } from './describe-steps.ts'
 import { memoriesOf } from './memory.ts'
+import { requestSettingsOf } from './requests.ts'
 import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
 import { describeRepeated, stagesLeft } from './stages/left.ts'
@@ -148,12 +149,14 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
     const own = plan.targetsFor(name)
     return own.length > 0 ? own : plan.placesFor(name).map(({ uri }) => uri)
   })
+  const requests = requestSettingsOf(plan)
   // In the order of the schema, so that a rebuilt folder has the same bytes.
   const { name, source, mustVerify } = plan.outline
   return {
     name,
     ...(source !== undefined && { source }),
     targets: [...new Set(targets)],
+    ...(requests.length > 0 && { requests }),
     stages,
     ...(mustVerify && { mustVerify }),
   }

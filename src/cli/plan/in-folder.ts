@@ -6,6 +6,7 @@ import { PlanError } from '../language/errors.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { PlanSource } from '../language/source.ts'
 import { printable } from '../shared/width.ts'
+import { withChanges } from './changes.ts'
 import { checkPlan } from './keys/check-keys.ts'
 import { parsePlan } from './parse.ts'
 import type { Plan } from './types.ts'
@@ -16,7 +17,7 @@ const SCHEME_OF_FILES = /^(file|direct):\/\//
 /** A stage with a job is refused whatever the job says, so its file isn't read. */
 const UNREAD_JOBS: JobFiles = { get: () => '[job]\n' }
 
-const placeIn = (uri: string): string => uri.replace(SCHEME_OF_FILES, '').replace(/\/+$/, '')
+export const placeIn = (uri: string): string => uri.replace(SCHEME_OF_FILES, '').replace(/\/+$/, '')
 
 /**
  * `parent`: the storage under test, as a full path or a URI. `folders`: the new one in it, through each mount or endpoint that the plan
@@ -39,13 +40,14 @@ export function planInFolder(text: string, file: string, parent: string, ...fold
 
   const scheme = (SCHEME_OF_FILES.exec(target ?? '') ?? SCHEME_OF_FILES.exec(parent))?.[0] ?? ''
   const endpoints = folders.map((folder) => `${scheme}${placeIn(folder)}/`)
-  let moved = withKey(text, file, 'target', endpoints[0])
-  if (endpoints.length > 1) moved = withKey(moved, file, 'multi_endpoint', { endpoints })
+  let moved = withChanges(text, [{ path: ['target'], value: endpoints[0] }])
+  if (endpoints.length > 1) moved = withChanges(moved, [{ path: ['multi_endpoint'], value: { endpoints } }])
 
   let plan = parsePlan(moved, file, UNREAD_JOBS)
   // With `errors_below: 20%`, the default of max_error_share would fail the stage at 10 %. The record judges all errors anyway.
   if (!source.has(['error_handling']) && errorsAllowedBy(plan) >= 100 * errorHandling.max_error_share) {
-    plan = parsePlan(withKey(moved, file, 'error_handling', { max_error_share: 1 }), file, UNREAD_JOBS)
+    moved = withChanges(moved, [{ path: ['error_handling', 'max_error_share'], value: '1' }])
+    plan = parsePlan(moved, file, UNREAD_JOBS)
   }
 
   const refusal = (why: string) => new PlanError('PLAN_INVALID', printable(`${file} ${why}`))
@@ -66,17 +68,6 @@ export function planInFolder(text: string, file: string, parent: string, ...fold
 function errorsAllowedBy({ outline }: Plan): number {
   const limits = outline.stages.flatMap((stage) => stage.limits ?? stage.expect)
   return Math.max(0, ...limits.filter(({ metric }) => metric === 'errors').map(({ limit }) => limit))
-}
-
-/** A new key goes to the end if it can, so that problems keep their line numbers. */
-function withKey(text: string, file: string, key: string, value: unknown): string {
-  const source = new PlanSource(text, file)
-  const line = `${key}: ${JSON.stringify(value)}`
-
-  if (source.has([key])) source.replace([key], () => line)
-  else if (/^\w+:/m.test(text) && !/^(\.\.\.|\{)/m.test(text)) return `${text.trimEnd()}\n${line}\n`
-  else source.prepend(line)
-  return source.changed
 }
 
 function placesOf(plan: Plan): string[] {

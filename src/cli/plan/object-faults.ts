@@ -14,7 +14,7 @@ import {
   treeFiles,
 } from '../../io/mod.ts'
 import type { Path } from '../language/schema-walk.ts'
-import { PlanSource } from '../language/source.ts'
+import { type ChangedFrom, PlanSource } from '../language/source.ts'
 import type { Stage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 import type { Notice, ObjectFault, Plan } from './types.ts'
@@ -127,7 +127,11 @@ function placeOfKey(key: string, { keys, path }: Stage, source: PlanSource): Pat
 }
 
 /** Throws PlanError for the certain faults, and makes notices of the others. `text` and `file`: as for `parsePlan`. */
-export function reportFaults(faults: readonly ObjectFault[], text: string, file: string): readonly Notice[] {
+export function reportFaults(
+  faults: readonly ObjectFault[],
+  text: string,
+  file: string | ChangedFrom,
+): readonly Notice[] {
   if (faults.length === 0) return []
 
   const source = new PlanSource(text, file)

@@ -17,7 +17,7 @@ import { checkDevices, claimOf, kinds, type PlanContext, type StageType, usedPla
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
-import { PlanSource } from '../language/source.ts'
+import { type ChangedFrom, PlanSource } from '../language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
@@ -42,7 +42,7 @@ import { mostAgents, wantedAgents } from './wanted.ts'
  */
 export function parsePlan(
   text: string,
-  file = 'plan.yaml',
+  file: string | ChangedFrom = 'plan.yaml',
   jobFiles: JobFiles = new Map(),
   skipped: readonly StageType[] = [],
   cleanupRun: string | null = null,
@@ -233,9 +233,9 @@ function sharingOf(source: PlanSource, distributed: WrittenDistributed): Sharing
   const { shared_filesystem: isShared, tree_creation_mode: mode } = distributed
   const path = ['distributed', 'tree_creation_mode']
   if (isShared === true && mode === 'isolated') {
-    source.notice(path, 'has no effect: with shared_filesystem: true, agents share the objects')
+    source.noEffect(path, 'has no effect: with shared_filesystem: true, agents share the objects')
   } else if (isShared === false && mode !== 'isolated' && source.has(path)) {
-    source.notice(path, 'has no effect: with shared_filesystem: false, each agent creates its own objects')
+    source.noEffect(path, 'has no effect: with shared_filesystem: false, each agent creates its own objects')
   }
   return isShared === false || (isShared === undefined && mode === 'isolated') ? 'isolated' : 'concurrent'
 }
@@ -324,7 +324,7 @@ function retriesOf(source: PlanSource, written: WrittenErrorHandling): RetrySpec
   if (!written.retry_on_error) {
     for (const key of RETRY_KEYS) {
       const path = ['error_handling', key]
-      if (source.has(path)) source.notice(path, 'has no effect without retry_on_error: true')
+      if (source.has(path)) source.noEffect(path, 'has no effect without retry_on_error: true')
     }
     return null
   }

@@ -111,5 +111,5 @@ export function noteFallingDedup(source: PlanSource, { ops, prepared }: Whole): 
 /** Settings with an older name too: only one of them counts. `names`: the one that counts first. */
 export function noteOtherNames(source: PlanSource, path: Path, names: readonly string[]): void {
   const [used, ...others] = names.filter((name) => source.has([...path, name]))
-  for (const name of others) source.notice([...path, name], `has no effect: ${used} is the same setting, and counts`)
+  for (const name of others) source.noEffect([...path, name], `has no effect: ${used} is the same setting, and counts`)
 }

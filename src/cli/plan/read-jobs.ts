@@ -5,7 +5,7 @@ import path from 'node:path'
 import { decoderFor, readWithin } from '../../io/mod.ts'
 import { PlanError } from '../language/errors.ts'
 import type { JobFiles } from '../language/job-files.ts'
-import { PlanSource, planBytesMax } from '../language/source.ts'
+import { type ChangedFrom, PlanSource, planBytesMax } from '../language/source.ts'
 import { atMost } from '../shared/at-most.ts'
 import { checkPlan } from './keys/check-keys.ts'
 
@@ -13,7 +13,7 @@ import { checkPlan } from './keys/check-keys.ts'
 const PATIENCE_MS = 15_000
 
 /** Relative names start in the folder of the plan. `shown`: how messages name the plan. Throws PlanError. */
-export async function readJobFiles(plan: string, file: string, shown = file): Promise<JobFiles> {
+export async function readJobFiles(plan: string, file: string, shown: string | ChangedFrom = file): Promise<JobFiles> {
   const jobs = new Map<string, string>()
   if (!plan.includes('job_file')) return jobs
 

@@ -4,9 +4,13 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, isJobFile, readWithin } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
-import { planBytesMax } from '../language/source.ts'
+import { PlanSource, planBytesMax } from '../language/source.ts'
+import { withChanges } from './changes.ts'
 import { parsePlan } from './parse.ts'
 import { readJobFiles } from './read-jobs.ts'
+import { checkEffects } from './set/check-effects.ts'
+import { checkOtherPlaces } from './set/other-places.ts'
+import { readSettings } from './set/settings.ts'
 import { planOfJob } from './stages/one-stage.ts'
 import type { Plan } from './types.ts'
 
@@ -14,18 +18,47 @@ import type { Plan } from './types.ts'
 const STDIN_NAMES: ReadonlySet<string> = new Set(['-', '/dev/stdin'])
 
 /**
- * Reads a plan or a fio job file. `skipped` and `cleanupRun`: as for `parsePlan`. Throws PlanError if it can't be read, is too large, or
- * isn't valid.
+ * Reads a plan or a fio job file. `skipped` and `cleanupRun`: as for `parsePlan`. `set`: each KEY=VALUE of `--set`.
+ * Throws PlanError if it can't be read, is too large, or isn't valid.
  */
 export async function readPlanFile(
   file: string,
   skipped: readonly StageType[] = [],
   cleanupRun: string | null = null,
+  set: readonly string[] = [],
 ): Promise<Plan> {
-  const shown = file === '-' ? '<stdin>' : file
+  const shown = shownName(file)
   const text = await readPlanText(file, shown)
   const plan = isJobFile(text) ? planOfJob(text, shown, process.env) : text
-  return parsePlan(plan, shown, await readJobFiles(plan, file, shown), skipped, cleanupRun)
+  return await planOfText(plan, file, skipped, cleanupRun, set)
+}
+
+/** The same for the text of a plan. */
+export async function planOfText(
+  text: string,
+  file: string,
+  skipped: readonly StageType[],
+  cleanupRun: string | null,
+  set: readonly string[],
+): Promise<Plan> {
+  const shown = shownName(file)
+  if (set.length === 0) return parsePlan(text, shown, await readJobFiles(text, file, shown), skipped, cleanupRun)
+
+  const original = new PlanSource(text, shown)
+  const settings = readSettings(original.value, set)
+  const flags = settings.flatMap(({ key, changes }) => changes.map((change) => ({ ...change, name: `--set ${key}` })))
+  const changed = withChanges(text, flags)
+
+  const jobFiles = await readJobFiles(changed, file, { original, flags })
+  const plan = parsePlan(changed, { original, flags }, jobFiles, skipped, cleanupRun)
+
+  const experiment = { original: original.value, settings, jobFiles }
+  checkOtherPlaces(experiment)
+  return { ...plan, notices: [...checkEffects(experiment), ...plan.notices] }
+}
+
+function shownName(file: string): string {
+  return file === '-' ? '<stdin>' : file
 }
 
 /** `shown`: how messages name the file. Throws PlanError. */

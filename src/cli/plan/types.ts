@@ -4,6 +4,7 @@ import type { StageSpec, Wanted } from '../../barrier/mod.ts'
 import type { Claim, Inventory, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import type { Path } from '../language/schema-walk.ts'
+import type { Notice } from '../language/source.ts'
 import type { Outline } from '../model/mod.ts'
 import type { CurveStep, Expectation } from './deprecated.ts'
 import type { StopRule } from './stages/iterations.ts'
@@ -59,10 +60,7 @@ export interface PlanStage {
   readonly expect: readonly Expectation[]
 }
 
-export interface Notice {
-  /** Something in the plan that has no effect, or not the one its author may expect; with file:line:column. */
-  readonly message: string
-}
+export type { Notice }
 
 /** An entry or a prepare that can't work with the objects that exist at its time. */
 export interface ObjectFault {

@@ -43,7 +43,7 @@ function note(source: PlanSource, path: Path, works: readonly StageWork[]): void
     all.reduce((most, one) => Math.max(most, one), 0),
   ) as [number, number]
   if (requesting.length === 0) {
-    source.notice(
+    source.noEffect(
       path,
       `has no effect: it only applies to workloads, prepares and cleanups on object storage. ${ADVICE}`,
     )

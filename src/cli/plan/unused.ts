@@ -17,7 +17,7 @@ export function noteUnused(
   if (listedStages(written) !== null) {
     noteSections(source, plan, stages)
     for (const key of Object.keys(stageKeys)) {
-      if (key !== 'barrier' && source.has([key])) source.notice([key], 'has no effect: put it into a stage')
+      if (key !== 'barrier' && source.has([key])) source.noEffect([key], 'has no effect: put it into a stage')
     }
   } else if (stages.length === 1) {
     source.notice([], 'this plan does nothing: add a workload, or objects to prepare')
@@ -30,7 +30,7 @@ export function noteUnused(
 function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly Stage[]): void {
   const first = agents.findIndex(({ accelerators }) => accelerators !== undefined)
   if (first < 0 || stages.some(({ keys }) => source.has([...keys, 'pace']))) return
-  source.notice(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
+  source.noEffect(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
 }
 
 /** Warns about objects in the prepare section that no stage creates. */
@@ -46,15 +46,15 @@ function noteSections(source: PlanSource, { prepare, workload }: PlanContext, st
   const cleans = stages.some((stage) => stage.cleans)
   const noCleanup = 'has no effect: the plan has stages, but no cleanup stage'
   if (prepare?.written.cleanup_only === true) {
-    source.notice(['prepare', 'cleanup_only'], 'has no effect: the plan has stages, and all of them run')
-  } else if (!cleans && prepare?.written.cleanup === true) source.notice(['prepare', 'cleanup'], noCleanup)
+    source.noEffect(['prepare', 'cleanup_only'], 'has no effect: the plan has stages, and all of them run')
+  } else if (!cleans && prepare?.written.cleanup === true) source.noEffect(['prepare', 'cleanup'], noCleanup)
   for (const { prepares, path } of stages) {
     const asks = prepares !== prepare && (prepares?.written.cleanup || prepares?.written.cleanup_only)
-    if (!cleans && asks) source.notice([...path, 'cleanup'], noCleanup)
+    if (!cleans && asks) source.noEffect([...path, 'cleanup'], noCleanup)
   }
   const isRun = stages.some(({ ops }) => ops?.some((op) => workload.includes(op)))
   // A cleanup stage deletes what an earlier plan has put there.
-  if (workload.length > 0 && !isRun && !cleans) source.notice(['workload'], 'has no effect: no stage runs it')
+  if (workload.length > 0 && !isRun && !cleans) source.noEffect(['workload'], 'has no effect: no stage runs it')
 }
 
 /** sai3-bench counts the warm-up as part of the duration. */

@@ -70,6 +70,8 @@ describe.skipIf(!has('bash'))('bash', () => {
 
   it('completes words, files and folders as values', () => {
     expect(inBash('node', '--log', '')).toEqual(['json', 'pretty'])
+    expect(inBash('run', '--set', 'ta')).toEqual(['tags', 'target'])
+    expect(inBash('check', '--set', 'ta')).toEqual(['tags'])
     expect(inBash('completion', 'z')).toEqual(['zsh'])
     expect(inBash('run', 'completion')).toEqual(['completion.test.ts'])
     expect(inBash('submit', '--secret-file', 'completion')).toEqual(['completion.test.ts'])
@@ -99,6 +101,7 @@ describe.skipIf(!has('fish'))('fish', () => {
       expect(inFish(name, '--')).toEqual(expect.arrayContaining(flags.map((flag) => `--${flag.name}`)))
     }
     expect(inFish('node', '--log', "''")).toEqual(['json', 'pretty'])
+    expect(inFish('check', '--set', 'encr')).toEqual(['encryption='])
     expect(inFish('run', 'completion.t')).toEqual(['completion.test.ts'])
   })
 })

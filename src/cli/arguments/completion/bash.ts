@@ -1,13 +1,17 @@
 /** Completion for bash, 3.2 and later. Pure. */
 
 import { COMMANDS, type CommandSpec, type FlagSpec } from '../command-table.ts'
+import { setKeysOf } from '../set-keys.ts'
 import { quoted, wayFor } from './words.ts'
 
 export function bashScript(): string {
   const values = COMMANDS.flatMap((command) =>
     command.flags
       .filter(({ value }) => value !== null)
-      .map((flag) => `    '${command.name} --${flag.name}') ${reply(flag)} return ;;`),
+      .map(
+        (flag) =>
+          `    '${command.name} --${flag.name}') ${flag.key === 'set' ? replyWithKeys(command) : reply(flag)} return ;;`,
+      ),
   )
   return `# paceline completion for bash: eval "$(paceline completion bash)"
 # Line by line: an unquoted $(compgen) would treat names with [, ? or * as patterns.
@@ -54,6 +58,11 @@ function reply(flag: FlagSpec | null): string {
     anything: ':;',
     words: (words) => `_paceline_reply -W ${lines(words)};`,
   })
+}
+
+/** A dot or = follows a key, so the shell must not add a space. */
+function replyWithKeys(command: CommandSpec): string {
+  return `compopt -o nospace 2>/dev/null; _paceline_reply -W ${lines(setKeysOf(command))};`
 }
 
 /** Words for compgen, which splits them at line ends here. */

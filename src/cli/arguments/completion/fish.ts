@@ -1,6 +1,7 @@
 /** Completion for fish. Pure. */
 
 import { COMMANDS, type CommandSpec } from '../command-table.ts'
+import { setKeysOf } from '../set-keys.ts'
 import { wayFor } from './words.ts'
 
 export function fishScript(): string {
@@ -14,10 +15,13 @@ ${[...commands, ...COMMANDS.flatMap(ofCommand)].join('\n')}
 `
 }
 
-function ofCommand({ name, flags, operand }: CommandSpec): string[] {
+function ofCommand(command: CommandSpec): string[] {
+  const { name, flags, operand } = command
+  const keys = setKeysOf(command).map((key) => `${key}=`)
   const head = `complete -c paceline -n '__fish_seen_subcommand_from ${name}'`
   const lines = flags.map((flag) => {
-    const value = flag.value === null ? '' : ` ${argumentOf(flag.value, '-r -F')}`
+    const placeholder = flag.key === 'set' ? keys.join('|') : flag.value
+    const value = placeholder === null ? '' : ` ${argumentOf(placeholder, '-r -F')}`
     return `${head} -l ${flag.name}${value} -d ${inFish(flag.help)}`
   })
   if (operand !== null) lines.push(`${head} ${argumentOf(operand.value ?? '', '-F')}`)

@@ -1,6 +1,7 @@
 /** Completion for zsh. Pure. */
 
 import { COMMANDS, type CommandSpec, type FlagSpec } from '../command-table.ts'
+import { setKeysOf } from '../set-keys.ts'
 import { quoted, wayFor } from './words.ts'
 
 export function zshScript(): string {
@@ -27,14 +28,16 @@ if [[ $funcstack[1] == _paceline ]]; then _paceline "$@"; else compdef _paceline
 `
 }
 
-function commandCase({ name, flags, operand }: CommandSpec): string {
-  const specs = [...flags.map(flagSpec), quoted('--help[explain the command]')]
+function commandCase(command: CommandSpec): string {
+  const { name, flags, operand } = command
+  const specs = [...flags.map((flag) => flagSpec(command, flag)), quoted('--help[explain the command]')]
   if (operand !== null) specs.push(quoted(`1${valueSpec(operand)}`))
   return `    ${name})\n      _arguments ${specs.join(' \\\n        ')} ;;`
 }
 
-function flagSpec(flag: FlagSpec): string {
-  return quoted(`${flag.repeatable ? '*' : ''}--${flag.name}[${escaped(flag.help)}]${valueSpec(flag)}`)
+function flagSpec(command: CommandSpec, flag: FlagSpec): string {
+  const value = flag.key === 'set' ? `:KEY=VALUE:{compadd -S "" ${setKeysOf(command).join(' ')}}` : valueSpec(flag)
+  return quoted(`${flag.repeatable ? '*' : ''}--${flag.name}[${escaped(flag.help)}]${value}`)
 }
 
 function valueSpec({ value }: FlagSpec): string {

@@ -114,6 +114,6 @@ function checkEpochs(written: WrittenExecute, { source, keys }: Reading): void {
   }
   for (const key of ['duration', 'warmup_period']) {
     if (source.has([...keys, key]))
-      source.notice([...keys, key], 'has no effect: an epoch uses each object or block once')
+      source.noEffect([...keys, key], 'has no effect: an epoch uses each object or block once')
   }
 }

@@ -100,7 +100,7 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
   }
   for (const key of ['concurrency', 'threads'] as const) {
     if (at.varied.includes(key) && written[key] !== undefined)
-      source.notice([...keys, key], 'has no effect: steps sets it')
+      source.noEffect([...keys, key], 'has no effect: steps sets it')
   }
   if (written.steps?.io_rate === 'auto' && ops.length > 0 && ops.every(({ op }) => op.rate !== undefined)) {
     source.problem([...keys, 'steps', 'io_rate'], ': auto needs a workload entry without an io_rate of its own')

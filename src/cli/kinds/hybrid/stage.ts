@@ -40,7 +40,7 @@ export const hybrid = stageKind({
   read(written, at) {
     const { max_duration: longest, duration, expected_tasks: opsMax = null } = written
     if (longest !== undefined && duration !== undefined) {
-      at.source.notice([...at.keys, 'duration'], 'has no effect: max_duration counts')
+      at.source.noEffect([...at.keys, 'duration'], 'has no effect: max_duration counts')
     }
     for (const key of ['expect', 'steps', 'repeat'] as const) {
       if (written.setup && written[key] !== undefined) {

@@ -71,7 +71,7 @@ export function noteUnusedSettings(source: PlanSource, written: WrittenPlan): vo
   const listed = listedStages(written)
   const path = SYNC
   if (barrier_sync?.enabled === false) {
-    source.notice([...path, 'enabled'], 'has no effect: there is always a barrier after each stage')
+    source.noEffect([...path, 'enabled'], 'has no effect: there is always a barrier after each stage')
   }
   for (const name of settingNames) noteOtherNames(source, path, [`default_${name}`, name])
   noteOtherNames(source, path, ['default_agent_barrier_timeout', ...timeoutNames])

@@ -202,7 +202,7 @@ function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { sourc
   }
 
   const gain = [...keys, 'stop_when', 'gain_below']
-  if (source.has(gain)) source.notice(gain, 'has no effect on a stage with io_rate: auto')
+  if (source.has(gain)) source.noEffect(gain, 'has no effect on a stage with io_rate: auto')
 
   const limit = { ...NEVER, p99AboveMs: rule?.p99_above ?? null }
   const { opsPerSecond, throughput } = own ?? plan.settings.rate
@@ -220,7 +220,7 @@ function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source,
     )
   }
   if (repeat === undefined && source.has([...keys, 'duration'])) {
-    source.notice([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}`)
+    source.noEffect([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}`)
   }
   return { count: most, ms, steady }
 }

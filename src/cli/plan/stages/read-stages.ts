@@ -67,20 +67,25 @@ export function readStages(source: PlanSource, written: WrittenPlan, plan: PlanC
   return read.sort((a, b) => a.order - b.order).map(({ stage }) => stage)
 }
 
-/** A stage without a name gets its type, with a number if that name is taken: execute, execute-2. */
 function withNames(list: readonly WrittenStage[]): WrittenStage[] {
+  const names = namesOfStages(list.map((one) => ({ name: one.name, type: ('config' in one ? one.config : one).type })))
+  return list.map((stage, at) => ({ ...stage, name: names[at] }))
+}
+
+/** A stage without a name gets its type, with a number if that name is taken: execute, execute-2. */
+export function namesOfStages(list: readonly { readonly name: string | undefined; readonly type: string }[]): string[] {
   const taken = new Set(list.map(({ name }) => name))
   return list.map((stage) => {
-    if (stage.name !== undefined) return stage
-    const type = typeOf('config' in stage ? stage.config : stage)
+    if (stage.name !== undefined) return stage.name
+    const type = typeOf(stage)
     let name: string = type
     for (let number = 2; taken.has(name); number++) name = `${type}-${number}`
     taken.add(name)
-    return { ...stage, name }
+    return name
   })
 }
 
-function typeOf({ type }: WrittenConfig): StageType {
+function typeOf({ type }: Pick<WrittenConfig, 'type'>): StageType {
   return stageTypes.find((one) => kinds[one].aliases?.includes(type)) ?? (type as StageType)
 }
 
@@ -124,7 +129,7 @@ function readListed(stage: WrittenStage, path: Path, around: Surroundings): Stag
   }
   const timeout = stage.timeout_secs ?? config.timeout_secs
   if (config.timeout_secs !== undefined && config.timeout_secs !== timeout) {
-    source.notice([...keys, 'timeout_secs'], 'has no effect: the timeout_secs beside config counts')
+    source.noEffect([...keys, 'timeout_secs'], 'has no effect: the timeout_secs beside config counts')
   }
   return readStage(type, { ...stage, timeout_secs: timeout }, config, path, keys, around)
 }

@@ -20,7 +20,10 @@ export function targetOf(summary: RunSummary): string {
 /** For the head of a record: "/mnt/a on /dev/sdb (xfs, mounted at /mnt/a)". */
 export function briefStorageLines(summary: RunSummary): string[] {
   const storage = summary.storage.map((one) => ({ ...one, createdBy: null }))
-  return storageLines({ ...summary, storage }, (uri) => asWritten(uri, summary))
+  const lines = storageLines({ ...summary, storage }, (uri) => asWritten(uri, summary))
+
+  const { requests } = summary.outline
+  return requests === undefined ? lines : [...lines, `requests with ${requests.join(', ')}`]
 }
 
 /** A line names its hosts unless all have that storage. */

@@ -32,6 +32,7 @@ export function whatWasTested(summary: RunSummary, origin: number | null, second
   const entries = {
     Load: outline.stages.flatMap((stage) => describeLoad(stage, summary) ?? []),
     Storage: storageLines(summary),
+    ...(outline.requests && { Requests: [outline.requests.join(', ')] }),
     Agents: [listed(agents, NAMES_MAX)],
     Hosts: hosts,
     Time: origin === null ? [] : [`${formatDate(origin)} to ${formatDate(origin + 1000 * seconds)}`],

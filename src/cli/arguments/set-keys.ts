@@ -1,0 +1,85 @@
+/** The keys of `--set` that the command line knows without loading the schema of plans. A test compares them with it. Pure. */
+
+import { nearestWord } from '../shared/nearest.ts'
+import { setFlag } from '../shared/settings.ts'
+import type { CommandSpec } from './command-table.ts'
+
+const words = (text: string): readonly string[] => text.trim().split(/\s+/)
+
+/** All that commands with a plan of their own take: none of these names a place, a load or a limit. */
+export const REQUEST_KEYS = words('encryption kms_key_id headers tags storage_class checksum addressing credentials')
+
+export const PLAN_KEYS = [
+  ...REQUEST_KEYS,
+  ...words(`
+    name source target offset size duration concurrency threads warmup_period prepare workload io_rate stages shift cache steps
+    stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs during
+    multi_endpoint verify part_size part_concurrency create_bucket versioning dynamic_put_pool op_timeout error_handling perf_log
+    op_log op_log_path skip distributed`),
+]
+
+/** Of workload entries. */
+export const ENTRY_KEYS = words(`
+  op path weight size object_size min_size max_size fill dedup_factor compress_factor range_size block_size pattern skew sync
+  batch_size`)
+
+/** Flags of fio, warp and our other commands, and keys in other sections. */
+const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
+  ['time', 'duration'],
+  ['runtime', 'duration'],
+  ['iodepth', 'concurrency'],
+  ['concurrent', 'concurrency'],
+  ['rate', 'io_rate'],
+  ['warmup', 'warmup_period'],
+  ['bs', 'workload.*.block_size'],
+  ['count', 'prepare.ensure_objects.*.count'],
+  ['header', 'headers'],
+])
+
+const hasFlag = ({ flags }: CommandSpec, name: string): boolean => flags.some((flag) => flag.name === name)
+const readsPlan = ({ operand }: CommandSpec): boolean => operand?.key === 'plan'
+
+/** The first parts of the keys that the command's `--set` takes. */
+export function setKeysOf(spec: CommandSpec): readonly string[] {
+  return readsPlan(spec) ? PLAN_KEYS : REQUEST_KEYS
+}
+
+/** Why the command refuses this KEY=VALUE whatever its plan is; null if it doesn't. */
+export function faultOfSetting(spec: CommandSpec, word: string): string | null {
+  const key = /^([^=]+)=/.exec(word)?.[1]?.trim()
+  if (key === undefined) {
+    return `--set needs KEY=VALUE as one word, such as ${readsPlan(spec) ? 'duration=10s' : 'encryption=sse-kms'}`
+  }
+
+  const [first = '', ...rest] = key.split('.')
+  if (readsPlan(spec) || REQUEST_KEYS.includes(first)) return null
+
+  const near = PLAN_KEYS.includes(first) ? undefined : nearestWord(first, REQUEST_KEYS)
+  const advice =
+    ownWayTo(spec, rest.at(-1) ?? first) ??
+    (near === undefined ? 'for other changes, give its plan to "paceline run"' : `did you mean ${near}?`)
+  return `--set ${key}: paceline ${spec.name} only takes keys for requests (${REQUEST_KEYS.join(', ')}); ${advice}`
+}
+
+/** For a command that makes its plan. */
+function ownWayTo(spec: CommandSpec, key: string): string | undefined {
+  if (key === 'target') return `name the target without a flag: paceline ${spec.name} TARGET`
+
+  const names = key === 'duration' ? ['duration', 'time'] : [key.replaceAll('_', '-')]
+  const name = names.find((one) => hasFlag(spec, one))
+  return name && `use --${name}`
+}
+
+/** What to type in place of a flag that is the name of a key, such as `--duration 10s`. Undefined for other flags. */
+export function adviceOnKeyFlag(spec: CommandSpec, flag: string, value = 'VALUE'): string | undefined {
+  if (!hasFlag(spec, 'set')) return undefined
+
+  const word = flag.replace(/^--/, '').replace(/^[^.]+/, (first) => first.replaceAll('-', '_'))
+  const key = ENTRY_KEYS.includes(word) ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
+  if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return readsPlan(spec) ? undefined : ownWayTo(spec, key)
+
+  if (key === 'headers' || key === 'tags') return `use ${setFlag(`${key}.NAME`, 'VALUE')}`
+  const isUsualInStages = key === 'duration' || key.startsWith('workload.')
+  const inStages = isUsualInStages ? `, or ${setFlag(`stages.*.${key}`, value)} for stages that have their own` : ''
+  return `use ${setFlag(key, value)}${inStages}`
+}
