@@ -86,12 +86,17 @@ export class PlanSource extends YamlText {
 
   /** `write` gets the part of the path that the place doesn't name already. */
   #placed(path: Path, what: 'key' | 'value', write: (shown: Path) => string): PlanProblem {
-    // A flag also makes the mappings above its key.
-    const isNew = this.#flags.length > 0 && path.length > 0 && !this.#original.has(path)
-    const flag = this.#flags.findLast((one) => startsWith(path, one.path) || (isNew && startsWith(one.path, path)))
+    const flag = this.#flags.findLast((one) => startsWith(path, one.path)) ?? this.#flagThatAdded(path)
     if (flag === undefined) return { ...this.#original.placeOf(path, what), message: write(path) }
 
-    return { ...IN_FLAG, message: `${flag.name}: ${write(path.slice(flag.path.length))}` }
+    const shown = startsWith(path, flag.path) ? path.slice(flag.path.length) : path
+    return { ...IN_FLAG, message: `${flag.name}: ${write(shown)}` }
+  }
+
+  /** A flag also makes the mappings above its key. */
+  #flagThatAdded(path: Path): ChangedFrom['flags'][number] | undefined {
+    const at = path.findIndex((_, last) => !this.#original.has(path.slice(0, last + 1)))
+    return at < 0 ? undefined : this.#flags.find((one) => startsWith(one.path, path.slice(0, at + 1)))
   }
 
   #firstLine({ line, column, message }: PlanProblem): string {

@@ -19,6 +19,7 @@ import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
 import { type ChangedFrom, PlanSource } from '../language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from '../language/storage.ts'
+import { checkBuckets } from './buckets.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
@@ -74,6 +75,7 @@ export function parsePlan(
   noteUnusedSettings(source, written)
   checkRejoin(source, written, all)
   // Only a plan without problems has works to look at.
+  if (source.problems.length === 0) checkBuckets(source, context, schedule)
   if (source.problems.length === 0) checkSkews(source, context, stages, schedule)
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)

@@ -1,6 +1,6 @@
 /** Says what a plan adds to all its requests to object storage, in the words of `--set`. Pure. */
 
-import { settingText } from '../shared/settings.ts'
+import { settingText } from '../language/set-flag.ts'
 import type { Plan } from './types.ts'
 
 /** Such as ["encryption=sse-kms", "headers.x-team=a"]. */

@@ -1,22 +1,26 @@
 /** Refuses a `--set` without effect, and says which stages the others don't reach. Pure. */
 
+import { variablesOf } from '../../kinds/mod.ts'
 import { servicesIn, storeKeys } from '../../language/object-storage.ts'
-import { startsWith } from '../../language/plain-values.ts'
+import { startsWith, valueAt } from '../../language/plain-values.ts'
 import { knownKeysOf } from '../../language/schema-walk.ts'
+import { looksSecret, setFlag } from '../../language/set-flag.ts'
 import { PlanSource } from '../../language/source.ts'
 import { listed } from '../../shared/format.ts'
-import { looksSecret, setFlag } from '../../shared/settings.ts'
 import { printable } from '../../shared/width.ts'
 import { planSchema, stageKeys } from '../keys/schema.ts'
 import type { Notice, Plan } from '../types.ts'
 import { keyOf, pathsOf } from './key-paths.ts'
 import { askForPossible, askForWritten } from './meant-keys.ts'
-import { type Experiment, planWith, reachOf } from './reach.ts'
+import { settingsOfMove } from './other-places.ts'
+import { type Experiment, planWith, reachOf, worksIn } from './reach.ts'
 import { refusal, type Setting, withSettings } from './settings.ts'
 
 /** Stages take these from the top of the plan, unless they have their own. */
 const INHERITED = ['duration', 'concurrency', 'threads', 'warmup_period', 'workload', 'io_rate', 'barrier']
 const OF_OBJECT_STORAGE = [...Object.keys(storeKeys), 'checksum']
+/** Keys that end a stage in place of a duration. */
+const ENDS = [['epochs'], ['expected_tasks'], ['count'], ['until_steady', 'round'], ['log']]
 const NAMES_MAX = 12
 
 /**
@@ -29,12 +33,13 @@ export function checkEffects(experiment: Experiment): Notice[] {
   const plan = planWith(experiment, settings)
   if (plan === null) return []
 
+  const demanded = settingsOfMove(experiment)
   const reaches = settings.map((setting) => {
     const { hasEffect, unreached } = reachOf(experiment, plan, setting)
     checkNotReplaced(setting, settings)
 
-    const why = knownReason(setting, plan, changed) ?? (hasEffect ? undefined : 'has no effect on this plan')
-    if (why !== undefined) throw refusal(setting.key, why, adviceOn(changed, setting))
+    const why = knownReason(setting, plan, changed) ?? (hasEffect ? undefined : "has no effect on this plan's work")
+    if (why !== undefined && !demanded.includes(setting)) throw refusal(setting.key, why, adviceOn(changed, setting))
     return { setting, unreached }
   })
 
@@ -44,6 +49,7 @@ export function checkEffects(experiment: Experiment): Notice[] {
     return [
       ...noteOnStages(changed, setting, left),
       ...noteOnOverrides(changed, setting, settings),
+      ...noteOnVariable(plan, setting),
       ...noteOnSecret(setting),
     ].map((note) => `--set ${setting.key}: ${note}`)
   })
@@ -85,6 +91,12 @@ function adviceOn(plan: unknown, setting: Setting): string | undefined {
   if (written !== undefined) return written
   if (Object.hasOwn(stageKeys, first)) return askForPossible(plan, setting, setting.parts)
 
+  const ends = ENDS.flatMap((key) => [key, ['stages', '*', ...key]]).filter((key) =>
+    pathsOf(plan, key).paths.some((path) => valueAt(plan, path) !== undefined),
+  )
+  if (first === 'duration' && ends.length > 0)
+    return `Its length comes from ${listed(ends.map((key) => key.join('.')))}`
+
   const hasJobs = ['job', 'job_file'].some((key) => pathsOf(plan, ['stages', '*', key]).paths.length > 0)
   if (!hasJobs || !INHERITED.includes(first)) return undefined
   return `fio takes its load from the job: write a variable there, as in runtime=\${TIME}, and use ${setFlag('stages.NAME.env.TIME')}`
@@ -123,6 +135,17 @@ function noteOnOverrides(plan: unknown, { parts }: Setting, all: readonly Settin
     .filter((path) => !changes.some((one) => startsWith(path, one.path)))
     .map((path) => keyOf(plan, path))
   return kept.length === 0 ? [] : [`doesn't change ${listed(kept, NAMES_MAX)}`]
+}
+
+/** This may be a typing error, but fio and its libraries read variables too. */
+function noteOnVariable(plan: Plan, { parts }: Setting): string[] {
+  const [section, name = ''] = parts.slice(-2)
+  if (section !== 'env') return []
+
+  const jobs = plan.stages.flatMap((stage) => worksIn(plan, stage)).filter((work) => 'job' in work)
+  const getting = jobs.filter(({ env }) => Object.hasOwn(env, name))
+  const isUnused = getting.length > 0 && !getting.some(({ job }) => variablesOf(job).includes(name))
+  return isUnused ? [`no fio job has \${${name}}`] : []
 }
 
 function noteOnSecret({ key, text }: Setting): string[] {

@@ -97,6 +97,9 @@ function pathsInList(plan: unknown, parts: readonly string[], list: Path): Found
   const isNumber = /^[1-9]\d*$/.test(first) && Number(first) <= names.length
   if (isNumber) return pathsOf(plan, rest, [...list, Number(first) - 1])
 
+  const isKey = names.some((_, at) => keysAt(plan, [...list, at]).used.includes(first))
+  if (isKey) return { paths: [], fault: `a name, a number or * must follow ${keyOf(plan, list)}`, isAbsent: true }
+
   return { paths: [], fault: `${keyOf(plan, list)} has no item "${first}". ${adviceOnItems(first, names)}` }
 }
 

@@ -1,9 +1,9 @@
 /** Finds the `--set` that a user meant by one that doesn't fit the plan. Pure. */
 
-import { startsWith } from '../../language/plain-values.ts'
+import { startsWith, valueAt } from '../../language/plain-values.ts'
 import { isRecord, knownKeysOf, type Path, placesBelow } from '../../language/schema-walk.ts'
+import { setFlag } from '../../language/set-flag.ts'
 import { nearestWord } from '../../shared/nearest.ts'
-import { setFlag } from '../../shared/settings.ts'
 import { hintForStageKey, hintForWord } from '../keys/other-words.ts'
 import { planSchema, stageKeys } from '../keys/schema.ts'
 import { keyOf, keysAt, pathsOf, spellingsOf } from './key-paths.ts'
@@ -19,7 +19,10 @@ const GUESSES_MAX = 3
 
 /** Undefined without keys. */
 function question(keys: readonly string[], { key: typed, text }: Typed): string | undefined {
-  const flags = [...new Set(keys)].filter((key) => key !== typed).map((key) => setFlag(key, text))
+  // The steps of a curve take a list.
+  const valueFor = (key: string): string => (/\bsteps\.\w+$/.test(key) && !text.startsWith('[') ? `[${text}]` : text)
+
+  const flags = [...new Set(keys)].filter((key) => key !== typed).map((key) => setFlag(key, valueFor(key)))
   return flags.length === 0 ? undefined : `Did you mean ${flags.slice(0, GUESSES_MAX).join(' or ')}?`
 }
 
@@ -39,10 +42,7 @@ export function askForWritten(plan: unknown, typed: Typed, own: readonly Path[],
       if (others.every((path) => spellingsOf(plan, path).length === 0)) return []
       return keyOf(plan, [...mapping, ...parts], above.length === 0 ? '*' : undefined)
     })
-
-    // The steps of a curve take a list.
-    const isSteps = keys.every((key) => key.endsWith(`steps.${last}`))
-    if (keys.length > 0) return question(keys, isSteps ? { ...typed, text: `[${typed.text}]` } : typed)
+    if (keys.length > 0) return question(keys, typed)
   }
   return undefined
 }
@@ -55,7 +55,12 @@ export function askForPossible(plan: unknown, typed: Typed, parts: Path, above: 
 
   const existing = mappingsIn(plan, above).filter((path) => keysAt(plan, path).used.includes(key))
   const places = existing.length > 0 || above.length > 0 ? existing : placesBelow(planSchema, plan, key)
-  const useful = places.filter((path) => path.length > 0 || !isOnlyOfStages)
+  const fitsOp = (path: Path): boolean =>
+    key !== 'block_size' || /^(read|write|)$/i.test(String(valueAt(plan, [...path, 'op']) ?? ''))
+  if (places.length > 0 && !places.some(fitsOp))
+    return 'Only read and write have blocks. For objects, set size or range_size'
+
+  const useful = places.filter((path) => (path.length > 0 || !isOnlyOfStages) && fitsOp(path))
   return question(
     useful.map((path) => keyOf(plan, [...path, ...parts])),
     typed,
@@ -77,8 +82,10 @@ export function describeUnknown(plan: unknown, typed: Typed, path: Path): string
   const nearKeys = near === undefined ? [] : [keyOf(plan, path.with(at, near))]
   const hint = hintForWord(key) ?? hintForStageKey(key)
 
+  const isStageName = at === 0 && path.length > 1 && pathsOf(plan, ['stages', key]).paths.length > 0
   const elsewhere = at === path.length - 1 ? askForWritten(plan, typed, [path], above) : undefined
   const advice =
+    question(isStageName ? [`stages.${typed.key}`] : [], typed) ??
     elsewhere ??
     askForPossible(plan, typed, path.slice(at), above) ??
     hint?.replace(/^./, (letter) => letter.toUpperCase()) ??

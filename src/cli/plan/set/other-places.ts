@@ -1,18 +1,19 @@
 /** Refuses `--set target` if a part of the plan would still work somewhere else, such as in the old bucket. Pure. */
 
 import { jobDevices, jobLeaves, shortUri } from '../../../io/mod.ts'
+import { isNamedLikeTrace } from '../../kinds/mod.ts'
 import { startsWith, textsIn, valueAt } from '../../language/plain-values.ts'
 import { knownKeysOf, type Path } from '../../language/schema-walk.ts'
+import { setFlag } from '../../language/set-flag.ts'
 import { isRelative } from '../../language/storage.ts'
 import { listed } from '../../shared/format.ts'
-import { setFlag } from '../../shared/settings.ts'
 import { placeIn } from '../in-folder.ts'
 import { fullPathsAmong } from '../keys/full-paths.ts'
 import { planSchema } from '../keys/schema.ts'
 import type { Plan } from '../types.ts'
 import { keyOf, pathsOf } from './key-paths.ts'
 import { type Experiment, planWith, worksIn } from './reach.ts'
-import { refusal, withSettings } from './settings.ts'
+import { refusal, type Setting, withSettings } from './settings.ts'
 
 const PLACES_MAX = 8
 
@@ -45,6 +46,17 @@ export function checkOtherPlaces(experiment: Experiment): void {
   }
 }
 
+/** `target` and the settings of other places, if there are both. The check above demands those, even if one hides the other. */
+export function settingsOfMove({ original, settings }: Experiment): Setting[] {
+  const places = placesIn(original, original).filter(({ path }) => path[0] !== 'target')
+  const ofPlaces = settings.filter(({ changes }) =>
+    changes.some(({ path }) => places.some((place) => startsWith(place.path, path))),
+  )
+
+  const ofTarget = settings.find(({ key }) => key === 'target')
+  return ofTarget === undefined || ofPlaces.length === 0 ? [] : [ofTarget, ...ofPlaces]
+}
+
 function placesIn(original: unknown, changed: unknown): { readonly path: Path; readonly text: string }[] {
   const uris = knownKeysOf(planSchema, changed).flatMap(({ path, value, meta }) => {
     if (meta.storage === undefined || typeof value !== 'string') return []
@@ -54,9 +66,15 @@ function placesIn(original: unknown, changed: unknown): { readonly path: Path; r
   // In a plan without a target, /data is a full path. A target would turn it into a path below itself.
   const fullPaths = fullPathsAmong(knownKeysOf(planSchema, original)).map(({ key, text }) => ({ path: key, text }))
 
-  const ofLogs = pathsOf(changed, ['stages', '*', 'log']).paths.map((log) => {
+  const ofLogs = pathsOf(changed, ['stages', '*', 'log']).paths.flatMap((log) => {
     const path = log.with(-1, 'target')
-    return { path, text: String(valueAt(changed, path) ?? 'the places in its log') }
+    const own = valueAt(changed, path)
+    // A trace names no places, so it uses the plan's target.
+    const hasBlocks = ['cache_blocks', 'block_size'].some((key) => valueAt(changed, log.with(-1, key)) !== undefined)
+    const isTrace = hasBlocks || isNamedLikeTrace(String(valueAt(changed, log)))
+    if (own === undefined && isTrace) return []
+
+    return { path, text: String(own ?? 'the places in its log') }
   })
 
   const old = placeIn(String(valueAt(original, ['target']) ?? ''))

@@ -74,8 +74,15 @@ export function reachOf(experiment: Experiment, plan: Plan, setting: Setting): R
   if (!differs && varied.length === 0) return { hasEffect: true, unreached: [] }
 
   const isSame = (at: number): boolean => others.every(({ stages }) => isDeepStrictEqual(stages[at], actual.stages[at]))
-  const unreached = plan.outline.stages.filter(({ metrics }, at) => metrics.length > 0 && isSame(at))
-  return { hasEffect: differs, unreached: unreached.map(({ name }) => name) }
+  const stages = plan.outline.stages.map(({ name, metrics, iterations }, at) => {
+    const { isCommand, cleans, validates } = plan.stages[(iterations[0]?.sequence ?? 0) - 1] ?? {}
+    return { name, isLoad: metrics.length > 0 && !isCommand, isChore: cleans || validates, isReached: !isSame(at) }
+  })
+  const unreached = stages.filter(({ isLoad, isReached }) => isLoad && !isReached).map(({ name }) => name)
+
+  // Cleanups take the plan's concurrency too, but a user who sets it means the load.
+  const missesLoad = unreached.length > 0 && stages.every(({ isChore, isReached }) => isChore || !isReached)
+  return { hasEffect: differs && !(setting.key === 'concurrency' && missesLoad), unreached }
 }
 
 /** The valid plans in which the setting has another value. */

@@ -1,6 +1,6 @@
 /** How messages show a `--set KEY=VALUE`. Pure. */
 
-import { shellWord } from './width.ts'
+import { shellWord } from '../shared/width.ts'
 
 const SECRET_NAME = /secret|passw|token|auth|cookie|signature|(api|access|account|customer|encryption|private).?key/i
 const SECRET_IN_URI = /:\/\/[^/]*@|[?&]sig=/
