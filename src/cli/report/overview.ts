@@ -15,6 +15,7 @@ import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import { absencesTable } from './absences.ts'
 import { interruptedTable, resumedLines } from './attempts.ts'
+import { outcomeText } from './causes/outcome.ts'
 import type { Part } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
 import { headlineLine, partsWithLines } from './headlines.ts'
@@ -119,7 +120,7 @@ function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Over
   }))
 }
 
-/** "3 read | degraded | 3 of 4 agents | 20.0 s". `began`: how many agents began the run. */
+/** "3 read | degraded: d was lost | 3 of 4 agents | 20.0 s". `began`: how many agents began the run. */
 function incompleteLine(stage: StageSummary, began: number): Line {
   const { sequence, name, outcome, counted, partial, seconds } = stage
   const of = (count: number): string =>
@@ -130,7 +131,7 @@ function incompleteLine(stage: StageSummary, began: number): Line {
   const stopped = `${of(counted.length + partial.length)}, ${which}`
   const parts = [
     `${sequence} ${name}`,
-    outcome,
+    outcomeText(stage),
     partial.length === 0 ? of(counted.length) : stopped,
     formatSeconds(seconds),
   ]

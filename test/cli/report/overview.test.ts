@@ -85,7 +85,7 @@ it('a run that was killed says so, and a live one does not', () => {
 
 it('a run of one agent never counts its agents in the plural, or as a share', () => {
   const folder = stagedRun('duration: 10s', [{ perSecond: 5, result: { warmup: { ops: 0, bytes: 0, errors: 1 } } }])
-  expect(renderTable(folder.summary)).toContain('degraded | 1 agent |')
+  expect(renderTable(folder.summary)).toContain('degraded: 1 operation failed during the warm-up | 1 agent |')
   expect(JSON.stringify(reportOf(folder, { madeBy: '' }))).not.toMatch(/1 agents|1 of 1|1 hosts/)
 })
 

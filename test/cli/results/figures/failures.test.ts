@@ -70,10 +70,11 @@ it('stages after the loss of an agent say that it took no part', () => {
     ['degraded', [], ['delta was lost', "Results don't include delta"]],
     ['degraded', ['delta'], ['delta took no part: lost or excluded in an earlier stage']],
   ])
-  expect(renderTable(summary)).toMatch(/3 read \| degraded \| 3 of 4 agents/)
+  expect(renderTable(summary)).toContain('2 read | degraded: delta was lost | 3 of 4 agents')
+  expect(renderTable(summary)).toMatch(/3 read \| degraded: delta took no part.* \| 3 of 4 agents/)
   const warnings = renderTable(summary)
     .split('\n')
-    .filter((line) => line.includes('delta'))
+    .filter((line) => line.includes('delta') && !line.includes(' | '))
   expect(warnings).toEqual([expect.stringContaining("! delta was lost. Results don't include it (stage")])
 })
 

@@ -7,6 +7,7 @@ import { fill, h, isolated } from '../dom.ts'
 import { download, fileName } from '../share.ts'
 import { colour, dashOf, lineName, swatch } from '../theme.ts'
 import { kept, paperWidth } from '../view.ts'
+import { type Clipping, clippingOf, HEADROOM } from './clipping.ts'
 import { TIME_STEPS } from './scale.ts'
 
 /**
@@ -45,6 +46,8 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly landmarks?: readonly Landmark[]
   readonly shades?: readonly Shade[]
   readonly titleX: string
+  /** For each of `xs`, whether its values must fit. Default: all must. */
+  readonly setsScale?: readonly boolean[]
 }
 
 /** The document loads the library before this script. */
@@ -66,6 +69,8 @@ const SHADES = {
 }
 /** Of the bar that marks a time of errors, CSS pixels. */
 const ERROR_BAR = 5
+/** Of the arrow above a part that is cut off, CSS pixels. */
+const ARROW_HEIGHT = 8
 
 const HEIGHT = 280
 /** Room for the longest text on the x axis, CSS pixels. */
@@ -128,6 +133,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   }
 
   function drawLegend(current: ChartSpec): void {
+    const clipping = clippingIn(current, hidden)
     fill(
       legend,
       current.lines.map((line) =>
@@ -142,6 +148,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
         h('span', {}, h('i', { class: `shade ${kind}` }), SHADES[kind].text),
       ),
       current.limit && h('span', {}, h('i', { class: 'shade limit' }), current.limit.label),
+      clipping && h('span', {}, `▲ cut off: stages that aren't measured reach ${current.formatY(clipping.peak)}`),
     )
   }
 
@@ -224,7 +231,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   return {
     element,
     update(fresh: ChartSpec) {
-      const now = { shape: shapeOf(fresh), data: JSON.stringify(dataOf(fresh)) }
+      const now = { shape: shapeOf(fresh, clippingIn(fresh, hidden)), data: JSON.stringify(dataOf(fresh)) }
       spec = fresh
       title.textContent = fresh.title
       if (now.shape !== drawn.shape) draw()
@@ -253,7 +260,10 @@ function legendPlaces(
   })
 }
 
-function shapeOf({ lines, logarithmic, ticks, landmarks, shades, title }: ChartSpec): string {
+function shapeOf(
+  { lines, logarithmic, ticks, landmarks, shades, title }: ChartSpec,
+  clipping: Clipping | null,
+): string {
   // The colour stands for the theme.
   return JSON.stringify([
     lines.map(({ label }) => label),
@@ -261,10 +271,18 @@ function shapeOf({ lines, logarithmic, ticks, landmarks, shades, title }: ChartS
     ticks,
     landmarks,
     shades,
+    clipping,
     title,
     colour('text'),
     paperWidth(),
   ])
+}
+
+function clippingIn({ xs, lines, setsScale }: ChartSpec, hidden: ReadonlySet<string>): Clipping | null {
+  if (setsScale === undefined) return null
+
+  const shown = lines.filter(({ label }) => !hidden.has(label)).map(({ values }) => values)
+  return clippingOf(xs, shown, setsScale)
 }
 
 function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
@@ -280,8 +298,12 @@ function optionsOf(
   const paths = spec.stepped === true ? uPlot.paths.stepped?.({ align: 1 }) : undefined
   const limit = spec.limit?.y
   const range = spec.logarithmic === true ? decades : fromZero
-  const around: UPlot.Range.Function = (_, low, high) =>
-    range(Math.min(low ?? 1, limit ?? low ?? 1), Math.max(high ?? 1, limit ?? 0))
+  const clipping = clippingIn(spec, hidden)
+  const around: UPlot.Range.Function = (_, low, high) => {
+    const highest = Math.min(high ?? 1, clipping?.highest ?? Number.POSITIVE_INFINITY)
+    return range(Math.min(low ?? 1, limit ?? low ?? 1), Math.max(highest, limit ?? 0))
+  }
+
   return {
     width,
     height: HEIGHT,
@@ -310,13 +332,14 @@ function optionsOf(
         (chart) => drawShades(chart, spec.shades ?? []),
         (chart) => drawLandmarks(chart, spec.landmarks ?? []),
         (chart) => drawLimit(chart, limit),
+        (chart) => drawClipped(chart, clipping?.parts ?? []),
       ],
     },
   }
 }
 
 function fromZero(_: number, highest: number): [number, number] {
-  return [0, highest <= 0 ? 1 : highest * 1.08]
+  return [0, highest <= 0 ? 1 : highest * HEADROOM]
 }
 
 /** Powers of ten around the values. */
@@ -379,6 +402,28 @@ function drawShades(chart: UPlot, shades: readonly Shade[]): void {
     ctx.globalAlpha = 1
     const bar = ERROR_BAR * devicePixelRatio
     if (kind === 'errors') ctx.fillRect(left, bbox.top + bbox.height - bar, width, bar)
+  }
+  ctx.restore()
+}
+
+/** A row of arrows above each part that is cut off. */
+function drawClipped(chart: UPlot, parts: Clipping['parts']): void {
+  const { ctx, bbox } = chart
+  const size = ARROW_HEIGHT * devicePixelRatio
+  const base = bbox.top - devicePixelRatio
+  ctx.save()
+  ctx.fillStyle = colour('text')
+
+  let x = bbox.left
+  for (const { from, to } of parts) {
+    const right = Math.min(bbox.left + bbox.width, chart.valToPos(to, 'x', true))
+    for (x = Math.max(x, chart.valToPos(from, 'x', true)); x <= right; x += 2 * size) {
+      ctx.beginPath()
+      ctx.moveTo(x - size / 2, base)
+      ctx.lineTo(x, base - size)
+      ctx.lineTo(x + size / 2, base)
+      ctx.fill()
+    }
   }
   ctx.restore()
 }

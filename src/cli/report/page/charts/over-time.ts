@@ -50,6 +50,8 @@ function overTime(data: ReportData): Child {
     h('div', { class: 'controls' }, stageControl, measureControl, viewControl, percentileControl, spreadControl),
     lineChart('Throughput over time', {
       ...rates,
+      // Errors matter in any stage.
+      ...(measure !== 'errors' && { setsScale: measuredEdges(series, data) }),
       ...rateLines(linesOf(series, measure), MEASURES[measure].title, view),
     }),
     lineChart('Latency percentiles over time', {
@@ -148,6 +150,12 @@ function joined(kind: Shade['kind'], times: readonly Omit<Shade, 'kind'>[]): Sha
 function edgesOf({ from, to, step, agents }: StageSeries): number[] {
   const length = agents[0]?.opsPerSecond.length ?? 0
   return [...Array.from({ length }, (_, at) => from + at * step), to, to + 1e-6]
+}
+
+/** Whether each of those edges belongs to a measured stage. The running stage counts too, because the reader is watching it. */
+function measuredEdges(series: readonly StageSeries[], { stages }: ReportData): boolean[] {
+  const setUp = new Set(stages.filter(({ isMeasured }) => !isMeasured).map(({ sequence }) => sequence))
+  return series.flatMap((stage) => edgesOf(stage).map(() => !setUp.has(stage.sequence)))
 }
 
 /** The values of each agent at those edges. */
