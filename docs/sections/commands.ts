@@ -1,6 +1,8 @@
-import { COMMANDS } from '../../src/cli/arguments/command-table.ts'
+import { COMMANDS, type CommandSpec } from '../../src/cli/arguments/command-table.ts'
 import { ctrlC, exitCodes, planFile } from '../../src/cli/arguments/common-flags.ts'
-import { sentence, usageOf } from '../../src/cli/arguments/help.ts'
+import { flagGroupsOf } from '../../src/cli/arguments/flag-groups.ts'
+import { GUIDES } from '../../src/cli/arguments/guides.ts'
+import { commandLineOf, sentence, usageOf } from '../../src/cli/arguments/help.ts'
 import { markdownList, titledLists, wrapped } from './table.ts'
 
 type Flag = (typeof COMMANDS)[number]['flags'][number]
@@ -23,13 +25,30 @@ const LAUNCHING = COMMANDS.filter(({ flags }) => flags.some(({ name }) => name =
 /** Each command with its flags, from the table that the parser and the help texts use. A flag that several commands have stands once. */
 export function commandsTable(): string {
   const parts = COMMANDS.map((command) => {
-    const own = command.flags.filter((flag) => usersOf(flag).length === 1)
+    const own = orderedFlags(command).filter((flag) => usersOf(flag).length === 1)
     const notes = command.notes.map(ownPartOf).filter((note) => note !== '')
     const flags = own.length === 0 ? [] : [markdownList(own.map(rowOf))]
-    return [`## paceline ${usageOf(command)}`, wrapped(sentence(command.summary)), ...flags, ...notes]
+    return [
+      `## paceline ${usageOf(command)}`,
+      wrapped(sentence(command.summary)),
+      examplesOf(command),
+      ...flags,
+      ...notes,
+    ]
   })
   const launching = `The launching commands are ${listOf(LAUNCHING)}.`
   return [...parts.flat(), '## Shared flags', launching, sharedFlags()].join('\n\n')
+}
+
+function orderedFlags(command: CommandSpec): Flag[] {
+  return flagGroupsOf(command).flatMap(({ flags }) => flags)
+}
+
+function examplesOf(command: CommandSpec): string {
+  const lines = GUIDES[command.name].examples.map(
+    ([purpose, words]) => `${commandLineOf(command, words)}  # ${purpose}`,
+  )
+  return ['```text', ...lines, '```'].join('\n')
 }
 
 function ownPartOf(note: string): string {
@@ -38,7 +57,7 @@ function ownPartOf(note: string): string {
 
 /** A list for each set of commands that have the same flags. */
 function sharedFlags(): string {
-  const distinct = new Map(COMMANDS.flatMap(({ flags }) => flags).map((flag) => [rowOf(flag).join(), flag]))
+  const distinct = new Map(COMMANDS.flatMap(orderedFlags).map((flag) => [rowOf(flag).join(), flag]))
   const shared = [...distinct.values()].filter((flag) => usersOf(flag).length > 1)
   const rows = shared.map((flag) => ({
     title: `${titleOf(usersOf(flag))}${flag.help.startsWith(FOR_PODS) ? ' with `--kubernetes`' : ''}`,

@@ -2,6 +2,8 @@
 
 import { wrap } from '../shared/wrap.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec } from './command-table.ts'
+import { flagGroupsOf } from './flag-groups.ts'
+import { type Example, GUIDES } from './guides.ts'
 
 /** Columns of help texts: readable on the narrowest usual terminal. */
 const WIDTH = 80
@@ -21,7 +23,7 @@ function renderOverview(): string {
     '',
     ...names,
     '',
-    '"paceline COMMAND --help" explains a command.',
+    '"paceline COMMAND --help" shows examples and flags.',
     '"paceline --version" prints the version.',
     'First steps:  paceline profile FOLDER, or paceline run PLAN.yaml',
     '',
@@ -32,9 +34,31 @@ function renderCommandHelp(command: CommandSpec): string {
   const required = command.flags.filter((flag) => flag.required).map((flag) => ` --${flag.name} ${flag.value}`)
   const flags = command.flags.length === 0 ? '' : `${required.join('')} [FLAGS]`
   const lines = [`Usage: paceline ${usageOf(command)}${flags}`, '', ...wrap(sentence(command.summary), WIDTH)]
-  if (command.flags.length > 0) lines.push('', ...command.flags.flatMap(flagLines))
+
+  lines.push('', 'Examples:', ...GUIDES[command.name].examples.flatMap((example) => exampleLines(command, example)))
+  for (const group of flagGroupsOf(command)) lines.push('', `${group.title}:`, ...group.flags.flatMap(flagLines))
   for (const note of command.notes) lines.push('', ...wrap(note, WIDTH))
   return `${lines.join('\n')}\n`
+}
+
+/** A long command goes on after a backslash, so that it can still be pasted. A flag stays beside its value. */
+function exampleLines(command: CommandSpec, [purpose, words]: Example): string[] {
+  const [start, ...flags] = commandLineOf(command, words).split(/ (?=--)/)
+  const lines = [`  # ${purpose}`]
+
+  let line = `  ${start}`
+  for (const flag of flags) {
+    if (`${line} ${flag} \\`.length <= WIDTH) line += ` ${flag}`
+    else {
+      lines.push(`${line} \\`)
+      line = `      ${flag}`
+    }
+  }
+  return [...lines, line]
+}
+
+export function commandLineOf({ name }: CommandSpec, words: string): string {
+  return `paceline ${name} ${words}`.trimEnd()
 }
 
 function flagLines(flag: FlagSpec): string[] {

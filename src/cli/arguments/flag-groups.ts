@@ -1,0 +1,54 @@
+/** Sorts the flags of a command into groups, for the help and the manual. Pure. */
+
+import type { Command, CommandSpec, FlagSpec, Options } from './command-table.ts'
+import { GUIDES } from './guides.ts'
+
+type Key = { [Name in Command['name']]: keyof Options<Name> }[Command['name']]
+
+export interface FlagGroup {
+  readonly title: string
+  readonly flags: readonly FlagSpec[]
+}
+
+/** A flag is in the first group that names it. `command.key` is for a flag that means something else in one command. */
+const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}`)[]>> = {
+  'Parts of the plan': ['prepareOnly', 'skipPrepare', 'noCleanup', 'cleanupRun', 'resume'],
+  'Traces of a KV cache': ['cacheBlocks', 'replay.blockSize'],
+  'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],
+  'Finding peers': ['peer', 'listen', 'wait', 'node.insecure', 'noMdns', 'noRendezvous'],
+  Storage: ['endpoint', 'envFile', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],
+  Results: ['out', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
+  'Live view': ['http', 'httpTokenFile', 'linger', 'metrics'],
+  'Other hosts': ['hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],
+  Slurm: ['slurm', 'nodes'],
+  Kubernetes: [
+    'kubernetes',
+    'claim',
+    'storageClass',
+    'volumeSize',
+    'mount',
+    'namespace',
+    'image',
+    'runAs',
+    'podTemplate',
+  ],
+  'Losing an agent on purpose': ['kill', 'backAfter'],
+}
+
+/** Has each flag once, the usual ones first. */
+export function flagGroupsOf({ name, flags }: CommandSpec): FlagGroup[] {
+  const all: Readonly<Record<string, readonly string[]>> = {
+    'Usual flags': GUIDES[name].usual,
+    ...GROUPS,
+    'Other flags': flags.map(({ key }) => key),
+  }
+
+  let rest = flags
+  const groups: FlagGroup[] = []
+  for (const [title, keys] of Object.entries(all)) {
+    const own = keys.flatMap((wanted) => rest.filter(({ key }) => wanted === key || wanted === `${name}.${key}`))
+    rest = rest.filter((flag) => !own.includes(flag))
+    if (own.length > 0) groups.push({ title, flags: own })
+  }
+  return groups
+}

@@ -1,0 +1,145 @@
+/** What a new user reads first about each command: its examples and its usual flags. */
+
+import type { Command, Options } from './command-table.ts'
+
+/** `words`: what follows the command's name, as a shell takes it. */
+export type Example = readonly [purpose: string, words: string]
+
+interface Guide<Name extends Command['name']> {
+  readonly examples: readonly Example[]
+  /** In the order of the help. */
+  readonly usual: readonly (keyof Options<Name>)[]
+}
+
+export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
+  run: {
+    examples: [
+      ['A plan, with one agent on this machine', 'plan.yaml --agents 1'],
+      ['The same plan on three hosts, over SSH', 'plan.yaml --hosts a,b,c'],
+      ['The same plan for 10 s, on another bucket', 'plan.yaml --set duration=10s --set target=s3://other/test/'],
+    ],
+    usual: ['agents', 'hosts', 'set'],
+  },
+  profile: {
+    examples: [
+      ['How fast is this folder?', '/mnt/bench'],
+      ['A bucket on your own server', 's3://bucket/test --endpoint http://127.0.0.1:9000'],
+      [
+        'Random reads of 8 KiB at depth 64 on three hosts',
+        '/mnt/bench --only random-read --block-size 8KiB --concurrency 64 --hosts a,b,c',
+      ],
+    ],
+    usual: ['time', 'size', 'only', 'blockSize', 'concurrency', 'hosts', 'agents'],
+  },
+  check: {
+    examples: [
+      ['A shared folder, between three hosts', '/mnt/shared --hosts a,b,c'],
+      ['Does a listing show each new object?', 's3://bucket/test --promises list_after_write'],
+      ['A bucket that demands encryption', 's3://bucket/test --set encryption=sse-kms'],
+    ],
+    usual: ['hosts', 'agents', 'promises', 'duration'],
+  },
+  diagnose: {
+    examples: [
+      ['Is one of three hosts slow?', '/mnt/shared --hosts a,b,c'],
+      ['Is one of two gateways slow?', 's3://gw1:9000/bucket s3://gw2:9000/bucket --hosts a,b,c'],
+    ],
+    usual: ['hosts', 'agents', 'time', 'blockSize', 'concurrency'],
+  },
+  accept: {
+    examples: [
+      ['Which requirements come with Paceline?', '--list'],
+      ['Is this folder fast enough for etcd?', '/mnt/data --for etcd'],
+      [
+        'Your own limits on three hosts, with a file for CI',
+        '/mnt/shared --for plan.yaml --hosts a,b,c --junit junit.xml',
+      ],
+    ],
+    usual: ['for', 'list', 'hosts', 'agents'],
+  },
+  replay: {
+    examples: [
+      ['A log at its own speed, in another folder', 'op_log.tsv.zst --target /mnt/bench'],
+      ['As fast as possible, on a bucket', 'op_log.tsv.zst --target s3://bucket/test/ --speed max'],
+    ],
+    usual: ['target', 'from', 'speed', 'concurrency', 'agents', 'hosts'],
+  },
+  node: {
+    examples: [
+      ['An agent that finds the others on this machine', '--run-id demo --allow /mnt/bench'],
+      [
+        'An agent that joins one on another host',
+        '--run-id demo --allow /mnt/bench --secret-file mesh.key --listen 0.0.0.0:4001 --join host1:4001',
+      ],
+    ],
+    usual: ['runId', 'name', 'listen', 'join', 'secretFile', 'allow', 'once'],
+  },
+  submit: {
+    examples: [
+      ['Give a plan to three nodes on this machine', 'plan.yaml --run-id demo --agents 3'],
+      ['Give it to nodes on other hosts', 'plan.yaml --run-id demo --peer host1:4001 --secret-file mesh.key'],
+      ['Follow the plan that is running', '--run-id demo --attach'],
+    ],
+    usual: ['runId', 'agents', 'set', 'detach', 'attach'],
+  },
+  status: {
+    examples: [
+      ['A run on this machine', '--run-id demo'],
+      ['Nodes on other hosts', '--run-id demo --peer host1:4001 --secret-file mesh.key'],
+    ],
+    usual: ['runId', 'verbose', 'untilAllBack', 'json'],
+  },
+  abort: {
+    examples: [
+      ['A run that this machine has started', '--run-id demo --reason maintenance'],
+      ['Nodes on other hosts', '--run-id demo --peer host1:4001 --secret-file mesh.key'],
+    ],
+    usual: ['runId', 'reason', 'json'],
+  },
+  validate: {
+    examples: [
+      ['What would this plan do?', 'plan.yaml'],
+      ['The same with 16 agents at depth 64', 'plan.yaml --agents 16 --set concurrency=64'],
+    ],
+    usual: ['agents', 'set', 'json'],
+  },
+  report: {
+    examples: [
+      ['Show the results of a run again', 'results/monday'],
+      ['Compare two runs', '--compare results/monday results/tuesday'],
+      [
+        'Fail if the latest run is worse by more than 10 %',
+        '--compare results/monday results/tuesday --fail-above 10%',
+      ],
+    ],
+    usual: ['compare', 'failAbove', 'record'],
+  },
+  verify: {
+    examples: [
+      ['Is everything still there, such as after a power cut?', 'results/monday'],
+      ['Does a replica have it too?', 'results/monday --target s3://replica/test/'],
+    ],
+    usual: ['target', 'hosts', 'hostsFile', 'wait', 'json'],
+  },
+  meet: {
+    examples: [
+      ['Wait until three scripts on this machine are here', 'ready --size 3'],
+      ['Tell the others a port, and wait for at most 60 s', 'ports 8080 --size 3 --timeout 60'],
+    ],
+    usual: ['size', 'name', 'timeout'],
+  },
+  keygen: {
+    examples: [
+      ['Write a key for --secret-file', 'mesh.key'],
+      ['Print a key', ''],
+    ],
+    usual: [],
+  },
+  completion: {
+    examples: [
+      ['Print the script for bash', 'bash'],
+      ['Print the script for fish', 'fish'],
+    ],
+    usual: [],
+  },
+}
