@@ -13,7 +13,7 @@ export interface FlagGroup {
 /** A flag is in the first group that names it. `command.key` is for a flag that means something else in one command. */
 const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}`)[]>> = {
   'Parts of the plan': ['prepareOnly', 'skipPrepare', 'noCleanup', 'cleanupRun', 'resume'],
-  'Traces of a KV cache': ['cacheBlocks', 'replay.blockSize'],
+  Traces: ['cacheBlocks', 'replay.blockSize'],
   'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],
   'Finding peers': ['peer', 'listen', 'wait', 'node.insecure', 'noMdns', 'noRendezvous'],
   Storage: ['endpoint', 'envFile', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],

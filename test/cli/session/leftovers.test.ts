@@ -116,7 +116,7 @@ const STOPPED = { status: 'aborted', last: { aborted: 'cancelled' }, agents: ['a
 it('says that the command also deletes what an earlier run has prepared', () => {
   const sentenceOf = (yaml: string) => linesOf(yaml, summaryOf(yaml, [{ seconds: 1 }], STOPPED))[0]
 
-  expect(sentenceOf(`${FILLS}skip: [prepare]`)).toMatch(/also deletes the 200 objects .* in s3:\/\/b\/data\/\./)
+  expect(sentenceOf(`${FILLS}skip: [prepare]`)).toMatch(/also deletes the 200 objects .* in s3:\/\/bb\/data\/\./)
   expect(sentenceOf(FILLS)).not.toContain('also deletes')
 })
 

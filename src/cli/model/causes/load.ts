@@ -61,6 +61,7 @@ export const LOAD_CAUSES = {
     result: 'broken',
     tells: 'errors',
     text: '{failed:} of {of:} {op}s failed ({share}){details}',
+    brief: 'operations failed',
     phrases: failurePhrases,
     merge: { same: ['op', 'onlyOn', 'error1', 'error2', 'error3', 'otherErrors', 'details'], total: failedInAll },
   },

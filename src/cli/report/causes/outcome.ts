@@ -2,14 +2,12 @@
 
 import { someOf } from '../../../barrier/mod.ts'
 import { type Cause, rowOf, type StageSummary, sentenceOf } from '../../model/mod.ts'
-import { plural } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
 import { topicsOf } from './topics.ts'
 
 /** Further reasons are only counted. */
 const REASONS_MAX = 2
 
-/** "degraded: agent-2 was lost after finishing the stage". The verdict explains the other outcomes. */
+/** "degraded: agent-2 was lost, but had finished the stage". The verdict explains the other outcomes. */
 export function outcomeText(stage: StageSummary): string {
   if (stage.outcome !== 'degraded') return stage.outcome
 
@@ -24,19 +22,20 @@ export function outcomeText(stage: StageSummary): string {
   return `${stage.outcome}: ${shown.join('; ')}`
 }
 
-function reasonOf(told: readonly [Cause, ...Cause[]], { counted, ops }: StageSummary): string {
+function reasonOf(told: readonly [Cause, ...Cause[]], { counted }: StageSummary): string {
   const [first] = told
-  const errors = sum(ops, (op) => op.errors)
-  if (first.code === 'OPERATIONS_FAILED' && errors > 0) return `${plural(errors, 'operation')} failed`
+  const row = rowOf(first.code)
+  if (row?.brief !== undefined) return row.brief
 
   // The values of one agent must not look like those of all.
   const same = told.filter(({ values }) => JSON.stringify(values) === JSON.stringify(first.values))
   const agents = [...new Set(same.flatMap((cause) => cause.agents))]
   const { text } = sentenceOf({ ...first, agents }, someOf(agents))
+  if (same.length < told.length) return `${text} (and ${told.length - same.length} more like this)`
 
-  // Otherwise a reader wonders why the results still have all agents.
-  if (first.code === 'AGENT_LOST' && agents.every((agent) => counted.includes(agent))) {
-    return `${text} after finishing the stage`
-  }
-  return same.length < told.length ? `${text} (and ${told.length - same.length} more like this)` : text
+  // An agent may be lost at the barrier. A reader then wonders why the results still have all agents.
+  const isCounted = agents.length > 0 && agents.every((agent) => counted.includes(agent))
+  // An absence with values already says which seconds are missing.
+  const isGone = row?.tells === 'absence' && Object.keys(first.values).length === 0
+  return isGone && isCounted ? `${text}, but had finished the stage` : text
 }

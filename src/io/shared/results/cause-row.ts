@@ -33,6 +33,8 @@ interface Wording {
    * `{agents}` stands for the agents of the cause, and `{was}` agrees with them.
    */
   readonly text: string | ((values: never) => string)
+  /** A few words without values, for the line about a degraded iteration. Default: the whole sentence. */
+  readonly brief?: string
   /** A template that says what to do. */
   readonly advice?: string
   /** Makes more values for the template from the others. `diagnostics` lists them, and up to format 4 nothing but them. */

@@ -93,3 +93,10 @@ it('the failures in an older summary get their classes when it is read', () => {
   const old = JSON.stringify(summaryOf(['alpha'], read(works)), (key, value) => (key === 'classes' ? undefined : value))
   expect(summarySchema.parse(JSON.parse(old)).stages[0]?.failures[0]?.classes).toEqual(['missing', 'other'])
 })
+
+it('the line of a stage says that an agent was lost only after its work', () => {
+  const work = { seconds: 1, latenciesNs: latenciesNs(10) }
+  const stage = read({ alpha: work, beta: work, gamma: work })
+  const summary = summaryOf(['alpha', 'beta', 'gamma'], { ...stage, excluded: [{ name: 'gamma', reason: 'dead' }] })
+  expect(renderTable(summary)).toContain('1 read | degraded: gamma was lost, but had finished the stage | 3 agents')
+})
