@@ -247,6 +247,7 @@ export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
   sync: ['put', 'write'],
   block_size: blockOps,
   pattern: blockOps,
+  blocks: ['read'],
   offset: blockOps,
   folder: ['put', 'mkdir'],
   storage_class: ['put', 'copy'],
@@ -330,6 +331,11 @@ export const workload = z
         .prefault('random')
         .describe(
           'Order of the blocks. sequential: each lane has a stretch of its own. interleaved: lane i of n takes blocks i, i + n, ...',
+        ),
+      blocks: oneOf(['all', 'written'])
+        .prefault('all')
+        .describe(
+          'written: only the blocks that earlier sequential or interleaved writes have reached. See written-blocks.md.',
         ),
       skew: skew.optional().describe('Choose some objects more often; with read and write, some blocks. See skew.md.'),
       sync: z

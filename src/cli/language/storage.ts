@@ -243,6 +243,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
           ? { blockBytes: written.block_size, order: written.pattern }
           : {}),
         ...(written.skew === undefined ? {} : { skew: written.skew }),
+        ...(written.op === 'read' && written.blocks === 'written' && { blocks: written.blocks }),
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
         ...(written.name === undefined ? {} : { name: written.name }),
         ...readTenant(source, written, path),

@@ -54,6 +54,21 @@ const COMMON_METRICS = {
     takesWorst: true,
     ofOp: ({ count, errors }) => (100 * errors) / (count + errors),
   },
+  names: {
+    title: 'names/s',
+    description: 'names that listings found per second, of all agents together',
+    unit: 'ops/s',
+    isRate: true,
+    better: 'higher',
+    ofOp: ({ namesPerSecond }) => namesPerSecond ?? null,
+  },
+  names_per_listing: {
+    title: 'names/listing',
+    description: 'mean number of names that a listing found',
+    unit: 'count',
+    better: 'higher',
+    ofOp: ({ namesPerListing }) => namesPerListing ?? null,
+  },
   first_byte: {
     title: 'time to first byte',
     description: 'median time to the first byte of an answer from object storage; without an operation, that of gets',
@@ -149,6 +164,9 @@ export const METRICS = {
 }
 
 export type MetricName = keyof typeof METRICS
+
+/** Each listing has them, but older results don't know their values. */
+export const LISTING_METRICS: readonly string[] = ['names', 'names_per_listing'] satisfies MetricName[]
 
 /** Undefined for a metric of a later release. */
 export function metricOf(name: string): Metric | undefined {

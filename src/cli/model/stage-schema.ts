@@ -37,6 +37,11 @@ export const figuresSchema = z.object({
     ),
   opsPerSecond: number.describe('`count` / `seconds` of the stage'),
   mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
+  names: number
+    .optional()
+    .describe('only of `list` and `versions`: the names that they have found; unknown up to format 6'),
+  namesPerSecond: number.optional().describe('`names` / `seconds`'),
+  namesPerListing: number.optional().describe('`names` / `count`'),
   meanUs: number.describe('exact mean latency'),
   minUs: number.describe('latencies, with three significant digits'),
   p50Us: number.describe('latencies, with three significant digits'),

@@ -42,7 +42,9 @@ export function noteNothingToVerify(
 }
 
 /** Devices and files with `fill: none` have unknown contents until an epoch has written all their blocks. */
-function readsUnwrittenBlocks({ uris }: WorkloadOp, { prepared, trees }: ExecuteWork): boolean {
+function readsUnwrittenBlocks({ uris, blocks }: WorkloadOp, { prepared, trees }: ExecuteWork): boolean {
+  if (blocks === 'written') return false
+
   return uris.every((uri) => {
     const sets = [...prepared, ...trees].filter(({ baseUris }) => baseUris.some((base) => uri.startsWith(base)))
     return devicePath(uri) !== null || (sets.length > 0 && sets.every(({ isHollow }) => isHollow))

@@ -1,6 +1,6 @@
 /** One line for each measured stage: its load, its headline and its p99. Pure. */
 
-import { countsInTotals } from '../../io/mod.ts'
+import { countsInTotals, listsNames } from '../../io/mod.ts'
 import {
   type Cause,
   describeValue,
@@ -69,7 +69,13 @@ export function headlineLine(part: Part, notes: readonly Line[]): Headline {
     rate: speed === undefined ? '' : named(speed).text,
     p99: p99 === undefined ? '' : formatMeasured(p99.value, p99.unit),
     tone: VERDICTS[verdict].tone,
-    notes: [...notes, ...answersOf(part), ...(hasSpeed ? failuresIn(results) : []), ...whoseWork(results)],
+    notes: [
+      ...notes,
+      ...answersOf(part),
+      ...(hasSpeed ? namesIn(chosen) : []),
+      ...(hasSpeed ? failuresIn(results) : []),
+      ...whoseWork(results),
+    ],
   }
 }
 
@@ -184,4 +190,18 @@ function whoseWork(results: readonly StageSummary[]): Line[] {
     ...(resumed.length > 0 ? ['agents that came back count only since their return'] : []),
   ]
   return texts.map((text) => ({ text, tone: 'warning' }))
+}
+
+/** A rate of listings says little without their length. */
+function namesIn({ metrics, results }: Part['chosen']): Line[] {
+  const listings = results.flatMap(({ ops }) => ops).filter(({ op, count }) => listsNames(op) && count > 0)
+
+  return [...new Set(listings.map(({ op }) => op))].map((op) => {
+    const rate = readingIn(metrics, 'names', op)
+    const length = readingIn(metrics, 'names_per_listing', op)
+    if (rate === undefined || length === undefined) return { text: `${op}: names/s unknown` }
+
+    const perListing = formatMeasured(length.value, length.unit)
+    return { text: `${op}: ${formatMeasured(rate.value, rate.unit)} names/s, ${perListing} per listing` }
+  })
 }

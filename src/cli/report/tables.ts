@@ -1,9 +1,10 @@
 /** The tables of a run. Their columns come from the metrics that the rows have. Pure. */
 
-import { countsInTotals } from '../../io/mod.ts'
+import { countsInTotals, listsNames } from '../../io/mod.ts'
 import {
   type Answer,
   type Figures,
+  LISTING_METRICS,
   METRICS,
   metricOf,
   type Reading,
@@ -40,6 +41,7 @@ const USUAL: Readonly<Record<string, number | undefined>> = {
 /** `errors` has a column with counts, and the page's table of percentiles has the others. */
 const ELSEWHERE = ['errors', 'p90', 'p95', 'p999']
 const NONE: Cell = { text: '-' }
+const UNKNOWN: Cell = { text: 'unknown' }
 const EMPTY: Cell = { text: '' }
 
 /** One row: an operation, all operations together, or a named part of the workload. */
@@ -48,6 +50,8 @@ interface Source {
   readonly op: string
   readonly isFirst: boolean
   readonly counts: readonly Pick<Figures, 'count' | 'errors'>[]
+  /** It has listings that succeeded. */
+  readonly hasListings?: boolean
   value(metric: string): number | null | undefined
 }
 
@@ -61,7 +65,7 @@ export function isUsual(metric: string): boolean {
 
 /** Whether the tables of every run show this metric, so that it needs no line of its own. */
 export function isInTables(metric: string): boolean {
-  return isUsual(metric) || metric === 'first_byte'
+  return isUsual(metric) || metric === 'first_byte' || LISTING_METRICS.includes(metric)
 }
 
 /** A pause of 0 s, or no lost object, isn't worth a column or a figure. */
@@ -79,7 +83,8 @@ export function resultsTable(
   const sources = all.flatMap(sourcesOf)
   const readings = all.flatMap(({ metrics }) => metrics).filter((one) => !isUsual(one.name) && !isNothing(one))
   const units = new Map(readings.map(({ name, unit }) => [name, unit]))
-  const ofOps = [...units.keys()].filter((name) => metricOf(name)?.ofOp !== undefined && !own.includes(name))
+  const shown = new Set([...units.keys(), ...(sources.some(({ hasListings }) => hasListings) ? LISTING_METRICS : [])])
+  const ofOps = [...shown].filter((name) => metricOf(name)?.ofOp !== undefined && !own.includes(name))
   const hasErrors = sources.some(({ counts }) => counts.some(({ errors }) => errors > 0))
   const columns: Made[] = [
     ...heads.map((head, at) => once({ title: head, isText: true }, ({ labels }) => labels[at])),
@@ -115,6 +120,7 @@ function sourcesOf(of: Measurement): Source[] {
   )
   const each = [...byOp].map(([op, counts]) => ({
     op,
+    hasListings: listsNames(op) && counts.some(({ count }) => count > 0),
     counts,
     value: (name: string) => readingIn(metrics, name, op)?.value,
   }))
@@ -160,7 +166,9 @@ function once(column: Column, textOf: (of: Measurement) => string | undefined): 
 
 function metricColumn(name: string, spare: number | undefined, stored: Unit = 'count'): Made {
   const { title = name, unit = stored } = metricOf(name) ?? {}
-  return { title, unit, spare, cell: ({ value }) => valueCell(value(name), unit) }
+  const cell = ({ value, hasListings }: Source): Cell =>
+    hasListings && LISTING_METRICS.includes(name) && value(name) == null ? UNKNOWN : valueCell(value(name), unit)
+  return { title, unit, spare, cell }
 }
 
 function detailColumns(all: readonly Measurement[], own: readonly string[]): Made[] {

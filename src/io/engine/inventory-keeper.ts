@@ -234,7 +234,7 @@ function withoutReports(
   { work, context, receipt, isPrepare }: Ended,
   { agents, unfinished = [] }: StageContext,
 ): ReleasedStage {
-  const { taken: _, forInventory: { hasDeletedAllTaken: __, ...forInventory } = {}, ...rest } = receipt
+  const { taken: _, forInventory: { hasDeletedAllTaken: __, reached: ___, ...forInventory } = {}, ...rest } = receipt
   const isAlone = context.agents.length === 1 || ('sharing' in work && work.sharing === 'isolated')
   const isFailedPrepare = isPrepare && (!receipt.isFinished || receipt.hasErrors === true)
   const own = isFailedPrepare ? { isFinished: true } : isAlone ? receipt : { ...rest, forInventory }

@@ -22,6 +22,8 @@ import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
+import type { WriteProgress } from './counters/write-progress.ts'
+import type { WrittenBlocks } from './load/block-runs.ts'
 
 /** Stages that need lanes: all but validation and commands. */
 export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
@@ -34,6 +36,8 @@ export interface Expected {
   readonly variant: number
   /** For objects whose exact size is unknown: it is within one of these. Default: any. */
   readonly possibleSizes?: readonly SizeSpec[] | undefined
+  /** With `blocks: written`: the only blocks that this agent reads. */
+  readonly written?: readonly WrittenBlocks[] | undefined
 }
 
 /** The objects of one set that an op may use. */
@@ -199,8 +203,9 @@ export interface Job {
   readonly clock: SharedArrayBuffer
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
   readonly cursors: SharedArrayBuffer
-  /** In shared memory, for each op of a workload: the objects that it has put or deleted, with those of the warm-up. */
+  /** In shared memory, for each op of a workload: see counters/entry-totals.ts. */
   readonly entryTotals?: BigInt64Array
+  readonly writeProgress?: WriteProgress | undefined
   /** What a prepare creates. */
   readonly shares?: readonly SetShare[]
   readonly sources: readonly Source[]

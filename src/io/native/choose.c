@@ -103,10 +103,27 @@ static Int part_of(const Chooser *c, const Entry *e, Int *turn) {
   return part;
 }
 
+typedef struct { double position, block, width, position_step, block_step; } Run;
+
+/** As `blockAt` in lanes/load/block-runs.ts. */
+__attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry *e, Row *r, Int part, Int turn) {
+  const Part *p = part_at(c, part);
+  const double *starts = AT(double, c->load, p->starts);
+  Int rank = p->run_first + turn * p->run_step;
+  Int index = last_up_to(starts, p->run_count, rank);
+  const Run *run = AT(Run, c->load, p->runs) + index;
+
+  Int within = rank - (Int)starts[index];
+  Int row = within / (Int)run->width;
+  r->offset = (run->block + row * run->block_step + within % (Int)run->width) * e->block;
+  return point(c, r, part, run->position + row * run->position_step);
+}
+
 static bool point_to_turn(const Chooser *c, const Entry *e, Row *r, Int turn) {
   Int part = part_of(c, e, &turn), index = turn;
   const Part *p = part_at(c, part);
   if (p->starts) {
+    if (RARELY(p->runs)) return point_in_run(c, e, r, part, turn);
     const double *starts = AT(double, c->load, p->starts);
     index = last_up_to(starts, p->count, turn);
     r->offset = (turn - starts[index]) * e->block;

@@ -342,7 +342,7 @@ __attribute__((noinline)) static bool has_possible_size(const Load *load, const 
 /** As `EndpointCounts` in lanes/counters/details.ts. */
 __attribute__((noinline)) static void count_for_endpoint(Lane *l, const Row *r, int64_t bytes) {
   int64_t ns = (r->ended - r->begun) * 1e6;
-  count(&l->tallies, entry_keys_of(l->load) + l->endpoint, bytes, ns > 0 ? ns : 0);
+  count(&l->tallies, entry_keys_of(l->load) + l->endpoint, r->kind == LIST ? 0 : bytes, ns > 0 ? ns : 0);
 }
 
 /** Counts a success of the load. False if JavaScript must look at it. */
@@ -356,7 +356,8 @@ static bool count_plain(Lane *l, const Row *r) {
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
   if (RARELY(r->size < 0) && kind == GET && !has_possible_size(l->load, r)) return false;
-  int64_t bytes = moves_data(kind) ? (int64_t)r->result : 0;
+  // The names of a listing take the place of bytes: see lanes/load/running-load.ts.
+  int64_t bytes = moves_data(kind) || kind == LIST ? (int64_t)r->result : 0;
   uint32_t key = r->entry * (SIZE_BUCKETS + 1) + (is_warm ? WARM_BUCKET : bucket_of(bytes));
   int64_t ns = (r->ended - (is_paced ? r->start : r->begun)) * 1e6;
   if (!count(&l->tallies, key, bytes, ns > 0 ? ns : 0)) return false;

@@ -48,6 +48,8 @@ typedef struct {
   /** The number at each position: see Selection in shared/objects/selection.ts. Without a table, `pages` is 0. */
   Int number_first, number_step, pages;
   At page_before, page_stored, page_words;
+  /** Only some blocks are turns: see lanes/load/block-runs.ts. `starts` then belongs to the runs. */
+  At runs; Int run_count, run_first, run_step;
 } Part;
 
 /** See shared/objects/skew.ts. */

@@ -112,3 +112,8 @@ export function countsInTotals(op: string): boolean {
 export function logNameOf(op: OpName): string {
   return OPERATIONS[op].logName ?? op.toUpperCase()
 }
+
+/** Whether its answer is a number of names. */
+export function listsNames(op: string): boolean {
+  return op === 'list' || op === 'versions'
+}

@@ -126,6 +126,8 @@ export interface WorkloadOp {
   readonly blockBytes?: number
   /** Of the blocks. Default: random. */
   readonly order?: 'random' | 'sequential' | 'interleaved'
+  /** A read only uses the blocks that earlier stages with `tracksWrites` have written. Default: all. */
+  readonly blocks?: 'written'
   /** Some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
   readonly skew?: SkewSpec
   /** Only for a read or write on a raw device. Default: all of it. */
@@ -236,6 +238,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly durationMs: number | null
   /** A hybrid stage ends after this many operations of this agent, without those of the warm-up. Null: no limit. */
   readonly opsMax: number | null
+  /** The result says which blocks the sequential and interleaved writes have reached. Default: no. */
+  readonly tracksWrites?: boolean
   readonly warmupMs: number
   readonly rate: RateSpec
   /** Each agent works on the share of the agent this many places after it. Default: shares don't matter. */

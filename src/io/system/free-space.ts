@@ -13,9 +13,11 @@ export interface SpaceNeed {
   readonly bytes: number
   /** How many of these bytes are there already. It is only called if the space would otherwise be short. */
   existing?(): number
+  /** The speed of the storage decides how many of them are written. A lack of space is then only a warning. */
+  readonly isTimed?: boolean
 }
 
-/** Adds up the needs of each file system. Throws IoError NO_SPACE with `advice`. Returns warnings about what it couldn't check. */
+/** Adds up the needs of each file system. Throws IoError NO_SPACE with `advice`. Returns warnings about what is uncertain. */
 export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): AgentCause[] {
   const placed = needs.filter(({ bytes }) => bytes > 0).map((need) => ({ need, folder: nearestExisting(need.folder) }))
   const unknown: AgentCause[] = []
@@ -30,8 +32,13 @@ export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Age
       unknown.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
       continue
     }
-    const total = together.reduce((sum, { need }) => sum + need.bytes, 0)
-    const missing = total <= free ? 0 : together.reduce((rest, { need }) => rest - (need.existing?.() ?? 0), total)
+    if (together.reduce((sum, { need }) => sum + need.bytes, 0) <= free) continue
+
+    const lacking = together.map(({ need }) => ({ ...need, bytes: need.bytes - (need.existing?.() ?? 0) }))
+    const atMost = lacking.reduce((sum, { bytes }) => sum + bytes, 0)
+    const missing = lacking.reduce((sum, { bytes, isTimed }) => sum + (isTimed ? 0 : bytes), 0)
+    if (atMost > free)
+      unknown.push(causeOf('SPACE_MAY_RUN_OUT', { uri, free: readable(free), needed: readable(atMost) }))
     if (missing <= free) continue
     throw new IoError(
       'NO_SPACE',

@@ -163,6 +163,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     ...(on.mayOverload ? { mayOverload: true } : {}),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
+    ...(on.whole.ops.some(({ op }) => op.blocks === 'written') && { tracksWrites: true }),
   }
 }
 
@@ -180,6 +181,7 @@ function opText(op: WorkloadOp, share: string): string {
   const size = blockBytes === undefined ? op.size : ({ kind: 'fixed', bytes: blockBytes } as const)
   const more = [
     ...(order === undefined ? [] : [order]),
+    ...(op.blocks === undefined ? [] : ['written blocks']),
     ...(op.skew === undefined ? [] : [skewText(op.skew)]),
     ...(op.credentials === undefined ? [] : [`as ${op.credentials.join(', ')}`]),
     ...(agents === undefined ? [] : [`on ${agents.join(', ')}`]),

@@ -3,6 +3,7 @@
 import {
   type AnswerPoint,
   isCurve,
+  LISTING_METRICS,
   metricOf,
   type RunSummary,
   readingIn,
@@ -208,7 +209,11 @@ function comparedStages(stage: string, inRuns: readonly (Subject | undefined)[])
   const known = inRuns.filter((one) => one !== undefined)
   const main = known.at(-1)?.main ?? []
   const own = main.filter((name) => metricOf(name)?.ofOp === undefined)
-  const usual = new Set([...USUAL.map(({ metric }) => metric), ...main.filter((name) => !own.includes(name))])
+  const usual = new Set([
+    ...USUAL.map(({ metric }) => metric),
+    ...main.filter((name) => !own.includes(name)),
+    ...LISTING_METRICS,
+  ])
   // A kind's own headline comes before the usual rows.
   const names = own.includes(main[0] ?? '') ? [...own, ...usual] : [...usual, ...own]
   return [null, ...new Set(known.flatMap(({ errors }) => [...errors.keys()]))].flatMap((op) => {
@@ -230,7 +235,15 @@ function measureOf(
     one === undefined ? null : isCount ? (one.errors.get(op) ?? null) : valueIn(one.metrics, metric, op),
   )
   const known = values.filter((value) => value !== null)
-  if (rule === undefined || known.length < 2 || known.every((value) => value === 0)) return []
+  if (rule === undefined) return []
+
+  // An older run has the listings, but not their names.
+  const hasOperation = inRuns.filter((one) => one?.errors.has(op ?? '')).length > 1
+  if (LISTING_METRICS.includes(metric) && known.length === 1 && hasOperation) {
+    return [{ name: rule.title, metric, unit: rule.unit, isJudged: false, values, change: null, verdict: 'same' }]
+  }
+  if (known.length < 2 || known.every((value) => value === 0)) return []
+
   const [first = 0, last = 0] = [known[0], known.at(-1)]
   const change = first === 0 ? null : last / first - 1
   const [base, other] = [inRuns[0], inRuns.at(-1)]

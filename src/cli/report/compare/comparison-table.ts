@@ -1,6 +1,6 @@
 /** The table and the sentences of a comparison, made once for the terminal, the page and Markdown. Pure. */
 
-import { inCapitals, VERDICTS } from '../../model/mod.ts'
+import { inCapitals, LISTING_METRICS, VERDICTS } from '../../model/mod.ts'
 import { formatDate, formatMeasured, formatShare, plural } from '../../shared/format.ts'
 import { codeBlock } from '../../shared/markdown.ts'
 import { latencyChart } from '../charts.ts'
@@ -73,7 +73,8 @@ function runLine({ name, verdict, agents, startedAt }: ComparedRun, at: number, 
  */
 function cellsOf(measure: ComparedMeasure, isMeasured: boolean, isOverLimit: boolean): Cell[] {
   const { name, metric, unit, values, change, verdict } = measure
-  const texts = values.map((value) => (value === null ? '-' : formatMeasured(value, unit)))
+  const missing = LISTING_METRICS.includes(metric) ? 'unknown' : '-'
+  const texts = values.map((value) => (value === null ? missing : formatMeasured(value, unit)))
   const shown = texts.length <= VALUES_MAX ? texts : [texts[0], '…', texts.at(-1)]
   const { noise = null, changes } = courseOf(values) ?? {
     noise: measure.noise,

@@ -11,6 +11,7 @@ export type Sampled = 'ops' | 'bytes' | 'p50Us' | 'p99Us'
 export const LOGGED: Readonly<Record<string, Sampled>> = {
   ops: 'ops',
   throughput: 'bytes',
+  names: 'ops',
   p50: 'p50Us',
   p99: 'p99Us',
   first_byte: 'p50Us',

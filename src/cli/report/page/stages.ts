@@ -23,12 +23,13 @@ export function stagesSection({ stages, overview }: ReportData): HTMLElement {
   const byOp = () => stages.flatMap((stage) => rowsOf(stage))
   const byAgent = () =>
     stages.flatMap((stage) => stage.agents.flatMap((agent) => rowsOf(stage, agent).map((row) => ({ agent, ...row }))))
+  const names = stages.some(({ ops }) => ops.some(isListing)) ? NAMES : []
   const details = [
     folded('ops', 'All percentiles', () =>
-      detailsTable('Results by stage and operation, all agents', byOp(), [STAGE, ...FIGURES]),
+      detailsTable('Results by stage and operation, all agents', byOp(), [STAGE, ...FIGURES, ...names]),
     ),
     folded('by agent', 'Results by agent', () =>
-      detailsTable('Results by stage, agent and operation', byAgent(), BY_AGENT),
+      detailsTable('Results by stage, agent and operation', byAgent(), [...BY_AGENT, ...names]),
     ),
     folded('stages', 'Run times, waits and policies', () => detailsTable('Stages', stages, STAGES)),
   ]
@@ -73,6 +74,18 @@ const FIGURES: readonly Detail<Row>[] = [
       { unit: 'us' },
     ],
   ),
+]
+
+function isListing({ op, count }: Pick<Row, 'op' | 'count'>): boolean {
+  return (op === 'list' || op === 'versions') && count > 0
+}
+
+/** Older results have listings without their names. */
+const lacksNames = (row: Row): boolean => isListing(row) && row.names === undefined
+
+const NAMES: readonly Detail<Row>[] = [
+  ['Names/s', (row) => (lacksNames(row) ? { text: 'unknown' } : cell(row.namesPerSecond ?? null, formatRate))],
+  ['Names/listing', (row) => (lacksNames(row) ? { text: 'unknown' } : cell(row.namesPerListing ?? null, formatCount))],
 ]
 
 function whoseTime({ processes = [], partial, lateByMs, seconds }: AgentFigures): string {

@@ -199,11 +199,14 @@ function ofRuns(
 
 /** Rates add up. Percentiles can't be joined from figures, so each operation must meet a limit on latency or errors. */
 function ofOperations(expectation: MetricExpectation, ops: readonly Figures[]): Evidence {
-  const { ofOp, better } = metricOf(expectation.metric) ?? {}
+  const { ofOp, better, isRate } = metricOf(expectation.metric) ?? {}
   const all = ops.map((figures) => ({ value: ofOp?.(figures) ?? undefined, op: figures.op }))
 
   if (better === 'higher') {
     const counted = all.filter(({ op }) => expectation.op !== null || countsInTotals(op))
+    // The lengths of two kinds of listings don't add up.
+    if (!isRate) return { value: worstOf(expectation, counted)?.value }
+
     const rates = counted.flatMap(({ value }) => value ?? [])
     return rates.length === 0 ? {} : { value: sum(rates) }
   }

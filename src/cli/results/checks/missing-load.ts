@@ -64,7 +64,7 @@ function isEasierWithLessLoad({ metric, side, entry, isOfEachAgent }: MetricExpe
   if (countsFaults) return false
 
   // An absence lowers the total rate. But it leaves more of the storage to the other agents and entries.
-  const isRate = metric === 'ops' || metric === 'throughput'
+  const isRate = metric === 'ops' || metric === 'throughput' || metric === 'names'
   const needsTotalRate = isRate && side === 'above' && entry === undefined && !isOfEachAgent
   return !needsTotalRate
 }

@@ -132,7 +132,7 @@ function couldBreak(unseen: Unseen, expectation: MetricExpectation, stage: Stage
 /** More work of a lost agent would only raise a total rate. An agent that was too late would also lengthen the stage. */
 function onlyGains({ agent }: Unseen, expectation: MetricExpectation, { excluded }: StageSummary): boolean {
   const { metric, side, isOfEachAgent } = expectation
-  const isTotalRate = (metric === 'ops' || metric === 'throughput') && isOfEachAgent !== true
+  const isTotalRate = (metric === 'ops' || metric === 'throughput' || metric === 'names') && isOfEachAgent !== true
   const { reason } = excluded.findLast(({ name }) => name === agent) ?? {}
   return isTotalRate && side === 'above' && (reason === 'dead' || reason === 'left')
 }

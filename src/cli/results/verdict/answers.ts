@@ -74,7 +74,7 @@ function mainMetricsOf({ points, wanted }: Concluded): string[] {
 /** Only some stages have such a metric, so it is worth showing: the number of lost objects, for example. */
 function isSpecial(name: string): boolean {
   const { ofOp, isSecondary } = metricOf(name) ?? {}
-  return ofOp === undefined && !isSecondary
+  return name === 'names' || (ofOp === undefined && !isSecondary)
 }
 
 /** Each part has a headline. The first limit, or the kind's own metric, may be about a later part: `lost` comes from the audit. */

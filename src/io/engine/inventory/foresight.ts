@@ -6,6 +6,7 @@ import { isOnRawDevice, pathsOf, patternsOf } from '../../shared/objects/glob.ts
 import { matchesAny } from '../../shared/objects/matching.ts'
 import { transferOf } from '../../shared/operations.ts'
 import type { ExecuteWork, PrepareWork, WorkloadOp } from '../../shared/types.ts'
+import { holesNotice, writtenFault } from './blocks/read-faults.ts'
 import { type Choice, canUse, choicesOf } from './choices.ts'
 import type { Effects, Outcome, Receipt } from './effects.ts'
 import { type Crew, distinct, type Inventory, isGone } from './inventory.ts'
@@ -59,7 +60,7 @@ export interface EntryFault {
   readonly position: number
   /** Continues "its get of data/*". */
   readonly text: string
-  /** False if it works with objects that were there before the run. */
+  /** False if the plan may run all the same, as with objects that were there before. */
   readonly isCertain: boolean
 }
 
@@ -81,8 +82,16 @@ export function entryFaults(inventory: Inventory, work: ExecuteWork, crew: Crew,
 
   return work.ops.flatMap((op, position): EntryFault[] => {
     const performers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
-    if (performers.length === 0 || !needsNames(op, work) || isOnRawDevice(op)) return []
+    if (performers.length === 0) return []
+
+    const unwritten =
+      op.blocks === 'written' && performers.includes(crew.agent) && writtenFault(op, inventory, choicesAt(position))
+    if (unwritten) return [{ position, text: unwritten, isCertain: true }]
+    if (!needsNames(op, work) || isOnRawDevice(op)) return []
     if (readsMix(op, inventory, work, () => choicesAt(position))) return [{ position, text: MIXED, isCertain: true }]
+
+    const holes = op.blocks === undefined && holesNotice(op, inventory, () => choicesAt(position))
+    if (holes) return [{ position, text: holes, isCertain: false }]
     if (isFed(op, work) || (!inventory.lots.some(isGone) && possibleSources(op, work).sets.length > 0)) return []
 
     const fault = lackOf(op, choicesAt(position), inventory, work, crew, hindsight)

@@ -8,6 +8,7 @@ import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { after } from './after.ts'
+import { afterCrash } from './blocks/trails.ts'
 import { type Choice, choicesOf, takesAway } from './choices.ts'
 import type { Effects } from './effects.ts'
 import { type Crew, distinct, type Inventory, type Lot, NO_TALLY } from './inventory.ts'
@@ -48,7 +49,9 @@ export function afterInterruption(before: Inventory, interruption: Interruption<
 /** As if all agents had been lost. The sizes of its puts stay apart from those of its repetition, which has the same sequence. */
 function afterUnreported(inventory: Inventory, { effects, crew }: StageEffects): Inventory {
   const outcome = { crew: { ...crew, sequence: 0 }, receipts: new Map(), late: [], variant: UNKNOWN_VARIANT }
-  return after(inventory, effects, outcome)
+  // Reads of written blocks follow the repetition, as its figures do.
+  const untracked = effects.loads && { loads: { ...effects.loads, tracksWrites: false } }
+  return after(inventory, { ...effects, ...untracked }, outcome)
 }
 
 /** A stage that has probably not begun excuses other contents, but no missing object. */
@@ -63,9 +66,13 @@ function afterPossibleWrites(inventory: Inventory, { effects: { loads }, crew }:
 /** Object storage has all that it has acknowledged. Files and devices may have lost what wasn't synced. */
 function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inventory {
   const lots = inventory.lots.map((lot) =>
-    lot.set.baseUris.every(isRemote) ? lot : { ...lot, variant: UNKNOWN_VARIANT },
+    lot.set.baseUris.every(isRemote) ? lot : { ...lot, variant: UNKNOWN_VARIANT, trails: afterCrash(lot.trails) },
   )
-  const devices = { fills: inventory.devices.fills.filter(({ op }) => op.syncs), variant: UNKNOWN_VARIANT }
+  const devices = {
+    fills: inventory.devices.fills.filter(({ op }) => op.syncs),
+    trails: afterCrash(inventory.devices.trails),
+    variant: UNKNOWN_VARIANT,
+  }
 
   return withTallies({ ...inventory, lots, devices }, ({ sizes, tally }) =>
     unsynced.some((sequence) => sequence in sizes) ? NO_TALLY : tally,
@@ -124,6 +131,6 @@ function crewOnly({ agent, agents }: Crew): Crew {
 }
 
 /** An entry of all agents that only needs the names at the same path. */
-function lookLike({ agents: _, ...entry }: WorkloadOp): WorkloadOp {
+function lookLike({ agents: _, blocks: __, ...entry }: WorkloadOp): WorkloadOp {
   return { ...entry, op: 'stat', rangeBytes: null }
 }

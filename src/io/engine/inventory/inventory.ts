@@ -5,6 +5,7 @@
 
 import type { PreparedSet } from '../../shared/objects/collections.ts'
 import { intersection, type Selection, union, without } from '../../shared/objects/selection.ts'
+import type { Reached } from '../../shared/results/result-schema.ts'
 import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 
 /** Prepared objects of one set, about which the same is known. No object is in two lots. */
@@ -33,6 +34,24 @@ export interface Lot {
   readonly variant: number
   /** They were missing before their prepare, so they aren't those of another set, seen through another mount. */
   readonly wereMissing: boolean
+  /** The oldest first. They may also be about other files of the set. */
+  readonly trails: readonly Trail[]
+}
+
+/** The blocks that one agent has written with a sequential or interleaved entry. Only plans with `blocks: written` have trails. */
+export interface Trail {
+  readonly op: WorkloadOp
+  readonly sequence: number
+  readonly agent: string
+  readonly incarnation: number
+  /** Their blocks are numbered in a row. A raw device is file 0. */
+  readonly files: Selection
+  /** Each has the first block, the step to the next one, and their count. */
+  readonly runs: Reached['runs']
+  /** The agent may have written more. */
+  readonly isPartial: boolean
+  /** False if an error or a crash may have dropped some of the blocks from a cache. */
+  readonly isSure: boolean
 }
 
 /** The agents that prepared a set. The first made the number `rotation`, and the others follow in turn. */
@@ -101,10 +120,16 @@ export interface Inventory {
   readonly lots: readonly Lot[]
   readonly written: readonly Written[]
   readonly removals: readonly Removal[]
+  /** Writes of blocks outside of epochs, which may have stopped anywhere. */
+  readonly openWrites: readonly WorkloadOp[]
   /** The variant of the objects that puts have named. */
   readonly putsVariant: number
   /** `variant` null: the plan hasn't written to a device yet. */
-  readonly devices: { readonly fills: readonly DeviceFill[]; readonly variant: number | null }
+  readonly devices: {
+    readonly fills: readonly DeviceFill[]
+    readonly trails: readonly Trail[]
+    readonly variant: number | null
+  }
   /** Agents that have seen the run's lock files, which proves that they have one storage. */
   readonly seeingLocks: readonly string[]
   readonly commonFolders: readonly CommonFolder[]
@@ -116,8 +141,9 @@ export const EMPTY_INVENTORY: Inventory = {
   lots: [],
   written: [],
   removals: [],
+  openWrites: [],
   putsVariant: 0,
-  devices: { fills: [], variant: null },
+  devices: { fills: [], trails: [], variant: null },
   seeingLocks: [],
   commonFolders: [],
   late: [],
@@ -125,7 +151,7 @@ export const EMPTY_INVENTORY: Inventory = {
 
 /** The agent whose inventory it is, and the agents that work in a stage. It needn't be one of them. */
 export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
-  Partial<Pick<StageContext, 'sequence' | 'makeUp'>>
+  Partial<Pick<StageContext, 'sequence' | 'makeUp' | 'gone' | 'incarnations'>>
 
 export function isGone({ state }: Lot): boolean {
   return state === 'deleted' || state === 'cleaned'

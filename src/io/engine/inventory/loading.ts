@@ -10,6 +10,7 @@ import { OPERATIONS } from '../../shared/operations.ts'
 import type { LoggedChange } from '../../shared/results/result-schema.ts'
 import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
+import { trailsInFiles, trailsOnDevices } from './blocks/trails.ts'
 import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choices.ts'
 import { countsOf, dealsOf, firstOf } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
@@ -63,7 +64,9 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   )
 
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
-  const next: Inventory = { ...inventory, lots: joined(lots), putsVariant }
+  const open = work.ops.filter(({ op, weight }) => op === 'write' && weight > 0 && work.isEpoch !== true)
+  const openWrites = distinct([...inventory.openWrites, ...open])
+  const next: Inventory = { ...inventory, lots: joined(lots), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
   return withTallies(noted, (one) => tallyAfter(one, work, choices, outcome))
 }
@@ -73,7 +76,7 @@ function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
   if (choices.length === 0) return ofListed(entry, inventory)
   if (op.op === 'delete') return ofDelete(entry)
   if (op.op === 'put') return choices.map((choice) => ofPut(entry, choice))
-  if (op.op === 'write') return choices.map((choice) => ofWrite(entry, choice))
+  if (op.op === 'write') return choices.flatMap((choice) => [ofWrite(entry, choice), ofTrails(entry, choice)])
 
   // A rename that ends well gives each file its name back.
   const renamed = choices.filter(({ performers }) => takesAway(op) && troubledAmong(performers, outcome).length > 0)
@@ -137,6 +140,14 @@ function ofWrite({ op, work, outcome }: Ended, { lot, numbers, performers }: Cho
   const sharesPages = performers.length > 1 && block % PAGE_BYTES !== 0
   const isExact = lot.filling === 'hollow' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
   return { lot, numbers, to: () => ({ filling: 'whole', variant: isExact ? outcome.variant : UNKNOWN_VARIANT }) }
+}
+
+/** The whole lot gets them, because its pieces would be dealt to the agents in another way. */
+function ofTrails(entry: Ended, choice: Choice): Change {
+  const { lot } = choice
+  const added = trailsInFiles(entry, choice)
+  const numbers = added.length === 0 ? NO_NUMBERS : lot.numbers
+  return { lot, numbers, to: ({ trails }) => ({ trails: [...trails, ...added] }) }
 }
 
 /** A listing may find prepared objects by another way, such as `data/size-4KiB/*`, or another endpoint. */
@@ -253,6 +264,7 @@ function afterDeviceWrites(inventory: Inventory, work: ExecuteWork, outcome: Out
   const isExact = inventory.devices.variant === null && writesOnce(work) && haveWrittenAll(agents, outcome)
   const devices = {
     fills: distinct([...inventory.devices.fills, ...fills.map((op) => ({ op, incarnation }))]),
+    trails: [...inventory.devices.trails, ...trailsOnDevices(work, outcome)],
     variant: isExact ? outcome.variant : UNKNOWN_VARIANT,
   }
   const writes = work.ops.filter(({ op }) => op === 'write')

@@ -42,6 +42,7 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
     filling: set.isHollow === true ? 'hollow' : 'whole',
     variant: UNKNOWN_VARIANT,
     wereMissing: false,
+    trails: [],
   }
 }
 

@@ -6,9 +6,11 @@ import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { intersection, numberAt, type Selection } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
+import type { AgentCause } from '../../shared/results/causes.ts'
 import { kindOf, schemeOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { isRemote, waysTo } from '../../shared/uri.ts'
+import { filesOfChoice, type WrittenShare, writtenShare } from './blocks/written-share.ts'
 import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { dealsOf, dealtTo } from './deals.ts'
 import { type Crew, distinct, hasSizesOfSet, type Inventory, isGone, type Lot } from './inventory.ts'
@@ -62,6 +64,8 @@ export interface Resolved {
   readonly unfinished: readonly string[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles: boolean
+  /** What reads with `blocks: written` leave out. */
+  readonly warnings: readonly AgentCause[]
 }
 
 export function resolve(inventory: Inventory, work: ExecuteWork, crew: Crew): Resolved {
@@ -76,6 +80,7 @@ class Resolver {
   readonly #rewritten: Rewritten
   readonly #putsVariant: number
   readonly #toList: ToList[] = []
+  readonly #writtenShares: WrittenShare[] = []
   readonly #indexes = new Map<string, number>()
 
   constructor(inventory: Inventory, work: ExecuteWork, crew: Crew) {
@@ -92,18 +97,23 @@ class Resolver {
     const entries = this.#work.ops.map((op, at) => ({ op, choices: this.#choices[at] ?? [] }))
     const unsure = this.#choices.flat().filter(({ lot }) => lot.state === 'unsure')
 
+    const sources = entries.map(({ op, choices }) => this.#sourceOf(op, choices))
+    const mayHaveHoles = this.#writtenShares.some(({ isSure }) => !isSure)
+
     return {
-      sources: entries.map(({ op, choices }) => this.#sourceOf(op, choices)),
+      sources,
+      warnings: this.#writtenShares.flatMap(({ causes }) => causes),
       toList: this.#toList,
       putShards: Math.max(1, ...written.map(({ op }) => op.prefixShards ?? 1)),
       supplies: entries.map(({ op, choices }) => this.#supplyOf(op, choices)),
       unfinished: [...new Set(unsure.flatMap(({ lot }) => [...lot.unfinished, ...late]))],
-      readsMixedFiles: entries.some(({ op, choices }) => this.#readsMixedFiles(op, choices)),
+      readsMixedFiles: mayHaveHoles || entries.some(({ op, choices }) => this.#readsMixedFiles(op, choices)),
     }
   }
 
   #sourceOf(op: WorkloadOp, choices: readonly Choice[]): Source {
     if (op.op === 'list' || op.op === 'versions') return { kind: 'folders' }
+    if (op.blocks === 'written') return this.#writtenBlocks(op, choices)
     if (choices.length === 0) {
       if (!needsNames(op, this.#work)) return this.#newNames(op)
       return { kind: 'objects', prepared: [], listed: [this.#listedPath(op, false)], isHollow: false }
@@ -121,6 +131,20 @@ class Resolver {
     if (mayBeEmpty && hasPuts()) listed.push(this.#listedPath(op, true))
 
     return { kind: 'objects', prepared, listed, isHollow: own.some(({ lot }) => lot.filling !== 'whole') }
+  }
+
+  #writtenBlocks(op: WorkloadOp, choices: readonly Choice[]): Source {
+    const none = { kind: 'objects', prepared: [], listed: [], isHollow: false } as const
+    if (performersAmong([this.#crew.agent], op).length === 0) return none
+
+    const known = choices.filter(({ lot, numbers }) => numbers.count > 0 && !this.#needsListing(op, lot))
+    const unsure = choices.filter((choice) => !known.includes(choice) && !isGone(choice.lot))
+    const unusable = unsure.flatMap((choice) => filesOfChoice(choice).trails)
+    const share = writtenShare(known.map(filesOfChoice), op, this.#work, this.#crew, unusable)
+    this.#writtenShares.push(share)
+
+    const prepared = known.map((choice, at) => ({ ...this.#preparedPart(op, choice), written: share.blocks[at] }))
+    return { ...none, prepared }
   }
 
   /** A lane may read its own puts. A put that has failed may have left a part of a file. */

@@ -2,7 +2,7 @@
 
 import { type Board, HEAD, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
 import { BUCKET_LABELS, BUCKETS } from '../../shared/objects/sizes.ts'
-import { OPS } from '../../shared/operations.ts'
+import { listsNames, OPS } from '../../shared/operations.ts'
 import {
   countsOf,
   encodeHistogram,
@@ -185,9 +185,10 @@ export function collectStats(boards: readonly Board[], bits = 0): OpStats[] {
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       const collected = collectOne(boards, row * BUCKETS + bucket)
       if (collected === null) continue
-      const { pairs, ...sums } = collected
+      const { pairs, names, ...sums } = collected
+      const listed = listsNames(named.op) && sums.count > 0 && { names }
       const histogram = encodePairs(pairs, bits)
-      stats.push({ ...named, bucket: BUCKET_LABELS[bucket] ?? '', bucketIndex: bucket, ...sums, histogram })
+      stats.push({ ...named, bucket: BUCKET_LABELS[bucket] ?? '', bucketIndex: bucket, ...sums, ...listed, histogram })
     }
   }
   return stats.sort(byOpAndBucket)
@@ -229,14 +230,18 @@ export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting
 function collectOne(
   boards: readonly Board[],
   key: number,
-): (Pick<OpStats, 'count' | 'bytes' | 'errors' | 'unanswered' | 'totalNs'> & { pairs: number[] }) | null {
+):
+  | (Pick<OpStats, 'count' | 'bytes' | 'errors' | 'unanswered' | 'totalNs'> & { pairs: number[]; names: number })
+  | null {
   let [bytes, errors, unanswered, totalNs] = [0, 0, 0, 0]
+  let names = 0
   if (boards.every(({ slotOf }) => slotOf[key] === 0)) return null
   for (const { slotOf, sums } of boards) {
     const slot = (slotOf[key] ?? 0) - 1
     if (slot < 0) continue
     const at = slot * SUM.LENGTH
     bytes += sums[at + SUM.BYTES] ?? 0
+    names += sums[at + SUM.NAMES] ?? 0
     errors += sums[at + SUM.ERRORS] ?? 0
     unanswered += sums[at + SUM.UNANSWERED] ?? 0
     totalNs += (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0)
@@ -249,7 +254,7 @@ function collectOne(
   // Counted from the histogram, so that both agree: an abandoned lane may have been interrupted between two additions.
   let count = 0 - unanswered
   for (let at = 1; at < pairs.length; at += 2) count += pairs[at] as number
-  return { count, bytes, errors, ...unansweredIn(unanswered), totalNs: Math.round(totalNs), pairs }
+  return { count, bytes, errors, ...unansweredIn(unanswered), totalNs: Math.round(totalNs), pairs, names }
 }
 
 function sumOf(histograms: readonly Float64Array[]): Float64Array {

@@ -1,13 +1,15 @@
 /** What a plan will write to each file system. */
 
-import { meanBytes } from '../../shared/objects/amounts.ts'
-import { type Collection, collectionsOf } from '../../shared/objects/collections.ts'
+import { mayMatch, meanBytes } from '../../shared/objects/amounts.ts'
+import { type Collection, collectionsOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
+import { transferOf } from '../../shared/operations.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import { kindOf } from '../../shared/schemes.ts'
-import type { StageContext, ValidationWork } from '../../shared/types.ts'
+import type { StageContext, StageWork, ValidationWork, WorkloadOp } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
 import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../../system/free-space.ts'
+import { canUse } from '../inventory/choices.ts'
 
 /** In larger sets, this many objects stand for all when we look for those that exist. */
 const SAMPLES = 2000
@@ -21,22 +23,41 @@ export function checkSpaceIn(uris: readonly string[], bytes: number): AgentCause
 }
 
 /** Throws IoError NO_SPACE. */
-export function checkSpace({ space, targets, bytesNeeded }: ValidationWork, context: StageContext): AgentCause[] {
+export function checkSpace(
+  { space, targets, bytesNeeded, works = [] }: ValidationWork,
+  context: StageContext,
+): AgentCause[] {
   if (space === undefined) return targets.flatMap(({ uri, writes }) => (writes ? checkSpaceIn([uri], bytesNeeded) : []))
   const { objects, trees, sharing, others } = space
   const sets = [
-    ...objects.map((set) => ({ mean: meanBytes(set), all: collectionsOf([set], [], sharing, context) })),
-    ...trees.map((tree) => ({ mean: meanBytes(tree), all: collectionsOf([], [tree], sharing, context) })),
+    ...objects.map((set) => ({ set, all: collectionsOf([set], [], sharing, context) })),
+    ...trees.map((tree) => ({ set: tree, all: collectionsOf([], [tree], sharing, context) })),
   ]
   const prepared = new Map<string, SpaceNeed[]>()
   // Several stages may prepare the same objects. The largest set counts.
-  for (const { mean, all } of sets) {
+  for (const { set, all } of sets) {
+    const isTimed = isFilledForATime(set, works)
     for (const collection of all) {
-      const needs = spread(collection.bases, collection.count * mean, (base) => existingShare(collection, base))
-      if ((needs[0]?.bytes ?? 0) > (prepared.get(collection.id)?.[0]?.bytes ?? 0)) prepared.set(collection.id, needs)
+      const bytes = collection.count * meanBytes(set)
+      // The size of a hollow file doesn't say how much space it has taken.
+      const needs = isTimed
+        ? spread(collection.bases, bytes).map((need) => ({ ...need, isTimed }))
+        : spread(collection.bases, bytes, (base) => existingShare(collection, base))
+
+      const key = `${isTimed} ${collection.id}`
+      if ((needs[0]?.bytes ?? 0) > (prepared.get(key)?.[0]?.bytes ?? 0)) prepared.set(key, needs)
     }
   }
   return check([...[...prepared.values()].flat(), ...others.flatMap(({ uris, bytes }) => spread(uris, bytes))])
+}
+
+/** Whether its files are hollow, and all stages that write to them have a duration. */
+function isFilledForATime(set: PreparedSet, works: readonly StageWork[]): boolean {
+  if (set.isHollow !== true) return false
+
+  const fills = (op: WorkloadOp): boolean => transferOf(op.op) === 'put' && canUse(op, set) && mayMatch(op, set)
+  const writing = works.filter((work) => 'ops' in work).filter(({ ops }) => ops.some(fills))
+  return writing.length > 0 && writing.every(({ durationMs, isEpoch }) => durationMs !== null && isEpoch !== true)
 }
 
 /** Objects are spread evenly over the URIs of several endpoints. */

@@ -3,6 +3,8 @@
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
 import { renewAccess } from '../../stores/remote.ts'
 import { after } from '../inventory/after.ts'
+import { writeLayouts } from '../inventory/blocks/receipt.ts'
+import { writtenShare } from '../inventory/blocks/written-share.ts'
 import { afterInterruption, needsOf } from '../inventory/interruption.ts'
 import { leftoversOf } from '../inventory/leftovers.ts'
 import { listingOps } from '../inventory/outlook.ts'
@@ -29,5 +31,7 @@ export const TASKS = {
   leftoversOf,
   listingOps,
   resolve,
+  writeLayouts,
+  writtenShare,
   list: listAll,
 }

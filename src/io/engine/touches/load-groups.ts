@@ -1,5 +1,6 @@
 /** Turns the description of a load into groups of files that are each used evenly. Pure. With many listed names it takes a while. */
 
+import { leavesTrail } from '../../lanes/counters/write-progress.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import { type LoadEntry, type LoadPart, turnsOf } from '../../lanes/load/load.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
@@ -35,8 +36,16 @@ export function fileGroups(load: LoadFiles, work: ExecuteWork): FileGroup[] {
   return describeWorkload({ ...load, lanes: 1 }, work).flatMap((entry) =>
     entry.name === 'delete' || entry.name === 'rmdir'
       ? []
-      : entry.parts.flatMap((part) => groupsOfPart(entry, part, context)),
+      : entry.parts.flatMap((part) => {
+          const writer = leavesTrail(entry.spec, work) ? context.agent : part.written?.writer
+          return groupsOfPart(entry, part, context).map((group) => byWriter(group, writer))
+        }),
   )
+}
+
+/** An agent that reads the blocks of another writer finds none of its own in the cache. */
+function byWriter(group: FileGroup, writer: string | undefined): FileGroup {
+  return writer === undefined ? group : { ...group, pieces: { ...group.pieces, writer: hashHex(writer) } }
 }
 
 function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): FileGroup[] {

@@ -3,6 +3,7 @@
 import { wrongSize } from '../../lanes/compare-contents.ts'
 import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
+import { noteFailedWrite, noteWritten } from '../../lanes/counters/write-progress.ts'
 import {
   beat,
   endLane,
@@ -19,7 +20,7 @@ import { blockUntilLeased } from '../../lanes/lane-lease.ts'
 import { basesOf } from '../../lanes/load/load.ts'
 import { Picker } from '../../lanes/load/picker.ts'
 import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
-import { movesData, OPS } from '../../shared/operations.ts'
+import { listsNames, movesData, OPS } from '../../shared/operations.ts'
 import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../shared/progress.ts'
 import { causeOf } from '../../shared/results/causes.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
@@ -284,11 +285,15 @@ export class ExecuteLane implements Script {
     if (op.step === 'close') return this.#endClose(op, action)
     if (op.attempt > 1 && !op.isCalledOff) recorder.add(HEAD.REPEATED, 1)
     const from = this.#pace === null ? begunAt : op.startAt
+    // A write that has only taken too long has reached its block.
+    const isPerformed = op.error === undefined
     op.error ??= wrongSize(op)
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
     if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
+    if (op.step === 'write' && isPerformed) noteWritten(this.#lane, action.position, 1)
+    else if (op.step === 'write') noteFailedWrite(this.#lane, action.position)
     this.#pace?.noteEnded(op)
     if (endedAt > this.deadline && !this.#isWarm(op) && !isStopped(this.#lane)) this.#noteLate(op, action)
     if (op.step === 'bulk') this.#recordEach(op, action, from)
@@ -316,6 +321,7 @@ export class ExecuteLane implements Script {
       if (!isWarm) {
         recorder.success(action.row, bytes, (endedAt - from) * 1e6)
         if (op.verifies) recorder.verified(1, bytes)
+        if (listsNames(action.name)) this.#countNames(op, action)
         endpoints?.success(op.at, bytes, endedAt - op.begunAt)
         firstBytes?.add(op)
       } else {
@@ -329,6 +335,11 @@ export class ExecuteLane implements Script {
     this.#replay?.noteEnd(op)
     logOperation(this.#lane, op, action.name, from, isWarm)
     if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
+  }
+
+  #countNames({ answer }: Operation, action: Purpose): void {
+    this.#lane.recorder.addNames(action.row, answer)
+    if (answer === 0) addToEntry(this.#lane.job, action, 1)
   }
 
   /** After an operation of the warm-up: it isn't counted, so the lane's measured time can't begin before its end. */

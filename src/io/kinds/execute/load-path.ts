@@ -47,6 +47,8 @@ function spread(count: number): number[] {
 function samplesOf({ ops, sharing }: ExecuteWork, { sources, listings, context }: Objects): string[] {
   const uris = sources.flatMap((source, position) => {
     if (!isRead(ops[position]) || source.kind !== 'objects') return []
+    // Its files have holes, but it reads none.
+    if (ops[position]?.blocks === 'written') return []
 
     const prepared = source.prepared.slice(0, SAMPLES_MAX).flatMap(({ set, numbers }) => {
       const all = collectionOf(set, agentFolder(sharing, context.agent))

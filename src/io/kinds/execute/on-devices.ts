@@ -1,16 +1,20 @@
 /** A workload on raw devices. For the lanes, the region of each op is a listing with one file. */
 
+import type { ReadFiles, WrittenShare } from '../../engine/inventory/blocks/written-share.ts'
 import type { Inventory } from '../../engine/inventory/inventory.ts'
+import { performersAmong, sharersIn } from '../../engine/inventory/places.ts'
 import { distinctForms } from '../../engine/inventory/puts.ts'
 import { packNames } from '../../engine/objects/listing.ts'
 import type { OpRegion } from '../../engine/plan-devices.ts'
 import type { PlanRuntime } from '../../engine/runtime.ts'
+import { compute } from '../../engine/tasks/run-task.ts'
 import type { Listing, Source } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { IoError, orElse } from '../../shared/errors.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
+import { allBelow } from '../../shared/objects/selection.ts'
 import { hashText } from '../../shared/random.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
@@ -26,6 +30,8 @@ export interface DeviceLoad {
   /** Lanes open a device through its folder. */
   readonly containment: Containment
   readonly warnings: readonly AgentCause[]
+  /** See `Resolved`. */
+  readonly readsMixedFiles: boolean
   /** Aborted if a device is no longer held. */
   readonly lost: AbortSignal
 }
@@ -73,12 +79,21 @@ export async function loadOnDevices(
       ({ path, offset, bytes }) =>
         path === read.path && offset <= read.offset && offset + bytes >= read.offset + read.bytes,
     )
-  const unwritten = own.filter((used) => work.verify && used.op.op === 'read' && !isWritten(used))
+
+  const shares = new Map<WorkloadOp, WrittenShare>()
+  for (const read of own.filter(({ op }) => op.blocks === 'written')) {
+    const region = writtenRegion(read, work, context, runtime, inventory)
+    shares.set(read.op, await compute(runtime, 'writtenShare', [region], read.op, work, context))
+  }
+
+  const unwritten = own.filter(
+    (used) => work.verify && used.op.op === 'read' && !shares.has(used.op) && !isWritten(used),
+  )
   const isRewritten = work.ops.some(({ op }) => op === 'write')
   const variant = (isRewritten ? null : inventory.devices.variant) ?? UNKNOWN_VARIANT
   const sources = work.ops.map((op, listing): Source => {
     const forms = op.op === 'write' ? [op.data] : deviceForms(op, inventory, work)
-    const listed = [{ listing, forms, variant, sharers: op.device?.sharers }]
+    const listed = [{ listing, forms, variant, sharers: op.device?.sharers, written: shares.get(op)?.blocks[0] }]
     return { kind: 'objects', prepared: [], listed, isHollow: unwritten.some((used) => used.op === op) }
   })
   const listings = await Promise.all(all.map((used) => (used === null ? packNames([], []) : listingOf(used, context))))
@@ -91,10 +106,35 @@ export async function loadOnDevices(
     sources,
     listings,
     containment: { ...runtime.containment, allow: folders },
-    warnings: [...new Set(unwritten.map(({ path }) => path))].map((device) =>
-      causeOf('DEVICE_NOT_VERIFIED', { device }),
-    ),
+    warnings: [
+      ...[...new Set(unwritten.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_VERIFIED', { device })),
+      ...[...shares.values()].flatMap(({ causes }) => causes),
+    ],
+    readsMixedFiles: [...shares.values()].some(({ isSure }) => !isSure),
     lost: AbortSignal.any(losses),
+  }
+}
+
+/** On another host, the same name may be another device. Then an agent only knows of its own writes. */
+function writtenRegion(
+  { op, path, bytes }: OpRegion,
+  { sharing }: ExecuteWork,
+  context: StageContext,
+  runtime: PlanRuntime,
+  { devices }: Inventory,
+): ReadFiles {
+  const { agent, sequence, agentsOnHost = 1, gone = [] } = context
+  const writes = [...new Set(devices.trails.map((trail) => trail.op))]
+  const here = writes.filter((write) => orElse(() => usedBy(write, runtime).path === path, false))
+
+  const isOneHost = gone.length === 0 && agentsOnHost >= runtime.attendance.membersOf(sequence).began.length
+  const isOneDevice = op.device?.isShared === true || isOneHost
+  return {
+    numbers: allBelow(1),
+    isDevice: true,
+    size: bytes,
+    readers: isOneDevice ? performersAmong(sharersIn(context, sharing, op.device?.sharers), op) : [agent],
+    trails: devices.trails.filter((trail) => here.includes(trail.op) && (isOneDevice || trail.agent === agent)),
   }
 }
 

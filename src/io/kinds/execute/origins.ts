@@ -14,8 +14,8 @@ export function hasWrongData({ verifies, error }: Operation): boolean {
 }
 
 export function originOf({ ref, region, error }: Operation, job: Job): Failure['origin'] {
-  if (job.replay !== null || region !== null) return 'written'
   if (job.readsMixedFiles === true) return 'unknown'
+  if (job.replay !== null || region !== null) return 'written'
   if (error instanceof WrongByte && error.followsRightOnes) return 'recognized'
   if (ref.collection !== null) return 'prepared'
   const [, plan, sequence] = /^\w+?_(\d+)_(\d*)/.exec(ref.file.split(putNames(job.context, '').runTag)[1] ?? '') ?? []

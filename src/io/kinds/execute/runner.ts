@@ -3,6 +3,7 @@
 import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import type { Launched } from '../../engine/arming/launched.ts'
 import { amending } from '../../engine/editor.ts'
+import { type WriteLayout, withReached } from '../../engine/inventory/blocks/receipt.ts'
 import type { Inventory } from '../../engine/inventory/inventory.ts'
 import { type Resolved, resolve } from '../../engine/inventory/resolve.ts'
 import { writesOnce } from '../../engine/inventory/rewrites.ts'
@@ -30,6 +31,7 @@ import { compute } from '../../engine/tasks/run-task.ts'
 import { watchTouches } from '../../engine/touches/watch.ts'
 import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
+import { leavesTrail, newWriteProgress } from '../../lanes/counters/write-progress.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import { allowReads } from '../../shared/containment.ts'
@@ -50,6 +52,7 @@ import { ReplayLogs } from '../replay/log-cache.ts'
 import { loggedChanges } from '../replay/logged-changes.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
 import { claimsOfWorkload } from './effects.ts'
+import { emptyListings } from './empty-listings.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
@@ -137,6 +140,7 @@ class Workload {
   #devices: DeviceLoad | null = null
   /** This agent's operations, if the stage is an epoch. */
   #epochLength = 0
+  #writeLayouts: readonly WriteLayout[] = []
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
   #reach: ReachWatch | undefined
@@ -179,6 +183,7 @@ class Workload {
     ) {
       warnings.push(causeOf('HOLLOW_NOT_VERIFIED', {}))
     }
+    warnings.push(...(resolved?.warnings ?? []))
     for (const agent of resolved?.unfinished ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
     const cached = this.#script?.cached ?? []
     if (work.dropsCache === true && this.#devices === null && (resolved !== null || cached.length > 0)) {
@@ -215,7 +220,7 @@ class Workload {
     const inventory = this.#inventory
     const work = this.#work
     checkOps(work)
-    return areFew(inventory, work)
+    return areFew(inventory, work) && work.ops.every(({ blocks }) => blocks === undefined)
       ? resolve(inventory, work, context)
       : await compute(runtime, 'resolve', inventory, work, context)
   }
@@ -316,13 +321,16 @@ class Workload {
     const load = { context, sources, listings, replay: this.#replay }
     if (this.#devices === null) this.#addTouches = await watchTouches(load, work, isDropped, runtime)
     stage.warnings.push(...stripeNotes(load, work))
+    if (work.ops.some((op) => leavesTrail(op, work)))
+      this.#writeLayouts = await compute(runtime, 'writeLayouts', load, work)
 
     const launched = await stage.launch(work, (lanes) => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
       entryTotals: newEntryTotals(work.ops.length),
+      writeProgress: newWriteProgress(work, lanes),
       sources,
-      readsMixedFiles: this.#resolved?.readsMixedFiles === true,
+      readsMixedFiles: (this.#resolved ?? this.#devices)?.readsMixedFiles === true,
       listings,
       epochLength: work.isEpoch === true ? this.#epochLength : undefined,
       replay: this.#replay,
@@ -367,7 +375,7 @@ class Workload {
     const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, halves, options)
     const result = complete(await this.#stage.watch(launched, amending({ ...options, signal }, complete), rules))
     await untilComputed(result, options.signal)
-    return result
+    return withReached(result, this.#writeLayouts, work, job)
   }
 
   /** Adds what only a workload knows, to the final result and to each edition. */
@@ -401,7 +409,7 @@ class Workload {
     }
     result = { ...result, ...quotaOf(work, job) }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
-    return withCauses(result, [...limits, this.#judgeReads(result)])
+    return withCauses(result, [...limits, ...emptyListings(result, work, job), this.#judgeReads(result)])
   }
 }
 

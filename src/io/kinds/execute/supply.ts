@@ -8,7 +8,7 @@ import type { Job, Source } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { listsNames, OPERATIONS } from '../../shared/operations.ts'
 import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
 import type { ExecuteWork, StageContext, StageResult, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -49,7 +49,8 @@ export function withCounts(result: StageResult, work: ExecuteWork, job: Counted)
   const told = withTaken(result, work, job)
   if (!work.ops.some(({ op }) => op === 'put' || op === 'delete')) return told
 
-  return { ...told, forInventory: { ...told.forInventory, totals: work.ops.map((_, at) => entryTotalOf(job, at)) } }
+  const totals = work.ops.map(({ op }, at) => (listsNames(op) ? 0 : entryTotalOf(job, at)))
+  return { ...told, forInventory: { ...told.forInventory, totals } }
 }
 
 function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageResult {

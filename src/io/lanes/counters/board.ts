@@ -151,7 +151,7 @@ export const HEAD = {
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */
-export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, UNANSWERED: 4, WAITED_NS: 5, LENGTH: 6 } as const
+export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, UNANSWERED: 4, WAITED_NS: 5, NAMES: 6, LENGTH: 7 } as const
 
 const WARM_SLOT = -1
 
@@ -252,6 +252,12 @@ export class Recorder {
     for (let at = 0; at < pairs.length; at += 2) {
       this.#addLatencies(row, slot, (pairs[at] as number) | 0, pairs[at + 1] as number)
     }
+  }
+
+  /** What measured listings have found. They move no data, so they are all in the first size bucket. */
+  addNames(row: number, names: number): void {
+    const at = this.#slot(row * BUCKETS) * SUM.LENGTH + SUM.NAMES
+    this.#board.sums[at] = (this.#board.sums[at] as number) + names
   }
 
   #opOf(row: number): number {

@@ -1,4 +1,7 @@
-/** Counts the objects that each entry has put or deleted, for the inventory. Results can't tell: entries without names share a row. */
+/**
+ * Counts the objects that each entry has put or deleted, with those of the warm-up, or its measured listings that were empty. Results
+ * can't tell: entries without names share a row.
+ */
 
 import type { Purpose } from '../../stores/operation.ts'
 import type { Job } from '../jobs.ts'

@@ -1,7 +1,7 @@
 /** Writes the rows of the operation log on a lane's thread, and sends them to the main thread in chunks. */
 
 import { codeOf, describeReason } from '../../shared/errors.ts'
-import { logNameOf, movesData, OPS } from '../../shared/operations.ts'
+import { listsNames, logNameOf, movesData, OPS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { OpName } from '../../shared/types.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
@@ -65,7 +65,7 @@ export class OpRows {
     if (codeOf(error) === 'CANCELLED') return
     const index = Atomics.add(this.#counter, 0, 1n)
     const bytes = error === undefined && movesData(op) ? answer : 0
-    const objects = op === 'list' || op === 'versions' ? answer : 1
+    const objects = listsNames(op) ? answer : 1
     const uri = store.describe(ref)
     const path = uri.indexOf('://') + 3
     const why = error === undefined ? '' : cell(describeReason(error)).slice(0, ERROR_CHARS_MAX)

@@ -17,6 +17,7 @@ import { encodeName } from '../../system/names.ts'
 import { FLAG } from '../../system/rows.ts'
 import type { Job, LaneSeat } from '../jobs.ts'
 import { isWorkload } from '../lane-plan.ts'
+import type { WrittenBlocks } from './block-runs.ts'
 import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, turnsOf } from './load.ts'
 import { ARRIVALS, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
@@ -202,12 +203,23 @@ export class LoadMemory {
       key: region?.key ?? 0,
       ...{ turns, first, step, count, low, end, run, foreign, shuffle, all, blocks },
       starts: writer.table(part.starts),
+      ...(part.written && this.#runs(part.written)),
       number_first: numbers?.first ?? 0,
       number_step: numbers?.step ?? 1,
       pages: numbers?.table?.stored.length ?? 0,
       page_before: writer.table(numbers?.table?.before ?? null),
       page_stored: writer.table(numbers?.table?.stored ?? null),
       page_words: writer.table(numbers?.table?.words ?? null),
+    }
+  }
+
+  #runs({ runs, starts, share }: WrittenBlocks): Values<'Part'> {
+    return {
+      starts: this.#writer.table(starts),
+      runs: this.#writer.table(runs),
+      run_count: starts.length,
+      run_first: share.first,
+      run_step: share.step,
     }
   }
 

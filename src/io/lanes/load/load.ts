@@ -18,6 +18,7 @@ import type { Skew } from '../../shared/objects/skew.ts'
 import type { DataSpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
 import type { Listing } from '../jobs.ts'
+import type { WrittenBlocks } from './block-runs.ts'
 
 export type Naming =
   /** `isSized`: the objects have the sizes in the plan. */
@@ -52,6 +53,8 @@ export interface LoadPart extends Partition {
   /** If turns are blocks: those of each file, or 0 and the first turn of each file. */
   readonly blocks: number
   readonly starts: Float64Array | null
+  /** In place of these two, if only some blocks are turns. */
+  readonly written?: WrittenBlocks
   /** The number at each position. Null: they are the same. */
   readonly numbers: Selection | null
 }

@@ -10,7 +10,9 @@ import { drawRank, scatter } from '../../shared/objects/skew.ts'
 import type { SizeSpec } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
+import { noteStretch } from '../counters/write-progress.ts'
 import type { LaneContext } from '../lane.ts'
+import { blockAt } from './block-runs.ts'
 import { basesOf, type LoadEntry, type LoadPart, regionOf, turnsOf } from './load.ts'
 import { ListedNames } from './parts.ts'
 import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
@@ -49,8 +51,9 @@ export class Picker {
   constructor(lane: LaneContext) {
     this.#lane = lane
     const { index, count } = lane.seat.peers
-    this.#progress = lane.entries.map((entry) => {
+    this.#progress = lane.entries.map((entry, position) => {
       const [turns, stretch] = [turnsOf(entry), entry.stretchOf(index, count)]
+      if (lane.seat.ops.includes(position)) noteStretch(lane, position, stretch)
       const order = entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle)
       return {
         entry,
@@ -159,6 +162,12 @@ export class Picker {
   #pointToTurn(entry: LoadEntry, turn: number, ref: ObjectRef): Store | null {
     const [part, within] = partOf(entry, turn)
     if (part === undefined) return null
+    if (part.written !== undefined) {
+      const { position, block } = blockAt(part.written, within)
+      this.#offset = block * entry.block
+      return this.#pointToPosition(part, position, ref)
+    }
+
     let index = within
     if (part.starts !== null || part.blocks > 0) {
       index = part.starts === null ? Math.floor(within / part.blocks) : lastUpTo(part.starts, within)

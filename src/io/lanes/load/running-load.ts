@@ -1,6 +1,7 @@
 /** A load that lanes of the C module run: brings what they have counted (native/tally.h) and done back to JavaScript. */
 
 import { BUCKETS } from '../../shared/objects/sizes.ts'
+import { listsNames } from '../../shared/operations.ts'
 import { HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
 import { keyOf } from '../../shared/results/outages.ts'
 import type { Operation } from '../../stores/operation.ts'
@@ -9,6 +10,7 @@ import type { RowQueue } from '../../system/queue.ts'
 import { FLAG, MARK_TIME, ROW, ROW_WORD, UPPER_HALF } from '../../system/rows.ts'
 import { HEAD } from '../counters/board.ts'
 import { addToEntry } from '../counters/entry-totals.ts'
+import { noteWritten } from '../counters/write-progress.ts'
 import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
 import type { LoadMemory } from './load-memory.ts'
@@ -31,6 +33,11 @@ interface Key {
   readonly bucket: number | null
 }
 
+/** The C module counts the names of a listing as if they were bytes, so empty ones are in its bucket 0. Results have all there. */
+function bucketInResults({ name }: LoadEntry, bucket: number | null): number | null {
+  return bucket !== null && listsNames(name) ? 0 : bucket
+}
+
 export class RunningLoad {
   readonly memory: LoadMemory
   readonly #library: Native
@@ -49,7 +56,8 @@ export class RunningLoad {
   }
 
   /** Adds the successes of a lane since the last call to its board. */
-  collectSums({ job, seat, recorder, endpoints }: LaneContext): void {
+  collectSums(lane: LaneContext): void {
+    const { job, seat, recorder, endpoints } = lane
     const news = this.#news
     const length = this.#library.sums(seat.index, news)
     for (let at = 0; at < length; at += SUMS) {
@@ -62,7 +70,15 @@ export class RunningLoad {
       }
 
       const { entry, bucket } = this.#meaningOf(key)
+      if (listsNames(entry.name)) {
+        recorder.addCounted(entry.row, bucketInResults(entry, bucket), { ...counted, bytes: 0 })
+        if (bucket !== null) recorder.addNames(entry.row, counted.bytes)
+        if (bucket === 0) addToEntry(job, entry, counted.count)
+        continue
+      }
+
       recorder.addCounted(entry.row, bucket, counted)
+      if (entry.step === 'write') noteWritten(lane, entry.position, counted.count)
       if (entry.step === 'delete') recorder.add(HEAD.DELETED, counted.count)
       if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
       if (entry.step === 'put' || entry.step === 'delete') addToEntry(job, entry, counted.count)
@@ -83,7 +99,7 @@ export class RunningLoad {
 
       const { entry, bucket } = this.#meaningOf(key)
       entries.add(entry)
-      recorder.addCounters(entry.row, bucket, pairs)
+      recorder.addCounters(entry.row, bucketInResults(entry, bucket), pairs)
     }
     this.#changed.clear()
     return entries.size === this.memory.entries.length

@@ -89,7 +89,7 @@ function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
   if (spec === undefined || !OPERATIONS[spec.op].isOnBlocks || !isOwnOp(spec, job.context)) return 0
   const block = blockOf(spec)
   const restOf = (size: number): number => (size > block ? size % block : 0)
-  if (source?.kind !== 'objects') return 0
+  if (source?.kind !== 'objects' || spec.blocks === 'written') return 0
 
   let bytes = 0
   for (const { listing } of source.listed) {
@@ -105,9 +105,9 @@ function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
 }
 
 /** Whether each lane works on turns of its own, so that all agents need the same list of files, with their sizes. */
-export function hasStretches({ op, order = 'random' }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
+export function hasStretches({ op, order = 'random', blocks }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
   if (!OPERATIONS[op].isOnBlocks) return op === 'rename'
-  return order !== 'random' || isEpoch === true || shift !== undefined
+  return order !== 'random' || isEpoch === true || shift !== undefined || blocks === 'written'
 }
 
 /** Whether its turns are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
@@ -168,7 +168,7 @@ class Describer {
     return { ...part, naming, seat: this.#seatAmong(set.sharers), count: part.numbers.count }
   }
 
-  #listedGroup({ listing: index, sharers, forms, variant, possibleSizes }: ListedPart): Group {
+  #listedGroup({ listing: index, sharers, forms, variant, possibleSizes, written }: ListedPart): Group {
     const listing = this.#job.listings[index]
     if (listing === undefined) throw new RangeError(`Listing ${index} is missing`)
 
@@ -177,6 +177,7 @@ class Describer {
       forms,
       variant: listing.mayBeForeign === true ? UNKNOWN_VARIANT : variant,
       possibleSizes,
+      written,
       seat: listing.isDealt === true ? ALONE : this.#seatAmong(sharers),
       count: listing.count,
       rotation: 0,
@@ -217,6 +218,11 @@ class Describer {
     return this.#partOf(group, { first: 0, step: 1, count: group.count })
   }
 
+  /** Only with `blocks: written`. The inventory has dealt them out among the agents. */
+  #writtenParts(group: Group): LoadPart[] | undefined {
+    return group.written?.map((written) => ({ ...this.#wholePart(group), written, turns: written.share.count }))
+  }
+
   #randomPart(group: Group): LoadPart {
     const { pathSelection, partitionOverlap = DEFAULT_OVERLAP, shift } = this.#work
     const shifted = shift === undefined ? null : this.#sharePart(group)
@@ -228,7 +234,7 @@ class Describer {
 
   /** Every agent has all turns, in the same order. */
   #skewed(groups: readonly Group[], spec: SkewSpec): Choice {
-    const parts = groups.map((group) => this.#inBlocks(this.#wholePart(group)))
+    const parts = groups.flatMap((group) => this.#writtenParts(group) ?? this.#inBlocks(this.#wholePart(group)))
     const turns = turnsOf({ parts })
     return turns === 0 ? { order: 'once', parts: [] } : { order: 'skewed', parts, skew: skewOf(spec, turns) }
   }
@@ -277,8 +283,11 @@ class Describer {
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
     const isEven = order !== 'interleaved' && groups.every(({ count, seat }) => count % seat.agents === 0)
     // One stretch can't go through files that different agents share.
-    const isDealt = isEven || groups.some(({ seat }) => seat.agents !== groups[0]?.seat.agents)
-    const parts = groups.map((group) => this.#inBlocks(isDealt ? this.#sharePart(group) : this.#wholePart(group)))
+    const isDealt =
+      isEven || this.#spec.blocks === 'written' || groups.some(({ seat }) => seat.agents !== groups[0]?.seat.agents)
+    const parts = groups.flatMap(
+      (group) => this.#writtenParts(group) ?? this.#inBlocks(isDealt ? this.#sharePart(group) : this.#wholePart(group)),
+    )
     const all = { first: 0, step: 1, count: turnsOf({ parts }) }
     const { agentIndex = 0, agents = 1 } = isDealt ? {} : (groups[0]?.seat ?? {})
     const isInterleaved = order === 'interleaved'

@@ -66,9 +66,15 @@ export function numberAt({ first, step, table }: Selection, position: number): n
   throw new RangeError(`Position ${position} is beyond the selected objects`)
 }
 
-export function has({ first, step, count, table }: Selection, number: number): boolean {
+export function has(all: Selection, number: number): boolean {
+  return positionOf(all, number) >= 0
+}
+
+/** The reverse of `numberAt`; -1 if the number isn't selected. */
+export function positionOf({ first, step, count, table }: Selection, number: number): number {
   const member = table === null ? number : rankIn(table, number)
-  return member >= first && member < first + count * step && (member - first) % step === 0
+  const position = (member - first) / step
+  return Number.isInteger(position) && position >= 0 && position < count ? position : -1
 }
 
 /** The members of a table before this number; -1 if it isn't one itself. */

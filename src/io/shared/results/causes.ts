@@ -90,13 +90,38 @@ export const IO_CAUSES = {
   HOLLOW_NOT_VERIFIED: {
     severity: 'warning',
     text: 'Reads of files with fill: none were not verified, because their blocks may never have been written',
-    advice: 'Write them first in a stage with epochs: 1, with a block_size that divides their size',
+    advice:
+      'Write them first in a stage with epochs: 1, with a block_size that divides their size, or read with blocks: written',
   },
   DEVICE_NOT_VERIFIED: {
     severity: 'warning',
     text: 'Reads of {device} were not verified, because this plan may not have written all of their blocks',
     advice:
       'Write them first in a stage with epochs: 1. With several hosts, shared_filesystem must say whether they share the device',
+  },
+  NO_WRITTEN_BLOCKS: {
+    ...missing,
+    text: '{entry} had nothing to read, because no whole block is known to be written',
+    advice: 'Write for longer, or read with the block_size of the writes',
+  },
+  WRITTEN_BLOCKS_UNKNOWN: {
+    ...missing,
+    text: '{entry} may have left out blocks that {writers} wrote. After a lost process or many errors, not all of them are known',
+  },
+  WRITTEN_BLOCKS_SCATTERED: {
+    ...missing,
+    text: '{entry} left out some blocks of interleaved writes, because they form more than a million ranges',
+    advice: 'Use one block_size for these writes and reads, and one concurrency for the writes',
+  },
+  WRITTEN_BYTES_LEFT_OUT: {
+    severity: 'note',
+    text: '{entry} left out {bytes:written byte} in blocks that are only partly written',
+    advice: 'Choose a block_size that divides that of the writes',
+  },
+  EMPTY_LISTINGS: {
+    severity: 'warning',
+    text: '{count:listing} of {uri} {count:was|were} empty, and a listing without names is faster than a real one',
+    advice: 'Correct the path, or prepare objects there',
   },
   FILE_ENDS_LEFT_OUT: {
     severity: 'note',
@@ -172,6 +197,12 @@ export const IO_CAUSES = {
   },
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
   ROWS_SKIPPED: { severity: 'warning', text: 'Not repeated: {rows}' },
+  SPACE_MAY_RUN_OUT: {
+    severity: 'warning',
+    shown: 'for_run',
+    text: '{uri} has {free} of free space, but the plan needs {needed} if its timed writes fill their files',
+    advice: 'If the storage can write that much in their time, shorten them or use smaller files',
+  },
   SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
   LINKS_SKIPPED: {
     severity: 'warning',

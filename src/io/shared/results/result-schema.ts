@@ -36,6 +36,8 @@ const opStats = times.extend({
   errors: count,
   /** Operations that timed out or still waited at the end. The latencies have their waits. Missing if there are none. */
   unanswered: count.exactOptional(),
+  /** Only of listings: the names that the successes have found. Missing up to format 6. */
+  names: count.exactOptional(),
   /** Exact, if they are known better than from the histogram. */
   minNs: amount.exactOptional(),
   maxNs: amount.exactOptional(),
@@ -153,6 +155,21 @@ const loggedChange = z.object({
 
 export interface LoggedChange extends Data<typeof loggedChange> {}
 
+/** The blocks that one entry has written in some prepared files, or on its device. See `Trail` in the inventory. */
+const reached = z.object({
+  entry: count,
+  /** See `keyOfFiles`. */
+  key: text(64),
+  /** Positions among those files. */
+  files: z.object({ first: count, step: count.min(1), count }),
+  runs: z.array(z.tuple([count, count.min(1), count])),
+  isPartial: z.boolean(),
+  isSure: z.boolean(),
+  incarnation: count,
+})
+
+export interface Reached extends Data<typeof reached> {}
+
 /** What only this agent knows about the plan's objects. No figure depends on it. */
 const forInventory = z.object({
   /** Each object that `taken` counts was deleted. A lane may have failed, or taken one just before its time was up. */
@@ -163,6 +180,8 @@ const forInventory = z.object({
   sees: z.array(text(1000)).exactOptional(),
   /** For each entry of a workload with puts or deletes: the objects that it has put or deleted. */
   totals: z.array(count).max(STATS_MAX).exactOptional(),
+  /** Only with `tracksWrites`. */
+  reached: z.array(reached).exactOptional(),
   /** Of a replay. `puts`: it may rewrite any object, through another mount. */
   log: z.object({ puts: z.boolean(), changes: z.array(loggedChange) }).exactOptional(),
 })

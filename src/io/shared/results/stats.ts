@@ -19,8 +19,10 @@ function mergeGroup(group: readonly OpStats[]): OpStats {
   if (rest.length === 0) return first
   const sum = (key: 'count' | 'bytes' | 'errors' | 'unanswered'): number =>
     group.reduce((total, one) => total + (one[key] ?? 0), 0)
+  const { names: _, ...labels } = first
   return {
-    ...first,
+    ...labels,
+    ...namesIn(group),
     count: sum('count'),
     bytes: sum('bytes'),
     errors: sum('errors'),
@@ -28,6 +30,13 @@ function mergeGroup(group: readonly OpStats[]): OpStats {
     ...addTimes(group),
     ...extremesOf(group),
   }
+}
+
+/** Missing unless all successes are listings with known names. A sum over fewer would give too few names per listing. */
+function namesIn(group: readonly OpStats[]): Pick<OpStats, 'names'> {
+  const done = group.filter(({ count }) => count > 0)
+  if (done.length === 0 || done.some(({ names }) => names === undefined)) return {}
+  return { names: done.reduce((sum, { names = 0 }) => sum + names, 0) }
 }
 
 /** The field is missing if there are none. */
@@ -78,6 +87,10 @@ export interface Summary {
   readonly unanswered?: number
   readonly opsPerSecond: number
   readonly mibPerSecond: number
+  /** Only of listings, and missing if it is unknown. */
+  readonly names?: number
+  readonly namesPerSecond?: number
+  readonly namesPerListing?: number
   /** Exact mean in microseconds. The other latencies have the three significant digits of the histogram. */
   readonly meanUs: number
   readonly minUs: number
@@ -94,6 +107,7 @@ export function summarize(stats: OpStats, seconds: number): Summary {
   const values = readPercentiles(stats.histogram)
   const at = (percent: number): number => values.at(percent) / 1000
   const rate = (amount: number): number => (seconds > 0 ? amount / seconds : 0)
+  const { names } = namesIn([stats])
   return {
     count: stats.count,
     bytes: stats.bytes,
@@ -101,6 +115,7 @@ export function summarize(stats: OpStats, seconds: number): Summary {
     ...unansweredIn(stats.unanswered),
     opsPerSecond: rate(stats.count),
     mibPerSecond: rate(stats.bytes) / 1048576,
+    ...(names !== undefined && { names, namesPerSecond: rate(names), namesPerListing: names / stats.count }),
     meanUs: timedIn(stats) === 0 ? 0 : stats.totalNs / timedIn(stats) / 1000,
     minUs: (stats.minNs ?? values.lowest) / 1000,
     p50Us: at(50),

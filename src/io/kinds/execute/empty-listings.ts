@@ -1,0 +1,23 @@
+/** A listing of nothing is fast, so a mistyped path would look like good storage. Pure. */
+
+import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
+import type { Job } from '../../lanes/jobs.ts'
+import { listsNames } from '../../shared/operations.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, StageResult } from '../../shared/types.ts'
+
+export function emptyListings(
+  { stats }: StageResult,
+  { ops }: ExecuteWork,
+  job: Pick<Job, 'entryTotals' | 'replay'>,
+): AgentCause[] {
+  return ops.flatMap(({ op, uris: [uri = ''] }, position) => {
+    if (!listsNames(op) || kindOf(uri) === 'nothing') return []
+
+    // The operations of a log belong to no entry, and the recorded program may have listed some empty folders too.
+    const ofLog = stats.find((row) => row.op === op && row.names === 0)?.count ?? 0
+    const count = job.replay === null ? entryTotalOf(job, position) : ofLog
+    return count === 0 ? [] : causeOf('EMPTY_LISTINGS', { uri, count })
+  })
+}
