@@ -28,8 +28,10 @@ export interface Request extends Address {
   readonly agent?: string | undefined
   /** The profile that has signed it. */
   readonly tenant?: string | undefined
-  /** Of a put. */
+  /** Of a put, or of a block. */
   readonly size?: number
+  /** Of a block, if the log has it. */
+  readonly offset?: number
   /** The name of the copy that a `copy` creates. */
   readonly copyName?: string
 }

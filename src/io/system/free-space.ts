@@ -20,7 +20,7 @@ export interface SpaceNeed {
 /** Adds up the needs of each file system. Throws IoError NO_SPACE with `advice`. Returns warnings about what is uncertain. */
 export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): AgentCause[] {
   const placed = needs.filter(({ bytes }) => bytes > 0).map((need) => ({ need, folder: nearestExisting(need.folder) }))
-  const unknown: AgentCause[] = []
+  const warnings: AgentCause[] = []
   for (const together of Map.groupBy(placed, ({ folder }) => statSync(folder).dev).values()) {
     const [first] = together
     if (first === undefined) continue
@@ -29,7 +29,7 @@ export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Age
     try {
       free = freeBytes(first.folder)
     } catch (error) {
-      unknown.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
+      warnings.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
       continue
     }
     if (together.reduce((sum, { need }) => sum + need.bytes, 0) <= free) continue
@@ -38,14 +38,14 @@ export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Age
     const atMost = lacking.reduce((sum, { bytes }) => sum + bytes, 0)
     const missing = lacking.reduce((sum, { bytes, isTimed }) => sum + (isTimed ? 0 : bytes), 0)
     if (atMost > free)
-      unknown.push(causeOf('SPACE_MAY_RUN_OUT', { uri, free: readable(free), needed: readable(atMost) }))
+      warnings.push(causeOf('SPACE_MAY_RUN_OUT', { uri, free: readable(free), needed: readable(atMost) }))
     if (missing <= free) continue
     throw new IoError(
       'NO_SPACE',
       `${uri} has ${readable(free)} free, but the plan needs up to ${readable(missing)}: ${advice}`,
     )
   }
-  return unknown
+  return warnings
 }
 
 function freeBytes(folder: string): number {

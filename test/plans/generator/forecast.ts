@@ -114,6 +114,9 @@ class Forecast {
         const mayBeLeftOut = at > 0 && stage.stop_when !== undefined
         const finishers = mayBeLeftOut ? [] : agents.filter((agent) => !hasLoss || agent !== this.#case.loss?.agent)
         for (const entry of entries.filter(creates)) stock.addNew(entry, this.#leastCreated(entry, stage, finishers))
+        for (const { path } of entries.filter(({ op, pattern = 'random' }) => op === 'write' && pattern !== 'random')) {
+          for (const name of stock.find(path, 'prepared')) stock.written.add(name)
+        }
         for (const entry of entries.filter(removes)) {
           const names = stock.meantBy(entry.path)
           if (stage.epochs !== undefined && workload.length === 1 && !hasLoss) stock.remove(names)
@@ -142,6 +145,7 @@ class Forecast {
       const isPlanned = plan.stages.some((one) => this.#setsOf(one).some((names) => names.some(matcherOf(path))))
       return isPlanned && !hasPuts ? 'impossible' : 'unclear'
     }
+    if (entry.blocks === 'written' && !stock.meantBy(path).some((name) => stock.written.has(name))) return 'unclear'
     if (!isPrepared && stock.find(`${folder}**`, 'foreign').length > 0) return 'unclear'
     if (entriesWithSizeSteps(stage).length > 0 && (!isPrepared || removes(entry) || plan.skip)) return 'unclear'
 

@@ -19,9 +19,12 @@ import { isSound } from './forecast.ts'
 import { drawLoad } from './loads.ts'
 import { drawPrepare } from './prepares.ts'
 import { drawSettings } from './settings.ts'
+import { drawWrittenBlocks } from './written-blocks.ts'
 
 const STAGES_MAX = 8
 const ATTEMPTS = 30
+/** Plans with written blocks have random numbers of their own, so a change to them leaves the other seeds as they are. */
+const BLOCK_SEEDS = 1_000_003
 
 /** Some resemble the names of a plan. */
 const FOREIGN_NAMES = ['notes.txt', 'prepared-00000900.dat', 'obj_0123456789abcdef_01234567_1_2_0_0', '01/keep.bin']
@@ -33,6 +36,9 @@ export function generate(seed: number): Case {
   if (given.site !== 'bucket behind each endpoint' && random.chance(0.25)) given.existing.push(drawListed(random))
 
   given = withStages(random, given)
+  const ofBlocks = new Prng(seed + BLOCK_SEEDS)
+  if (!isBucket(given.site) && ofBlocks.chance(0.15))
+    given = firstSound(given, () => drawWrittenBlocks(ofBlocks, given))
   if (random.chance(0.07)) return firstSound(given, () => withImpossibleStage(random, given))
 
   if (random.chance(0.15)) given = firstSound(given, () => withEarlierRun(random, given))

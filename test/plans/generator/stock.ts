@@ -8,6 +8,8 @@ type Origin = Existing['kind'] | 'put' | 'possible'
 
 export class Stock {
   readonly agents: readonly string[]
+  /** The files that sequential or interleaved writes may have reached. */
+  readonly written = new Set<string>()
   readonly #origins = new Map<string, Origin>()
   /** Each says that up to `count` of its names may be missing. */
   readonly #gaps: { readonly names: Set<string>; readonly count: number }[] = []
@@ -35,7 +37,10 @@ export class Stock {
   }
 
   remove(names: readonly string[]): void {
-    for (const name of names) this.#origins.delete(name)
+    for (const name of names) {
+      this.#origins.delete(name)
+      this.written.delete(name)
+    }
   }
 
   mayLack(names: readonly string[], count: number): void {

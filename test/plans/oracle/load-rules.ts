@@ -4,6 +4,7 @@ import { type Entry, isIsolated } from '../case.ts'
 import { needsObjects, performs, takesAway } from '../entries.ts'
 import { isPrepared, matcherOf, topFolderOf } from '../names.ts'
 import { keyOf, type LoggedRequest, loggedOpOf, type StoredObject } from '../storage.ts'
+import { hasWrittenBlock, judgeWrittenBlocks } from './block-rules.ts'
 import { type Finding, findingFor } from './evidence.ts'
 import { type Scene, sum } from './scene.ts'
 
@@ -46,6 +47,10 @@ function allowedBy(scene: Scene, entry: Entry): (request: LoggedRequest) => bool
 }
 
 export function judgeAmounts(scene: Scene): Finding[] {
+  const ofWritten = scene.entries.find(({ blocks }) => blocks === 'written')
+  if (ofWritten !== undefined)
+    return [...judgeCounts(scene), ...judgeWrittenBlocks(scene, ofWritten), ...judgeTasks(scene)]
+
   return [...judgeCounts(scene), ...judgeEpoch(scene), ...judgeTasks(scene)]
 }
 
@@ -137,6 +142,7 @@ export function mayRunOut(scene: Scene): boolean {
 /** Whether any fair division leaves the agent enough objects to do all its tasks with this entry. */
 function hasEnough(scene: Scene, entry: Entry, agent: string, tasks: number): boolean {
   if (!needsObjects(entry)) return true
+  if (entry.blocks === 'written') return hasWrittenBlock(scene, entry, agent)
 
   const objects = scene.objectsOf(entry, agent)
   // With a shift, the agent gets the puts of one other agent, which may have few or none.

@@ -23,6 +23,9 @@ export class Scene {
   /** An agent is lost in this iteration. */
   readonly hasLoss: boolean
   readonly isAfterLoss: boolean
+  /** The log begins with the plan's first iteration. */
+  readonly hasWholeLog: boolean
+  readonly #lostIn: number | undefined
 
   constructor(given: Case, run: Run, iteration: Iteration) {
     const stage = given.plan.stages.find(({ name }) => name === iteration.stage)
@@ -40,6 +43,13 @@ export class Scene {
     const withLoss = run.iterations.find((one) => one.stage === given.loss?.stage)
     this.hasLoss = withLoss === iteration
     this.isAfterLoss = withLoss !== undefined && withLoss.sequence < iteration.sequence
+    this.#lostIn = withLoss?.sequence
+    this.hasWholeLog = run.iterations[0]?.sequence === 1
+  }
+
+  /** Whether its process was lost before it could report it. */
+  wasLost({ agent, iteration }: LoggedRequest): boolean {
+    return iteration === this.#lostIn && agent === this.given.loss?.agent
   }
 
   get entries(): readonly Entry[] {

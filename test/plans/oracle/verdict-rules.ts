@@ -1,6 +1,7 @@
 /** The verdicts that a run on healthy storage may get. */
 
 import { type Case, hasStorageOnEachHost } from '../case.ts'
+import { hasWrittenBlock } from './block-rules.ts'
 import type { Finding, Run } from './evidence.ts'
 import { mayRunOut } from './load-rules.ts'
 import type { Scene } from './scene.ts'
@@ -39,6 +40,12 @@ function fairDoubts({ plan }: Case, scenes: readonly Scene[]): string[] {
   if (sets.some(({ fill }) => fill === 'none')) codes.push('HOLLOW_NOT_VERIFIED', 'NOTHING_VERIFIED')
   if (readers.length === 0 || readers.some((scene) => scene.counted('get') === 0)) codes.push('NOTHING_VERIFIED')
   if (scenes.some(mayRunOut)) codes.push('OBJECTS_RAN_OUT')
+  if (scenes.some(mayLackBlocks)) codes.push('NO_WRITTEN_BLOCKS')
   if (scenes.some(hasIdleEntry)) codes.push('ENTRY_WITHOUT_AGENTS')
   return codes
+}
+
+function mayLackBlocks(scene: Scene): boolean {
+  const reads = scene.entries.filter(({ blocks }) => blocks === 'written')
+  return reads.some((entry) => scene.performersOf(entry).some((agent) => !hasWrittenBlock(scene, entry, agent)))
 }

@@ -1,5 +1,6 @@
 /** Does the work of one agent with the engine's own choices, on one lane, and without threads, clocks or sockets. */
 
+import { withReached, writeLayouts } from '../../../src/io/engine/inventory/blocks/receipt.ts'
 import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
 import { mustOverwrite, sharesToCreate } from '../../../src/io/engine/inventory/preparing.ts'
 import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
@@ -11,6 +12,7 @@ import { buildActions } from '../../../src/io/kinds/execute/op-actions.ts'
 import { checkSupply, withCounts } from '../../../src/io/kinds/execute/supply.ts'
 import { samplesOfHelpers } from '../../../src/io/kinds/prepare/reach.ts'
 import { addToEntry, newEntryTotals } from '../../../src/io/lanes/counters/entry-totals.ts'
+import { newWriteProgress, noteWritten } from '../../../src/io/lanes/counters/write-progress.ts'
 import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
 import { Picker } from '../../../src/io/lanes/load/picker.ts'
@@ -134,6 +136,7 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
     lanes: 1,
     cursors,
     entryTotals: newEntryTotals(work.ops.length),
+    writeProgress: newWriteProgress(work, 1),
   }
   const random = new Random(context.seed + 100 * context.sequence + context.agentIndex)
   const stores = new Map<string, object>()
@@ -159,22 +162,24 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
       if (action.next(op)) {
         perform(op, action.name, client)
         if (['put', 'delete'].includes(action.name)) addToEntry(job, action, op.step === 'bulk' ? op.paths.length : 1)
+        if (action.name === 'write') noteWritten(lane, action.position, 1)
         left--
       } else if (!action.refills) actions.splice(actions.indexOf(action), 1)
     }
     // The time may be up just after a lane has taken an object.
     if (isTimed && random.below(3) === 0) actions[0]?.next(new Operation())
 
-    return withCounts(
+    const result = withCounts(
       { ...NOTHING_DONE, objects: { ...NOTHING_DONE.objects, deleted: client.countOf('delete') } },
       work,
       job,
     )
+    return withReached(result, writeLayouts(job, work), work, job)
   }
 }
 
 function perform(
-  { at: { base }, ref, step, paths, size, copy, possibleSizes }: Operation,
+  { at: { base }, ref, step, paths, size, copy, possibleSizes, offset, range }: Operation,
   name: string,
   client: Client,
 ): void {
@@ -187,6 +192,7 @@ function perform(
     client.errors.push(`${uri} has ${found.size} bytes, which is none of the expected sizes`)
   }
 
-  const more = { size, ...(copy && { copyName: belowTarget(copy.store.base) + copy.name }) }
+  const block = range > 0 && offset >= 0 && { offset, size: Math.min(range, ref.size) }
+  const more = { size, ...block, ...(copy && { copyName: belowTarget(copy.store.base) + copy.name }) }
   for (const one of step === 'bulk' ? paths.map((path) => base + path) : [uri]) client.perform(name, one, more)
 }

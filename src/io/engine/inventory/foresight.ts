@@ -85,7 +85,9 @@ export function entryFaults(inventory: Inventory, work: ExecuteWork, crew: Crew,
     if (performers.length === 0) return []
 
     const unwritten =
-      op.blocks === 'written' && performers.includes(crew.agent) && writtenFault(op, inventory, choicesAt(position))
+      op.blocks === 'written' &&
+      performers.includes(crew.agent) &&
+      writtenFault(op, work, inventory, choicesAt(position))
     if (unwritten) return [{ position, text: unwritten, isCertain: true }]
     if (!needsNames(op, work) || isOnRawDevice(op)) return []
     if (readsMix(op, inventory, work, () => choicesAt(position))) return [{ position, text: MIXED, isCertain: true }]

@@ -82,8 +82,7 @@ export async function loadOnDevices(
 
   const shares = new Map<WorkloadOp, WrittenShare>()
   for (const read of own.filter(({ op }) => op.blocks === 'written')) {
-    const region = writtenRegion(read, work, context, runtime, inventory)
-    shares.set(read.op, await compute(runtime, 'writtenShare', [region], read.op, work, context))
+    shares.set(read.op, await writtenShareOf(read, work, context, runtime, inventory))
   }
 
   const unwritten = own.filter(
@@ -116,26 +115,31 @@ export async function loadOnDevices(
 }
 
 /** On another host, the same name may be another device. Then an agent only knows of its own writes. */
-function writtenRegion(
+function writtenShareOf(
   { op, path, bytes }: OpRegion,
-  { sharing }: ExecuteWork,
+  work: ExecuteWork,
   context: StageContext,
   runtime: PlanRuntime,
   { devices }: Inventory,
-): ReadFiles {
-  const { agent, sequence, agentsOnHost = 1, gone = [] } = context
+): Promise<WrittenShare> {
+  const { agent, agents, agentsOnHost = 1 } = context
   const writes = [...new Set(devices.trails.map((trail) => trail.op))]
   const here = writes.filter((write) => orElse(() => usedBy(write, runtime).path === path, false))
+  const all = devices.trails.filter((trail) => here.includes(trail.op))
 
-  const isOneHost = gone.length === 0 && agentsOnHost >= runtime.attendance.membersOf(sequence).began.length
-  const isOneDevice = op.device?.isShared === true || isOneHost
-  return {
+  const neighbours = agentsOnHost >= agents.length ? agents : [agent]
+  const hasDevice = (one: string): boolean => op.device?.isShared === true || neighbours.includes(one)
+  const region: ReadFiles = {
     numbers: allBelow(1),
     isDevice: true,
     size: bytes,
-    readers: isOneDevice ? performersAmong(sharersIn(context, sharing, op.device?.sharers), op) : [agent],
-    trails: devices.trails.filter((trail) => here.includes(trail.op) && (isOneDevice || trail.agent === agent)),
+    readers: performersAmong(sharersIn(context, work.sharing, op.device?.sharers), op).filter(hasDevice),
+    trails: all.filter((trail) => hasDevice(trail.agent)),
   }
+
+  const readers = new Set(performersAmong(agents, op))
+  const unread = all.filter((trail) => !hasDevice(trail.agent) && !readers.has(trail.agent))
+  return compute(runtime, 'writtenShare', [region], op, work, context, unread)
 }
 
 /** A device may have several names, so it may have the contents of any write to a device. */

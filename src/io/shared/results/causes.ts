@@ -106,7 +106,7 @@ export const IO_CAUSES = {
   },
   WRITTEN_BLOCKS_UNKNOWN: {
     ...missing,
-    text: '{entry} may have left out blocks that {writers} wrote. After a lost process or many errors, not all of them are known',
+    text: '{entry} may have left out blocks that {writers} wrote, because not all of them are known, as after a lost process or many errors',
   },
   WRITTEN_BLOCKS_SCATTERED: {
     ...missing,

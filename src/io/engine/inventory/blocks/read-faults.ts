@@ -1,11 +1,12 @@
 /** Finds the reads that can't have `blocks: written`, and those that should have it. Each text continues "the read of data/*". */
 
+import { leavesTrail } from '../../../lanes/counters/write-progress.ts'
 import { isOnRawDevice } from '../../../shared/objects/glob.ts'
 import { intersection } from '../../../shared/objects/selection.ts'
 import { transferOf } from '../../../shared/operations.ts'
 import { isMissingHere } from '../../../shared/paths.ts'
 import { localPath, supports } from '../../../shared/schemes.ts'
-import type { WorkloadOp } from '../../../shared/types.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../shared/types.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { type Choice, matchesOf } from '../choices.ts'
 import { hasSizesOfSet, type Inventory, isGone } from '../inventory.ts'
@@ -15,7 +16,12 @@ const NO_WRITE =
   'has blocks: written, but no earlier stage of this run writes there with pattern: sequential or interleaved. Add one, or remove blocks'
 
 /** For an entry with `blocks: written`. Null if it can work. */
-export function writtenFault(op: WorkloadOp, inventory: Inventory, choices: readonly Choice[]): string | null {
+export function writtenFault(
+  op: WorkloadOp,
+  work: ExecuteWork,
+  inventory: Inventory,
+  choices: readonly Choice[],
+): string | null {
   if (op.uris.some(isRemote)) return 'has blocks: written, but objects are only written as a whole. Remove blocks'
   // Only the agents know whether two names are one device.
   if (isOnRawDevice(op)) return inventory.devices.trails.some((trail) => mayOverlap(trail.op, op)) ? null : NO_WRITE
@@ -26,9 +32,15 @@ export function writtenFault(op: WorkloadOp, inventory: Inventory, choices: read
   }
 
   const written = choices.filter((choice) => !isGone(choice.lot) && filesOfChoice(choice).trails.length > 0)
-  if (written.length === 0) return NO_WRITE
+  if (written.length === 0) return choices.some((one) => mayShareWithWriter(one, work, inventory)) ? null : NO_WRITE
   if (written.every(({ lot }) => lot.state === 'there' && hasSizesOfSet(lot))) return null
   return 'has blocks: written, but earlier stages may have deleted or resized some of its files. Move it before them, or remove blocks'
+}
+
+/** Markers may show that an agent with another target has written these files. */
+function mayShareWithWriter({ set, numbers }: Choice, work: ExecuteWork, { written }: Inventory): boolean {
+  if (set.sharers === undefined || work.sharing === 'isolated') return false
+  return written.some(({ op }) => leavesTrail(op, work) && intersection(matchesOf(op, set), numbers).count > 0)
 }
 
 function mayOverlap(write: WorkloadOp, read: WorkloadOp): boolean {

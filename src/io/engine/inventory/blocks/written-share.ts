@@ -43,7 +43,7 @@ export function filesOfChoice({ lot, numbers, performers }: Choice): ReadFiles {
   }
 }
 
-/** `unusable`: the trails in files that may be missing. */
+/** `unusable`: the trails in files that may be missing, or on a device that may be another one. */
 export function writtenShare(
   all: readonly ReadFiles[],
   op: WorkloadOp,
