@@ -178,13 +178,7 @@ it.for(cases)('seed $seed', async ({ loss: _, ...given }, { onTestFinished }) =>
   ).toEqual([])
 
   // Some generated plans have these doubts, and a repeated delete may use up the objects.
-  const fair = [
-    'HOLLOW_NOT_VERIFIED',
-    'NOTHING_VERIFIED',
-    'ENTRY_WITHOUT_AGENTS',
-    'OBJECTS_RAN_OUT',
-    'NO_WRITTEN_BLOCKS',
-  ]
+  const fair = ['HOLLOW_NOT_VERIFIED', 'NOTHING_VERIFIED', 'ENTRY_WITHOUT_AGENTS', 'OBJECTS_RAN_OUT']
   expect(
     objections(run).filter((code) => !fair.includes(code)),
     about,
