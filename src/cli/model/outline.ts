@@ -83,7 +83,7 @@ const stageOutlineSchema = z.object({
   stepKind: z.enum(['turns', 'search', 'list']).optional(),
   /** `answer: peak`: the highest rate answers, not the knee. */
   isPeak: z.boolean().optional(),
-  /** In a peak and a set-up, "busy" answers are no failure as long as some operations succeed. */
+  /** In a set-up, and a peak without a limit on latency, "busy" answers are no failure as long as some operations succeed. */
   acceptsBusy: z.boolean().optional(),
   /** Only in a search, or with `acceptsBusy`: the plan writes a `max_error_share`, so overload doesn't excuse more errors than that. */
   hasErrorShare: z.boolean().optional(),

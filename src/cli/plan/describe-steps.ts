@@ -18,7 +18,7 @@ function ofTurns(): string[] {
   return ['turns: every step must meet the limits, and the worst one is the answer']
 }
 
-function ofSearch({ limit, hasErrorShare, isPeak }: StageOutline): string[] {
+function ofSearch({ limit, hasErrorShare, isPeak, acceptsBusy }: StageOutline): string[] {
   const ofCurve = isPeak ? 'the peak, which is the step with the highest rate' : KNEE
   const answer = limit === undefined ? ofCurve : 'the best step within stop_when'
   const which = limit === undefined ? 'any step' : 'any step within stop_when'
@@ -27,7 +27,7 @@ function ofSearch({ limit, hasErrorShare, isPeak }: StageOutline): string[] {
     `a search: limits judge ${answer}`,
     `A lower limit on the rate is also met by ${which} that meets all limits`,
     `Overload after a good step is no failure${hasErrorShare ? ', up to max_error_share' : ''}`,
-    ...(isPeak ? ['The same holds for "busy" answers in any step'] : []),
+    ...(acceptsBusy ? ['The same holds for "busy" answers in any step'] : []),
   ]
 }
 

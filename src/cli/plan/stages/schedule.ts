@@ -7,7 +7,7 @@ import { kinds, type PlanContext, variablesIn, type Whole } from '../../kinds/mo
 import { type AgentPlace, Places } from '../../language/places.ts'
 import type { PlanSource } from '../../language/source.ts'
 import type { PrepareTemplate } from '../../language/storage.ts'
-import type { Outline, StageOutline } from '../../model/mod.ts'
+import { metricOf, type Outline, type StageOutline } from '../../model/mod.ts'
 import { releasedExpectations, releasedStep } from '../deprecated.ts'
 import type { WrittenPlan } from '../keys/schema.ts'
 import type { PlanStage } from '../types.ts'
@@ -213,15 +213,20 @@ function sameWorkloadOf(stage: Stage, all: readonly Stage[]): Pick<StageOutline,
   return { sameWorkloadAs: first.name }
 }
 
-function kindOfSteps({ repeats }: Stage): Pick<StageOutline, 'stepKind' | 'hasErrorShare' | 'isPeak' | 'acceptsBusy'> {
+function kindOfSteps({
+  repeats,
+  limits,
+}: Stage): Pick<StageOutline, 'stepKind' | 'hasErrorShare' | 'isPeak' | 'acceptsBusy'> {
   const { stepKind, mayOverload, isPeak, acceptsBusy } = repeats
   const hasErrorShare = (stepKind === 'search' || acceptsBusy) && !mayOverload
+  // Refused operations are in no latency, so a step that refuses half of its load must not prove such a limit.
+  const limitsLatency = limits.some(({ metric }) => metricOf(metric)?.unit === 'us')
 
   return {
     ...(stepKind !== null && { stepKind }),
     ...(hasErrorShare && { hasErrorShare }),
     ...(isPeak && { isPeak }),
-    ...(acceptsBusy && { acceptsBusy }),
+    ...(acceptsBusy && !limitsLatency && { acceptsBusy }),
   }
 }
 

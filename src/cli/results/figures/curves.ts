@@ -40,6 +40,7 @@ export interface CurveRules {
   readonly limit: StageOutline['limit']
   readonly stepKind: StageOutline['stepKind']
   readonly isPeak: boolean
+  readonly acceptsBusy: StageOutline['acceptsBusy']
   /** The metric by which the knee judges the latency. */
   readonly latency: 'p99' | 'mean'
   /** Agents whose work nobody expects in an iteration. Null for older formats, which judge a step by the agents that reported. */
@@ -146,7 +147,7 @@ function markOverload(points: readonly Point[], rules: CurveRules): void {
       const failures = point.results.flatMap((result) => result.failures)
 
       // What a storage serves while it refuses the rest is its limit, so that step may be the peak.
-      if (rules.isPeak && failures.length > 0 && areBusyAnswers(failures)) point.wasBusy = true
+      if (rules.acceptsBusy && failures.length > 0 && areBusyAnswers(failures)) point.wasBusy = true
       else if (hasGoodStep && overload !== null) markOutside(point, overload)
 
       hasGoodStep ||= wasCarried(runs)

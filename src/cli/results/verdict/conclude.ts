@@ -123,6 +123,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     limit,
     stepKind,
     isPeak,
+    acceptsBusy: stage.acceptsBusy,
     latency: run.latency,
     excusedIn: run.countsWaiting ? excusedIn : null,
   })

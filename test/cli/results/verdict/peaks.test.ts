@@ -64,6 +64,11 @@ it('a limit keeps the check of the client', () => {
   expect(runOf([80, 320, { rate: 400, busy: 1 }], `${PEAK}, expect: { p99_below: 1s }`).verdict).toBe('doubtful')
 })
 
+it('a step with "busy" answers proves no limit on latency', () => {
+  const keys = `${PEAK}, expect: { p99_below: 1s, ops_above: 500 }`
+  expect(runOf([80, 320, { rate: 600, error: SLOW_DOWN }], keys).verdict).toBe('not_met')
+})
+
 it('a comparison judges the rates of two peaks, whatever their depths', () => {
   const base = runOf([80, 160, 159])
 
