@@ -53,6 +53,8 @@ export const GATE_SUITES = {
     'io/shared/matching.long',
     'plans/nodes/planted-faults.long',
     'plans/pure/planted-faults.long',
+    // The requests of each operation, and that all lanes work.
+    'io/lanes/same-job.long',
     // Other people's data stays.
     'io/shared/containment.long',
     'cli/kinds/losses.long',

@@ -16,7 +16,7 @@ export function startAgents(yaml: string, names: readonly string[], more: Partia
   const plan = parsePlan(yaml)
   const allowed = resolveContainment(
     plan.placesFor('').map(({ uri }) => uri),
-    false,
+    true,
   )
   const engines = names.map((agent) => ({ agent, engine: startEngine(allowed) }))
   let sequence = 0

@@ -24,6 +24,7 @@ const examples = read('docs/guide/other-tools.md')
 /** Each GiB becomes 4 MiB, and each phase has 40 files or folders. */
 function small(plan: string): string {
   return plan
+    .replace('size: 100GiB', 'size: 1GiB')
     .replace(/size: (\d)GiB/, (_, count) => `size: ${4 * count}MiB`)
     .replace(/duration: \d+s/g, 'duration: 1s')
     .replace(/count: \d{3,}/, 'count: 20')
@@ -46,6 +47,7 @@ const COUNTS: Readonly<Record<string, readonly object[]>> = {
   'elbencho with many files': phases('put', 'stat', 'get', 'delete'),
   'IOR with a file for each rank': [{ write: 16 }, { read: 16 }],
   'IOR with one shared file': [{ write: 16 }, { read: 16 }],
+  'IOR with a deadline': [{ write: some }, { read: some }],
   'mdtest with folders and files': phases('mkdir', 'stat', 'rename', 'rmdir', 'put', 'stat', 'get', 'delete'),
 }
 
@@ -61,7 +63,7 @@ it.for(examples)('$title', { timeout: 180_000 }, async ({ title, plan, command }
   const mount = path.join(cluster.folder, 'bench')
   mkdirSync(mount)
   const args = pacelineArguments(command.replace('http://127.0.0.1:9000', gateway.endpoint)) ?? []
-  writeFileSync(path.join(cluster.folder, args[1] ?? ''), small(plan).replace('/mnt/bench', mount))
+  writeFileSync(path.join(cluster.folder, args[1] ?? ''), small(plan).replaceAll('/mnt/bench', mount))
 
   const program = cluster.command(args, { env: CREDENTIALS })
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)

@@ -4,15 +4,15 @@ import { readSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
 import { type Answer, type Arrival, CALL, callOf, initOut, openOut, TRANSFER_BYTES_MAX } from './fuse.ts'
 
-const device: { readonly fd: number } = workerData
+const device: { readonly fd: number; readonly servesOpens: boolean } = workerData
 const UNANSWERED: readonly number[] = [CALL.FORGET, CALL.BATCH_FORGET, CALL.INTERRUPT]
 const FIXED_ANSWERS = new Map<number, Answer>([
   [CALL.INIT, initOut()],
-  [CALL.OPEN, openOut()],
   [CALL.OPENDIR, Buffer.alloc(16)],
   [CALL.RELEASE, 0],
   [CALL.RELEASEDIR, 0],
 ])
+if (!device.servesOpens) FIXED_ANSWERS.set(CALL.OPEN, openOut())
 
 const buffer = new Uint8Array(2 * TRANSFER_BYTES_MAX)
 

@@ -15,11 +15,13 @@ export const CALL = {
   MKDIR: 9,
   UNLINK: 10,
   RMDIR: 11,
+  RENAME: 12,
   OPEN: 14,
   READ: 15,
   WRITE: 16,
   STATFS: 17,
   RELEASE: 18,
+  FSYNC: 20,
   INIT: 26,
   OPENDIR: 27,
   READDIR: 28,
@@ -55,7 +57,11 @@ const FEATURE = { BIG_WRITES: 1 << 5, ASYNC_DIO: 1 << 15, PARALLEL_DIROPS: 1 << 
 const BACKGROUND_MAX = 1024
 
 /** Returns a function that unmounts. This thread answers the calls, so a synchronous call of its own in `folder` would hang. */
-export async function mountFuse(folder: string, serve: (call: Call) => void): Promise<() => Promise<void>> {
+export async function mountFuse(
+  folder: string,
+  serve: (call: Call) => void,
+  { servesOpens = false } = {},
+): Promise<() => Promise<void>> {
   const device = await open('/dev/fuse', 'r+')
   const options = 'fd=3,rootmode=40000,user_id=0,group_id=0,allow_other'
   try {
@@ -67,7 +73,7 @@ export async function mountFuse(folder: string, serve: (call: Call) => void): Pr
     throw error
   }
 
-  const reader = new Worker(new URL('fuse-reader.ts', import.meta.url), { workerData: { fd: device.fd } })
+  const reader = new Worker(new URL('fuse-reader.ts', import.meta.url), { workerData: { fd: device.fd, servesOpens } })
   reader.on('message', (arrival: Arrival) => serve(callOf(arrival, device)))
   const ended = once(reader, 'exit')
 
@@ -143,21 +149,21 @@ export function attributesOut(inode: Inode): Buffer {
   return Buffer.concat([out, attributes(inode)])
 }
 
-/** `struct fuse_entry_out`. */
-export function entryOut(inode: Inode): Buffer {
+/** `struct fuse_entry_out`. Without `keepsName`, the kernel looks the name up again at each use. */
+export function entryOut(inode: Inode, keepsName: boolean): Buffer {
   const out = Buffer.alloc(40)
   out.writeBigUInt64LE(BigInt(inode.node), 0)
-  out.writeBigUInt64LE(VALID_SECONDS, 16)
+  out.writeBigUInt64LE(keepsName ? VALID_SECONDS : 0n, 16)
   out.writeBigUInt64LE(VALID_SECONDS, 24)
   return Buffer.concat([out, attributes(inode)])
 }
 
 const OPEN_FLAG = { DIRECT_IO: 1, PARALLEL_DIRECT_WRITES: 1 << 6 } as const
 
-/** `struct fuse_open_out` of a file: it has no page cache, and from Linux 6.2 its writes don't wait for each other. */
-export function openOut(): Buffer {
+/** `struct fuse_open_out` of a file: it has no page cache, and from Linux 6.2 its writes needn't wait for each other. */
+export function openOut({ hasParallelWrites = true } = {}): Buffer {
   const out = Buffer.alloc(16)
-  out.writeUInt32LE(OPEN_FLAG.DIRECT_IO | OPEN_FLAG.PARALLEL_DIRECT_WRITES, 8)
+  out.writeUInt32LE(OPEN_FLAG.DIRECT_IO | (hasParallelWrites ? OPEN_FLAG.PARALLEL_DIRECT_WRITES : 0), 8)
   return out
 }
 

@@ -69,6 +69,6 @@ export class Service {
 }
 
 /** A timer may fire up to a millisecond early, so this looks at the clock again. */
-async function until(time: number): Promise<void> {
+export async function until(time: number): Promise<void> {
   while (now() < time) await new Promise((resolve) => setTimeout(resolve, Math.max(1, Math.ceil(time - now()))))
 }

@@ -100,6 +100,8 @@ export interface Listing {
   readonly region?: DeviceFile
   /** It has only the share that this agent works on. Default: all agents have the same listing. */
   readonly isDealt?: boolean
+  /** Lanes that use each name once spread over its folders: see load/piles.ts. At most one listing of an entry has this. */
+  readonly isSpread?: boolean
   /** Somebody else may have written some of its objects, so any variant is right. Default: no. */
   readonly mayBeForeign?: boolean
 }

@@ -172,10 +172,39 @@ static bool take(Chooser *c, Entry *e, Progress *own) {
   return own->count > 0;
 }
 
+/** A turn of a part with `turns`. As `Piles` in lanes/load/piles.ts. */
+static Int take_from_piles(const Chooser *c, const Entry *e, Progress *own, Int turns) {
+  _Atomic uint32_t *counts = AT(_Atomic uint32_t, c->load, e->pile_counts);
+  Int each = turns / own->piles, rest = turns % own->piles;
+
+  for (Int tried = 0; tried < own->piles; tried++) {
+    Int first = own->pile * each + (own->pile < rest ? own->pile : rest);
+    Int count = each + (own->pile < rest);
+    Int at = atomic_fetch_add(&counts[own->pile], c->only_peeks ? 0 : 1);
+    if (at < count) return first + shuffled(at, count, e->shuffle);
+
+    own->pile = (own->pile + 1) % own->piles;
+  }
+  // Only a peek gets here: it has no turn of the cursor, so other lanes may have taken the last name.
+  return 0;
+}
+
+/** Exchanges a turn of the cursor for one from the piles, if its part has them. */
+__attribute__((noinline)) static Int exchange_turn(const Chooser *c, const Entry *e, Progress *own, Int turn) {
+  Int within = turn;
+  const Part *p = part_at(c, part_of(c, e, &within));
+  return p->has_piles ? turn - within + take_from_piles(c, e, own, p->turns) : turn;
+}
+
 static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
   if (own->count > 0 || take(c, e, own)) {
     own->count--;
-    return point_to_turn(c, e, r, shuffled(own->first++, e->turns, e->shuffle));
+    Int turn = shuffled(own->first++, e->turns, e->shuffle);
+    if (RARELY(e->pile_counts)) {
+      turn = exchange_turn(c, e, own, turn);
+      if (e->kind == RENAME) r->offset = turn;
+    }
+    return point_to_turn(c, e, r, turn);
   }
   for (const Int *maker = AT(Int, c->load, e->own), *end = maker + e->own_count; maker < end; maker++) {
     Progress *made = &c->progress[*maker];

@@ -97,7 +97,9 @@ int known_unit(int fd) {
   struct statx s;
   uint32_t unit;
   memset(&s, 0, sizeof s);
-  if (look(fd, 0, STATX_DIOALIGN, &s) || !(s.stx_mask & STATX_DIOALIGN)) return -1;
+  // The client knows the alignment. Without DONT_SYNC, a network file system may still ask its server for the other attributes.
+  int64_t failed = call(SYS_statx, fd, (long)"", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_DIOALIGN, (long)&s);
+  if (failed || !(s.stx_mask & STATX_DIOALIGN)) return -1;
   memcpy(&unit, (const char *)&s + 156, sizeof unit); // stx_dio_offset_align
   return unit;
 }

@@ -193,7 +193,7 @@ static int64_t aim(Lane *l, const Entry *e, Row *r) {
   const File *f = r->kind == RANGE || r->kind == WRITE ? held_file(&l->io, r) : 0;
   if (MOSTLY(f)) return r->name = f->name, r->place = f->place, 0;
   int64_t found = locate(&l->folders, p, r, l->own_name);
-  if (found >= 0 && r->kind == RENAME) name_rename(&l->folders, AT(char, l->load, e->tag), r, r->offset, r->pick, l->own_name);
+  if (found >= 0 && r->kind == RENAME) name_rename(AT(char, l->load, e->tag), r, r->offset, r->pick, l->own_name);
   return found;
 }
 

@@ -43,7 +43,7 @@ typedef struct {
 
   Int turns, first, step, count;
   Int low, end, run; double foreign;
-  Int shuffle, all;
+  Int shuffle, all, has_piles;
   Int blocks; At starts;
   /** The number at each position: see Selection in shared/objects/selection.ts. Without a table, `pages` is 0. */
   Int number_first, number_step, pages;
@@ -73,14 +73,16 @@ typedef struct {
   Int shares_stretch;
   /** Only in the order SKEWED. */
   At skew;
-  Int pad2[3];
+  /** If a part has piles: a uint32_t for each of them. See lanes/load/piles.ts. */
+  At pile_counts;
+  Int pad2[2];
 } Entry;
 
 /**
  * One entry in one lane. `first`, `step`, `count`: its stretch, or the turns that it has taken of a cursor. `seed`, `period`: see
- * lanes/load/rewrites.ts. `size_seed`: see shared/objects/put-sizes.ts.
+ * lanes/load/rewrites.ts. `size_seed`: see shared/objects/put-sizes.ts. `pile`: which of the entry's `piles` it takes from.
  */
-typedef struct { Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed; } Progress;
+typedef struct { Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed, pile, piles; } Progress;
 
 enum Arrivals { FIXED, UNIFORM, EXPONENTIAL };
 enum { TICKS_PER_GAP = 4096 };

@@ -165,10 +165,12 @@ bool name_ahead(const Folders *f, const Part *p, Row *r) {
   return true;
 }
 
-void name_rename(const Folders *f, const char *tag, const Row *r, Int turn, bool is_back, char *name) {
+void name_rename(const char *tag, const Row *r, Int turn, bool is_back, char *name) {
   char other[NAME - NAME_MAX - 1];
   Text t = {other, other + sizeof other - 2};
-  add_tag(&t, f, tag, r->entry);
+  add(&t, tag);
+  add_number(&t, r->entry, 0, 0);
+  add(&t, "_");
   add_number(&t, turn, 0, 0);
   size_t own = strlen(name) + 1, length = strlen(other) + 1;
   if (is_back) memmove(name + length, name, own);

@@ -208,9 +208,13 @@ export class FileStore implements RowStore {
 
   /** Another agent may remove a subfolder after the walk has seen its name. That must not end the walk. */
   *#entriesOf(folder: string, mayBeGone: boolean): ReturnType<typeof entriesOf> {
+    let held: HeldFolder | undefined
     try {
       this.#onListing?.()
-      for (const entry of entriesOf(this.#folders.hold(this.#root + folder, false))) {
+      held = this.#folders.hold(this.#root + folder, false)
+      // It must stay open while this walk rests and others open their folders.
+      held.users++
+      for (const entry of entriesOf(held)) {
         this.#onListing?.()
         yield entry
       }
@@ -218,7 +222,14 @@ export class FileStore implements RowStore {
       if (!mayBeGone || !isFolderGone(error)) throw error
       // A new folder may get its name.
       this.#folders.forget(this.#root + folder)
+    } finally {
+      if (held !== undefined) this.#folders.leave(held)
     }
+  }
+
+  /** Creates a folder with its parents, unless it is there. */
+  makeFolder(dir: string): void {
+    this.#folders.hold(this.#root + dir, true)
   }
 
   /** Removes a folder if it is empty. */

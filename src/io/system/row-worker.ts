@@ -152,7 +152,11 @@ class Row {
 
   /** Reads stop at the planned size, so only this finds a file that has grown. */
   checkSize(fd: number): void {
-    const size = this.has(FLAG.VERIFY) && this.size >= 0 ? fstatSync(fd).size : -1
+    if (!this.has(FLAG.VERIFY) || this.size < 0) return
+
+    const from = clock()
+    const { size } = fstatSync(fd)
+    apart += clock() - from
     if (size > this.size) throw new Refusal(RESULT.TOO_LONG, size)
   }
 
@@ -237,10 +241,11 @@ function hold(row: Row, place: number, key: string): HeldFile {
   release(place)
   const isWrite = row.kind === KIND.WRITE
   const fd = isWrite ? persist(() => openSync(row.path, O_WRONLY | row.openFlags)) : openToRead(row)
+  const sizeToRead = (): number => (row.size < 0 ? fstatSync(fd).size : row.size)
   const file = {
     key,
     fd,
-    size: isWrite ? writableSize(fd, row.has(FLAG.DEVICE)) : fstatSync(fd).size,
+    size: isWrite ? writableSize(fd, row.has(FLAG.DEVICE)) : sizeToRead(),
     needsSync: false,
     isWritten: false,
   }

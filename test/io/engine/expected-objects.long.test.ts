@@ -20,9 +20,9 @@ const LOGNORMAL_PUT =
   'op: put, path: data/, size_spec: { type: lognormal, mean: 7000, std_dev: 1000, min: 5000, max: 9000 }'
 
 /** Runs these stages, then `damage`, and gives the gets of one more stage, with its doubts about the objects. */
-async function getsAfter(root: string, stages: readonly string[], damage: () => void, last = READ) {
+async function getsAfter(root: string, stages: readonly string[], damage: () => void, last = READ, verifies = true) {
   const target = `file://${root}/`
-  const next = startAgents(planOf(target, [...stages, last], 'verify: true'), ['a'], { targets: [target] })
+  const next = startAgents(planOf(target, [...stages, last], `verify: ${verifies}`), ['a'], { targets: [target] })
   for (const _ of stages) expect((await next()).results).toMatchObject([{ status: 'ok' }])
   damage()
 
@@ -80,6 +80,16 @@ it.each([
     truncateSync(files.find((file) => statSync(file).size > bytes) ?? '', bytes)
   })
   expect(gets).toMatchObject({ errors: 1, doubts: [] })
+})
+
+it.each([
+  ['notices a truncated put', [], 1],
+  ['accepts a put that a command may have truncated', ['type: custom, command: "true"'], 0],
+])('without verify, it %s', async (_, between, errors) => {
+  const root = tempFolder()
+  const stages = [tasks(9, VARIED_PUT), ...between]
+  const gets = await getsAfter(root, stages, () => truncateSync(firstIn(root), 100), READ, false)
+  expect(gets).toMatchObject({ count: 9 - errors, errors })
 })
 
 it('accepts only the sizes of a tree and of the puts into it', async () => {

@@ -16,6 +16,7 @@ import { newWriteProgress, noteWritten } from '../../../src/io/lanes/counters/wr
 import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
 import { Picker } from '../../../src/io/lanes/load/picker.ts'
+import { newCursors } from '../../../src/io/lanes/load/piles.ts'
 import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
 import {
   type CleanupWork,
@@ -127,7 +128,7 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
   checkSupply(work, context, resolved, listed)
   client.errors.push(...listed.warnings.map(describeAgentCause))
 
-  const cursors = new SharedArrayBuffer(8 * work.ops.length)
+  const cursors = newCursors(work.ops.length, 1)
   const job = {
     work,
     context,

@@ -23,6 +23,8 @@ export interface Found extends PathToList {
    * agent may list while another already deletes, or have another sample.
    */
   readonly isSameForAll: boolean
+  /** Lanes spread over the folders of these names, so an agent should get whole folders. */
+  readonly isSpread?: boolean
 }
 
 export const allNumbers = ({ count }: Pick<Found, 'count'>): number[] =>
@@ -58,7 +60,7 @@ export function listedShare(
   if (work.sharing === 'isolated' || op.skew !== undefined || context.agents.length === 1) return common
 
   const countsBlocks = hasBlocksAsTurns(op, work)
-  const needsDeal = !countsBlocks && (takesAway(op) || work.shift !== undefined)
+  const needsDeal = !countsBlocks && (takesAway(op) || work.shift !== undefined || found.isSpread === true)
   if (!needsDeal && !countsBlocks && work.isEpoch !== true && work.pathSelection === 'random') return common
 
   const { own, isByMakers, isEven } = dealByNames(found, numbers ?? allNumbers(found))
@@ -134,7 +136,7 @@ export function dealByNames(found: Found, numbers: readonly number[]): Dealt {
   const madeBy = present.map((number) => makers[number])
   const owners =
     isSameForAll && !isByMakers && !isIsolated
-      ? evenly(madeBy, agents, work.opsMax === null ? 1 : work.opsMax * (op.batch ?? 1))
+      ? evenly(madeBy, agents, work.opsMax === null ? 1 : work.opsMax * (op.batch ?? 1), found.isSpread)
       : present.map((number, at) => madeBy[at] ?? ownerByName(found.pathOf(number), agents, found))
 
   const own = present.filter((_, at) => owners[at] === chosen)
@@ -171,8 +173,16 @@ function ownerByName(path: string, agents: readonly string[], { work, context }:
   return agents.find((agent) => `/${path}/`.includes(`/${agentFolder(work.sharing, agent)}`)) ?? context.agent
 }
 
-/** The owner of each object. Makers keep all of theirs if each agent has made as many as it needs. */
-function evenly(makers: readonly (string | undefined)[], agents: readonly string[], needed: number): string[] {
+/**
+ * The owner of each object. Makers keep all of theirs if each agent has made as many as it needs. The other objects go to the agents in
+ * turn, or `inRows` to one agent after another.
+ */
+function evenly(
+  makers: readonly (string | undefined)[],
+  agents: readonly string[],
+  needed: number,
+  inRows = false,
+): string[] {
   const hands = agents.map((agent, seat) => ({
     agent,
     made: 0,
@@ -194,7 +204,7 @@ function evenly(makers: readonly (string | undefined)[], agents: readonly string
   return kept.map((owner) => {
     if (owner !== undefined) return owner
 
-    const hand = open[turn++ % open.length] as (typeof hands)[number]
+    const hand = open[inRows ? 0 : turn++ % open.length] as (typeof hands)[number]
     if (--hand.room === 0) open = open.filter((one) => one !== hand)
     return hand.agent
   })

@@ -3,9 +3,11 @@
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { isTrustedPut, planTagOf } from '../../shared/attempts.ts'
+import { blockOf } from '../../shared/objects/amounts.ts'
 import { putNames } from '../../shared/objects/collections.ts'
 import { putSizeOf, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
 import type { ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
+import { isRemote } from '../../shared/uri.ts'
 import { agentsAt } from '../inventory/common-folders.ts'
 import type { PutSizes, Tally } from '../inventory/inventory.ts'
 import { joinedSizes, makersFor } from '../inventory/puts.ts'
@@ -120,24 +122,41 @@ export class ListedPuts {
     return unlisted === this.#deletedHere() ? this.#here : []
   }
 
+  /**
+   * Adds the sizes of whole files to a part of the listing. Without them, each get needs one more request to find the end of its file.
+   * A command may change files on purpose. Those are in no tally without `verify`, so their sizes stay unknown.
+   */
+  withSizes(share: Listing): Listing {
+    const op = this.#op
+    const getsFiles = op.op === 'get' && blockOf(op) === 0 && !op.uris.some(isRemote)
+    if (!getsFiles || share.sizes !== undefined || this.#makers.size === 0) return share
+
+    const { sizes } = this.#expectedIn(share, false)
+    return { ...share, ...(sizes && { sizes }) }
+  }
+
   /** Adds to a part of the listing what verified reads must find. */
   withExpected(share: Listing): Listing {
+    return { ...share, ...this.#expectedIn(share, this.#stage.context.isNewRun === true) }
+  }
+
+  /** `trustsNames`: each name with this plan's tag has what the plan has put. Otherwise only those of complete makers do. */
+  #expectedIn(share: Listing, trustsNames: boolean): Pick<Listing, 'mayBeForeign' | 'sizes'> {
     const { context } = this.#stage
-    const isNewRun = context.isNewRun === true
     const complete = new Set(this.#completeMakers().map(({ agent }) => putNames(context, agent).agentTag))
     const makers = this.#op.op === 'get' ? makersFor(this.#op, this.#stage, context) : []
     const specs = joinedSizes(makers.map(({ sizes }) => sizes))
 
     const names = new ListedNames(share)
     const sizes = new Float64Array(new SharedArrayBuffer(8 * share.count))
-    let mayBeForeign = !isNewRun
+    let mayBeForeign = !trustsNames
     for (let at = 0; at < share.count; at++) {
       const name = this.#nameAt(names, at)
-      const isOwn = name !== undefined && (isNewRun || complete.has(name.agentTag))
+      const isOwn = name !== undefined && (trustsNames || complete.has(name.agentTag))
       mayBeForeign ||= name === undefined
       sizes[at] = (isOwn ? sizeByName(name, specs, context) : null) ?? names.sizeOf(at)
     }
-    return { ...share, mayBeForeign, ...(makers.length > 0 && { sizes: sizes.buffer }) }
+    return { mayBeForeign, ...(makers.length > 0 && { sizes: sizes.buffer }) }
   }
 }
 

@@ -7,7 +7,7 @@ import { hasBlocksAsTurns, hasStretches } from '../../lanes/load/workload-load.t
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
-import { agentFolder, collectionOf, putNames } from '../../shared/objects/collections.ts'
+import { agentFolder, collectionOf, isInLaneFolder, putNames } from '../../shared/objects/collections.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { commonStart, numbersByPath } from '../../shared/objects/sections.ts'
@@ -187,7 +187,7 @@ export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): 
   return listed
 }
 
-/** Warns if the listing lacks what the plan has written, and adds what `verify` knows to this agent's share. */
+/** Warns if the listing lacks what the plan has written, and adds what the plan knows about its puts to this agent's share. */
 function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
   const { work, objects, warnings, startsTogether } = lister
   const { op } = wanted
@@ -205,7 +205,7 @@ function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
 
   const puts = new ListedPuts(op, all, lister)
   noteMissing(puts.countMissing())
-  return work.verify ? puts.withExpected(share) : share
+  return work.verify ? puts.withExpected(share) : puts.withSizes(share)
 }
 
 function matchesFor(wanted: ToList, lister: Lister): Matches {
@@ -229,8 +229,9 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
   const { op } = wanted
   const { listing } = all
   const reader = withProfile(lister.reader, profileOf(op, work))
+  const isSpread = spreadsLanes(wanted, listing, lister)
   if (!('set' in wanted) && usesFolders(wanted, lister)) {
-    return { ...partOf(listing, shareOfFolders(wanted, all, lister), reader), isDealt: true }
+    return { ...partOf(listing, shareOfFolders(wanted, all, lister), reader), isDealt: true, isSpread }
   }
 
   const { numbers, isDealt = false } =
@@ -239,7 +240,22 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
   if (needsSizes) await findSizes(listing, numbers, reader)
 
   const { sizes, ...own } = numbers === null ? listing : partOf(listing, numbers, reader)
-  return { ...own, ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}), isDealt }
+  return { ...own, ...(needsSizes || wantsSizes(op, work) ? { sizes } : {}), isDealt, isSpread }
+}
+
+/** Whether the entry uses each name once, and some are in the folders of lanes. A training shuffles its samples among all agents. */
+function spreadsLanes(wanted: ToList, listing: Listing, { work, reader }: Lister): boolean {
+  const usesEachOnce = work.isEpoch === true || OPERATIONS[wanted.op.op].maker !== undefined
+  if ('set' in wanted || !usesEachOnce || work.pace !== undefined) return false
+  // Most listings have no such name, and this is much quicker than decoding each one.
+  if (!Buffer.from(listing.text).includes('_d/')) return false
+
+  const names = new ListedNames(listing)
+  for (let number = 0; number < listing.count; number++) {
+    if (isInLaneFolder(names.pathOf(number))) return true
+    reader.beat()
+  }
+  return false
 }
 
 /** The entry's part of the prepared objects that were found, without files that an agent has only begun. */
@@ -275,7 +291,9 @@ function foundIn(wanted: PathToList, listing: Listing, areWhole: boolean, lister
     return names.pathOf(number)
   }
   const { bases, count } = listing
-  return { ...wanted, work, context, putShards, bases, count, pathOf, isSameForAll: startsTogether && areWhole }
+  const isSameForAll = startsTogether && areWhole
+  const isSpread = spreadsLanes(wanted, listing, lister)
+  return { ...wanted, work, context, putShards, bases, count, pathOf, isSameForAll, isSpread }
 }
 
 function shareOfFiles(wanted: PathToList, { listing }: Matches, lister: Lister): ReturnType<typeof listedShare> {

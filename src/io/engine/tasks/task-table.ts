@@ -10,6 +10,7 @@ import { leftoversOf } from '../inventory/leftovers.ts'
 import { listingOps } from '../inventory/outlook.ts'
 import { resolve } from '../inventory/resolve.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../objects/foreign-names.ts'
+import { makeLaneFolders } from '../objects/lane-folders.ts'
 import { listAll } from '../objects/op-listing.ts'
 import { fileGroups } from '../touches/load-groups.ts'
 import { checkFolder } from './folder-check.ts'
@@ -22,6 +23,7 @@ export const TASKS = {
   foreignBases,
   hasForeignMatch,
   hasForeignObject,
+  makeLaneFolders,
   measureEpoch,
   fileGroups,
   renewAccess,

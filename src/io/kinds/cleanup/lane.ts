@@ -35,7 +35,8 @@ import { isHarmlessRmdirError } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
-import { noteFound, objectsOf } from './listing.ts'
+import { LaneFolders } from './lane-folders.ts'
+import { filesIn, noteFound, objectsOf } from './listing.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
 import { unsureObjects } from './unsure-objects.ts'
@@ -76,6 +77,7 @@ interface Deletes extends PreparedShare {
   /** `collection`: its index. */
   readonly parts: readonly (Share & { readonly collection: number })[]
   readonly places: readonly PutPlace[]
+  readonly laneFolders: Map<PutRange, LaneFolders>
   /** When a lane of this thread last deleted an object, by the thread's clock, ms. */
   deletedAt: number
 }
@@ -90,7 +92,8 @@ function deletesOf(job: Job, work: CleanupWork): Deletes {
   const parts = prepared.sections.flatMap((own, collection) =>
     own.flatMap(({ shares }) => shares.map((share) => ({ ...share, collection }))),
   )
-  const deletes = { ...prepared, parts, places: new PutShare(work, job.context).places, deletedAt: 0 }
+  const { places } = new PutShare(work, job.context)
+  const deletes: Deletes = { ...prepared, parts, places, laneFolders: new Map(), deletedAt: 0 }
   deletesByJob.set(job, deletes)
   return deletes
 }
@@ -279,11 +282,18 @@ export class CleanupLane implements Script {
   }
 
   *#removePuts({ folder, prefix }: PutPlace['puts'], range: PutRange): Generator<Next> {
-    const store = this.#lane.openStore(folder)
-    const hasFound = yield* this.#removeListed(store, [folder, prefix, range.start], () =>
-      objectsOf(this.#lane, store, range),
-    )
-    if (hasFound) noteFound(this.#lane, range)
+    const lane = this.#lane
+    const store = lane.openStore(folder)
+    const identity = [folder, prefix, range.start]
+    const laneFolders = this.#deletes.laneFolders.get(range) ?? new LaneFolders()
+    this.#deletes.laneFolders.set(range, laneFolders)
+
+    let hasFound = yield* this.#removeListed(store, identity, () => objectsOf(lane, store, range, laneFolders))
+    for (const dir of laneFolders.forOneLane()) {
+      if (isStopped(lane)) break
+      if (yield* this.#removeListed(store, [...identity, dir], () => filesIn(lane, store, range, dir))) hasFound = true
+    }
+    if (hasFound) noteFound(lane, range)
   }
 
   /** Takes this lane's share of a listing, so that no list has to be kept. Returns whether it got any names. */

@@ -2,9 +2,13 @@
 
 import { countListed } from '../../lanes/bulk-work.ts'
 import { isStopped, type LaneContext } from '../../lanes/lane.ts'
+import { isFolderGone } from '../../shared/errors.ts'
+import { isInLaneFolder } from '../../shared/objects/collections.ts'
 import { isRemote } from '../../shared/uri.ts'
+import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import type { Store } from '../../stores/types.ts'
+import type { LaneFolders } from './lane-folders.ts'
 import type { PutRange, PutShare } from './put-share.ts'
 
 /** Names on a page that may only show where to jump. */
@@ -27,15 +31,39 @@ export function wasFound({ cursors }: LaneContext, { id }: PutRange): boolean {
   return Atomics.load(cursors, FOUND + id) === 1
 }
 
+type Batches = Iterable<readonly string[]>
+
 export type Listed = Pick<PutRange, 'start' | 'hasObject' | 'skips'>
 
-/** The objects of a range, in batches that may be empty. Ends early at a stop. */
-export function objectsOf(lane: LaneContext, store: Store, range: Listed): ReturnType<Store['walk']> {
-  return isRemote(store.base) ? listObjects(lane, store as HttpStore, range) : listFiles(lane, store, range)
+/** The objects of a range, in batches that may be empty. Ends early at a stop. `later` gets the folders of lanes, which aren't read then. */
+export function objectsOf(
+  lane: LaneContext,
+  store: Store,
+  range: Listed,
+  later?: LaneFolders,
+): ReturnType<Store['walk']> {
+  if (isRemote(store.base)) return listObjects(lane, store as HttpStore, range)
+  if (later === undefined || !(store instanceof FileStore)) return listFiles(lane, store.walk('') as Batches, range)
+
+  const enters = (dir: string): boolean => {
+    if (!isInLaneFolder(dir)) return true
+    later.add(dir)
+    return false
+  }
+  return listFiles(lane, store.walk('', undefined, { enters, onProgress: () => {} }), range)
 }
 
-function* listFiles(lane: LaneContext, store: Store, { hasObject }: Listed): Iterable<readonly string[]> {
-  for (const names of store.walk('') as Iterable<readonly string[]>) {
+/** The files of a range in the folder of a lane. Another agent may have removed that folder since it was seen. */
+export function* filesIn(lane: LaneContext, store: Store, range: Listed, dir: string): Batches {
+  try {
+    yield* listFiles(lane, store.walk(dir) as Batches, range)
+  } catch (error) {
+    if (!isFolderGone(error)) throw error
+  }
+}
+
+function* listFiles(lane: LaneContext, all: Batches, { hasObject }: Listed): Batches {
+  for (const names of all) {
     countListed(lane, names.length)
     yield names.filter(hasObject)
     if (isStopped(lane)) return

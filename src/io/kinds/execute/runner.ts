@@ -23,17 +23,20 @@ import {
   withWait,
 } from '../../engine/meters/warnings.ts'
 import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } from '../../engine/objects/drop-cache.ts'
+import { watchListing } from '../../engine/objects/kept-listings.ts'
+import { type LaneFolder, laneFoldersOf } from '../../engine/objects/lane-folders.ts'
 import { foldersFor, listingKey } from '../../engine/objects/op-listing.ts'
 import { checkOps, isSpecial } from '../../engine/objects/possible-ops.ts'
 import { skewFault } from '../../engine/objects/skew-fault.ts'
 import type { Armed, Runner } from '../../engine/runtime.ts'
-import { compute } from '../../engine/tasks/run-task.ts'
+import { compute, inThread } from '../../engine/tasks/run-task.ts'
 import { watchTouches } from '../../engine/touches/watch.ts'
 import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { leavesTrail, newWriteProgress } from '../../lanes/counters/write-progress.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
+import { newCursors } from '../../lanes/load/piles.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError, isOverload } from '../../shared/errors.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
@@ -193,13 +196,14 @@ class Workload {
     }
     // All ops of the workload may be for other agents. They may share this one's cache, so it has dropped what it had written.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
-    if (resolved === null || resolved.toList.length === 0) {
+    const laneFolders = laneFoldersOf(work, context, this.#sources)
+    if (resolved === null || (resolved.toList.length === 0 && laneFolders.length === 0)) {
       if (resolved !== null) warnings.push(...checkSupply(work, context, resolved, null))
       const launched = await this.#launch(this.#devices?.listings ?? [])
       return async (options) => this.#run(launched, await this.#whenDue(options))
     }
     await runtime.pool.take(1)
-    return { finish: (options) => this.#listAndLaunch(resolved, options) }
+    return { finish: (options) => this.#listAndLaunch(resolved, laneFolders, options) }
   }
 
   /** Lanes that wait for their start have the old times. Returns how to replace them, or null if there are none. */
@@ -226,7 +230,11 @@ class Workload {
   }
 
   /** Other agents may change the names until the stage before has ended, so this can't be done ahead. */
-  async #listAndLaunch(resolved: Resolved, options: ArmingOptions): Promise<Armed['run']> {
+  async #listAndLaunch(
+    resolved: Resolved,
+    laneFolders: readonly LaneFolder[],
+    options: ArmingOptions,
+  ): Promise<Armed['run']> {
     const { warnings, runtime, context, containment, remote } = this.#stage
     const { toList, putShards } = resolved
     const work = this.#work
@@ -254,8 +262,27 @@ class Workload {
       if (warning !== null && !warnings.some(({ code }) => code === warning.code)) warnings.push(warning)
     }
 
+    if (laneFolders.length > 0) await this.#makeFolders(laneFolders, options.signal)
     const launched = await this.#launch(listed.listings)
     return async (options) => this.#run(launched, await this.#whenDue(options))
+  }
+
+  async #makeFolders(folders: readonly LaneFolder[], signal: AbortSignal): Promise<void> {
+    const { runtime, containment } = this.#stage
+    const bases = [...new Set(folders.map(({ base }) => base))]
+    const { watched, access } = watchListing(
+      bases,
+      { work: this.#work, containment, remote: null },
+      signal,
+      runtime.lease,
+    )
+    await inThread(
+      runtime.pool,
+      { ...watched, what: "The creation of the lanes' folders" },
+      'makeLaneFolders',
+      folders,
+      access,
+    )
   }
 
   async #useDevices(): Promise<void> {
@@ -326,7 +353,7 @@ class Workload {
 
     const launched = await stage.launch(work, (lanes) => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
-      cursors: new SharedArrayBuffer(4 * 2 * work.ops.length),
+      cursors: newCursors(work.ops.length, lanes),
       entryTotals: newEntryTotals(work.ops.length),
       writeProgress: newWriteProgress(work, lanes),
       sources,

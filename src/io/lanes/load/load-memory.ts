@@ -51,6 +51,8 @@ export class LoadMemory {
   readonly #progressAt: readonly number[]
   /** Where the C module has each schedule. */
   readonly #schedules: { readonly at: number; readonly copy: Schedule }[] = []
+  /** Where the entries with piles have their counts. */
+  readonly #pileCountsAt = new Map<LoadEntry, number>()
   readonly #words: BigInt64Array
 
   /** `allocate`: returns empty memory that the lanes will read. */
@@ -118,6 +120,12 @@ export class LoadMemory {
     return this.#read(this.#entriesAt + 8 * entry * LAYOUT.Entry.length + offsetOf('Entry', 'cursor'))
   }
 
+  /** See `pileCounts` in piles.ts. Null if the entry has no piles. */
+  pileCountsOf(entry: LoadEntry): Int32Array | null {
+    const at = this.#pileCountsAt.get(entry)
+    return at === undefined ? null : new Int32Array(this.#words.buffer, at, this.#job.lanes)
+  }
+
   /** One value for each entry. Only after the lane's load has ended. */
   progressOf(lane: number, field: 'made' | 'ran_out'): number[] {
     const at = (this.#progressAt[lane] ?? 0) + offsetOf('Progress', field)
@@ -138,6 +146,10 @@ export class LoadMemory {
 
   #entry(entry: LoadEntry): Values<'Entry'> {
     const { spec, parts, own, step, block, batch, shuffle, limit, op } = entry
+    if (parts.some(({ hasPiles }) => hasPiles)) {
+      this.#pileCountsAt.set(entry, this.#writer.table(new Int32Array(this.#job.lanes)))
+    }
+
     return {
       kind: kindOf(step, block),
       flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false }),
@@ -145,6 +157,7 @@ export class LoadMemory {
       skew: entry.skew === null ? 0 : this.#skew(entry.skew),
       is_epoch: Number(entry.isEpoch),
       shares_stretch: Number(entry.sharesStretch),
+      pile_counts: this.#pileCountsAt.get(entry) ?? 0,
       first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
       part_count: parts.length,
       turns: turnsOf(entry),
@@ -202,6 +215,7 @@ export class LoadMemory {
       origin: region?.offset ?? 0,
       key: region?.key ?? 0,
       ...{ turns, first, step, count, low, end, run, foreign, shuffle, all, blocks },
+      has_piles: Number(part.hasPiles),
       starts: writer.table(part.starts),
       ...(part.written && this.#runs(part.written)),
       number_first: numbers?.first ?? 0,
@@ -271,6 +285,8 @@ export class LoadMemory {
       const { context } = this.#job
       return {
         weight,
+        pile: peers.index,
+        piles: peers.count,
         ...entry.stretchOf(peers.index, peers.count),
         ...rewritesOf(entry, this.#job, seat),
         size_seed: sizeSeedOf(context, laneTag(context, seat.index * this.entries.length + position)),

@@ -50,6 +50,8 @@ export interface LoadPart extends Partition {
   /** Positions are shuffled among `all` with this seed; -1: they aren't. */
   readonly shuffle: number
   readonly all: number
+  /** In the order `once`: see piles.ts. */
+  readonly hasPiles: boolean
   /** If turns are blocks: those of each file, or 0 and the first turn of each file. */
   readonly blocks: number
   readonly starts: Float64Array | null
@@ -117,6 +119,7 @@ export function newPart(
     end,
     run: 1,
     foreign: 0,
+    hasPiles: false,
     ...plain,
     ...more,
   }

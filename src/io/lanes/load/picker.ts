@@ -15,6 +15,7 @@ import type { LaneContext } from '../lane.ts'
 import { blockAt } from './block-runs.ts'
 import { basesOf, type LoadEntry, type LoadPart, regionOf, turnsOf } from './load.ts'
 import { ListedNames } from './parts.ts'
+import { Piles, pileCounts } from './piles.ts'
 import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
 
 /** One entry in one lane. */
@@ -24,6 +25,8 @@ interface Progress {
   readonly stretch: Share
   /** Null if turns stay in order. */
   readonly order: Permutation | null
+  /** Null unless a part has piles. */
+  readonly piles: Piles | null
   readonly rewrites: Rewrites
   made: number
   removed: number
@@ -60,6 +63,7 @@ export class Picker {
         turns,
         stretch,
         order,
+        piles: pilesOf(lane, entry, position),
         rewrites: rewritesOf(entry, lane.job, lane.seat),
         made: 0,
         removed: 0,
@@ -98,6 +102,7 @@ export class Picker {
   next(position: number, ref: ObjectRef): Store | null {
     const own = this.#at(position)
     this.#offset = -1
+    this.#isBack = false
     switch (own.entry.order) {
       case 'random':
         return this.#nextAny(own, ref)
@@ -131,11 +136,11 @@ export class Picker {
     return skew === null ? null : this.#pointToTurn(entry, scatter(skew, drawRank(skew, this.#lane.random)), ref)
   }
 
-  #nextOnce({ entry, turns, order }: Progress, position: number, ref: ObjectRef): Store | null {
+  #nextOnce({ entry, turns, order, piles }: Progress, position: number, ref: ObjectRef): Store | null {
     const { cursors } = this.#lane
     if (Atomics.load(cursors, position) < turns) {
       const turn = Atomics.add(cursors, position, 1)
-      if (turn < turns) return this.#pointToTurn(entry, order?.at(turn) ?? turn, ref)
+      if (turn < turns) return this.#pointToTurn(entry, exchangeTurn(entry, piles, order?.at(turn) ?? turn), ref)
     }
     const made = entry.own.map((maker) => this.#at(maker)).find((maker) => unremoved(maker) > 0)
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
@@ -149,14 +154,7 @@ export class Picker {
     const visits = visitsOf(entry)
     const made = own.made++
     this.#isBack = made % visits === 1
-    return this.#pointInStretch(own, Math.floor(made / visits), ref)
-  }
-
-  #pointInStretch({ entry, stretch, order }: Progress, visit: number, ref: ObjectRef): Store | null {
-    const index = visit % stretch.count
-    const turn = stretch.first + stretch.step * (order?.at(index) ?? index)
-    if (entry.step === 'rename') this.#offset = turn
-    return this.#pointToTurn(entry, turn, ref)
+    return this.#pointToTurn(entry, turnInStretch(own, Math.floor(made / visits)), ref)
   }
 
   #pointToTurn(entry: LoadEntry, turn: number, ref: ObjectRef): Store | null {
@@ -167,6 +165,7 @@ export class Picker {
       this.#offset = block * entry.block
       return this.#pointToPosition(part, position, ref)
     }
+    if (entry.step === 'rename') this.#offset = turn
 
     let index = within
     if (part.starts !== null || part.blocks > 0) {
@@ -275,7 +274,7 @@ export class Picker {
   }
 
   #otherName(position: number): string {
-    return `${renameTag(this.#lane.job.context)}${this.laneNumber(position)}_${this.#offset}`
+    return `${renameTag(this.#lane.job.context)}${position}_${this.#offset}`
   }
 
   /** Fills in an operation that the C module has chosen. */
@@ -298,15 +297,38 @@ export class Picker {
   *renamed(op: Operation): Iterable<Operation> {
     for (const [position, own] of this.#progress.entries()) {
       if (own.entry.step !== 'rename') continue
-      const visits = Math.ceil(own.made / visitsOf(own.entry))
-      const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.rows)
-      for (let visit = visits - unsure; visit < visits; visit++) {
-        op.store = this.#pointInStretch(own, visit, op.ref)
+      for (const turn of own.piles?.takenFromOwn() ?? this.#renamedInStretch(own)) {
+        op.store = this.#pointToTurn(own.entry, turn, op.ref)
         this.complete(position, op)
         if (op.store !== null) yield op
       }
     }
   }
+
+  *#renamedInStretch(own: Progress): Iterable<number> {
+    const visits = Math.ceil(own.made / visitsOf(own.entry))
+    const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.rows)
+    for (let visit = visits - unsure; visit < visits; visit++) yield turnInStretch(own, visit)
+  }
+}
+
+function turnInStretch({ stretch, order }: Progress, visit: number): number {
+  const index = visit % stretch.count
+  return stretch.first + stretch.step * (order?.at(index) ?? index)
+}
+
+function pilesOf(lane: LaneContext, entry: LoadEntry, position: number): Piles | null {
+  const part = entry.parts.find(({ hasPiles }) => hasPiles)
+  if (part === undefined || !lane.seat.ops.includes(position)) return null
+  return new Piles(pileCounts(lane, position), lane.seat.peers, part.turns, entry.shuffle)
+}
+
+/** Exchanges a turn of the cursor for one from the piles, if its part has them. */
+function exchangeTurn(entry: LoadEntry, piles: Piles | null, turn: number): number {
+  if (piles === null) return turn
+
+  const [part, within] = partOf(entry, turn)
+  return part?.hasPiles === true ? turn - within + piles.take() : turn
 }
 
 const unremoved = ({ made, removed }: Progress): number => made - removed

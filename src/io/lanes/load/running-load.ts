@@ -15,6 +15,7 @@ import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
 import type { LoadMemory } from './load-memory.ts'
 import { Picker } from './picker.ts'
+import { pileCounts } from './piles.ts'
 
 /** Numbers for each key: the key, operations, bytes and ns. */
 const SUMS = 4
@@ -169,6 +170,13 @@ export class LoadReader {
     const { index } = this.#lane.seat
     const { memory } = this.#load
     memory.copySchedules(performance.now() - this.#lane.timing.startAt)
+
+    // Lanes take from each other's piles, so only the copy of the last lane is complete.
+    for (const [position, entry] of memory.entries.entries()) {
+      const counts = memory.pileCountsOf(entry)
+      if (counts !== null) pileCounts(this.#lane, position).set(counts)
+    }
+
     const ranOut = memory.progressOf(index, 'ran_out')
     return {
       made: memory.progressOf(index, 'made'),

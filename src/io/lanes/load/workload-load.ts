@@ -21,7 +21,7 @@ import { isFixedRate } from '../../shared/rates.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import { rowsOf } from '../counters/board.ts'
 import type { Expected, Job, ListedPart, PreparedPart, Source } from '../jobs.ts'
-import { isOwnOp, laneGroups } from '../lane-plan.ts'
+import { isOwnOp, laneGroups, needsRequests } from '../lane-plan.ts'
 import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf, turnsOf } from './load.ts'
 
 const ALONE: Seat = { agentIndex: 0, agents: 1 }
@@ -40,6 +40,8 @@ interface Group extends Expected {
   readonly run: number
   readonly numbers: Selection | null
 }
+
+const isSpread = ({ naming }: Group): boolean => naming.kind === 'listed' && naming.listing.isSpread === true
 
 /** One entry for each op, also for those of other agents. */
 export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
@@ -148,11 +150,20 @@ class Describer {
     ]
     if (skew !== undefined) return this.#skewed(groups, skew)
     if (OPERATIONS[op].maker !== undefined) return this.#removals(groups)
+    if (op === 'rename' && this.#renamesFromPiles(groups)) return { order: 'once', parts: this.#epochParts(groups) }
     if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
     if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
     const grows = this.#work.dynamicPutPool === true && transferOf(op) !== 'put'
     const parts = groups.map((group) => this.#randomPart(group)).filter(({ turns }) => turns > 0)
     return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
+  }
+
+  /**
+   * After the epoch, each lane gives back the names of its own pile. So all names must be in piles, and all lanes must have ended by then,
+   * which is only certain in one thread. Otherwise renames use stretches, which spread as well, but in which no lane helps another.
+   */
+  #renamesFromPiles(groups: readonly Group[]): boolean {
+    return this.#work.isEpoch === true && groups.every(isSpread) && !needsRequests(this.#work)
   }
 
   #freshPart(): LoadPart {
@@ -241,9 +252,11 @@ class Describer {
 
   /** All agents shuffle the objects alike, and each takes its share. A shift needs the same shares as the stage before. */
   #epochParts(groups: readonly Group[]): LoadPart[] {
-    if (this.#work.shift !== undefined) return groups.map((group) => this.#sharePart(group))
     let before = 0
     return groups.map((group, at) => {
+      if (isSpread(group)) return { ...this.#sharePart(group), hasPiles: true }
+      if (this.#work.shift !== undefined) return this.#sharePart(group)
+
       const { weights, agentIndex } = group.seat
       const share =
         weights === undefined
@@ -259,7 +272,7 @@ class Describer {
     const { isEpoch = false } = this.#work
     const { op } = this.#spec
     // They are dealt out among the agents already.
-    const parts = groups.map((group) => this.#wholePart(group))
+    const parts = groups.map((group) => ({ ...this.#wholePart(group), hasPiles: isSpread(group) }))
     const own = isEpoch ? [] : this.#makers(OPERATIONS[op].maker ?? 'put')
     return { order: 'once', parts, own }
   }

@@ -256,7 +256,7 @@ export function laneTag(context: Tagged, lane: number): string {
   return `${stageTag(context)}${lane}_`
 }
 
-/** Starts the names that a rename gives files for a moment. The numbers of the lane and of the turn follow. */
+/** Starts the names that a rename gives files for a moment. The numbers of the entry and of the turn follow. */
 export function renameTag(context: Tagged): string {
   return `${stageTag(context)}renamed_`
 }
@@ -264,6 +264,11 @@ export function renameTag(context: Tagged): string {
 /** Whether a name with the tag of a run comes from a rename, and not from a put. */
 export function isRenamed(name: string): boolean {
   return /_renamed_\d+_\d+$/.test(name)
+}
+
+/** Whether a path is directly in a folder that `folder: per_lane` has made, in any run. A folder with its slash counts too. */
+export function isInLaneFolder(path: string): boolean {
+  return /obj_[\da-fr_]+_d\/[^/]*$/.test(path)
 }
 
 /** What tells the subfolders in which the puts of a run are. */

@@ -1,0 +1,51 @@
+/** Creates the folders of `folder: per_lane` before the start. Their parent lets only one be made at a time, so lanes would start late. */
+
+import type { Source } from '../../lanes/jobs.ts'
+import { lanesMax, lanesOf } from '../../lanes/lane-plan.ts'
+import { laneTag } from '../../shared/objects/collections.ts'
+import { namesFolders } from '../../shared/objects/folder-paths.ts'
+import { patternsOf } from '../../shared/objects/glob.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { ExecuteWork, StageContext } from '../../shared/types.ts'
+import type { FileStore } from '../../stores/file.ts'
+import { type ListAccess, openReader } from './listing.ts'
+
+export interface LaneFolder {
+  readonly base: string
+  readonly dir: string
+}
+
+/** Named as in lanes/load/picker.ts. None for an agent that comes back during the load, when the storage may be down. */
+export function laneFoldersOf(work: ExecuteWork, context: StageContext, sources: readonly Source[]): LaneFolder[] {
+  if (context.lateByMs !== undefined || !work.ops.some(({ hasLaneFolders }) => hasLaneFolders)) return []
+  // Another agent may still be listing, and must not take them for folders that existed before the stage.
+  if (work.ops.some(namesFolders)) return []
+
+  const lanes = lanesOf(work, context, lanesMax(work))
+  return work.ops.flatMap((op, position) => {
+    if (op.hasLaneFolders !== true || sources[position]?.kind !== 'fresh') return []
+
+    const places = patternsOf(op).filter(({ folder }) => kindOf(folder) === 'files')
+    const numbers = lanes.flatMap(({ ops }, lane) => (ops.includes(position) ? lane * work.ops.length + position : []))
+    return places.flatMap(({ folder, prefix }) =>
+      numbers.map((number) => ({ base: folder, dir: `${prefix}${laneTag(context, number)}d/` })),
+    )
+  })
+}
+
+/** It blocks the thread. */
+export async function makeLaneFolders(folders: readonly LaneFolder[], access: ListAccess): Promise<void> {
+  const reader = await openReader(access)
+  try {
+    for (const { base, dir } of folders) {
+      const store = reader.open(base) as FileStore
+      reader.blockUntilLeased()
+      store.makeFolder(dir)
+      reader.beat()
+    }
+  } catch {
+    // A lane that misses its folder creates it. If that fails too, it is an error of the load, to which the plan's limits apply.
+  } finally {
+    reader.close()
+  }
+}
