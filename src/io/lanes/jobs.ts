@@ -160,6 +160,17 @@ export interface OpLogLink {
   readonly pending: SharedArrayBuffer
 }
 
+/** Memory that all threads of a stage share. Each stage gets its own, so no count outlives it. */
+export interface GatewayLoads {
+  readonly hosts: readonly string[]
+  /** For each host: its operations under way. */
+  readonly active: Int32Array
+  /** For each host: the value of `turns` after its last operation began. */
+  readonly lastTurn: Int32Array
+  /** [0]: operations that have begun. It may wrap around. */
+  readonly turns: Int32Array
+}
+
 /** What lanes on files may use. */
 export interface KeptFiles {
   /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
@@ -208,6 +219,8 @@ export interface Job {
   /** In shared memory, for each op of a workload: see counters/entry-totals.ts. */
   readonly entryTotals?: BigInt64Array
   readonly writeProgress?: WriteProgress | undefined
+  /** Only with `least_connections`. */
+  readonly gateways?: GatewayLoads | undefined
   /** What a prepare creates. */
   readonly shares?: readonly SetShare[]
   readonly sources: readonly Source[]

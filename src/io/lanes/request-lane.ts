@@ -61,6 +61,9 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       last = op.begunAt
       break
     }
+    // With a fixed rate, the operation was chosen long before, when other gateways were busy.
+    const balance = op.action?.balance
+    if (balance !== undefined) op.store = balance.enter(op.at)
     const store = 'stat' in op.at ? (op.at as HttpStore) : null
     for (;;) {
       op.error = undefined
@@ -97,6 +100,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       }
       op.attempt++
     }
+    balance?.leave()
     last = op.endedAt
   }
   while (script.last?.(op) === true) {

@@ -19,6 +19,15 @@ export interface Purpose {
   readonly position?: number
   /** Told when the operation has ended; null if other lanes needn't know. */
   readonly gate: { leave(op: Operation): void } | null
+  readonly balance?: Balance | undefined
+}
+
+/** Spreads a lane's operations over gateways, one operation at a time. */
+export interface Balance {
+  /** Returns the store for an operation that begins now. It has the same objects as `store`. */
+  enter(store: Store): Store
+  /** Call it after the operation's last attempt. */
+  leave(): void
 }
 
 /** A region of a raw device that lanes use as a file. */

@@ -95,8 +95,6 @@ const place: ObjectPath = { dir: '', name: '' }
 export interface Store {
   /** URI of its folder, with a slash at the end. */
   readonly base: string
-  /** Operations that this thread has under way at the store's endpoint. */
-  readonly active?: number
   /** The same for all stores that reach the same objects through different hosts. */
   readonly place?: string
   /** Whether folders exist by themselves, so that a cleanup removes them. */

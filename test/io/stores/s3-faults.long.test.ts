@@ -335,6 +335,30 @@ describe('an S3 server in trouble', () => {
     expect(quick.requests.length).toBeGreaterThanOrEqual(30)
   })
 
+  it('least_connections counts over all threads, and forgets requests that have failed', async () => {
+    const held: ServerResponse[] = []
+    let heldMax = 0
+    const slow = await startScript((_request, response) => {
+      if (failing.requests.length >= 40) sendObject(response)
+      else heldMax = held.push(response)
+    })
+    const failing = await startScript((_request, response, count) => {
+      response.writeHead(404).end()
+      if (count >= 40) for (const one of held.splice(0)) sendObject(one)
+    })
+    const bases = [slow, failing].map(({ endpoint, base }) => base.replace('s3://', `s3://${new URL(endpoint).host}/`))
+    const work = operations([op('get', '', { uris: bases.map((base) => `${base}prepared-*`) })], 60, {
+      prepared: [objectSet('', { baseUris: bases })],
+      endpointStrategy: 'least_connections',
+      concurrency: 2,
+      threads: 2,
+    })
+
+    await runStage(startEngine(resolveContainment(bases, false)), work)
+    expect(failing.requests.length).toBeGreaterThanOrEqual(40)
+    expect(heldMax).toBe(1)
+  })
+
   it('HEAD without a length succeeds', async () => {
     const script = await startScript(({ method }, response) => {
       response.writeHead(method === 'DELETE' ? 204 : 200, { 'transfer-encoding': 'chunked' }).end()

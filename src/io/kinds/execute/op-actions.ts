@@ -3,10 +3,9 @@
 import type { LaneContext } from '../../lanes/lane.ts'
 import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
-import { causeOf } from '../../shared/results/causes.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import type { Operation, Purpose } from '../../stores/operation.ts'
-import type { Store } from '../../stores/types.ts'
+import { LeastConnections } from './least-connections.ts'
 import { type Choose, type Chooser, specialChoice } from './object-ops.ts'
 
 /** An op as a lane of a workload uses it: chosen from weights, or repeated from a log. */
@@ -32,7 +31,7 @@ class Action implements LaneAction {
   readonly #picker: Picker
   readonly #choose: Choose
   readonly #lane: LaneContext
-  readonly #balance: LeastConnections | null
+  readonly balance: LeastConnections | undefined
 
   constructor(
     entry: LoadEntry,
@@ -58,8 +57,12 @@ class Action implements LaneAction {
     }
     this.#choose = specialChoice(spec, chooser, lane, picker.laneNumber(position)) ?? (({ ref }) => chooser.next(ref))
     this.#lane = lane
-    const isBalanced = work.endpointStrategy === 'least_connections' && spec.uris.length > 1 && spec.op !== 'copy'
-    this.#balance = isBalanced ? new LeastConnections(lane) : null
+
+    const { gateways, context } = lane.job
+    const { alternativesTo, warn } = lane
+    const mayMove = spec.uris.length > 1 && spec.op !== 'copy'
+    this.balance =
+      gateways && new LeastConnections(gateways, { alternativesTo, warn, mayMove, agentIndex: context.agentIndex })
   }
 
   next(op: Operation): boolean {
@@ -67,7 +70,7 @@ class Action implements LaneAction {
     if (store === null) return false
     const { random } = this.#lane
     const { size, batch } = this.#spec
-    op.store = this.#balance === null ? store : this.#balance.choose(store)
+    op.store = store
     this.#picker.complete(this.position, op)
     op.action = this
     if (batch !== undefined) op.step = 'bulk'
@@ -82,35 +85,6 @@ export function buildActions(lane: LaneContext, work: ExecuteWork, picker: Picke
     const entry = lane.entries[position]
     return entry?.spec == null ? [] : [new Action(entry, entry.spec, position, picker, lane, work)]
   })
-}
-
-/** `least_connections`: each operation goes to the endpoint with the fewest running operations. */
-class LeastConnections {
-  readonly #lane: LaneContext
-  readonly #alternatives = new Map<Store, readonly Store[]>()
-
-  constructor(lane: LaneContext) {
-    this.#lane = lane
-  }
-
-  /** `store` is next by round robin. It is also chosen if others are equally busy, so that all get their share. */
-  choose(store: Store): Store {
-    let best = store
-    for (const other of this.#alternativesTo(store)) if ((other.active ?? 0) < (best.active ?? 0)) best = other
-    return best
-  }
-
-  #alternativesTo(store: Store): readonly Store[] {
-    let stores = this.#alternatives.get(store)
-    if (stores === undefined) {
-      stores = this.#lane.alternativesTo(store)
-      if (stores.length === 1) {
-        this.#lane.warn(causeOf('ONLY_ONE_ENDPOINT', { uri: store.base }))
-      }
-      this.#alternatives.set(store, stores)
-    }
-    return stores
-  }
 }
 
 /** Limits how many lanes perform an op at the same time. `inUse[at]`, in memory that all lanes share, counts the lanes that have entered. */

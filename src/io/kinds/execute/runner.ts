@@ -56,6 +56,7 @@ import { loggedChanges } from '../replay/logged-changes.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
 import { claimsOfWorkload } from './effects.ts'
 import { emptyListings } from './empty-listings.ts'
+import { newGatewayLoads } from './least-connections.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
@@ -354,6 +355,7 @@ class Workload {
     const launched = await stage.launch(work, (lanes) => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: newCursors(work.ops.length, lanes),
+      gateways: newGatewayLoads(work),
       entryTotals: newEntryTotals(work.ops.length),
       writeProgress: newWriteProgress(work, lanes),
       sources,

@@ -130,11 +130,6 @@ export class Endpoint implements OperationHost {
     return this.#isCancelled
   }
 
-  /** Number of operations under way. */
-  get active(): number {
-    return this.#underWay.length
-  }
-
   /** When an operation that starts now must be finished. */
   deadline(): number {
     const { timeoutMs } = this.#options

@@ -107,10 +107,6 @@ export abstract class HttpStore implements Store {
     return this.layout.bucket
   }
 
-  get active(): number {
-    return this.endpoint.active
-  }
-
   /** Throws IoError BAD_WORK for an object without a name: the request would be for a folder, or the bucket itself. */
   protected pathOf(name: string): string {
     return checkPath(this.#root + encodeKey(checkName(name)))
