@@ -32,7 +32,7 @@ const sizeOf = (at: number): string => (at === 0 ? '1g' : '16m')
 
 /** Milliseconds between the first reads of the agents with these `logs`. */
 function spreadIn(logs: string): number {
-  const firsts = readdirSync(logs)
+  const firsts = readdirSync(logs, { recursive: true, encoding: 'utf8' })
     // fio's client adds the address of the server.
     .filter((name) => /_clat\.\d+\.log(?:\.|$)/.test(name))
     .map((name) => {
@@ -60,13 +60,14 @@ function withPaceline(): number {
   const data = fresh('data')
   const names = Array.from({ length: AGENTS }, (_, at) => `agent-${at + 1}`)
   const agents = names.map((id, at) => ({ id, env: { SIZE: sizeOf(at) } }))
-  const text = job('log-${PACELINE_PEER}', '.', '${SIZE}')
+  const text = job('log', '.', '${SIZE}')
   const plan = { distributed: { agents, stages: [{ name: 'read', order: 1, type: 'fio', job: text }] } }
   // YAML contains JSON.
   writeFileSync(path.join(folder, 'plan.yaml'), JSON.stringify(plan))
-  const flags = ['--allow-exec', '--allow', `file://${data}`, '--out', path.join(folder, 'results')]
+  const results = fresh('results')
+  const flags = ['--allow-exec', '--allow', `file://${data}`, '--out', results]
   run(process.execPath, [path.join(root, 'bin/paceline.js'), 'run', 'plan.yaml', ...flags])
-  return spreadIn(data)
+  return spreadIn(results)
 }
 
 async function withClient(): Promise<number> {

@@ -108,7 +108,7 @@ export class AgentRuntime {
   readonly lease: Lease = new Lease()
   readonly #options: AgentRuntimeOptions
   readonly #releases: Releases
-  readonly #opLog = Promise.withResolvers<string | null>()
+  readonly #logFile = Promise.withResolvers<(name: string) => Promise<string | null>>()
   readonly #prepared: Promise<Prepared>
   /** The next stage, armed. If its members or those that finished the last one change, it is armed again. */
   #armed: { readonly sequence: number; readonly members: string; readonly stage: Promise<ArmedStage> } | null = null
@@ -164,7 +164,8 @@ export class AgentRuntime {
     const answerMs = Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts))
     if (plan.hash === ownPlan) await untilAnswering(named, answerMs)
     const containment = plan.hash === ownPlan ? allowPlan(general, named) : general
-    const opLog = plan.opLog === null ? null : this.#opLog.promise
+    const logFile = async (name: string): Promise<string | null> => await (await this.#logFile.promise)(name)
+    const opLog = plan.opLog === null ? null : logFile(plan.opLog)
     const { channel } = this.channelEnd
     const noDirect = await findNoDirect(plan, this.agent, containment, answerMs)
     const own = noDirect === null ? plan : parsePlan(plan.yaml, 'the plan', new Map(), [], null, noDirect.path)
@@ -188,6 +189,7 @@ export class AgentRuntime {
         targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
       },
       opLog,
+      logFile,
       resultFolders: [this.#options.out, orElse(() => process.env[PARENT_OUT_VARIABLE], undefined)].flatMap(
         (out) => out ?? [],
       ),
@@ -260,10 +262,9 @@ export class AgentRuntime {
     return await this.#prepared.then(({ agreed }) => describedOutline(agreed, members)).catch(() => undefined)
   }
 
-  /** Call when the plan starts. If the plan asks for an operation log, `file` gives its path; null: don't write one. */
-  async logOperations(file: (name: string) => Promise<string | null>): Promise<void> {
-    const name = await this.#prepared.then(({ plan }) => plan.opLog).catch(() => null)
-    this.#opLog.resolve(name === null ? null : await file(name))
+  /** Call when the plan starts. `file` gives the path of the operation log, or of a log of fio; null if no results are written here. */
+  logOperations(file: (name: string) => Promise<string | null>): void {
+    this.#logFile.resolve(file)
   }
 
   /** Call for each decision, before the next stage runs. */
@@ -493,7 +494,7 @@ export class AgentRuntime {
 
   /** Throws if the engine doesn't stop cleanly. */
   async close(): Promise<void> {
-    this.#opLog.resolve(null)
+    this.#logFile.resolve(async () => null)
     // If preparing failed, the first stage has reported why.
     const prepared = await this.#prepared.catch(() => null)
     await prepared?.engine.close()

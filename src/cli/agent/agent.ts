@@ -214,15 +214,15 @@ class PlanWork {
       kept.add(post)
       options.observers.post(runtime.start.plan, post)
     }
-    void runtime.logOperations((name) => this.#opLogFile(name))
+    runtime.logOperations((name) => this.#logFile(name))
   }
 
   /** Null if results aren't written here. */
-  async #opLogFile(name: string): Promise<string | null> {
+  async #logFile(name: string): Promise<string | null> {
     try {
-      return (await (await this.#results)?.folder.opLogFile(this.agent, name)) ?? null
+      return (await (await this.#results)?.folder.logFile(this.agent, name)) ?? null
     } catch (error) {
-      this.#warn('Cannot write the operation log', error)
+      this.#warn('Cannot write logs into the result folder', error)
       return null
     }
   }

@@ -85,6 +85,9 @@ export interface KindState {
   close?(): Promise<void>
 }
 
+/** The path for a log with this name among the agent's results; its folder exists. Null if no results are written here. */
+export type LogFile = (name: string) => Promise<string | null>
+
 export interface EngineOptions extends InventoryOptions {
   /** The plan's stages. If they need lanes, the engine starts their thread before the first stage is armed. */
   readonly works?: readonly StageWork[]
@@ -94,6 +97,8 @@ export interface EngineOptions extends InventoryOptions {
   readonly endpoint?: string | null
   /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
   readonly opLog?: string | Promise<string | null> | null
+  /** For the logs of fio. Default: they go where the job says. */
+  readonly logFile?: LogFile
   /** Where the caller writes during the stages. The counters of those devices then include those writes. Default: nowhere. */
   readonly resultFolders?: readonly string[]
   /** Connects the stages with those of the other agents. Default: this agent is alone. */
@@ -112,6 +117,7 @@ export class PlanRuntime {
   readonly lease: Lease
   readonly knownMounts: KnownMounts
   readonly opLog: OpLog | null
+  readonly logFile: LogFile
   readonly runnerOf: (work: StageWork) => Runner
   /** Aborted when the plan is over. */
   readonly closing: AbortSignal
@@ -148,6 +154,7 @@ export class PlanRuntime {
     this.devices = new PlanDevices(containment, this.channel)
     this.inventory = new InventoryKeeper(this, options, options.surroundings?.commandsIn)
     this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
+    this.logFile = options.logFile ?? (async () => null)
     this.lease = options.lease ?? new Lease()
     this.runnerOf = runnerOf
     this.closing = closing

@@ -77,7 +77,7 @@ it('arms a stage without touching storage, and runs it with the current members'
   const runtime = runtimeOf(yaml)
   await runtime.ready()
   expect(existsSync(`${folder}/data`)).toBe(false)
-  void runtime.logOperations(() => Promise.resolve(null))
+  runtime.logOperations(() => Promise.resolve(null))
   const alone = await runtime.arm(1, members.slice(0, 1))
   const result = await alone.run(options)
   await runtime.close()

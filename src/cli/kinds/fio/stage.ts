@@ -8,7 +8,9 @@ import {
   jobAmounts,
   jobDevices,
   jobFileWrites,
+  jobGetsPrefix,
   jobGroups,
+  jobHasLogs,
   jobLeaves,
   jobNames,
   jobVariables,
@@ -93,10 +95,14 @@ export const fio = stageKind({
     const devices = [...new Set(works.flatMap(({ job, env }) => jobDevices(job, env)))]
     const raw = `the raw device${devices.length > 1 ? 's' : ''} ${devices.join(', ')}`
     const end = isCleaned ? 'The cleanup deletes the data files that fio creates.' : 'Files that fio creates stay.'
+    const hasPrefix = works.some(({ job, env }) => jobGetsPrefix(job, env))
+    const hasLogs = works.some(({ job }) => jobHasLogs(job))
     const sentences = [
       'This plan runs fio jobs on each agent.',
       ...(devices.length === 0 ? [] : [`They overwrite ${raw}. The data there is lost.`]),
       ...(places.length === 0 ? [] : [`They write to ${placesText(places)}.`]),
+      ...(hasPrefix ? ['With several agents, each puts its name before the names that fio generates.'] : []),
+      ...(hasLogs ? ["fio's logs go to agents/<name>/ in the result folder."] : []),
       ...(devices.length > 0 && places.length === 0 ? [] : [end]),
     ]
     return { sentences: [sentences.join(' ')] }

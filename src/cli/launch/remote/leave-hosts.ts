@@ -107,7 +107,7 @@ async function twice(step: () => Promise<void>): Promise<void> {
 /** Patterns of the files that no other peer has. */
 export function ownFilesOf({ name }: PeerFolder): string[] {
   const own = `results/*/${agentFolder(name)}`
-  return ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/*_whole.json`]
+  return ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/fio_*`, `${own}/*_whole.json`]
 }
 
 /** Where a file from the folder of a peer belongs in a result folder. */

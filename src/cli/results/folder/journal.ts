@@ -63,7 +63,7 @@ type Entry = z.infer<typeof entrySchema>
 
 export class Journal {
   /** For the files that only this agent has. */
-  readonly folder: Pick<OpenFolder, 'dir' | 'opLogFile' | 'keepWhole' | 'addPost' | 'saveHeard'>
+  readonly folder: Pick<OpenFolder, 'dir' | 'logFile' | 'keepWhole' | 'addPost' | 'saveHeard'>
   readonly #init: ResultsInit
   readonly #start: StartDecision
   readonly #names: Map<PeerId, string>

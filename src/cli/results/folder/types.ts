@@ -34,8 +34,8 @@ export interface PlanResults {
    * Reports of non-members are ignored.
    */
   addUndelivered(report: StageReport): void
-  /** The path for an agent's operation log. The folder exists, the file doesn't. */
-  opLogFile(agent: string, name: string): Promise<string>
+  /** The path for a log of an agent. The folder exists, the file doesn't. */
+  logFile(agent: string, name: string): Promise<string>
   /** Keeps a report that is too large to be sent to others: text of `encodeReport`. */
   keepWhole(agent: string, sequence: number, report: string): Promise<void>
   /** Adds an observation, which is written with the next decision or at the end. */

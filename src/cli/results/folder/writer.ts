@@ -156,7 +156,7 @@ export class ResultsFolder implements OpenFolder {
     return this.#heard.save()
   }
 
-  async opLogFile(agent: string, name: string): Promise<string> {
+  async logFile(agent: string, name: string): Promise<string> {
     const folder = path.join(this.dir, agentFolder(agent))
     await makeFolder(folder)
     return path.join(folder, name)

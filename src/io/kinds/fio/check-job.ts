@@ -5,17 +5,23 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
+import type { PlanRuntime } from '../../engine/runtime.ts'
 import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
 import { commandEnvironment } from '../../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { isOfOneHost } from '../../shared/file-systems.ts'
+import { resolvePath } from '../../shared/paths.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { Containment, FioWork, StageContext } from '../../shared/types.ts'
+import { mountOf } from '../../stores/mounts.ts'
 import { checkFreeSpace, sizeOfFile } from '../../system/free-space.ts'
 import { datalessEngine } from './engines.ts'
 import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from './job-file.ts'
-import { filesOf, namesDevice, type SectionFiles } from './paths.ts'
+import { withOwnLogs } from './logs.ts'
+import { withFiles } from './own-names.ts'
+import { namesDevice, type SectionFiles } from './paths.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)
@@ -35,6 +41,8 @@ export interface PlacedJob {
   readonly folder: string
   /** It is the user's current folder, which may hold anything, and no place that was set aside for tests. */
   readonly isCurrentFolder: boolean
+  /** For each `write_iolog` that goes into the results: the path that the job names. */
+  readonly ioLogs?: ReadonlyMap<string, string>
 }
 
 /**
@@ -52,16 +60,15 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
   const root = allowedFolder(containment)
   const folder = workingFolder(containment)
   if (folder === root) mkdirSync(root, { recursive: true })
-  // Agents may share a file system. Jobs that name their files themselves aren't affected.
-  const prefix = `[global]\nfilename_format=${context.agent}.$jobname.$jobnum.$filenum\n`
-  const text = context.agents.length > 1 ? prefix + work.job : work.job
-  const sections = readJobFile(text).map((section) => {
+  const text = work.job
+  const written = readJobFile(text).map((section) => {
     // fio replaces variables in the whole line, so they may also stand for the name of an option.
     const options = section.options.map(({ name, value, line }) =>
       optionIn(expanded(value === null ? name : `${name}=${value}`, env), line),
     )
-    return { ...section, options, ...filesOf({ ...section, options }, folder) }
+    return { ...section, options }
   })
+  const sections = withFiles(written, folder, context)
   for (const section of sections) {
     const { folders, files } = section
     const places = files.length > CHECKED_MAX ? new Set(files.map((file) => path.dirname(file))) : files
@@ -85,9 +92,9 @@ function expanded(written: string, env: PlacedJob['env']): string {
 export async function checkJob(
   work: FioWork,
   context: StageContext,
-  containment: Containment,
+  { containment, logFile }: Pick<PlanRuntime, 'containment' | 'logFile'>,
 ): Promise<{ version: string; warnings: AgentCause[] }> {
-  const job = placeJob(work, context, containment)
+  const job = await withOwnLogs(placeJob(work, context, containment), work, context, logFile)
   const version = await versionOf(job.env)
   for (const section of job.sections) {
     const { name, folders, files } = section
@@ -111,7 +118,7 @@ export async function checkJob(
     }
   }
   if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
-  const warnings = checkSpace(job)
+  const warnings = [...checkSpace(job, () => 1), ...checkSpaceOfAll(job, context, containment)]
   await checkOptions(job)
   return { version, warnings }
 }
@@ -135,22 +142,48 @@ async function versionOf(env: PlacedJob['env']): Promise<string> {
   return version
 }
 
-/** Throws IoError NO_SPACE if there isn't enough space for fio's files. */
-function checkSpace({ sections }: PlacedJob): AgentCause[] {
-  const sizes = new Map<string, number>()
+/** Agents on one file system each need space for their own files. Throws IoError NO_SPACE only if it is certain that they share it. */
+function checkSpaceOfAll(
+  job: PlacedJob,
+  { agents, agentsOnHost = 1 }: StageContext,
+  { currentFolder }: Containment,
+): AgentCause[] {
+  if (agents.length === 1) return []
+
+  const agentsAt = (file: string): number => {
+    const fileSystem = mountOf(resolvePath(file))?.fileSystem
+    return fileSystem === undefined || isOfOneHost(fileSystem) ? agentsOnHost : agents.length
+  }
+  try {
+    checkSpace(job, ({ overrides, files: [file] }) => (overrides?.filename_format && file ? agentsAt(file) : 1))
+    return []
+  } catch (error) {
+    // Elsewhere, one path may lead to several storages. Variables may differ between agents.
+    const isCertain =
+      currentFolder !== undefined && agentsOnHost === agents.length && jobVariables(job.text).length === 0
+    if (isCertain || codeOf(error) !== 'NO_SPACE') throw error
+    return [causeOf('FIO_SPACE_IF_SHARED', { reason: messageOf(error) })]
+  }
+}
+
+/** Throws IoError NO_SPACE if there isn't enough space for fio's files. `copiesOf`: how many agents have files like those of a section. */
+function checkSpace({ sections }: PlacedJob, copiesOf: (section: JobSection & SectionFiles) => number): AgentCause[] {
+  const sizes = new Map<string, { size: number; copies: number }>()
   const open: AgentCause[] = []
   for (const section of sections) {
     const bytes = spaceOfEach(section)
     if (bytes === null && section.bytes !== null && !section.files.every(namesDevice)) {
       open.push(causeOf('FIO_SPACE_UNCHECKED', { job: section.name }))
     }
-    for (const file of section.files) sizes.set(file, Math.max(sizes.get(file) ?? 0, bytes ?? 0))
+    const copies = copiesOf(section)
+    for (const file of section.files)
+      sizes.set(file, { size: Math.max(sizes.get(file)?.size ?? 0, bytes ?? 0), copies })
   }
   const files = [...sizes].filter(([file]) => !namesDevice(file))
   const needs = [...Map.groupBy(files, ([file]) => path.dirname(file))].map(([folder, own]) => ({
     folder,
-    bytes: own.reduce((sum, [, size]) => sum + size, 0),
-    existing: () => own.reduce((sum, [file, size]) => sum + Math.min(size, sizeOfFile(file)), 0),
+    bytes: own.reduce((sum, [, { size, copies }]) => sum + copies * size, 0),
+    existing: () => own.reduce((sum, [file, { size, copies }]) => sum + copies * Math.min(size, sizeOfFile(file)), 0),
   }))
   return [...open, ...checkFreeSpace(needs, 'free some space, or lower "size" in the fio job')]
 }
@@ -164,7 +197,7 @@ async function checkOptions({ text, sections, env, folder }: PlacedJob): Promise
   try {
     const file = path.join(own, 'job.fio')
     writeFileSync(file, `${gatedJob(text, sections)}\n[end]\n${UNKNOWN_OPTION}=1\n`)
-    await run('fio', ['--output-format=json', file], { env: { ...env, ...gateVariables(own) }, cwd: folder })
+    await run('fio', ['--output-format=json', file], { env: { ...env, ...gateVariables(own, sections) }, cwd: folder })
   } catch (error) {
     const output = ['stderr', 'stdout'].map((name) => String((error as Record<string, unknown>)[name] ?? '')).join('\n')
     if (output.includes(UNKNOWN_OPTION)) return

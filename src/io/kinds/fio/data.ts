@@ -74,6 +74,10 @@ export const fioCauses = {
     severity: 'note',
     text: 'The cleanup may have missed files that fio created for a lost process of {owner}',
   },
+  FIO_SPACE_IF_SHARED: {
+    severity: 'note',
+    text: "If the agents share this storage, fio's files of all agents don't fit: {reason}",
+  },
   FIO_SPACE_UNCHECKED: {
     severity: 'note',
     text: 'The free space was not checked for fio job {job}: how much it writes depends on the storage',

@@ -6,11 +6,8 @@ import path from 'node:path'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import type { Containment } from '../../shared/types.ts'
 import { datalessEngine } from './engines.ts'
-import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
+import { isOn, type JobSection, logsOf, optionOf, writes } from './job-file.ts'
 import { namesDevice, type SectionFiles } from './paths.ts'
-
-/** Options whose value is the path of a log, or its start. Without a value, fio names the log after the section. */
-const LOGS = /^write_(bw_log|lat_log|iops_log|hist_log|iolog)$/
 
 /** The first allowed place that is a folder, or may become one. */
 export function allowedFolder({ allow }: Containment): string | undefined {
@@ -49,9 +46,7 @@ export function checkWritable(sections: readonly (JobSection & SectionFiles)[], 
   const changedFolders = new Set<string>()
   const changedFiles = new Set<string>()
   for (const section of sections) {
-    for (const { name, value } of section.options) {
-      if (LOGS.test(name)) changedFolders.add(path.dirname(path.resolve(folder, value || 'log')))
-    }
+    for (const log of logsOf(section).values()) changedFolders.add(path.dirname(path.resolve(folder, log)))
     for (const file of section.files.filter((one) => isInside(folder, one) && !namesDevice(one))) {
       const stats = statSync(file, { throwIfNoEntry: false })
       if (stats?.isFile() === false) continue

@@ -9,11 +9,17 @@ import { bytesIn, jobsOf } from './paths.ts'
 import { delayOf, fixedDelayOf, msIn } from './timing.ts'
 
 /** What the job's lines expect in fio's environment. `folder`: of the gate. */
-export const gateVariables = (folder: string): Record<string, string> => ({
+export const gateVariables = (folder: string, sections: readonly JobSection[]): Record<string, string> => ({
   PACELINE_GATE: folder,
   // In a job file, this sign would begin a comment of fio.
   PACELINE_COMMENT: '#',
+  ...Object.fromEntries(sections.flatMap(overridesOf).map(({ variable, value }) => [variable, value])),
 })
+
+/** The values reach fio in variables, because a path may contain a sign that begins a comment. */
+function overridesOf({ overrides = {}, from }: JobSection): { name: string; variable: string; value: string }[] {
+  return Object.entries(overrides).map(([name, value]) => ({ name, value, variable: `PACELINE_${name}_${from}` }))
+}
 
 /**
  * `$1`: the position of the section. `$2`: its FIFO. `$3`: the width of its range of delays in ms. `$4`: the number of threads
@@ -74,6 +80,7 @@ export function gatedJob(text: string, sections: readonly JobSection[]): string 
     'disable_clat=0',
     // `exitall` ends the group of a section, which is now the section alone.
     ...(optionOf(section, 'exit_what') === null ? ['exit_what=all'] : []),
+    ...overridesOf(section).map(({ name, variable }) => `${name}=\${${variable}}`),
     ...(gateLines[sections.indexOf(section)] ?? []),
   ])
 }

@@ -3,7 +3,8 @@
 import path from 'node:path'
 import { devicePath } from '../../shared/schemes.ts'
 import { datalessEngine } from './engines.ts'
-import { groupsOf, type JobSection, jobOfGroup, optionOf, readJobFile, writes } from './job-file.ts'
+import { groupsOf, type JobSection, jobOfGroup, logsOf, optionOf, readJobFile, writes } from './job-file.ts'
+import { takesPrefix } from './own-names.ts'
 import { bytesIn, splitPaths, WITHOUT_FILES } from './paths.ts'
 import { checkOptions } from './refused.ts'
 import { msIn } from './timing.ts'
@@ -55,6 +56,19 @@ export function jobFileWrites(text: string, env: Readonly<Record<string, string>
   )
 }
 
+/** Whether several agents would put their names before a `filename_format` that the job writes to. */
+export function jobGetsPrefix(text: string, env: Readonly<Record<string, string>>): boolean {
+  return writersIn(text, env).some((section) => getsPrefix(section, env))
+}
+
+export function jobHasLogs(text: string): boolean {
+  return readJobFile(text).some((section) => logsOf(section).size > 0)
+}
+
+function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
+  return takesPrefix((name) => optionsWith(env)(section, name)) && !namesIn(section, env).some(isDevice)
+}
+
 function placesOf(sections: readonly JobSection[], env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   return sections.map((section) => {
@@ -75,7 +89,11 @@ export function jobLeaves(text: string, env: Readonly<Record<string, string>>): 
   const writtenIn = optionsWith(env)
   const written = writersIn(text, env).flatMap((section) => namesIn(section, env))
   const sections = readJobFile(text).filter((section) => !WITHOUT_FILES.has(writtenIn(section, 'ioengine') ?? ''))
-  const files = sections.flatMap((section) => namesIn(section, env).filter((file) => !isDevice(file)))
+  const files = sections.flatMap((section) =>
+    getsPrefix(section, env)
+      ? splitPaths(writtenIn(section, 'directory')).map((folder) => path.join(folder, '$name'))
+      : namesIn(section, env).filter((file) => !isDevice(file)),
+  )
   return files.map((file) => {
     // Only the agent knows what a relative name or a pattern leads to, and whether a file to read was there.
     const folder = path.dirname(file)
@@ -131,7 +149,6 @@ function writersIn(text: string, env: Readonly<Record<string, string>>): JobSect
   return readJobFile(text).filter((section) => writes(section) || datalessEngine(engineOf(section))?.does !== undefined)
 }
 
-/** Reads options with the values of these variables. */
 /** Reads options with the plan's variables filled in. */
 export function optionsWith(
   env: Readonly<Record<string, string>>,

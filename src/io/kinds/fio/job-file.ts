@@ -23,6 +23,8 @@ export interface JobSection {
   /** Its first line, and the one after its last, from 1. */
   readonly from: number
   readonly end: number
+  /** Values that fio gets instead of those in the text. `options` ends with them. */
+  readonly overrides?: Readonly<Record<string, string>>
 }
 
 const SECTIONS_MAX = 1000
@@ -121,6 +123,20 @@ export function isOn({ options }: JobSection, name: string): boolean {
 /** The value of an option in a section, or null. */
 export function optionOf({ options }: JobSection, name: string): string | null {
   return options.findLast((option) => option.name === name)?.value ?? null
+}
+
+export function overridden<Section extends JobSection>(
+  section: Section,
+  values: Readonly<Record<string, string>>,
+): Section {
+  const added = Object.entries(values).map(([name, value]) => ({ name, value, line: section.from }))
+  return { ...section, options: [...section.options, ...added], overrides: { ...section.overrides, ...values } }
+}
+
+/** For each option that asks for a log: its path, or the start of that. Without a value, fio names the log after the section. */
+export function logsOf(section: JobSection): Map<string, string> {
+  const logs = section.options.filter(({ name }) => /^write_(bw_log|lat_log|iops_log|hist_log|iolog)$/.test(name))
+  return new Map(logs.map(({ name, value }) => [name, value || section.name]))
 }
 
 /** fio's output has one job for each such section, in their order. */

@@ -11,6 +11,7 @@ export function originIn(sections: readonly JobSection[], messages: readonly str
   // Jobs and hosts may share a file that has a name, and then overwrite each other's blocks.
   const mayOverlap = (one: JobSection): boolean =>
     isOn(one, 'norandommap') ||
+    optionOf(one, 'unique_filename') === '0' ||
     !/\$jobname.*\$jobnum/.test(optionOf(one, 'filename_format') ?? '$jobname.$jobnum') ||
     ['filename', 'random_distribution'].some((name) => optionOf(one, name) !== null)
   if (writers.some(mayOverlap)) return 'unknown'

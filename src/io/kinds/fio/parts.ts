@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Channel } from '../../engine/channel.ts'
 import type { PlanDevices } from '../../engine/plan-devices.ts'
-import type { PlanRuntime } from '../../engine/runtime.ts'
+import type { LogFile, PlanRuntime } from '../../engine/runtime.ts'
 import { IoError } from '../../shared/errors.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { causeOf } from '../../shared/results/causes.ts'
@@ -24,6 +24,7 @@ import { datalessEngine } from './engines.ts'
 import { checkWritable, describeFolder, workingFolder } from './folder.ts'
 import { JobClock, withDelayLeft } from './job-clock.ts'
 import { isReported, optionOf } from './job-file.ts'
+import { deliverIoLogs, withOwnLogs } from './logs.ts'
 import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
 import { namesDevice } from './paths.ts'
 import { FioRun } from './process.ts'
@@ -38,6 +39,7 @@ export class FioStages {
   readonly #devices: PlanDevices
   readonly #channel: Channel
   readonly #lease: Lease
+  readonly #logFile: LogFile
   /** IDs of the notes about new files that this process has sent, or has cleaned up after. */
   readonly #settled = new Set<string>()
   /** Files that didn't exist before fio created them. */
@@ -45,6 +47,8 @@ export class FioStages {
   readonly #madeFolders = new Set<string>()
   readonly #clock = new JobClock()
   #atGate: FioRun | null = null
+  /** The last job that has passed the gate. */
+  #started: FioRun | null = null
   #job: PlacedJob | null = null
   #patience = patienceOf({})
 
@@ -53,7 +57,9 @@ export class FioStages {
     devices,
     channel,
     lease,
-  }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel' | 'lease'>) {
+    logFile,
+  }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel' | 'lease' | 'logFile'>) {
+    this.#logFile = logFile
     this.#lease = lease
     this.#channel = channel
     this.#devices = devices
@@ -139,7 +145,8 @@ export class FioStages {
       await this.close()
       const placed = placeJob(work, context, this.#containment)
       const spentMs = this.#clock.layOut(work.group, options.startAt)
-      const job = { ...placed, sections: placed.sections.map((section) => withDelayLeft(section, spentMs)) }
+      const sections = placed.sections.map((section) => withDelayLeft(section, spentMs))
+      const job = await withOwnLogs({ ...placed, sections }, work, context, this.#logFile)
       this.tellFolder(context)
       if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
 
@@ -203,6 +210,7 @@ export class FioStages {
         options.startAt,
       )
     }
+    this.#started = run
     const sections = this.#job?.sections ?? []
     const meters = new DelayedMeters()
     this.#clock.run(options.startAt - lateByMs)
@@ -237,10 +245,19 @@ export class FioStages {
 
     const result = meter.finish(end)
     if (hang !== null) return failResult(result, hang)
-    if (end.exitCode === 0 && end.document !== null) return result
+    if (end.exitCode === 0 && end.document !== null) return await this.#withIoLogs(result, options.signal)
     const reason =
       end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
     return failResult(result, new IoError('COMMAND_FAILED', reason))
+  }
+
+  async #withIoLogs(result: StageResult, signal: AbortSignal): Promise<StageResult> {
+    try {
+      if (this.#job !== null && !signal.aborted) await deliverIoLogs(this.#job, this.watchOf(signal))
+      return result
+    } catch (error) {
+      return failResult(result, error)
+    }
   }
 
   /** Returns the error if fio had to be stopped because it hangs, else null. Within its `runtime` the storage may pause for any time. */
@@ -303,10 +320,11 @@ export class FioStages {
     return { failure, notes: [...missed].map((owner) => causeOf('FIO_FILES_LEFT', { owner })) }
   }
 
-  /** Ends a job that created its files but was never started. */
+  /** Ends a job that created its files but was never started, and waits for one that still writes its logs. */
   async close(): Promise<void> {
     const run = this.#atGate
     this.#atGate = null
     await run?.stop()
+    await this.#started?.stop()
   }
 }

@@ -22,6 +22,8 @@ export const WITHOUT_FILES: ReadonlySet<string> = new Set(
   ),
 )
 
+export const DEFAULT_FORMAT = '$jobname.$jobnum.$filenum'
+
 /** Maximum number of files per section to look for. Cleanup leaves any others. */
 const FILES_MAX = 100_000
 
@@ -46,7 +48,7 @@ export function filesOf(section: JobSection, folder: string): SectionFiles {
   if (count === 1 && isDevice(pathOf(folder, undefined, section.heading))) {
     return { folders, files: [fileIn(section.heading, 0)], bytes: null }
   }
-  const format = written('filename_format') ?? '$jobname.$jobnum.$filenum'
+  const format = written('filename_format') ?? DEFAULT_FORMAT
   const named = Math.min(count, Math.floor(FILES_MAX / jobs))
   const files = Array.from({ length: jobs * named }, (_, at) => {
     const job = Math.floor(at / named)

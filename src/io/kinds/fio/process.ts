@@ -20,7 +20,7 @@ import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
 import type { PlacedJob } from './check-job.ts'
 import { fifoOf, gatedJob, gateVariables, isSlow, type Passage, passagesOf, WAIT_SCRIPT } from './gate.ts'
-import { isOn, type JobSection } from './job-file.ts'
+import { isOn, type JobSection, logsOf } from './job-file.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
 import { OWN_THREADS } from './silence.ts'
 
@@ -31,6 +31,8 @@ const ARRIVING_MS = 700
 const REPORT_MS = 1000
 /** After a stop, fio writes its results within 35 ms, unless its storage hangs. */
 const STOP_MS = 700
+/** fio keeps its logs in memory until it ends, so a job with logs gets this much more. */
+const LOGS_MS = 5000
 /** A process that waits for a dead mount survives SIGKILL. It is left behind this long after the stop. */
 const ABANDON_MS = 3000
 const THREAD_FAILED = /^fio: pid=\d+, err=/
@@ -89,7 +91,7 @@ export class FioRun {
       const { child, endGuard } = startGuarded(this.#mark, () =>
         spawn('fio', ['--output-format=json+', '--eta=never', this.#path('job.fio')], {
           cwd: folder,
-          env: { ...env, ...gateVariables(this.#folder), [MARK_VARIABLE]: this.#mark },
+          env: { ...env, ...gateVariables(this.#folder, sections), [MARK_VARIABLE]: this.#mark },
           stdio: ['ignore', 'pipe', 'pipe'],
           detached: true,
         }),
@@ -244,8 +246,11 @@ export class FioRun {
       // While a thread waits at the gate, fio ignores SIGINT, and its scripts have to be ended too.
       if (this.#fifos.length === 0) signalTo(-pid, 'SIGTERM')
       else signalTo(pid, 'SIGINT')
-      const timer = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS)
-      const last = setTimeout(() => this.#abandon(), ABANDON_MS)
+
+      const hasLogs = this.#fifos.length > 0 && this.#sections.some((section) => logsOf(section).size > 0)
+      const moreMs = hasLogs ? LOGS_MS : 0
+      const timer = setTimeout(() => endProcesses(pid, this.#mark, 'SIGKILL'), STOP_MS + moreMs)
+      const last = setTimeout(() => this.#abandon(), ABANDON_MS + moreMs)
       await this.ended
       clearTimeout(timer)
       clearTimeout(last)

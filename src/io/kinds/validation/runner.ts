@@ -82,7 +82,7 @@ async function validate(
   for (const job of jobs) {
     await attempt(async () => {
       await holdDevicesOf(placeJob(job, context, containment), context, runtime.devices)
-      const checked = await checkJob(job, context, containment)
+      const checked = await checkJob(job, context, runtime)
       fioVersion = checked.version
       warnings.push(...checked.warnings)
     })

@@ -1,0 +1,78 @@
+/** Lets fio write its logs into the agent's results. At the paths of the job, agents and groups would overwrite each other's logs. */
+
+import { createReadStream, createWriteStream, existsSync, statSync } from 'node:fs'
+import path from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import type { LogFile } from '../../engine/runtime.ts'
+import { describeReason, IoError } from '../../shared/errors.ts'
+import type { FioWork, StageContext } from '../../shared/types.ts'
+import type { PlacedJob } from './check-job.ts'
+import { type JobSection, logsOf, optionOf, overridden } from './job-file.ts'
+import { type FioWatch, whileWorking } from './silence.ts'
+
+/** Leaves room for both ends of the name within 255 bytes. */
+const NAME_CHARS_MAX = 180
+
+/** Without a place for logs, the job stays as it is. */
+export async function withOwnLogs(
+  job: PlacedJob,
+  { phase }: FioWork,
+  { sequence, incarnation = 0 }: StageContext,
+  logFile: LogFile,
+): Promise<PlacedJob> {
+  if (job.sections.every((section) => logsOf(section).size === 0)) return job
+
+  const measured = String(phase === 'layout' ? sequence + 1 : sequence).padStart(2, '0')
+  const start = await logFile(`fio_${measured}${incarnation === 0 ? '' : `.${incarnation + 1}`}_`)
+  if (start === null) return job
+
+  const names = new Map<string, string>()
+  const ioLogs = new Map<string, string>()
+  const redirected = <Section extends JobSection>(section: Section): Section => {
+    const values: Record<string, string> = {}
+    for (const [option, written] of logsOf(section)) {
+      const named = path.resolve(job.folder, written)
+      const isIoLog = option === 'write_iolog'
+      if (isIoLog && mayBeReadMeanwhile(named, job)) continue
+
+      const name = names.get(named) ?? freeName(named, [...names.values()])
+      names.set(named, name)
+      values[option] = start + name
+      if (isIoLog) ioLogs.set(start + name, named)
+    }
+    return overridden(section, values)
+  }
+  return { ...job, sections: job.sections.map(redirected), ioLogs }
+}
+
+/** True for a pipe or a device, and if the group itself replays a log. */
+function mayBeReadMeanwhile(ioLog: string, { sections }: PlacedJob): boolean {
+  if (statSync(ioLog, { throwIfNoEntry: false })?.isFile() === false) return true
+  return sections.some((section) => optionOf(section, 'read_iolog')?.includes(path.basename(ioLog)))
+}
+
+/** Logs in different folders may have the same name. */
+function freeName(file: string, taken: readonly string[]): string {
+  const base = path
+    .basename(file)
+    .replace(/[^\w.-]+/g, '_')
+    .slice(0, NAME_CHARS_MAX)
+  let name = base
+  for (let number = 2; taken.includes(name); number++) name = `${base}-${number}`
+  return name
+}
+
+/** A later `read_iolog` needs each I/O log at the path that the job names. Like fio, this appends. Throws IoError. */
+export async function deliverIoLogs({ ioLogs }: PlacedJob, watch: FioWatch): Promise<void> {
+  for (const [own, named] of ioLogs ?? []) {
+    // `exitall` may end a section before its start.
+    if (!existsSync(own)) continue
+
+    const target = createWriteStream(named, { flags: 'a' })
+    const copy = (signal: AbortSignal): Promise<void> => pipeline(createReadStream(own), target, { signal })
+    await whileWorking("Copying fio's I/O log", watch, () => target.bytesWritten, copy).catch((error: unknown) => {
+      const text = `Cannot write fio's I/O log to ${named} (${describeReason(error)}). Change write_iolog, or use the copy in the results`
+      throw new IoError('NOT_WRITABLE', text, { cause: error })
+    })
+  }
+}
