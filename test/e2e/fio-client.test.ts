@@ -93,16 +93,7 @@ describe.skipIf(!hasFio)('a fio job on two agents', () => {
     expect(readdirSync(cluster.folder).filter((name) => name.endsWith('.log'))).toEqual([])
 
     const runId = path.basename(results).replace(/-\d+-\w+$/, '')
-    const cleanup = cluster.command([
-      'run',
-      'job.fio',
-      '--agents',
-      '2',
-      '--out',
-      path.dirname(results),
-      '--cleanup-run',
-      runId,
-    ])
+    const cleanup = cluster.command(['run', path.join(results, 'plan.yaml'), '--agents', '2', '--cleanup-run', runId])
     expect((await cleanup.ended).code, cleanup.stderr).toBe(0)
     expect(readdirSync(ours)).toEqual([])
   }, 120_000)
