@@ -19,9 +19,9 @@ import { datalessEngine } from './engines.ts'
 import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from './job-file.ts'
-import { withOwnLogs } from './logs.ts'
-import { withFiles } from './own-names.ts'
-import { namesDevice, type SectionFiles } from './paths.ts'
+import { namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
+import { withOwnLogs } from './per-agent/logs.ts'
+import { withFiles } from './per-agent/own-names.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)
@@ -31,19 +31,6 @@ const MIN = { major: 3, minor: 18 }
 
 /** More files of a section are checked by their folders. */
 const CHECKED_MAX = 100
-
-export interface PlacedJob {
-  readonly text: string
-  /** With the values of variables. */
-  readonly sections: readonly (JobSection & SectionFiles)[]
-  readonly env: Readonly<Record<string, string>>
-  /** fio's working folder. */
-  readonly folder: string
-  /** It is the user's current folder, which may hold anything, and no place that was set aside for tests. */
-  readonly isCurrentFolder: boolean
-  /** For each `write_iolog` that goes into the results: the path that the job names. */
-  readonly ioLogs?: ReadonlyMap<string, string>
-}
 
 /**
  * The job with its variables and files on this host. Throws IoError BAD_JOB, or NOT_ALLOWED for a forbidden path or if

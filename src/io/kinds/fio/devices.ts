@@ -6,10 +6,9 @@ import type { PlanDevices } from '../../engine/plan-devices.ts'
 import { IoError, orElse } from '../../shared/errors.ts'
 import type { StageContext } from '../../shared/types.ts'
 import { deviceNumberAt } from '../../stores/device/device.ts'
-import type { PlacedJob } from './check-job.ts'
 import { datalessEngine } from './engines.ts'
 import { type JobSection, optionOf, writes } from './job-file.ts'
-import { filesOf, pathOf, splitPaths, WITHOUT_FILES } from './paths.ts'
+import { filesOf, type PlacedJob, pathOf, splitPaths, WITHOUT_FILES } from './paths.ts'
 
 type Section = PlacedJob['sections'][number]
 

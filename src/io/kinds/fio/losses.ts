@@ -3,11 +3,10 @@
 import { type Stats, statSync } from 'node:fs'
 import path from 'node:path'
 import type { Loss } from '../../shared/containment.ts'
-import type { PlacedJob } from './check-job.ts'
 import { datalessEngine } from './engines.ts'
 import { deletesFiles, isInside } from './folder.ts'
 import { optionOf, writes } from './job-file.ts'
-import { bytesIn, namesDevice } from './paths.ts'
+import { bytesIn, namesDevice, type PlacedJob } from './paths.ts'
 
 /**
  * A job owns the files that fio names itself. It also owns a file that is empty, or has exactly the name and size that the job gives it,

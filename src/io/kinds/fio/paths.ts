@@ -15,6 +15,19 @@ export interface SectionFiles {
   readonly bytes: number | null
 }
 
+export interface PlacedJob {
+  readonly text: string
+  /** With the values of variables. */
+  readonly sections: readonly (JobSection & SectionFiles)[]
+  readonly env: Readonly<Record<string, string>>
+  /** fio's working folder. */
+  readonly folder: string
+  /** It is the user's current folder, which may hold anything, and no place that was set aside for tests. */
+  readonly isCurrentFolder: boolean
+  /** For each `write_iolog` that goes into the results: the path that the job names. */
+  readonly ioLogs?: ReadonlyMap<string, string>
+}
+
 /** Engines without files, or whose `filename` isn't a path. */
 export const WITHOUT_FILES: ReadonlySet<string> = new Set(
   'net netsplice rbd rados http libhdfs libiscsi nbd nfs dfs rdma gfapi gfapi_async null cpp_null cpuio exec'.split(

@@ -18,10 +18,10 @@ import path from 'node:path'
 import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
-import type { PlacedJob } from './check-job.ts'
 import { fifoOf, gatedJob, gateVariables, isSlow, type Passage, passagesOf, WAIT_SCRIPT } from './gate.ts'
 import { isOn, type JobSection, logsOf } from './job-file.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
+import type { PlacedJob } from './paths.ts'
 import { OWN_THREADS } from './silence.ts'
 
 /** How often arrivals at the gate are counted, ms. */

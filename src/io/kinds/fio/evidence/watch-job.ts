@@ -10,9 +10,8 @@ import { orElse } from '../../../shared/errors.ts'
 import { causeOf, withCauses } from '../../../shared/results/causes.ts'
 import type { WriteMode } from '../../../shared/results/evidence.ts'
 import type { OpStats, Reach, StageResult } from '../../../shared/types.ts'
-import type { PlacedJob } from '../check-job.ts'
 import { isOn, type JobSection, optionOf, writes } from '../job-file.ts'
-import { bytesIn, jobsOf, namesDevice } from '../paths.ts'
+import { bytesIn, jobsOf, namesDevice, type PlacedJob } from '../paths.ts'
 
 /** The devices and folders of a job. Sections without them use no storage, or reach it without the kernel's file systems. */
 export function placesOf({ sections }: PlacedJob): string[] {

@@ -1,12 +1,12 @@
 /** Agents may share a file system, so the names that fio generates begin with the agent's name, as with `fio --client`. */
 
 import { type Stats, statSync } from 'node:fs'
-import { orElse } from '../../shared/errors.ts'
-import type { StageContext } from '../../shared/types.ts'
-import { datalessEngine } from './engines.ts'
-import { deletesFiles } from './folder.ts'
-import { isOn, type JobSection, optionOf, overridden, writes } from './job-file.ts'
-import { DEFAULT_FORMAT, filesOf, namesDevice, type SectionFiles } from './paths.ts'
+import { orElse } from '../../../shared/errors.ts'
+import type { StageContext } from '../../../shared/types.ts'
+import { datalessEngine } from '../engines.ts'
+import { deletesFiles } from '../folder.ts'
+import { isOn, type JobSection, optionOf, overridden, writes } from '../job-file.ts'
+import { DEFAULT_FORMAT, filesOf, namesDevice, type SectionFiles } from '../paths.ts'
 
 type Section = JobSection & SectionFiles
 type Option = (name: string) => string | null

@@ -3,12 +3,12 @@
 import { createReadStream, createWriteStream, existsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import type { LogFile } from '../../engine/runtime.ts'
-import { describeReason, IoError } from '../../shared/errors.ts'
-import type { FioWork, StageContext } from '../../shared/types.ts'
-import type { PlacedJob } from './check-job.ts'
-import { type JobSection, logsOf, optionOf, overridden } from './job-file.ts'
-import { type FioWatch, whileWorking } from './silence.ts'
+import type { LogFile } from '../../../engine/runtime.ts'
+import { describeReason, IoError } from '../../../shared/errors.ts'
+import type { FioWork, StageContext } from '../../../shared/types.ts'
+import { type JobSection, logsOf, optionOf, overridden } from '../job-file.ts'
+import type { PlacedJob } from '../paths.ts'
+import { type FioWatch, whileWorking } from '../silence.ts'
 
 /** Leaves room for both ends of the name within 255 bytes. */
 const NAME_CHARS_MAX = 180
