@@ -120,6 +120,7 @@ export const IO_CAUSES = {
   },
   EMPTY_LISTINGS: {
     severity: 'warning',
+    shown: 'as_answer',
     text: '{count:listing} of {uri} {count:was|were} empty, and a listing without names is faster than a real one',
     advice: 'Correct the path, or prepare objects there',
   },
