@@ -118,15 +118,18 @@ describe.skipIf(!hasFio)('a fio job on two agents', () => {
     await expect(withPaceline(cluster, job, 'out')).rejects.toThrow(/needs\s+up\s+to\s+36/)
   })
 
-  it('keeps an I/O log in the results and at its own path', async () => {
+  it('keeps logs in the results and at their own paths', async () => {
     await using cluster = await Cluster.create()
-    const job = `[a] size=16k rw=write write_iolog=\${PACELINE_PEER}.trace`
+    const job = `[a] size=16k rw=write write_iolog=\${PACELINE_PEER}.trace write_bw_log=\${PACELINE_PEER}`
     const results = await withPaceline(cluster, job, 'out', 2, hasDeno ? 'deno' : 'node')
 
     for (const agent of AGENTS) {
       const log = readFileSync(path.join(results, 'agents', agent, `fio_03_${agent}.trace`), 'utf8')
       expect(log).toContain(`${agent}.a.0.0 write`)
       expect(readFileSync(path.join(cluster.folder, `${agent}.trace`), 'utf8')).toBe(log)
+
+      const rates = readFileSync(path.join(results, 'agents', agent, `fio_03_${agent}_bw.1.log`), 'utf8')
+      expect(readFileSync(path.join(cluster.folder, `${agent}_bw.1.log`), 'utf8')).toBe(rates)
     }
   })
 })

@@ -16,7 +16,7 @@ const Base *base_of(const Folders *f, const Part *p, Int number);
 int64_t locate(Folders *f, const Part *p, Row *r, char *name);
 /** Only sets the hashes of a file, and opens nothing. False if its name is too long. */
 bool name_ahead(const Folders *f, const Part *p, Row *r);
-/** Adds the other name of a rename: `tag`, the lane and `turn`. `is_back`: it comes first. */
+/** Adds the other name of a rename: `tag`, the entry and `turn`. `is_back`: it comes first. */
 void name_rename(const char *tag, const Row *r, Int turn, bool is_back, char *name);
 /** Closes the folder of the last row, or all. */
 void close_folders(Folders *f, bool all);

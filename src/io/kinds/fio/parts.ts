@@ -26,7 +26,7 @@ import { JobClock, withDelayLeft } from './job-clock.ts'
 import { isReported, optionOf } from './job-file.ts'
 import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
 import { namesDevice, type PlacedJob } from './paths.ts'
-import { deliverIoLogs, withOwnLogs } from './per-agent/logs.ts'
+import { deliverLogs, withOwnLogs } from './per-agent/logs.ts'
 import { FioRun } from './process.ts'
 import { type FioWatch, whileLayingOut, whileRunning } from './silence.ts'
 import { firstMeasuredMs, plannedMs } from './timing.ts'
@@ -245,15 +245,15 @@ export class FioStages {
 
     const result = meter.finish(end)
     if (hang !== null) return failResult(result, hang)
-    if (end.exitCode === 0 && end.document !== null) return await this.#withIoLogs(result, options.signal)
+    if (end.exitCode === 0 && end.document !== null) return await this.#withLogs(result, options.signal)
     const reason =
       end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
     return failResult(result, new IoError('COMMAND_FAILED', reason))
   }
 
-  async #withIoLogs(result: StageResult, signal: AbortSignal): Promise<StageResult> {
+  async #withLogs(result: StageResult, signal: AbortSignal): Promise<StageResult> {
     try {
-      if (this.#job !== null && !signal.aborted) await deliverIoLogs(this.#job, this.watchOf(signal))
+      if (this.#job !== null && !signal.aborted) await deliverLogs(this.#job, this.watchOf(signal))
       return result
     } catch (error) {
       return failResult(result, error)

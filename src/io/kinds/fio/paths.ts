@@ -24,8 +24,8 @@ export interface PlacedJob {
   readonly folder: string
   /** It is the user's current folder, which may hold anything, and no place that was set aside for tests. */
   readonly isCurrentFolder: boolean
-  /** For each `write_iolog` that goes into the results: the path that the job names. */
-  readonly ioLogs?: ReadonlyMap<string, string>
+  /** For the logs in the results that get a copy: the path that the job names. */
+  readonly namedLogs?: ReadonlyMap<string, string>
 }
 
 /** Engines without files, or whose `filename` isn't a path. */
