@@ -5,10 +5,12 @@
  */
 
 import { execFile } from 'node:child_process'
+import console from 'node:console'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { fileURLToPath } from 'node:url'
 import { parseArgs, promisify } from 'node:util'
 import { type RunSummary, readingIn } from '../../src/cli/model/mod.ts'
 import { BUCKET_ENVIRONMENT, startBucket, warmUpBucket } from './storage/bucket.ts'
@@ -43,7 +45,7 @@ const { values } = parseArgs({
 async function profile(behavior: Behavior): Promise<RunSummary> {
   const folder = await mkdtemp(path.join(tmpdir(), 'paceline-peaks-'))
   const { endpoint, close } = await startBucket(new Service(behavior))
-  const program = path.join(import.meta.dirname, '../../bin/paceline.js')
+  const program = fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
   const flags = ['--size', values.size, '--agents', values.agents, '--out', values.out ?? folder, '--json']
   const env = { PATH: process.env.PATH, HOME: folder, ...BUCKET_ENVIRONMENT }
 

@@ -7,6 +7,7 @@ import {
   inCapitals,
   onlyUnchecked,
   type RunSummary,
+  rowOf,
   type StageSummary,
   VERDICTS,
   verdictWords,
@@ -41,9 +42,12 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   const ran = summary.stages.filter(({ skipped }) => skipped === '')
   // A curve with a limit overloads the storage on purpose.
   const outside = new Set(
-    parts.flatMap(({ points }) => points.flatMap((one) => (one.outside === undefined && !one.wasBusy ? [] : one.all))),
+    parts.flatMap(({ points }) => points.flatMap((one) => (one.outside === undefined ? [] : one.all))),
   )
-  const troubled = ran.filter((one) => one.outcome !== 'complete' && !(one.outcome === 'degraded' && outside.has(one)))
+  const troubled = ran.filter(
+    (one) =>
+      one.outcome !== 'complete' && !(one.outcome === 'degraded' && (outside.has(one) || wasOnlyOverloaded(one))),
+  )
   // A set-up stage with failures gets a row too, which shows how many there were.
   const rows = [...once, ...troubled.filter((stage) => !isMeasured.has(stage))]
     .sort((a, b) => a.sequence - b.sequence)
@@ -165,4 +169,10 @@ function reachedLines(parts: readonly Part[]): string[] {
   const least = Math.min(...reached.map((one) => one.least))
   const part = least > REACHED_ALL ? 'as much data as was read' : `at least ${formatPercent(least)} of the data read`
   return [`The storage delivered ${part} ${inStages(reached.map(({ name }) => name))}`]
+}
+
+/** A peak or a set-up may get "busy" answers. */
+function wasOnlyOverloaded({ causes }: StageSummary): boolean {
+  const harmful = causes.filter(({ code }) => rowOf(code)?.effect !== undefined)
+  return harmful.length > 0 && harmful.every(({ excuse }) => excuse === 'overload')
 }

@@ -81,6 +81,7 @@ it('a set-up has no answer, and only "busy" answers are excused', () => {
   const after = (error: string) => summaryOf(plan, [workOf({ rate: 50, error }, 4), workOf({ rate: 50 }, 4)])
 
   expect(after(SLOW_DOWN)).toMatchObject({ verdict: 'passed', answers: [{ name: 'load' }] })
+  expect(overviewOf(after(SLOW_DOWN)).incomplete).toEqual([])
   expect(after('no space (ENOSPC)').verdict).toBe('failed')
 })
 
