@@ -38,8 +38,8 @@ const ior = (phase: string): RegExp => new RegExp(`^${phase} +[\\d.]+ +(\\S+)`, 
 /** The column Mean. */
 const mdtest = (stage: string): RegExp => new RegExp(`^ +${stage.replace('-', ' ')}[ :]+\\S+ +\\S+ +(\\S+)`, 'im')
 
-/** A block takes one request and a name up to four, so a lane gets more blocks than names. Each block has 4 KiB. */
-const blocksFor = (names: number): number => 2 * names
+/** A block takes one request and a name up to three, so a lane gets more blocks than names. Each block has 4 KiB. */
+const blocksFor = (names: number): number => 4 * names
 const kibFor = (names: number): number => 4 * blocksFor(names)
 
 const IOR = {
@@ -66,8 +66,8 @@ export const JOBS: readonly Job[] = [
       'block_size: 4MiB': 'block_size: 4KiB',
       'size: 1GiB': `size: ${kibFor(names)}KiB`,
       // Each lane first opens each file, which takes it eight requests.
-      '--timelimit 20': '--timelimit 3',
-      'duration: 20s': 'duration: 3s',
+      '--timelimit 20': '--timelimit 10',
+      'duration: 20s': 'duration: 10s',
       // With more, the CPU time of the reference storage would be the limit.
       '--iodepth 16': '--iodepth 4',
       'concurrency: 64': 'concurrency: 16',
@@ -105,9 +105,9 @@ export const JOBS: readonly Job[] = [
     title: 'IOR with a deadline',
     smaller: () => ({
       ...IOR_BLOCKS,
-      '-b 100g -D 30': '-b 16m -D 1',
+      '-b 100g -D 30': '-b 16m -D 5',
       'size: 100GiB': 'size: 16MiB',
-      'duration: 30s': 'duration: 1s',
+      'duration: 30s': 'duration: 5s',
     }),
   },
   {

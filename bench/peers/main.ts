@@ -13,7 +13,8 @@ import { describeRatio, ratiosOf, repeatedRatio, takeTurns } from '../turns.ts'
 import { JOBS, type Job } from './jobs.ts'
 import { type Measured, measurePaceline, measureTool } from './measure.ts'
 
-const REQUEST_MS = 10
+/** A busy machine adds a millisecond or two to each request, which must stay far below the tolerance. */
+const REQUEST_MS = 50
 /** A ratio may be this far from 1. */
 const TOLERANCE = 0.1
 /** Rarer requests belong to the start of a phase, not to its operations. */
@@ -23,7 +24,7 @@ const USAGE = `Usage: npm run bench -- peers [FLAG...]
 
   --only PATTERN  only the jobs whose heading matches this regular expression, such as mdtest
   --folder DIR    work below this folder. Default: the reference storage with ${REQUEST_MS} ms for each request, which needs root
-  --names N       files or folders for each lane (default 40). Large files get twice as many blocks`
+  --names N       files or folders for each lane (default 24). Large files get four times as many blocks`
 
 interface Flags {
   readonly jobs: readonly Job[]
@@ -36,7 +37,7 @@ function readFlags(): Flags {
     options: {
       only: { type: 'string', default: '' },
       folder: { type: 'string' },
-      names: { type: 'string', default: '40' },
+      names: { type: 'string', default: '24' },
       help: { type: 'boolean' },
     },
   })
@@ -105,12 +106,11 @@ function printPhase(stage: string, ours: readonly Measured[], theirs: readonly M
 /** Returns the ratio of each phase; none without the tool. */
 async function compare(job: Job, flags: Flags, signal: AbortSignal): Promise<(number | null)[]> {
   const missing = job.programs.find((program) => !isOnPath(program))
-  console.log(missing === undefined ? job.title : `${job.title} (not compared: ${missing} isn't on the PATH)`)
-
   const measures = missing === undefined ? [measurePaceline, measureTool] : [measurePaceline]
   const programs = measures.map((measure) => () => inNewFolder(measure, job, flags, signal))
   const [ours = [], theirs = []] = await takeTurns(programs, 1)
 
+  console.log(missing === undefined ? job.title : `${job.title} (not compared: ${missing} isn't on the PATH)`)
   const ratios = job.phases.map(({ stage }, at) => {
     const ofPhase = (runs: readonly Measured[][]): Measured[] => runs.flatMap((phases) => phases[at] ?? [])
     return printPhase(stage, ofPhase(ours), ofPhase(theirs))
@@ -126,8 +126,16 @@ async function compareAll(flags: Flags): Promise<boolean> {
   process.stdout.on('error', () => stop.abort())
 
   printRow(['phase', 'tool, ops/s', 'Paceline', 'ratio (each run)', "the tool's requests for each op", "Paceline's"])
+  // Jobs on the reference storage run at the same time: each has its own, and mostly waits for it.
+  const groups = flags.folder === undefined ? [flags.jobs] : flags.jobs.map((job) => [job])
   const ratios: (number | null)[] = []
-  for (const job of flags.jobs) ratios.push(...(await compare(job, flags, stop.signal)))
+  for (const jobs of groups) {
+    const results = await Promise.all(jobs.map((job) => compare(job, flags, stop.signal))).catch((error) => {
+      stop.abort()
+      throw error
+    })
+    ratios.push(...results.flat())
+  }
 
   const within = ratios.filter((ratio) => ratio !== null && Math.abs(ratio - 1) <= TOLERANCE).length
   const machine = `${os.availableParallelism()} cores of ${os.cpus()[0]?.model}, ${os.type()} ${os.release().split('-')[0]}`
