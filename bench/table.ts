@@ -9,6 +9,7 @@ export interface Benchmark {
 export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'engine', file: 'engine/main.ts', measures: 'the load engine beside fio' },
   { name: 'calibration', file: 'calibration/main.ts', measures: 'the figures beside a storage with known times' },
+  { name: 'peaks', file: 'calibration/peaks.ts', measures: 'the peaks of a profile beside known limits' },
   { name: 'peers', file: 'peers/main.ts', measures: "the guide's plans beside mdtest, IOR and elbencho" },
   { name: 'device', file: 'engine/device.ts', measures: 'a profile of a loop device beside fio; needs root' },
   { name: 'stream', file: 'engine/stream.ts', measures: 'one lane of large direct writes beside fio' },

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 
-export const PAGE = new URL('../../docs/guide/other-tools.md', import.meta.url)
+const PAGE = new URL('../../docs/guide/other-tools.md', import.meta.url)
 /** Of each job on the page. */
 export const LANES = 4
 const FOLDER_ON_PAGE = '/mnt/bench'

@@ -1,5 +1,6 @@
 /** Runs each plan for files in docs/guide/other-tools.md beside its tool, and prints both rates and the requests of each operation. */
 
+import console from 'node:console'
 import { existsSync, statSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'

@@ -6,6 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { RunSummary } from '../../src/cli/model/mod.ts'
 import type { Request } from '../calibration/storage/remote-folder.ts'
@@ -27,7 +28,7 @@ export interface Measured {
   readonly requests: Readonly<Record<string, number>>
 }
 
-const PACELINE = path.resolve(import.meta.dirname, '../../bin/paceline.js')
+const PACELINE = fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
 /** Open MPI refuses root, and more ranks than cores. */
 const MPI_ENVIRONMENT = {
   OMPI_ALLOW_RUN_AS_ROOT: '1',
@@ -102,7 +103,7 @@ async function outputOf([program = '', ...args]: readonly string[], signal?: Abo
   }
 }
 
-export function perOperation(requests: readonly Request[], operations: number): Measured['requests'] {
+function perOperation(requests: readonly Request[], operations: number): Measured['requests'] {
   const byKind = Map.groupBy(requests, ({ kind }) => kind)
   return Object.fromEntries([...byKind].map(([kind, same]) => [kind, same.length / operations]))
 }
