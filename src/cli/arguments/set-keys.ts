@@ -21,7 +21,7 @@ export const PLAN_KEYS = [
 /** Of workload entries. */
 export const ENTRY_KEYS = words(`
   op path weight size object_size min_size max_size fill dedup_factor compress_factor range_size block_size pattern skew sync
-  batch_size`)
+  batch_size blocks`)
 
 /** Flags of fio, warp and our other commands, and keys in other sections. */
 const OTHER_WORDS: ReadonlyMap<string, string> = new Map([

@@ -205,7 +205,7 @@ function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: Part): Line
   const wasBusy = points.slice(points.indexOf(chosen)).some((point) => point.wasBusy)
   const endings = {
     storage: wasBusy ? ', which answered "busy"' : '',
-    client: ': the storage may have more. Use more hosts',
+    client: ': the storage may have more. Use more hosts, or stop other programs',
     depth: `: the storage may have more. ${isOfProfile ? 'Raise --concurrency' : 'Add a higher step'}`,
     unknown: ': the storage may have more',
   }

@@ -4,9 +4,12 @@
 #include "ring.h"
 #include "urgency.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 enum { OTHERS_BEGIN_NS = 500000 }; // after its first operation, a lane lets the other lanes and agents of its host begin
@@ -96,7 +99,23 @@ static void *work(void *arg) {
   return 0;
 }
 
+/**
+ * Linux doubles a process's table of open files when it is full, and all opens wait meanwhile: 15 ms on an idle host, and far longer on
+ * a busy one. That would look like a pause of the storage, so the table gets its size before the start.
+ */
+static void grow_file_table(void) {
+  enum { FILES_MAX = 32768 }; // more than lanes keep open: see `keptFiles` in lanes/lane-plan.ts
+  struct rlimit limit;
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+
+  int files = limit.rlim_cur < FILES_MAX ? limit.rlim_cur : FILES_MAX;
+  int64_t last = call_once(SYS_fcntl, STDERR_FILENO, F_DUPFD_CLOEXEC, files - 1, 0, 0);
+  if (last >= 0) close(last);
+}
+
 Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first) {
+  if (first == 0) grow_file_table();
+
   Thread *thread = calloc(1, sizeof *thread + count * sizeof(Lane *));
   if (!thread) return 0;
   atomic_store(&thread->owners, 2);

@@ -100,3 +100,14 @@ it.skipIf(process.versions.deno !== undefined).each([2, MANY_LANES])(
     expect(missing.code).toBe('NO_OBJECTS')
   },
 )
+
+it.skipIf(native() === null)('the table of open files has its full size before a lane starts', () => {
+  const numberIn = (file: string, pattern: RegExp) =>
+    Number(pattern.exec(readFileSync(`/proc/self/${file}`, 'utf8'))?.[1])
+
+  native()?.open(1, 16, 1, 8192, 0, 0)
+  native()?.close()
+
+  const allowed = numberIn('limits', /Max open files\s+(\d+)/)
+  expect(numberIn('status', /FDSize:\s+(\d+)/)).toBeGreaterThanOrEqual(Math.min(allowed, 32_768))
+})
