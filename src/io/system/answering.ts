@@ -3,20 +3,18 @@
  * one would look lost to the others.
  */
 
-import { readFile, stat, statfs } from 'node:fs/promises'
+import { stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { codeOf, IoError } from '../shared/errors.ts'
 import { SILENCE_MS, Stillness } from '../shared/progress.ts'
 import { localPath } from '../shared/schemes.ts'
 import { sleep } from './clock.ts'
+import { diskCountersOf } from './disk-counters.ts'
 
 const PLACES_MAX = 32
 const LOOK_MS = 200
 /** How often a mount must answer while something works on it, ms. */
 const ASK_MS = 500
-
-/** Positions in a disk's `stat`: finished reads, writes, discards and flushes, and requests in flight. */
-const DISK_FIELDS = { finished: [0, 4, 11, 15], waiting: 8 }
 
 /** Questions without an answer, by path. Each one holds one of the runtime's few threads for files, so none is asked twice. */
 const open = new Map<string, Promise<void>>()
@@ -113,20 +111,10 @@ async function untilDiskMoves(place: string, signal: AbortSignal): Promise<void>
   if (found === null) return place === '/' ? undefined : await untilDiskMoves(path.dirname(place), signal)
 
   const device = found.isBlockDevice() ? found.rdev : found.dev
-  const before = await requestsOf(device)
-  for (let seen = before; seen.waiting > 0 && seen.finished === before.finished; seen = await requestsOf(device)) {
+  const before = await diskCountersOf(device)
+  for (let seen = before; seen.waiting > 0 && seen.finished === before.finished; seen = await diskCountersOf(device)) {
     await sleep(LOOK_MS, signal)
   }
-}
-
-/** Both are 0 if the device isn't a disk. */
-async function requestsOf(device: number): Promise<{ readonly waiting: number; readonly finished: number }> {
-  const major = (device >>> 8) & 0xfff
-  const minor = (device & 0xff) | ((device >>> 12) & 0xfff00)
-  const text = await readFile(`/sys/dev/block/${major}:${minor}/stat`, 'latin1').catch(() => '')
-  const fields = text.trim().split(/\s+/).map(Number)
-  const finished = DISK_FIELDS.finished.reduce((sum, at) => sum + (fields[at] ?? 0), 0)
-  return { waiting: fields[DISK_FIELDS.waiting] ?? 0, finished }
 }
 
 /** Throws once `progress` has stayed the same for `ms`. */

@@ -35,25 +35,30 @@ export function syncFolder(dir: string): Promise<void> {
   })
 }
 
+/** Resolves when a file in this folder may be synced. It must not fail. */
+type Delay = (dir: string) => Promise<void>
+
 export class SyncedFile {
   /** Written since the file was opened or emptied. */
   chars = 0
   /** The first append since then is on the disk. */
   hasSynced = false
   readonly #descriptor: number
+  readonly #untilDue: () => Promise<void>
   #timesEmptied = 0
   #isSynced = true
   #syncing: Promise<void> | null
   #restsUntil = 0
 
   /** Keeps what the file has. */
-  static async open(file: string): Promise<SyncedFile> {
-    return new SyncedFile(await open(file, 'a'), path.dirname(file))
+  static async open(file: string, delay: Delay = async () => {}): Promise<SyncedFile> {
+    return new SyncedFile(await open(file, 'a'), path.dirname(file), delay)
   }
 
-  private constructor(descriptor: number, dir: string) {
+  private constructor(descriptor: number, dir: string, delay: Delay) {
     this.#descriptor = descriptor
-    this.#syncing = syncFolder(dir).then(() => this.#keepSyncing())
+    this.#untilDue = () => delay(dir)
+    this.#syncing = this.#syncFirst(dir)
   }
 
   /** Writes one line for each document. Wait for each call. */
@@ -85,10 +90,18 @@ export class SyncedFile {
       .catch(() => {})
   }
 
+  async #syncFirst(dir: string): Promise<void> {
+    await this.#untilDue()
+    await syncFolder(dir)
+    await inTurn(() => this.#sync())
+    await this.#keepSyncing()
+  }
+
   async #keepSyncing(): Promise<void> {
     while (!this.#isSynced) {
       const restMs = this.#restsUntil - performance.now()
       if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs).unref())
+      await this.#untilDue()
       await inTurn(() => this.#sync())
     }
     this.#syncing = null

@@ -24,6 +24,7 @@ import {
   toldEditionSchema,
   wholeReport,
 } from './editions.ts'
+import { untilDiskIsQuiet } from './quiet-disk.ts'
 import { SampleLog } from './sample-log.ts'
 
 const EDITION_FILE = /^editions-[\w-]+\.jsonl$/
@@ -142,7 +143,7 @@ class StageFiles {
   }
 
   async #file(ending: Ending): Promise<SyncedFile> {
-    const file = this.#open.get(ending) ?? (await SyncedFile.open(`${this.#stem}${ending}.jsonl`))
+    const file = this.#open.get(ending) ?? (await SyncedFile.open(`${this.#stem}${ending}.jsonl`, untilDiskIsQuiet))
     this.#open.set(ending, file)
     return file
   }
