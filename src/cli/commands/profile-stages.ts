@@ -38,7 +38,9 @@ const BYTES_IN_FLIGHT_MAX = 2 ** 30
 /** Shares of the whole time: for the start and the cleanup, for each stage that creates data for others, and for all peaks. */
 export const TIME_SHARES = { overhead: 1 / 8, filling: 1 / 8, peaks: 1 / 2 }
 /** Each peak keeps the time of this many steps free, for the operations that are in flight when its steps end. */
-const DRAIN_STEPS = 5 / 3
+const DRAIN_STEPS = 1
+/** Deep writes take longest to reach their rate: new connections and the server's buffers have to grow first. */
+const WRITE_STEP_FACTOR = 1.5
 /** In a shorter step, the ramp-up decides the rate, and nobody can tell whether the client had CPU time to spare. */
 const STEP_MS_MIN = 600
 
@@ -76,12 +78,13 @@ export function durationsOf(
   const peaks = names.filter(isPeak)
   const rows = names.filter((name) => !isPeak(name))
   const peaksMs = rows.length === 0 ? sharedMs(names) : TIME_SHARES.peaks * load.timeMs
-  const stepMs = peaksMs / sum(peaks, (name) => depthsOf(name, load).length + DRAIN_STEPS)
+  const factorOf = (name: StageName): number => (onlyReads(name) ? 1 : WRITE_STEP_FACTOR)
+  const stepMs = peaksMs / sum(peaks, (name) => factorOf(name) * depthsOf(name, load).length + DRAIN_STEPS)
 
   if (peaks.length === 0 || stepMs < STEP_MS_MIN) return durationsOfRows(rows, sharedMs(rows), load)
 
   const durations = durationsOfRows(rows, sharedMs(names) - peaksMs, load)
-  for (const name of peaks) durations.set(name, stepMs)
+  for (const name of peaks) durations.set(name, factorOf(name) * stepMs)
   return durations
 }
 

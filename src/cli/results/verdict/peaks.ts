@@ -11,6 +11,8 @@ import { curvesIn, type Point } from '../figures/curves.ts'
  * 128 requests at once only doubles its rate from 64 to 256 lanes.
  */
 const GROWTH_POWER_MIN = 2 / 3
+/** 1.4 times for four times the lanes. A rate that grows by more while the median latency grows by less was only slow to start. */
+const SLOW_START_POWER = 1 / 4
 
 /** Sets `limitedBy` in the chosen points. */
 export function markPeaks(points: readonly Point[]): void {
@@ -55,7 +57,16 @@ function lacksLanes({ causes }: StageSummary): boolean {
 }
 
 function followsDepth(before: Point, step: Point): boolean {
-  return rateOf(step) / rateOf(before) >= (lanesOf(step) / lanesOf(before)) ** GROWTH_POWER_MIN
+  const lanes = lanesOf(step) / lanesOf(before)
+  const gain = rateOf(step) / rateOf(before)
+  if (gain >= lanes ** GROWTH_POWER_MIN) return true
+
+  const bound = lanes ** SLOW_START_POWER
+  return gain >= bound && latencyOf(step) / latencyOf(before) < bound
+}
+
+function latencyOf({ results }: Point): number {
+  return medianOf(results.flatMap(({ ops }) => ops.map(({ p50Us }) => p50Us)))
 }
 
 function rateOf({ metrics }: Point): number {

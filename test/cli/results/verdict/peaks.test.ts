@@ -19,16 +19,18 @@ interface Step {
   /** Of the CPUs, 0..1. */
   readonly busy?: number | null
   readonly error?: string
+  /** Default: 1 ms for each lane. */
+  readonly ms?: number
 }
 
-function workOf({ rate, busy = 0.2, error }: Step, lanes: number): Work {
+function workOf({ rate, busy = 0.2, error, ms }: Step, lanes: number): Work {
   const measuring = { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, lanes }
   const room = { busy, throttled: 0, cpus: 2, hostCpus: 2, quota: null }
   const causes = error === undefined ? [] : [{ code: 'ERROR_SHARE_EXCEEDED', values: { percent: 10 } }]
 
   return {
     seconds: 1,
-    latenciesNs: Array(rate).fill(lanes * MS),
+    latenciesNs: Array(rate).fill((ms ?? lanes) * MS),
     failures: error === undefined ? {} : { [error]: 500 },
     result: { measuring, room, ...diagnosedWith(causes) },
   }
@@ -43,6 +45,8 @@ it.each<[(number | Step)[], string, string]>([
   [[80, 160, 159], '64', 'storage'],
   [[80, 320, 640], '256', 'storage'],
   [[80, 320, 1200], '256', 'depth'],
+  [[80, 320, { rate: 640, ms: 70 }], '256', 'depth'],
+  [[80, 320, { rate: 330, ms: 70 }], '256', 'storage'],
   [[80, 320, { rate: 300, busy: 1 }], '64', 'client'],
   [[80, 320, { rate: 330, busy: null }], '256', 'unknown'],
   [[80, 320, { rate: 1200, busy: 1, error: SLOW_DOWN }], '256', 'storage'],
