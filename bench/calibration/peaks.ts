@@ -44,7 +44,7 @@ const { values } = parseArgs({
 
 async function profile(behavior: Behavior): Promise<RunSummary> {
   const folder = await mkdtemp(path.join(tmpdir(), 'paceline-peaks-'))
-  const { endpoint, close } = await startBucket(new Service(behavior))
+  const { endpoint, close } = await startBucket(new Service({ ...behavior, forgets: '/peak/' }))
   const program = fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
   const flags = ['--size', values.size, '--agents', values.agents, '--out', values.out ?? folder, '--json']
   const env = { PATH: process.env.PATH, HOME: folder, ...BUCKET_ENVIRONMENT }

@@ -1,8 +1,9 @@
 // The limit: threads that make the same system calls as the engine, read the clock once per operation, and do nothing else.
-//   limit range|ring|get|put|stat|delete|mkdir FOLDER FILES BYTES BLOCK THREADS DIRECT WARMUP SECONDS WRITE_PERCENT RINGS
+//   limit range|share|ring|get|put|stat|delete|mkdir FOLDER FILES BYTES BLOCK THREADS DIRECT WARMUP SECONDS WRITE_PERCENT RINGS
 //   limit small-pages COMMAND...: runs a command, and all that it starts, without transparent huge pages.
 // FILES have BYTES each. `put`, `delete` and `mkdir` take each one once, the others take random ones until the time is up. `ring`: the same as
-// `range`, but RINGS threads serve all others through io_uring. Prints the results as one line of JSON.
+// `range`, but RINGS threads serve all others through io_uring. `share`: the same as `range`, but each thread stays in its own files.
+// Prints the results as one line of JSON.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -37,8 +38,8 @@ typedef struct {
   double begun, ended;
 } Lane;
 
-static enum { RANGE, RING, GET, PUT, STAT, DELETE, MKDIR } step;
-static const char *const steps[] = {"range", "ring", "get", "put", "stat", "delete", "mkdir"};
+static enum { RANGE, SHARE, RING, GET, PUT, STAT, DELETE, MKDIR } step;
+static const char *const steps[] = {"range", "share", "ring", "get", "put", "stat", "delete", "mkdir"};
 static Lane lanes[LANES_MAX];
 static char (*names)[NAME];
 static int direct, write_percent;
@@ -98,6 +99,7 @@ static void perform(Lane *lane, uint32_t file) {
   long name = (long)names[file];
   switch (step) {
     case RING:
+    case SHARE:
     case RANGE: transfer(lane, writes(lane), lane->open[file], below(lane, bytes / block) * block); break;
     case GET:
     case PUT: {
@@ -129,9 +131,12 @@ __attribute__((flatten)) static void *work(void *arg) {
   bool takes_all = step == PUT || step >= DELETE;
   // Gives the thread its own copy of the credentials, whose users each open and close count.
   prctl(PR_SET_KEEPCAPS, 0, 0, 0, 0);
+  bool has_share = step == SHARE && files >= lane_count;
+  uint32_t own = has_share ? files / lane_count : files;
+  uint32_t first = has_share ? (lane - lanes) * own : 0;
   wait_for_start();
   double t = start;
-  for (uint32_t file; t < deadline && (file = takes_all ? atomic_fetch_add(&next_file, 1) : below(lane, files)) < files; count(lane, t)) {
+  for (uint32_t file; t < deadline && (file = takes_all ? atomic_fetch_add(&next_file, 1) : first + below(lane, own)) < files; count(lane, t)) {
     perform(lane, file);
     t = now();
   }

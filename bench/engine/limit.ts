@@ -31,8 +31,14 @@ export function buildLimit(folder: string): string | null {
   }
 }
 
-/** `folder` contains the files to read, or is empty for cases that create files. */
-export async function runLimit(program: string, one: Case, folder: string, timing: Timing): Promise<Figures> {
+/** `folder` contains the files to read, or is empty for cases that create files. `blocks`: the step for random blocks. */
+export async function runLimit(
+  program: string,
+  one: Case,
+  folder: string,
+  timing: Timing,
+  blocks: 'range' | 'share' = 'range',
+): Promise<Figures> {
   const run = async (step: string, count: number, bytes: number, block: number): Promise<Figures> => {
     const files = [folder, count, bytes, block]
     const writes = one.kind === 'read' ? (one.writePercent ?? 0) : 0
@@ -47,7 +53,7 @@ export async function runLimit(program: string, one: Case, folder: string, timin
     // Like the engine, which lets lanes share threads for direct reads and writes of blocks.
     const isShared = one.direct && one.threads > 1 && hasRing()
     return await run(
-      one.random ? (isShared ? 'ring' : 'range') : 'get',
+      one.random ? (isShared ? 'ring' : blocks) : 'get',
       READ_FILES.count,
       READ_FILES.bytes,
       one.blockBytes,

@@ -132,6 +132,8 @@ function systemsFor(one: Case, folder: string, limit: string | null): System[] {
   const usesFiles = one.kind !== 'null' && one.kind !== 'start'
   if (limit !== null && usesFiles && !hasRate(one))
     systems.push({ name: 'limit', run: (...args) => runLimit(limit, ...args) })
+  if (limit !== null && one.kind === 'read' && one.random && !one.direct && suitsElbencho(one))
+    systems.push({ name: 'limit-share', run: (...args) => runLimit(limit, ...args, 'share') })
   for (const way of waysOfFio(one)) systems.push({ name: way, run: (...args) => runFio(way, ...args) })
   // elbencho refuses folders below /dev.
   if (usesFiles && suitsElbencho(one) && !folder.startsWith('/dev/') && hasElbencho())
@@ -245,7 +247,9 @@ const BEST = 'the fastest peer'
 /** Of fio's ways and elbencho, by its median in one case. The only peer of skewed reads is `uniform`. */
 function fastestPeer(rows: readonly Row[]): Row | undefined {
   const rate = (row: Row): number => median(ratesOf(row))
-  const peers = rows.filter(({ system }) => !['limit', ITSELF, OTHER].includes(system) && !(system in commands))
+  const peers = rows.filter(
+    ({ system }) => !['limit', 'limit-share', ITSELF, OTHER].includes(system) && !(system in commands),
+  )
   return peers.sort((a, b) => rate(b) - rate(a))[0]
 }
 

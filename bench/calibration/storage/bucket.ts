@@ -24,8 +24,11 @@ export async function startBucket(service: Service): Promise<Bucket> {
   const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
     const arrivedAt = now()
     const chunks: Buffer[] = []
-    request.on('data', (chunk: Buffer) => chunks.push(chunk))
-    request.on('end', () => route(service, { request, response, arrivedAt, body: Buffer.concat(chunks) }))
+    const standIn = service.standInFor(request.url ?? '', Number(request.headers['content-length'] ?? 0))
+
+    if (standIn === null) request.on('data', (chunk: Buffer) => chunks.push(chunk))
+    else request.resume()
+    request.on('end', () => route(service, { request, response, arrivedAt, body: standIn ?? Buffer.concat(chunks) }))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
 

@@ -34,16 +34,27 @@ export class Service {
   readonly #timetable: Timetable
   readonly #only: RegExp
   readonly #failStatus: number
+  readonly #forgets: string | undefined
+  #zeros = Buffer.alloc(0)
   readonly #open = new Set<Promise<void>>()
 
   constructor(behavior: Behavior) {
     this.#timetable = new Timetable(behavior)
     this.#only = new RegExp(behavior.only ?? '')
     this.#failStatus = behavior.failStatus ?? 500
+    this.#forgets = behavior.forgets
 
     const { count = 0, bytes = 0 } = behavior.objects ?? {}
     const contents = Buffer.alloc(bytes, 1)
     for (let at = 0; at < count; at++) this.objects.set(`data/${at}`, contents)
+  }
+
+  /** Zeros in place of contents that aren't kept; otherwise null. */
+  standInFor(key: string, bytes: number): Buffer | null {
+    if (this.#forgets === undefined || !key.includes(this.#forgets) || BOOKKEEPING.test(key)) return null
+
+    if (this.#zeros.length < bytes) this.#zeros = Buffer.alloc(bytes)
+    return this.#zeros.subarray(0, bytes)
   }
 
   /** Calls `answer` when the request has taken its time. */

@@ -18,6 +18,8 @@ export const behaviorSchema = z.strictObject({
   slots: positive.optional(),
   /** A request that finds no free slot fails after 10 ms instead of waiting. Use it with `failStatus: 503`. */
   refuses: z.boolean().optional(),
+  /** The bucket keeps zeros for keys with this text. Storing hundreds of MiB a second would make its CPU the limit. */
+  forgets: z.string().optional(),
   /** After its time, each request sends its bytes through one link of this speed, in the order of arrival. */
   bytesPerSecond: z.number().positive().optional(),
   /** All work stands still from `atMs` after the first request, for `ms`. */
