@@ -12,7 +12,8 @@ import path from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { median, sum, withRange } from '../statistics.ts'
+import { median, sum } from '../statistics.ts'
+import { describeRatio, ratiosOf, takeTurns } from '../turns.ts'
 import { buildLimit } from './limit.ts'
 import { ranWithSmallPages } from './pages.ts'
 
@@ -68,7 +69,7 @@ function fio(device: string, job: string): number {
   return read.iops + write.iops
 }
 
-function compare(folder: string): void {
+async function compare(folder: string): Promise<void> {
   if (!values['huge-pages']) {
     const limit = buildLimit(folder)
     if (limit === null) throw new Error('Cannot turn huge pages off without gcc: install it, or add --huge-pages')
@@ -77,14 +78,16 @@ function compare(folder: string): void {
   writeFileSync(`${folder}/image`, Buffer.alloc(DEVICE_BYTES, 1), { flush: true })
   const device = output('losetup', '--find', '--show', '--direct-io=on', `${folder}/image`).trim()
   try {
-    const turns = Array.from({ length: Number(values.repeat) }, () => {
-      const own = profile(device, `${folder}/results`)
-      return Object.entries(JOBS).map(([name, job]) => ({ name, own: own.get(name) ?? 0, theirs: fio(device, job) }))
-    })
-    for (const [name, all] of Map.groupBy(turns.flat(), (one) => one.name)) {
-      const ratios = all.map(({ own, theirs }) => own / theirs)
-      const rate = `${Math.round(median(all.map(({ own }) => own)))} ops/s`
-      console.log(`${name.padEnd(18)}${rate.padStart(14)}  ${withRange(ratios)} of fio`)
+    const ours = (): Map<string, number> => profile(device, `${folder}/results`)
+    const theirs = (): Map<string, number> =>
+      new Map(Object.entries(JOBS).map(([name, job]) => [name, fio(device, job)]))
+    const all = await takeTurns([ours, theirs, ours], Number(values.repeat))
+
+    for (const name of Object.keys(JOBS)) {
+      const [own = [], ofFio = [], again = []] = all.map((turns) => turns.map((rates) => rates.get(name) ?? Number.NaN))
+      const rate = `${Math.round(median(own))} ops/s`
+      const ratio = describeRatio(ratiosOf(own, ofFio), ratiosOf(own, again))
+      console.log(`${name.padEnd(18)}${rate.padStart(14)}  ${ratio} of fio`)
     }
   } finally {
     output('losetup', '--detach', device)
@@ -93,7 +96,7 @@ function compare(folder: string): void {
 
 const folder = mkdtempSync(path.join(values.folder, 'paceline-bench-'))
 try {
-  compare(folder)
+  await compare(folder)
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }
