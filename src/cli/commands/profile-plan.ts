@@ -131,17 +131,24 @@ function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[]
     if (name === 'small-files') return filling(stage, small, settings)
     if (name === 'sequential-write' && setups.length === 0) return filling(stage, large, settings)
 
-    // Large writes soon return to a block, and the page cache would join these writes before a sync at the end.
-    const sync = name === 'random-write' ? 'end' : true
     return {
       ...stage,
       ...(isBuffered && onlyReads(name) && { cache: 'drop' }),
       // Each lane stays within its own blocks. If 256 lanes each opened all files, a short step would measure these opens.
       ...(name === 'peak-iops' && { shift: 0 }),
-      workload: [{ ...blockOp(name, settings), path: 'large/*', ...(isBuffered && !onlyReads(name) && { sync }) }],
+      workload: [{ ...blockOp(name, settings), path: 'large/*', ...syncOf(name, isBuffered) }],
     }
   })
   return [...setups, ...measured]
+}
+
+function syncOf(name: StageName, isBuffered: boolean): Keys {
+  if (onlyReads(name)) return {}
+  // Large writes soon return to a block, and the page cache would join these writes before a sync at the end.
+  if (isBuffered) return { sync: name === 'random-write' ? 'end' : true }
+
+  // A disk's cache may hold all that a short step writes, and the next step would have to wait for it.
+  return name === 'peak-write' ? { sync: 'end' } : {}
 }
 
 function blockOp(name: StageName, { blockSize }: ProfileLoad): Keys {

@@ -60,6 +60,7 @@ export {
 } from './folder/journal.ts'
 export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './folder/observed.ts'
 export { outlineIn } from './folder/old-formats.ts'
+export { untilDiskIsQuiet } from './folder/quiet-disk.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'

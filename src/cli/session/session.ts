@@ -42,6 +42,7 @@ import {
   removeEditions,
   rewindResults,
   type ToldEdition,
+  untilDiskIsQuiet,
   withUnwritten,
 } from '../results/mod.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -211,6 +212,7 @@ class Session {
     })
     try {
       const end = await Promise.race([following, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
+      this.#isOver.resolve()
       if (typeof end === 'string') return this.#quit()
       await this.#commands.finish()
       await this.#written
@@ -387,11 +389,10 @@ class Session {
 
   #write(document: Decided): void {
     const { decision } = document
-    // Agents on this host may be starting the next stage: leave them the disk and CPU.
-    const notBefore = performance.now() + barrierLimits.startLeadMaxMs
+    const harmless = this.#untilHarmless(decision.sequence + 1)
     if (decision.kind === 'abort' || decision.sequence >= this.#options.plan.stages.length) this.#isOver.resolve()
     this.#written = this.#written.then(async () => {
-      await atMost(Math.max(0, notBefore - performance.now()), this.#isOver.promise)
+      await harmless
       try {
         if (this.#results === null) await this.#open(decision.sequence)
         else await record(this.#results, document)
@@ -400,6 +401,17 @@ class Session {
         this.#unwritten('could not write the results', error)
       }
     })
+  }
+
+  /** Agents on this host may be starting the iteration `next`: leave them the disk and CPU. */
+  async #untilHarmless(next: number): Promise<void> {
+    await atMost(barrierLimits.startLeadMaxMs, this.#isOver.promise)
+
+    // One sync can take most of a peak's short step. Elsewhere it matters more that a killed command leaves a whole folder.
+    const peaks = this.#options.plan.outline.stages.filter(({ isPeak }) => isPeak)
+    const isPeak = peaks.some(({ iterations }) => iterations.some(({ sequence }) => sequence === next))
+    if (isPeak && this.#results !== null)
+      await Promise.race([untilDiskIsQuiet(this.#results.dir), this.#isOver.promise])
   }
 
   /** Also after an earlier attempt failed, for example because the disk was full: with all decisions up to `sequence`. */

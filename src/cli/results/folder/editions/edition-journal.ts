@@ -13,6 +13,7 @@ import type { StageReport, StartDecision } from '../../../../barrier/mod.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
 import { unwritable } from '../atomic-files.ts'
+import { untilDiskIsQuiet } from '../quiet-disk.ts'
 import { linesIn, sizeOf, unreadable } from '../reader.ts'
 import { SyncedFile } from '../synced-file.ts'
 import {
@@ -24,7 +25,6 @@ import {
   toldEditionSchema,
   wholeReport,
 } from './editions.ts'
-import { untilDiskIsQuiet } from './quiet-disk.ts'
 import { SampleLog } from './sample-log.ts'
 
 const EDITION_FILE = /^editions-[\w-]+\.jsonl$/

@@ -1,16 +1,19 @@
 /**
  * A sync empties the whole write cache of its disk, and a load on that disk waits meanwhile. With one each second, direct writes can
- * lose a fifth of their rate. So editions are synced less often while their disk takes many writes.
+ * lose a fifth of their rate. So result folders are synced less often while their disk takes many writes.
  */
 
 import { stat } from 'node:fs/promises'
-import { diskCountersOf } from '../../../../io/mod.ts'
+import { diskCountersOf } from '../../../io/mod.ts'
 
 const BUSY_BYTES_PER_SECOND = 10 * 2 ** 20
 /** The first look delays every sync. Later ones are longer, so that a short stall of the load doesn't end the wait. */
 const LOOK_MS = { first: 100, later: 500 }
-/** On a busy disk, all processes of a host sync at the multiples of this time, so that the cache is only emptied once. */
-const PERIOD_MS = 10_000
+/**
+ * On a busy disk, the wait ends at the second multiple of this time from now. So it spares a short stage, and the processes of a host
+ * empty the cache together.
+ */
+const PERIOD_MS = 5000
 
 /** Resolves at once if the folder's storage has no counters. */
 export async function untilDiskIsQuiet(dir: string): Promise<void> {
@@ -19,7 +22,7 @@ export async function untilDiskIsQuiet(dir: string): Promise<void> {
 }
 
 export async function untilFewWrites(writtenBytes: () => Promise<number>): Promise<void> {
-  const endsAt = performance.now() + PERIOD_MS - (Date.now() % PERIOD_MS)
+  const endsAt = performance.now() + 2 * PERIOD_MS - (Date.now() % PERIOD_MS)
   let before = await writtenBytes()
   if (before === 0) return
 
