@@ -106,10 +106,9 @@ it.each([
   expect(refusal(`${PLAN}${key}: 1`).message).toContain(hint)
 })
 
-it('every key of a workload stage works in a plan without stages', () => {
-  expect(Object.keys(planSchema.shape)).toEqual(
-    expect.arrayContaining(Object.keys({ ...execute.keys, ...hybrid.keys })),
-  )
+it('every key of a workload stage works in a plan without stages, unless it needs a later stage', () => {
+  const keys = Object.keys({ ...execute.keys, ...hybrid.keys })
+  expect(keys.filter((key) => !(key in planSchema.shape))).toEqual(['setup'])
   expect(stagesOf('cache: drop\noptional: true\ntimeout_secs: 9\nbarrier: { type: majority }')).toMatchObject([
     { dropsCache: true, timeoutMs: 9000, spec: { optional: true, barrier: { policy: 'majority' } } },
   ])
