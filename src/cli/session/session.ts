@@ -407,11 +407,12 @@ class Session {
   async #untilHarmless(next: number): Promise<void> {
     await atMost(barrierLimits.startLeadMaxMs, this.#isOver.promise)
 
-    // One sync can take most of a peak's short step. Elsewhere it matters more that a killed command leaves a whole folder.
-    const peaks = this.#options.plan.outline.stages.filter(({ isPeak }) => isPeak)
-    const isPeak = peaks.some(({ iterations }) => iterations.some(({ sequence }) => sequence === next))
-    if (isPeak && this.#results !== null)
-      await Promise.race([untilDiskIsQuiet(this.#results.dir), this.#isOver.promise])
+    // One sync can take most of a peak's step, or of a profile's stage. Elsewhere it matters more that a killed command leaves a whole folder.
+    const { name, stages } = this.#options.plan.outline
+    const stage = stages.find(({ iterations }) => iterations.some(({ sequence }) => sequence === next))
+    if (this.#results === null || (stage?.isPeak !== true && name !== 'profile')) return
+
+    await Promise.race([untilDiskIsQuiet(this.#results.dir), this.#isOver.promise])
   }
 
   /** Also after an earlier attempt failed, for example because the disk was full: with all decisions up to `sequence`. */
