@@ -10,6 +10,7 @@ import { MemoryStorage, objectsBefore } from '../storage.ts'
 import { iterationsOf, validate } from '../validate.ts'
 import { Client } from './client.ts'
 import { type Armed, armCleanup, armLoad, armPrepare, NOTHING_DONE, type Seat } from './stages.ts'
+import { checkFolders } from './validation.ts'
 
 const REQUESTS_BEFORE_LOSS = { 'before its work': 0, 'during its work': 3, 'after its work': Number.POSITIVE_INFINITY }
 
@@ -43,6 +44,7 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
     const lost = isRepeated ? undefined : loss
     const before = storage.snapshot()
     storage.iteration = iteration.sequence
+    checkFolders(given, planned, members, before)
 
     const seats = members.map((agent) => {
       const requests = agent === lost?.agent ? REQUESTS_BEFORE_LOSS[lost.moment] : Number.POSITIVE_INFINITY

@@ -10,6 +10,7 @@ import {
   treeFiles,
   type ValidationWork,
   type WorkloadOp,
+  waysTo,
 } from '../../../io/mod.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { asFolder, expandOps, isBelow } from '../../language/storage.ts'
@@ -92,8 +93,8 @@ function foldersToRead(op: WorkloadOp, { objects, trees }: ReturnType<typeof set
     if (kindOf(folder) !== 'files') return folder
 
     const isAbove = (base: string): boolean => isBelow(folder, base) && !isBelow(base, folder)
-    const set = [...objects, ...trees].find((one) => one.baseUris.some(isAbove) && mayMatch(op, one))
-    return set?.baseUris.find(isAbove) ?? folder
+    const set = [...objects, ...trees].find((one) => one.baseUris.flatMap(waysTo).some(isAbove) && mayMatch(op, one))
+    return set?.baseUris.flatMap(waysTo).find(isAbove) ?? folder
   })
 }
 
