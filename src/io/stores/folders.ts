@@ -4,7 +4,17 @@
  * the path still leads to the same folder; a link put there within the next microseconds would be followed.
  */
 
-import { closeSync, constants, existsSync, lstatSync, mkdirSync, openSync, readlinkSync, statSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readlinkSync,
+  statSync,
+} from 'node:fs'
 import path from 'node:path'
 import { allowedRoot, checkNotBelowDevice, checkOutsideDev, refusal, resolvePath } from '../shared/containment.ts'
 import { codeOf, IoError } from '../shared/errors.ts'
@@ -91,6 +101,7 @@ export class Folders {
     const fd = openSync(fsPath(folder), FOLDER_FLAGS)
     try {
       const place = decodeName(openPlaces()?.of(fd) ?? readlinkSync(`/proc/self/fd/${fd}`, 'buffer'))
+      checkNotRemoved(folder, fd, place)
       this.#check(folder, place)
       return newlyHeld(fd, openPlaces()?.areUsable === false ? asFolder(place) : `/proc/self/fd/${fd}/`, '')
     } catch (error) {
@@ -157,6 +168,14 @@ export class Folders {
   close(): void {
     for (const folder of [...this.#held.keys()]) this.forget(folder)
   }
+}
+
+/** Another agent may have removed the folder just now. Linux then adds a word to its path, which would look like a place that isn't allowed. */
+function checkNotRemoved(folder: string, fd: number, place: string): void {
+  if (!place.endsWith(' (deleted)')) return
+  if (lstatSync(fsPath(place), { throwIfNoEntry: false })?.ino === fstatSync(fd).ino) return
+
+  throw Object.assign(new Error(`${folder} was removed`), { code: 'ENOENT' })
 }
 
 function newlyHeld(fd: number, prefix: string, identity: string): HeldFolder {
