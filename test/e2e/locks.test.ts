@@ -38,7 +38,8 @@ it.each(['files', 'object storage'])(
     await running.says('(load): started')
 
     for (const flags of [['--cleanup-run', own.runId], []]) {
-      const second = run(other, plan, ...flags)
+      // Under best_effort it goes on after its failed validation, so its cleanup has to respect the lock too.
+      const second = run(other, planOn(bucket?.base ?? own.target, '200ms'), ...flags)
       expect((await second.ended).code).not.toBe(0)
       expect((second.stdout + second.stderr).replace(/\s+/g, ' ')).toContain(`Run ${own.runId} is using the objects`)
       expect(await names()).toHaveLength(11)
