@@ -15,6 +15,7 @@ import {
   readlinkSync,
   statSync,
 } from 'node:fs'
+import os from 'node:os'
 import path from 'node:path'
 import { allowedRoot, checkNotBelowDevice, checkOutsideDev, refusal, resolvePath } from '../shared/containment.ts'
 import { codeOf, IoError } from '../shared/errors.ts'
@@ -22,6 +23,7 @@ import type { Containment } from '../shared/types.ts'
 import { asFolder } from '../shared/uri.ts'
 import { decodeName, fsPath } from '../system/names.ts'
 import { native } from '../system/native.ts'
+import { systemError } from '../system/system-error.ts'
 
 /**
  * O_PATH only walks the path, as an application does on its way to a file. A real open would make an NFS client ask the server about
@@ -175,7 +177,7 @@ function checkNotRemoved(folder: string, fd: number, place: string): void {
   if (!place.endsWith(' (deleted)')) return
   if (lstatSync(fsPath(place), { throwIfNoEntry: false })?.ino === fstatSync(fd).ino) return
 
-  throw Object.assign(new Error(`${folder} was removed`), { code: 'ENOENT' })
+  throw systemError(os.constants.errno.ENOENT, 'open', folder)
 }
 
 function newlyHeld(fd: number, prefix: string, identity: string): HeldFolder {
