@@ -53,7 +53,8 @@ export async function createMesh(options: MeshOptions): Promise<Mesh> {
   for (const address of listen) book.named.add(address)
 
   const node = await startNode({ ...options, listen }, gate, book)
-  const mesh = new RunningMesh({ node, gate, book, secret: options.secret }, options)
+  const { secret, isAfterCutOff = false } = options
+  const mesh = new RunningMesh({ node, gate, book, secret, isAfterCutOff }, options)
   try {
     await mesh.open(warning)
   } catch (error) {

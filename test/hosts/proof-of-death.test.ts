@@ -28,14 +28,20 @@ async function startLoad(network: HostNetwork, cluster: Cluster, plan: object) {
 }
 
 /** Resolves to the results of the limits, and the puts of h3 that the server has and the results don't. */
-async function replace(successorHas: 'nothing' | 'its address' | 'its folder') {
+async function replace(successorHas: 'nothing' | 'its address' | 'its folder', worksOn = false) {
   await using network = HostNetwork.create({ hosts: 4 })
   await using cluster = await Cluster.create()
   const { bucket, submitter } = await startLoad(network, cluster, PLAN)
 
   const lost = network.host(2)
   let spare = network.host(3)
-  if (successorHas === 'its address') {
+  if (worksOn) {
+    network.split([lost], [network.host(0), network.host(1)])
+    await expect.poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 }).toBeGreaterThan(11 * PUTS_PER_SECOND)
+    await cluster.kill('h3')
+    network.heal()
+    spare = lost
+  } else if (successorHas === 'its address') {
     spare = network.reboot(lost, spare)
     await cluster.kill('h3')
   } else network.split([lost], [network.host(0), network.host(1), spare])
@@ -79,6 +85,13 @@ describe.skipIf(whyNoNamespaces() !== null)('a silent process', { timeout: 180_0
     await submitter.ended
     const { checks } = (await cluster.summary()) as unknown as RunSummary
     expect(checks.find(({ name }) => name === 'max_below')?.result).toBe('unchecked')
+  })
+
+  it('may have worked on if its successor has its address, and finds that it was cut off', async () => {
+    const { limits, missing } = await replace('its address', true)
+
+    expect(missing).toBeGreaterThan(5 * PUTS_PER_SECOND)
+    expect(limits).toEqual(['unchecked', 'held'])
   })
 
   it.each(['its address', 'its folder'] as const)('has ended if its successor has %s', async (proof) => {

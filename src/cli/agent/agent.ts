@@ -387,7 +387,7 @@ class PlanWork {
   }
 }
 
-function warn({ log }: Required<Observer>, what: string, error: unknown): void {
+export function warn({ log }: Required<Observer>, what: string, error: unknown): void {
   const { code, message } = describeFailure(error)
   log({ event: 'node.warning', code, message: `${what}: ${message}` })
 }

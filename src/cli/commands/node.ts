@@ -4,7 +4,8 @@ import { hostname } from 'node:os'
 import { type CommandNews, type Containment, resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
-import { type Agent, startAgent } from '../agent/agent.ts'
+import { type Agent, startAgent, warn } from '../agent/agent.ts'
+import { CutOffMark } from '../agent/editions/cut-off-mark.ts'
 import { createLog } from '../agent/log.ts'
 import { meshLog } from '../agent/mesh-log.ts'
 import { Observers } from '../agent/observer.ts'
@@ -22,7 +23,6 @@ import { checkAllowed, checkOut } from '../session/mounts.ts'
 import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
 import { type StopSignals, watchSignals } from '../session/signals.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../shared/exit-codes.ts'
-import { describeFailure } from '../shared/failure.ts'
 import { wantsColor } from '../shared/paint.ts'
 import { listenToParent, NO_PARENT, type Parent } from '../shared/parent.ts'
 import { ownVersion } from '../shared/version.ts'
@@ -58,7 +58,9 @@ export async function runNode(command: Options<'node'>): Promise<number> {
     ...(command.workHere && { currentFolder: process.cwd() }),
   }
   const look = await startLook(command)
-  const mesh = await startMesh(command, name)
+  const mark = markFor(command, name)
+  const mesh = await startMesh(command, name, mark)
+  mark?.follow(mesh, (error) => warn(observers, 'Cannot note in TMPDIR whether this agent is cut off', error))
   // Ctrl-C reaches every process of a terminal, but a parent that holds our standard input decides when to stop.
   const signals = watchSignals(command.stopOnEof ? ['SIGINT'] : [])
   const ended = takePart({ command, mesh, observers, containment, signals, look }).finally(tracing.close)
@@ -120,10 +122,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     { planFinished: (exit) => command.once && planEnded.resolve(exit) },
   )
   mesh.onEvent(observers.meshEvent)
-  const tellDefect = (what: string) => (error: unknown) => {
-    const { code, message } = describeFailure(error)
-    log({ event: 'node.warning', code, message: `${what}: ${message}` })
-  }
+  const tellDefect = (what: string) => (error: unknown) => warn(observers, what, error)
   const served = {
     mesh,
     feed,
@@ -222,7 +221,12 @@ async function leaveRun(why: string, { command, mesh, observers, stopped, agent 
   return exit !== null && (command.once || (isByHand && isUnderWay)) ? exit : 0
 }
 
-async function startMesh(command: Options<'node'>, name: string): Promise<Mesh> {
+/** Null without a fixed port, because no successor can have this process's address then. */
+function markFor({ listen, runId }: Options<'node'>, name: string): CutOffMark | null {
+  return listen.some((address) => /\/tcp\/[1-9]/.test(address)) ? new CutOffMark(rendezvousDir(), runId, name) : null
+}
+
+async function startMesh(command: Options<'node'>, name: string, mark: CutOffMark | null): Promise<Mesh> {
   return await createMesh({
     runId: command.runId,
     name,
@@ -234,6 +238,7 @@ async function startMesh(command: Options<'node'>, name: string): Promise<Mesh> 
     rendezvousDir: command.noRendezvous ? null : rendezvousDir(),
     role: 'agent',
     watchesProgress: command.http !== null,
+    isAfterCutOff: mark?.wasLeft === true,
     version: ownVersion(),
   })
 }

@@ -11,6 +11,8 @@ export class EndedPeers {
   readonly #started = new Map<string, string>()
   readonly #seen = new Set<string>()
   #lost: ReadonlySet<string> = new Set()
+  /** Lost processes that were still running after their loss. Their end proves nothing about their work. */
+  #outlived = new Set<string>()
   #isRunning = false
 
   constructor(mesh: AskedMesh) {
@@ -23,20 +25,30 @@ export class EndedPeers {
       this.#seen.add(peer)
     }
     this.#lost = new Set(agents.flatMap(({ peer, state }) => (state === 'dead' ? peer : [])))
+    this.#outlived = new Set([...this.#outlived].filter((peer) => this.#lost.has(peer)))
     this.#isRunning = end === null && sequence <= stages.length
   }
 
   /** The exit code of this agent's peer has just arrived. If the others had lost it before, it has outlived its last edition. */
   async exited(agent: string): Promise<void> {
     const peer = this.#started.get(agent)
-    if (peer !== undefined && !this.#lost.has(peer)) await this.#tell(peer)
+    if (peer === undefined) return
+
+    if (this.#lost.has(peer)) this.#outlived.add(peer)
+    else await this.#tell(peer)
+  }
+
+  /** The launcher has just found this agent's peer at work on its host. */
+  foundWorking(agent: string): void {
+    const peer = this.#started.get(agent)
+    if (peer !== undefined && this.#lost.has(peer)) this.#outlived.add(peer)
   }
 
   /** The launcher has found that this agent's peer no longer runs, and has started another one. */
   async replaced(agent: string): Promise<void> {
     const peer = this.#started.get(agent)
     this.#started.delete(agent)
-    if (peer !== undefined) await this.#tell(peer)
+    if (peer !== undefined && !this.#outlived.has(peer)) await this.#tell(peer)
   }
 
   /** If no agent gets it, the results say that the process may have worked on. */

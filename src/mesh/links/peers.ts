@@ -65,6 +65,8 @@ export interface PeersParts {
   readonly gate: Gate
   readonly book: AddressBook
   readonly secret: Uint8Array | null
+  /** As in `MeshOptions`. */
+  readonly isAfterCutOff?: boolean
 }
 
 export class Peers {
@@ -72,6 +74,7 @@ export class Peers {
   readonly #gate: Gate
   readonly where: Whereabouts
   readonly #self: SelfInfo
+  readonly #isAfterCutOff: boolean
   readonly #events: PeersEvents
   readonly #records = new Records()
   readonly #dialer: Dialer
@@ -86,11 +89,12 @@ export class Peers {
   #isCrowded = false
   #closed = false
 
-  constructor({ node, gate, book, secret }: PeersParts, self: SelfInfo, events: PeersEvents) {
+  constructor({ node, gate, book, secret, isAfterCutOff = false }: PeersParts, self: SelfInfo, events: PeersEvents) {
     this.#node = node
     this.#gate = gate
     this.where = new Whereabouts({ node, book })
     this.#self = self
+    this.#isAfterCutOff = isAfterCutOff
     this.#events = events
     const onUnreached = ({ info }: PeerRecord, address: string, why: Unreached) =>
       events.onUnreached?.(address, why, info?.name)
@@ -451,6 +455,7 @@ export class Peers {
       type: 'hello',
       ...this.identity(),
       ...this.where.told(),
+      ...(this.#isAfterCutOff && { isAfterCutOff: true }),
       peers: others.slice(0, limits.peersInHelloMax).map(({ peer, addrs }) => ({ peer, addrs: [...addrs] })),
     }
   }
@@ -511,16 +516,16 @@ export class Peers {
     this.#upIfReady(record)
     void this.#openLink(record)
     if (role !== 'agent') return limits.helloBytesMax
-    void this.#dropPredecessors(record)
+    void this.#dropPredecessors(record, greeting.hello)
     this.#hearOf(record, peers)
     return limits.frameBytesMax
   }
 
   /** A host that lost power is back before its old connections end: the process that had the name there is gone. */
-  async #dropPredecessors(record: PeerRecord): Promise<void> {
+  async #dropPredecessors(record: PeerRecord, { isAfterCutOff }: Hello): Promise<void> {
     for (const old of [...this.#records.all()]) {
       if (old === record || old.info === undefined || old.info.name !== record.info?.name) continue
-      if (this.where.hasTakenOver(record, old.addrs)) this.#events.onEnded?.(old.info, 'successor')
+      if (!isAfterCutOff && this.where.hasTakenOver(record, old.addrs)) this.#events.onEnded?.(old.info, 'successor')
 
       if (!old.up || !this.where.areOnOneHost(old.id, record.id)) continue
       if ((await this.#reach(old)) === 'gone') this.#dialer.hangUp(old, 'another process took its place')

@@ -12,7 +12,7 @@ it('agents hear of the end of a process that the launcher has started, unless it
   await using world = await World.create()
   const { mesh } = await world.peer('a')
   const client = await world.peer('client', { role: 'client', join: mesh.addrs() })
-  const members = ['b1', 'b2', 'spare'].map((peer) => ({ peer, name: 'b', incarnation: '1' }))
+  const members = ['exited', 'working', 'b1', 'b2', 'spare'].map((peer) => ({ peer, name: 'b', incarnation: '1' }))
   const status = { ...mesh.status(), members }
   vi.spyOn(mesh, 'status').mockReturnValue(status)
 
@@ -26,9 +26,19 @@ it('agents hear of the end of a process that the launcher has started, unless it
   const see = (peer: string, state: AgentView['state']): void =>
     ended.see({ ...newPlanView('run', [], 0), agents: [{ peer, name: 'b', state, progress: null }] })
 
-  see('b1', 'dead')
+  see('exited', 'dead')
   await ended.exited('b')
+  await ended.replaced('b')
+  see('working', 'dead')
+  ended.foundWorking('b')
+  await ended.replaced('b')
   expect(told).toEqual([])
+
+  // It was only cut off for a while, and loses its power later.
+  see('b1', 'dead')
+  ended.foundWorking('b')
+  see('b1', 'working')
+  see('b1', 'dead')
   await ended.replaced('b')
   expect(told).toEqual(['b1'])
 

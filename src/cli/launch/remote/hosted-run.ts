@@ -126,7 +126,8 @@ export class HostedRun {
   keepPeers(seats: readonly Seat[], options: Omit<RestartOptions, 'launcher' | 'isInTouch'>): void {
     const { launcher } = this.#options
     const isInTouch = () => this.#lookout.isInTouch
-    this.#restarts ??= new Restarts(seats, { ...options, launcher, isInTouch }, (peer) => this.#adopt(peer))
+    const onWorking = (agent: string) => this.#ended?.foundWorking(agent)
+    this.#restarts ??= new Restarts(seats, { ...options, launcher, isInTouch, onWorking }, (peer) => this.#adopt(peer))
   }
 
   #adopt(process: RemotePeer): void {

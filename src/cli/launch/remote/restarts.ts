@@ -51,6 +51,8 @@ export interface RestartOptions {
   readonly pauseMs?: number | null
   /** False while the command hears no agent. It is probably offline itself then, or the plan has ended. */
   readonly isInTouch: () => boolean
+  /** The mesh misses this agent's peer, but it works on its host. */
+  readonly onWorking?: (agent: string) => void
 }
 
 export class Restarts {
@@ -191,8 +193,10 @@ export class Restarts {
   }
 
   async #prepare({ target, name, folder, atStart }: Seat, host: Host): Promise<ReadyHost | null> {
+    const state = await stateOf({ host, name, folder })
+    if (state === 'working') this.#options.onWorking?.(name)
     // After a power cut the folder may be damaged or gone. The check of the port then shows whether the old peer runs.
-    if (['working', 'idle', 'decided'].includes(await stateOf({ host, name, folder }))) return null
+    if (['working', 'idle', 'decided'].includes(state)) return null
     const ready = await checkHost({ target, name }, host, this.#needs)
     if (Array.isArray(ready)) throw new Error(ready.join('; '))
     if (ready.facts.isBetweenBoots && !atStart.isBetweenBoots) throw new Error('it is starting or shutting down')
