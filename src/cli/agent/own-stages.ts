@@ -248,6 +248,13 @@ export class OwnStages {
   noteLease(event: MeshEvent): void {
     if (event.type === 'run_stage') this.#runtime.lease.renew(Number.POSITIVE_INFINITY)
     if (event.type === 'lease') this.#runtime.lease.renew(event.until)
+    // It must not even remove the file that it was writing, although `best_effort` has given it no lease.
+    if (event.type === 'cancel_stage' && this.#mayHaveLostShare(event.sequence)) this.#runtime.lease.renew(0)
+  }
+
+  #mayHaveLostShare(sequence: number): boolean {
+    const stage = this.#start.spec.stages[sequence - 1]
+    return stage?.isMadeUp === true && stage.barrier.policy !== 'all_or_nothing' && !this.#isAborting
   }
 
   noteOutage(event: MeshEvent): void {

@@ -197,8 +197,9 @@ async function performRow(op: Operation, thread: FileThread | null, lane: LaneCo
   queue.resume(HALT.AGAIN, 0)
   thread.wake()
   for (let looks = 0; !queue.isHalted; looks++) {
+    const mustStop = isStopped(lane) && lacksLease(lane)
     queue.renew(leaseEnd(lane))
-    if (isStopped(lane) && lacksLease(lane)) queue.stop()
+    if (mustStop) queue.stop()
     showRow(lane, queue)
     await (looks < LOOKS_MAX ? nextTurn() : pause(LOOK_MS))
   }

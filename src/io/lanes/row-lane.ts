@@ -87,7 +87,11 @@ export class RowLane {
     if (this.#reader !== null) this.#readLoad(this.#reader)
     this.#recordAll()
     this.#noteActivity()
-    if (isStopped(this.lane)) this.#queue.stop()
+    if (isStopped(this.lane)) {
+      // The lease may have ended with the stop.
+      this.#queue.renew(leaseEnd(this.lane))
+      this.#queue.stop()
+    }
     if (this.#reader !== null) return true
     if (!this.#isOver) this.#write()
     if (!this.#isOver || this.#read !== this.#written || this.#again !== null || this.#writeLast()) return true
