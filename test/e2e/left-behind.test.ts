@@ -1,7 +1,7 @@
 /** The commands in the last lines delete the data that stages name themselves, and nothing else. */
 
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { Program } from './cluster.ts'
@@ -11,13 +11,13 @@ const INTEGRITY = '{ type: integrity, duration: 1s, objects: 4, size: 4KiB, conc
 const FAIL = '{ type: custom, command: "false" }'
 
 /** Runs the printed command with this word, as a shell splits it. */
-async function paste(runs: Runs, { stderr }: Program, word: string): Promise<void> {
+async function paste(runs: Runs, { stderr }: Program, word: string, code = 0): Promise<void> {
   const line = stderr.split('\n').find((one) => one.startsWith('  paceline ') && one.includes(word))
   expect(line, stderr).toBeDefined()
 
   const words = spawnSync('sh', ['-c', `printf '%s\\n' ${line}`], { encoding: 'utf8' }).stdout.split('\n')
   const command = runs.command(words.slice(1, -1))
-  expect((await command.ended).code, command.stdout + command.stderr).toBe(0)
+  expect((await command.ended).code, command.stdout + command.stderr).toBe(code)
 }
 
 it('checks and deletes the objects of an integrity stage in a bucket', async () => {
@@ -49,4 +49,19 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)('deletes the files of th
 
   await paste(runs, run, '--cleanup-run')
   expect(readdirSync(data)).toEqual(before)
+})
+
+it.skipIf(spawnSync('fio', ['--version']).status !== 0)("keeps a new file with the name of one of fio's", async () => {
+  await using runs = await Runs.create()
+  const data = path.join(runs.cluster.folder, 'data')
+  const job = JSON.stringify(`[new]\ndirectory=${data}\nsize=64k\n`)
+  const run = runs.start(planOf([`{ type: fio, job: ${job} }`, FAIL, CLEAN], `file://${data}/`))
+  await run.ended
+
+  const [name = ''] = readdirSync(data).filter((one) => one.includes('new'))
+  rmSync(path.join(data, name))
+  writeFileSync(path.join(data, name), 'theirs')
+
+  await paste(runs, run, '--cleanup-run', 1)
+  expect(readdirSync(data)).toEqual([name])
 })

@@ -47,10 +47,17 @@ async function filesOfFio(dir: string, { stages }: RunSummary): Promise<LeftBehi
 
   const endedAt = await lastChangeIn(dir)
   const runMs = 1000 * sum(stages, ({ seconds }) => seconds)
-  return notes.flatMap(({ agent, groups, toldAt = 0 }) => {
-    // A later run of the job uses the same names. The agent's clock may be ahead of this host's.
-    const madeBefore = Math.ceil(Math.max(endedAt, toldAt + runMs)) + CLOCK_SLACK_MS
-    return groups.map((group) => ({ ...group, agent, madeBefore }))
+  // A later run of the job uses the same names.
+  const all = notes.flatMap(({ agent, groups, toldAt = 0 }) => {
+    // The agent's clock may be ahead of this host's.
+    const afterRun = Math.max(endedAt, toldAt + runMs) + CLOCK_SLACK_MS
+    return groups.map(({ newestAt = afterRun, ...group }) => ({ ...group, agent, madeBefore: Math.ceil(newestAt) }))
+  })
+
+  // Agents may share a file, and each may have created it again.
+  return [...Map.groupBy(all, ({ identity }) => identity).values()].flatMap((groups) => {
+    const madeBefore = Math.max(...groups.map((group) => group.madeBefore))
+    return groups.map((group) => ({ ...group, madeBefore }))
   })
 }
 

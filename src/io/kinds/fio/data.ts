@@ -39,6 +39,8 @@ export const groupSchema = z.object({
   folder: text(NOTE_CHARS_MAX),
   identity: text(NOTE_CHARS_MAX),
   series: z.array(seriesSchema).max(NOTE_CHARS_MAX),
+  /** When the newest of them was created, by the storage's clock, ms. Missing until all exist, or if the storage doesn't tell. */
+  newestAt: z.number().exactOptional(),
 })
 export type NewFiles = Data<typeof groupSchema>
 

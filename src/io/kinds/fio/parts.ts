@@ -16,7 +16,7 @@ import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
 import type { Lease } from '../../system/lease.ts'
 import { placeJob } from './check-job.ts'
-import { describeNewFiles, filesIn, newFilesTopic, reachedFiles } from './cleaning/new-files.ts'
+import { describeNewFiles, filesIn, newFilesTopic, reachedFiles, withNewest } from './cleaning/new-files.ts'
 import { FileRemoval, foldersBetween } from './cleaning/removal.ts'
 import type { NewFiles } from './data.ts'
 import { holdDevicesOf } from './devices.ts'
@@ -85,6 +85,17 @@ export class FioStages {
     const groups = describeNewFiles(missing)
     const isCut = groups.flatMap(filesIn).length < missing.length
     this.#channel.send(newFilesTopic, { agent, id, groups, toldAt: Date.now(), isCut })
+  }
+
+  #tellNewest({ sections }: PlacedJob, { agent }: StageContext): void {
+    const lasting = sections.filter((section) => optionOf(section, 'unlink_each_loop') === null)
+    const used = new Set(lasting.flatMap(({ files }) => files))
+
+    for (const note of this.#channel.snapshot(newFilesTopic).filter((one) => one.agent === agent)) {
+      const groups = note.groups.map((group) => withNewest(group, used))
+      if (groups.every((group, at) => group === note.groups[at])) continue
+      this.#channel.send(newFilesTopic, { ...note, groups, serial: (note.serial ?? 1) + 1 })
+    }
   }
 
   /** The job that was laid out last. */
@@ -174,6 +185,7 @@ export class FioStages {
         throw new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn((await run.stop()).messages)}`)
       }
       this.#atGate = run
+      this.#tellNewest(job, context)
       const result = resultSince(startedAt)
       return { ...result, objects: { ...result.objects, created: missing.filter(existsSync).length } }
     })

@@ -15,10 +15,11 @@ import { mountOf } from '../../../stores/mounts.ts'
 import { groupSchema, type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../data.ts'
 import { isInside, nearestExisting } from '../folder.ts'
 
-/** After its cleanup, the agent sends the note again without groups. */
+/** The agent sends the note again after a layout, with `newestAt`, and after its cleanup, without groups. */
 const noteSchema = z.object({
   agent: text(256),
   id: text(64),
+  serial: z.number().int().exactOptional(),
   groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
   /** By the wall clock of the agent's host, ms. */
   toldAt: z.number().exactOptional(),
@@ -32,7 +33,7 @@ export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
   authorOf: ({ agent }) => agent,
   state: {
     keyOf: ({ agent, id }) => `${agent} ${id}`,
-    serialOf: ({ groups }) => (groups.length === 0 ? 2 : 1),
+    serialOf: ({ groups, serial = 1 }) => (groups.length === 0 ? serial + 1 : serial),
     keptAs: 'fioFiles',
     isRare: true,
   },
@@ -56,6 +57,21 @@ export function describeNewFiles(missing: readonly string[]): NewFiles[] {
     groups.push({ folder, identity, series: seriesOf(files.map((file) => path.relative(folder, file))).filter(fits) })
   }
   return groups
+}
+
+/** Returns the same group if `used` has none of its files, or if nothing is new. fio creates a file again if a later job needs it larger. */
+export function withNewest(group: NewFiles, used: ReadonlySet<string>): NewFiles {
+  const files = filesIn(group)
+  if (!files.some((file) => used.has(file))) return group
+
+  const { newestAt: known, ...undated } = group
+  let newestAt = 0
+  for (const file of files) {
+    const createdAt = orElse(() => statSync(file).birthtimeMs, 0)
+    if (!(createdAt > 0)) return known === undefined ? group : undated
+    newestAt = Math.max(newestAt, createdAt)
+  }
+  return newestAt === known ? group : { ...group, newestAt }
 }
 
 function seriesOf(names: readonly string[]): Series[] {

@@ -61,7 +61,8 @@ export class FileRemoval {
       const stats = await this.look(file)
       // A device may have got this name since.
       if (stats === null || stats.isBlockDevice() || stats.isCharacterDevice()) continue
-      if (stats.birthtimeMs > madeBefore) {
+      // Some file systems, such as NFS, only tell the last change.
+      if ((stats.birthtimeMs || stats.mtimeMs) > madeBefore) {
         failures.push(`${file} is newer than the run. Check whose it is before you delete it`)
         continue
       }
@@ -87,7 +88,7 @@ export class FileRemoval {
         if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(codeOf(error))) failures.push(messageOf(error))
       }
     }
-    return failures[0] && `${failures.length} files of fio could not be deleted: ${failures[0]}`
+    return failures[0] && `${failures.length} of fio's files could not be deleted: ${failures[0]}`
   }
 }
 
