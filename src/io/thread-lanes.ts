@@ -151,6 +151,7 @@ async function runJob(job: Job): Promise<void> {
       const schedules = job.seats.map(({ schedule }) => schedule)
       threads = openLanes({ lanes: lanes.length, ...job.kept, shared, schedules })
     }
+    if (isWorkload(job.work) && job.work.connectsAhead === true) await remote?.connect(lanes.length)
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
     if (remote !== null) await renewUntilStart(state, remote)
     Atomics.wait(control, CONTROL.GO, 0)

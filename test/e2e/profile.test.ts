@@ -4,7 +4,13 @@ import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
-import { CreateBucketCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
+import {
+  CreateBucketCommand,
+  ListObjectsV2Command,
+  ListObjectVersionsCommand,
+  PutBucketVersioningCommand,
+  S3Client,
+} from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
@@ -206,4 +212,40 @@ it.skipIf(!hasProgram('minio'))(
     expect(program.stderr).not.toContain('--cleanup-run')
   },
   180_000,
+)
+
+it.skipIf(!hasProgram('minio')).each([4, 24])(
+  'peak-write only puts more than a --size of %d MiB while the bucket keeps no versions',
+  async (mib) => {
+    hideClouds()
+    await using cluster = await Cluster.create()
+    const { endpoint, lines } = await startLog(await startMinio())
+    const client = new S3Client({ endpoint, region: 'us-east-1', forcePathStyle: true })
+    await client.send(new CreateBucketCommand({ Bucket: 'bench' }))
+
+    const load = ['--only', 'peak-write', '--concurrency', '16', '--time', '8s', '--size', `${mib}MiB`]
+    const profile = async () => {
+      const from = lines.length
+      const { summary } = await finished(cluster, ['profile', 's3://bench', '--endpoint', endpoint, ...load])
+      return {
+        puts: lines.slice(from).filter((line) => /^200 PUT .*\/peak\//.test(line) && !line.includes('/.paceline'))
+          .length,
+        codes: summary.stages.flatMap(({ causes }) => causes.map(({ code }) => code)),
+        limitedBy: summary.answers[0]?.points.find(({ isChosen }) => isChosen)?.limitedBy,
+      }
+    }
+
+    const plain = await profile()
+    expect(plain.puts).toBeGreaterThan(mib)
+    expect(plain.codes).not.toContain('VERSIONS_END_LOAD')
+
+    await client.send(
+      new PutBucketVersioningCommand({ Bucket: 'bench', VersioningConfiguration: { Status: 'Enabled' } }),
+    )
+    const versioned = await profile()
+    expect(versioned.puts).toBe(mib)
+    expect(versioned.codes).toContain('VERSIONS_END_LOAD')
+    expect(versioned.limitedBy).not.toBe('storage')
+    expect((await client.send(new ListObjectVersionsCommand({ Bucket: 'bench' }))).Versions).toBeUndefined()
+  },
 )

@@ -76,6 +76,7 @@ export interface Stage extends Prepare {
   type: 'validation' | 'prepare' | 'execute' | 'hybrid' | 'cleanup' | 'custom'
   workload?: Entry[]
   expected_tasks?: number
+  versioned_tasks?: number
   epochs?: number
   repeat?: number
   steps?: Steps

@@ -84,11 +84,6 @@ export function planOfProfile(settings: ProfileSettings): ProfilePlan {
     return timeMs * (1 - TIME_SHARES.overhead - setups * TIME_SHARES.filling)
   })
   const notes = notesOnTime(chosen, durations)
-  if (durations.has('peak-write') && replacesObjects(target)) {
-    notes.push(
-      'peak-write replaces its objects many times. If the bucket keeps versions, these come on top of --size until the cleanup. --only can leave that stage out',
-    )
-  }
 
   const stages = [
     ...(isRemote(target) ? stagesOnObjects(durations, settings) : stagesInFolder(durations, settings)),
@@ -222,17 +217,23 @@ function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
 
   const put = { op: 'put', path: objects.path, size: sizeText(objects.size) }
   const fitting = countOf(objects, settings)
+  const bounded = (free: number): Keys => ({
+    ...stage,
+    type: 'hybrid',
+    versioned_tasks: Math.max(1, Math.floor(free / depths.length)),
+  })
   // Some servers lock a name during a put, so each lane of each step has its own if the space allows that.
-  if (fitting >= sum(depths)) return [{ ...stage, workload: [{ ...put, versions: PUTS_OF_ONE_NAME }] }]
+  if (fitting >= sum(depths)) return [{ ...bounded(fitting), workload: [{ ...put, versions: PUTS_OF_ONE_NAME }] }]
 
   // Puts into a prepared tree replace its objects.
+  const prepared = Math.min(Math.ceil(fitting / 2), PREPARED_MAX)
   const tree = {
     name: 'create-peak',
     type: 'prepare',
     ensure_objects: [{ base_uri: put.path, count: 0, size: put.size }],
-    directory_structure: { width: 1, depth: 1, files_per_dir: Math.min(fitting, PREPARED_MAX) },
+    directory_structure: { width: 1, depth: 1, files_per_dir: prepared },
   }
-  return [tree, { ...stage, workload: [put] }]
+  return [tree, { ...bounded(fitting - prepared), workload: [put] }]
 }
 
 /** The stages whose data `names` need, and don't create themselves. */

@@ -193,6 +193,8 @@ export interface Scene {
   readonly searched?: number | null
   /** The step may be too much for the storage on purpose. */
   readonly mayOverload: boolean
+  /** The stage has `answer: peak`. */
+  readonly isPeak: boolean
   /** Counts runs, rounds or the part's own `times` from 1. */
   readonly number: number
   readonly isSetup: boolean

@@ -8,9 +8,10 @@ import { IoError, messageOf } from '../shared/errors.ts'
 import { OPERATIONS } from '../shared/operations.ts'
 import { hashHex } from '../shared/random.ts'
 import { type AgentCause, causeOf } from '../shared/results/causes.ts'
+import { schemeOf } from '../shared/schemes.ts'
 import type { StageContext, StageWork, StoreOptions } from '../shared/types.ts'
 import { asFolder, isRemote } from '../shared/uri.ts'
-import type { KeptProbe } from '../stores/http/probe.ts'
+import type { ProbedWrites } from '../stores/http/probe.ts'
 import { RemoteProbe, type StorageAccess } from '../stores/remote.ts'
 
 /** A name for each agent, because all check one folder at the same time, and for each `mount`, whose cache may list another's probe. */
@@ -19,8 +20,8 @@ export function probeName({ run, plan, agent }: StageContext, mount = ''): strin
 }
 
 export class Retention {
-  /** The folders that were probed. Null: the probe is gone. One that has failed isn't here, so the next stage tries again. */
-  readonly #probed = new Map<string, KeptProbe | null>()
+  /** The folders that were probed. One that has failed isn't here, so the next stage tries again. */
+  readonly #probed = new Map<string, ProbedWrites>()
   #cleans = false
   #deletes = false
   /** Set once the plan has to stop. */
@@ -42,14 +43,22 @@ export class Retention {
 
   /** Whether a probe had to stay in this folder, or above it. */
   keeps(uri: string): boolean {
-    return [...this.#probed].some(([folder, kept]) => kept !== null && uri.startsWith(folder))
+    return [...this.#probed].some(([folder, { kept }]) => kept !== null && uri.startsWith(folder))
+  }
+
+  /** On object storage, only a probe in this folder or above it can rule that out. */
+  mayKeepVersions(uri: string): boolean {
+    if (!isRemote(uri)) return false
+    if (schemeOf(uri) === 'gs') return true
+    return ![...this.#probed].some(([folder, { isVersioned }]) => !isVersioned && uri.startsWith(folder))
   }
 
   /** Writes, reads and deletes a probe. Throws what `RemoteProbe` throws, or IoError NOT_DELETABLE. After that error, it writes no more probes. */
   async probe(remote: RemoteProbe, folder: string, context: StageContext): Promise<AgentCause | null> {
     if (this.#refusal !== null) throw this.#refusal
-    const kept = await remote.checkWrites(folder, probeName(context))
-    this.#probed.set(folder, kept)
+    const probed = await remote.checkWrites(folder, probeName(context))
+    this.#probed.set(folder, probed)
+    const { kept } = probed
     if (kept === null) return null
     const left = `${kept.isVersion ? 'a version of ' : ''}${folder}${probeName(context)} (${kept.bytes} bytes)`
     const reason = messageOf(kept.error).replace(/\.$/, '')

@@ -238,6 +238,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly durationMs: number | null
   /** A hybrid stage ends after this many operations of this agent, without those of the warm-up. Null: no limit. */
   readonly opsMax: number | null
+  /** The same, but only if it puts into a bucket that may keep versions. */
+  readonly versionedOpsMax?: number
   /** The result says which blocks the sequential and interleaved writes have reached. Default: no. */
   readonly tracksWrites?: boolean
   readonly warmupMs: number
@@ -269,6 +271,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly errorShareMax?: number
   /** More timeouts and "busy" answers than that only give the cause ERROR_SHARE_EXCEEDED, because a search may explain them. */
   readonly mayOverload?: boolean
+  /** Lanes on object storage connect before the start. A busy server may need a whole short step to accept hundreds of them. */
+  readonly connectsAhead?: boolean
   readonly perfLogIntervalMs: number
   /** What S3 puts are sent with. If omitted: as the environment says. */
   readonly checksum?: 'crc32' | 'md5' | 'none'

@@ -11,7 +11,7 @@ import { within } from '../system/clock.ts'
 import { Persistence } from './http/bulk/persistence.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
-import type { KeptProbe } from './http/probe.ts'
+import type { ProbedWrites } from './http/probe.ts'
 import { proxyVariable, readProxySettings } from './http/proxy.ts'
 import type { Choice, Server, Service } from './http/service.ts'
 import type { HttpStore } from './http/store.ts'
@@ -185,6 +185,8 @@ export async function impliedAws(uris: readonly string[], endpoint: string | nul
 export interface Remote {
   /** `profile` null: the agent's usual credentials. Default: the first of the settings. Sends nothing yet. */
   open(base: string, profile?: string | null): HttpStore
+  /** Divides this many connections among the servers of the stores that are open. The requests report any failure. */
+  connect(count: number): Promise<void>
   /** Whether it is fetching credentials, for which the thread must not block. */
   isRenewing(): boolean
   /** Ends all current operations, and later ones too. */
@@ -229,6 +231,10 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
       if (client === undefined) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
       return client.open(base)
     },
+    async connect(count) {
+      const endpoints = clients.flatMap((client) => client.endpoints)
+      await Promise.all(endpoints.map(({ connections }) => connections.openAhead(Math.ceil(count / endpoints.length))))
+    },
     cancel,
     close() {
       signal?.removeEventListener('abort', cancel)
@@ -264,14 +270,14 @@ export class RemoteProbe {
   }
 
   /** The same for `probeWrites`. It writes no further probe after one that stays. */
-  async checkWrites(folder: string, name: string): Promise<KeptProbe | null> {
+  async checkWrites(folder: string, name: string): Promise<ProbedWrites> {
     const { probeWrites } = await import('./http/probe.ts')
     await this.createBucket(folder)
-    let kept: KeptProbe | null = null
+    let probed: ProbedWrites = { kept: null, isVersioned: false }
     await this.#visit(folder, async (store) => {
-      kept ??= await probeWrites(store, name)
+      if (probed.kept === null) probed = await probeWrites(store, name)
     })
-    return kept
+    return probed
   }
 
   /** Only if the plan asks for it, and if the bucket is missing. */

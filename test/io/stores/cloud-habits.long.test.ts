@@ -64,7 +64,7 @@ it.skipIf(!hasProgram('minio'))('a probe leaves nothing in a bucket with suspend
     new PutBucketVersioningCommand({ Bucket: 'bucket', VersioningConfiguration: { Status: 'Suspended' } }),
   )
 
-  expect(await probeWrites(await open(place.base, place.endpoint), 'probe')).toBeNull()
+  expect(await probeWrites(await open(place.base, place.endpoint), 'probe')).toMatchObject({ kept: null })
 
   const { Versions = [], DeleteMarkers = [] } = await client.send(new ListObjectVersionsCommand({ Bucket: 'bucket' }))
   expect([...Versions, ...DeleteMarkers]).toEqual([])

@@ -90,7 +90,8 @@ function drawLength(random: Prng, name: string, workload: readonly Entry[]): Sta
   if (random.chance(0.15)) return { name, type: 'execute', duration: 0.3, io_rate: 60 }
 
   const tasks = workload.some(creates) ? random.int(8, 36) : random.int(2, 14)
-  return { name, type: 'hybrid', expected_tasks: tasks, ...(random.chance(0.1) && { max_duration: '5m' }) }
+  const unreached = { max_duration: '5m', versioned_tasks: 1000 }
+  return { name, type: 'hybrid', expected_tasks: tasks, ...(random.chance(0.1) && unreached) }
 }
 
 function drawEntry(random: Prng, given: Case, folder: string): Entry {

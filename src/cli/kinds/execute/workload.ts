@@ -161,6 +161,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     rate: rateIn(on, written.io_rate),
     ...(on.mayOverload && on.searched !== undefined ? { errorShareMax: SEARCH_ERROR_SHARE_MAX } : {}),
     ...(on.mayOverload ? { mayOverload: true } : {}),
+    ...(on.isPeak && { connectsAhead: true }),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
     ...(on.whole.ops.some(({ op }) => op.blocks === 'written') && { tracksWrites: true }),

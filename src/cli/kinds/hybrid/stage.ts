@@ -27,6 +27,11 @@ export const hybrid = stageKind({
     expected_tasks: count(1, objectsMax)
       .optional()
       .describe('Most operations per agent, after the warm-up. If they create or remove objects, there is no warm-up.'),
+    versioned_tasks: count(1, objectsMax)
+      .optional()
+      .describe(
+        'Like expected_tasks, but only if the stage puts into a bucket that may keep old versions. A plan with a validation or a cleanup finds that out, except on Google.',
+      ),
     setup: flag()
       .optional()
       .describe(
@@ -38,7 +43,7 @@ export const hybrid = stageKind({
   waitsUntilArmed: true,
   varies: workloadSettings,
   read(written, at) {
-    const { max_duration: longest, duration, expected_tasks: opsMax = null } = written
+    const { max_duration: longest, duration, expected_tasks: opsMax = null, versioned_tasks: versionedOpsMax } = written
     if (longest !== undefined && duration !== undefined) {
       at.source.noEffect([...at.keys, 'duration'], 'has no effect: max_duration counts')
     }
@@ -50,13 +55,16 @@ export const hybrid = stageKind({
 
     const ops = readOps(written, at)
     const durationMs = longest ?? duration ?? (opsMax === null ? at.plan.durationMs : null)
-    const warmupMs = warmupOf(written.warmup_period, opsMax !== null && ops.some(createsOrRemoves), at)
+    const versioned = versionedOpsMax !== undefined && { versionedOpsMax }
+    const isCounted = opsMax !== null || versioned !== false
+    const countKey = opsMax === null ? 'versioned_tasks' : 'expected_tasks'
+    const warmupMs = warmupOf(written.warmup_period, isCounted && ops.some(createsOrRemoves) ? countKey : null, at)
     const lastLook = lastLookOf(at, 'hybrid')
     const part: Part<ExecuteWork> = {
       ...(durationMs === null ? {} : { time: { durationMs, warmupMs } }),
-      isCounted: opsMax !== null,
+      isCounted,
       dropsCache: dropsCache(written, at.plan),
-      work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, type: 'hybrid', opsMax, warmupMs }),
+      work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, ...versioned, type: 'hybrid', opsMax, warmupMs }),
     }
     const metrics = written.setup ? [] : (['ops', 'throughput', 'p99'] as const)
     return { metrics, parts: [part], ...opsOfAllSteps(written, ops) }
@@ -71,13 +79,13 @@ function createsOrRemoves({ op: { op, weight } }: OpTemplate): boolean {
   return weight > 0 && (does === 'create' || maker !== undefined)
 }
 
-/** `countsObjects`: the plan says how many objects the stage creates or removes, and a warm-up would change that number. */
-function warmupOf(ownMs: number | undefined, countsObjects: boolean, { source, plan, keys, name }: Reading): number {
+/** `countKey`, if any, says how many objects the stage creates or removes, and a warm-up would change that number. */
+function warmupOf(ownMs: number | undefined, countKey: string | null, { source, plan, keys, name }: Reading): number {
   const warmupMs = ownMs ?? plan.warmupMs
-  if (warmupMs === 0 || !countsObjects) return warmupMs
+  if (warmupMs === 0 || countKey === null) return warmupMs
 
   source.notice(
-    [...keys, 'expected_tasks'],
+    [...keys, countKey],
     `: stage "${name}" has no warm-up, because that would create or remove more objects than this number allows`,
   )
   return 0

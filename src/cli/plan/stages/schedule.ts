@@ -114,6 +114,7 @@ export class Schedule {
       steps: bySetting(steps),
       ...(stage.repeats.stopWhen?.searchFrom === undefined ? {} : { searched: rate ?? null }),
       mayOverload: stage.repeats.mayOverload,
+      isPeak: stage.repeats.isPeak,
       number: repeat?.number ?? 1,
       isSetup: role === 'setup',
       durationMs,

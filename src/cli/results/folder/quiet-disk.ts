@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { diskCountersOf } from '../../../io/mod.ts'
 
+/** Well above the 0.1 MB/s of each result folder, and below a load that fills a disk's cache. Other programs' writes count too. */
 const BUSY_BYTES_PER_SECOND = 10 * 2 ** 20
 /** The first look delays every sync. Later ones are longer, so that a short stall of the load doesn't end the wait. */
 const LOOK_MS = { first: 100, later: 500 }

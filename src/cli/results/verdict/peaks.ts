@@ -44,12 +44,17 @@ function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
     return results.some(lacksLanes) ? 'client' : 'depth'
   }
 
-  return room.includes('unchecked') ? 'unknown' : 'storage'
+  return room.includes('unchecked') || results.some(lacksSpace) ? 'unknown' : 'storage'
 }
 
 /** After a loss, or at a fixed rate, a flat curve says nothing about the storage. */
 function hasLessLoad({ missing, partial, agents }: StageSummary): boolean {
   return missing.length + partial.length > 0 || agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
+}
+
+/** A step with few operations for each lane is mostly its start and its end. */
+function lacksSpace({ causes }: StageSummary): boolean {
+  return causes.some(({ code }) => code === 'VERSIONS_END_LOAD')
 }
 
 function lacksLanes({ causes }: StageSummary): boolean {

@@ -64,6 +64,7 @@ import { quotaOf } from './quota.ts'
 import { reopenNotes } from './reopens.ts'
 import { stripeNotes } from './stripes.ts'
 import { checkSupply, withCounts } from './supply.ts'
+import { noteOnVersions, withVersionsBounded } from './versions.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
 const START_AHEAD_MS = 50
@@ -92,9 +93,10 @@ export const workload: Runner<ExecuteWork> = {
     runtime.lastStart = startAt
   },
   takeUp(work, lateByMs) {
-    const { durationMs, opsMax, replay, isEpoch, pace, ops } = work
+    const { durationMs, opsMax, versionedOpsMax, replay, isEpoch, pace, ops } = work
     // Nobody knows how far the former process has come, or which objects it has taken away.
-    const hasOrder = opsMax !== null || replay != null || isEpoch === true || pace !== undefined
+    const hasOrder =
+      (opsMax ?? versionedOpsMax) !== undefined || replay != null || isEpoch === true || pace !== undefined
     const takesAway = ops.some(({ op }) => OPERATIONS[op].destroys === 'deletes' || op === 'rename')
     return durationMs === null || hasOrder || takesAway ? null : forTimeLeft({ ...work, durationMs }, lateByMs)
   },
@@ -154,7 +156,7 @@ class Workload {
   constructor(stage: LaneStage, work: ExecuteWork, inventory: Inventory) {
     this.#inventory = inventory
     this.#stage = stage
-    this.#work = work
+    this.#work = withVersionsBounded(work, stage.runtime.retention)
   }
 
   async setUp(script: Scripted | undefined): Promise<SetUp> {
@@ -438,7 +440,8 @@ class Workload {
     }
     result = { ...result, ...quotaOf(work, job) }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
-    return withCauses(result, [...limits, ...emptyListings(result, work, job), this.#judgeReads(result)])
+    const versions = noteOnVersions(work, Number(Atomics.load(takenIn(launched.control), 0)))
+    return withCauses(result, [...limits, ...emptyListings(result, work, job), versions, this.#judgeReads(result)])
   }
 }
 

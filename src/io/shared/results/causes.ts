@@ -87,6 +87,11 @@ export const IO_CAUSES = {
     ...missing,
     text: 'Nobody performed {entry}: none of its agents ({named}) takes part in this stage',
   },
+  VERSIONS_END_LOAD: {
+    severity: 'note',
+    text: 'The bucket may keep old versions, so the load ended after {count} operations',
+    advice: 'For a longer load, raise the --size of a profile, or the versioned_tasks of a plan',
+  },
   HOLLOW_NOT_VERIFIED: {
     severity: 'warning',
     text: 'Reads of files with fill: none were not verified, because their blocks may never have been written',

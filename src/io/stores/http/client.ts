@@ -57,6 +57,10 @@ export class ServiceClient {
     return this.#renewing !== null
   }
 
+  get endpoints(): Endpoint[] {
+    return [...this.#endpoints.values()].map(({ endpoint }) => endpoint)
+  }
+
   /** For settings that may have been read long ago. */
   async freshen(): Promise<void> {
     const { expiresAt, isFromFile } = this.#access

@@ -94,6 +94,10 @@ export class Connection implements AnswerSink {
     return portsKey(this.#socket.localPort, this.#socket.remotePort)
   }
 
+  get isConnecting(): boolean {
+    return this.#state === 'connecting'
+  }
+
   get isClosed(): boolean {
     return this.#state === 'closed'
   }

@@ -3,6 +3,7 @@
 import dns from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
 import tls from 'node:tls'
+import { sleep } from '../../system/clock.ts'
 import type { TlsOptions } from './certificates.ts'
 import { Connection, type Dial } from './connection.ts'
 import { openTunnel } from './proxy.ts'
@@ -11,6 +12,8 @@ import { openTunnel } from './proxy.ts'
 const TICK_MS = 500
 /** TCP asks after this time whether the other side is still there. */
 const PROBE_AFTER_MS = 60_000
+/** A load waits this long for connections that are opened ahead, and looks at them this often, ms. */
+const AHEAD_MS = { most: 1000, look: 5 }
 /** Deno 2.9 is known to get `onread` right. With older releases, sockets deliver `data` events. */
 const USES_ONREAD = !/^2\.[0-8]\./.test(process.versions.deno ?? '')
 
@@ -95,6 +98,14 @@ export class Connections {
     if (!isClean) connection.close()
     if (connection.isClosed) this.#all.delete(connection)
     else this.#idle[connection.turn % this.#idle.length]?.push(connection)
+  }
+
+  async openAhead(count: number): Promise<void> {
+    const opened = Array.from({ length: count }, () => this.take())
+    const until = performance.now() + AHEAD_MS.most
+    while (opened.some(({ isConnecting }) => isConnecting) && performance.now() < until) await sleep(AHEAD_MS.look)
+
+    for (const connection of opened) this.giveBack(connection, true)
   }
 
   /** Closes the unused connections. */

@@ -33,8 +33,15 @@ export async function probeReads(store: HttpStore, sample: string | null): Promi
   })
 }
 
-/** Puts, reads and deletes an object. Null if it is gone for good. Throws IoError NOT_REACHABLE, FORBIDDEN or NOT_WRITABLE. */
-export async function probeWrites(store: HttpStore, name: string): Promise<KeptProbe | null> {
+export interface ProbedWrites {
+  /** Null if it is gone for good. */
+  readonly kept: KeptProbe | null
+  /** The put got a version ID. Google's answers don't tell. */
+  readonly isVersioned: boolean
+}
+
+/** Puts, reads and deletes an object. Throws IoError NOT_REACHABLE, FORBIDDEN or NOT_WRITABLE. */
+export async function probeWrites(store: HttpStore, name: string): Promise<ProbedWrites> {
   // Each agent has a probe of its own. Without its name, their errors are equal and are said once.
   const where = store.base
   if (store.endpoint.url.includes(store.bucket)) await refuseDoubleBucket(store)
@@ -48,7 +55,7 @@ export async function probeWrites(store: HttpStore, name: string): Promise<KeptP
     ),
   )
   if (kept === null) await read
-  return kept
+  return { kept, isVersioned: id !== undefined }
 }
 
 /** If the endpoint names the bucket too, puts succeed under other keys, where no cleanup finds them. Only a listing shows that. */

@@ -1,0 +1,19 @@
+/** Puts that replace objects need no more space, unless the bucket keeps versions. Then `versionedOpsMax` bounds them. */
+
+import type { Retention } from '../../engine/retention.ts'
+import { OPERATIONS } from '../../shared/operations.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+
+export function withVersionsBounded(work: ExecuteWork, retention: Retention): ExecuteWork {
+  const { ops, opsMax, versionedOpsMax } = work
+  if (versionedOpsMax === undefined || (opsMax !== null && opsMax <= versionedOpsMax)) return work
+
+  const uris = ops.flatMap(({ op, uris }) => (OPERATIONS[op].does === 'create' ? uris : []))
+  return uris.some((uri) => retention.mayKeepVersions(uri)) ? { ...work, opsMax: versionedOpsMax } : work
+}
+
+/** `taken`: the operations that the lanes have begun. */
+export function noteOnVersions({ opsMax, versionedOpsMax }: ExecuteWork, taken: number): AgentCause | null {
+  return opsMax === versionedOpsMax && taken >= opsMax ? causeOf('VERSIONS_END_LOAD', { count: opsMax }) : null
+}
