@@ -38,12 +38,11 @@ async function replace(successorHas: 'nothing' | 'its address' | 'its folder', w
   if (worksOn) {
     network.split([lost], [network.host(0), network.host(1)])
     await expect.poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 }).toBeGreaterThan(11 * PUTS_PER_SECOND)
-    await cluster.kill('h3')
-    network.heal()
-    spare = lost
-  } else if (successorHas === 'its address') {
+  }
+  if (successorHas === 'its address') {
     spare = network.reboot(lost, spare)
     await cluster.kill('h3')
+    network.heal()
   } else network.split([lost], [network.host(0), network.host(1), spare])
 
   const { args = [], ...access } = bucket.access('h3', MESH)
@@ -73,12 +72,14 @@ describe.skipIf(whyNoNamespaces() !== null)('a silent process', { timeout: 180_0
   })
 
   it('may have worked on if it is killed later, although its host then refuses connections', async () => {
-    await using network = HostNetwork.create({ hosts: 3 })
+    await using network = HostNetwork.create({ hosts: 4 })
     await using cluster = await Cluster.create()
     const { bucket, submitter } = await startLoad(network, cluster, { ...PLAN, barrier: { type: 'majority' } })
 
     network.split([network.host(2)], [network.host(0), network.host(1)])
     await expect.poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 }).toBeGreaterThan(9 * PUTS_PER_SECOND)
+    // Without the reboot, its kernel might still deliver the editions that wait in its connections.
+    network.reboot(network.host(2), network.host(3))
     await cluster.kill('h3')
     network.heal()
 

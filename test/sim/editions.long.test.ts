@@ -243,6 +243,20 @@ it.each([
   expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([isSilent])
 })
 
+it('a message that has waited in a dead connection does not make a later refusal count', () => {
+  const story = new Story({ stageMs: 30_000 })
+  const { cluster } = story.world
+  const { member } = story.z
+  story.wait(2500)
+  cluster.crash(story.z, 'power')
+  story.wait(8000)
+
+  // Like any message, this counts as a sign of life.
+  cluster.feed(story.w, { type: 'peer_up', member })
+  cluster.feed(story.w, { type: 'ended', ...member, isRefusal: true })
+  expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([true])
+})
+
 it('a message of a process refutes that it has ended', () => {
   const story = new Story()
   story.world.cluster.feed(story.first, { type: 'ended', ...story.z.member })

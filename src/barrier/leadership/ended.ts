@@ -36,14 +36,14 @@ export function noteAlive({ ended }: CoreState, id: ProcessId): void {
 
 /** A refusal says that a process has ended, but not when. After a silence, it may have been cut off first, and worked on until now. */
 export function noteRefusal({ state, now }: Step, id: ProcessId): void {
-  const { plan, peers, lead } = state
+  const { plan, peers, lead, leader } = state
   const name = plan?.members.find(({ peer }) => peer === id.peer)?.name
   if (plan === null || name === undefined) return noteEnded(state, [id], 'late')
 
-  const heardAt = Math.max(
-    plan.signs.get(name) ?? plan.openedAt,
-    peers.get(id.peer)?.lastHeardAt ?? Number.NEGATIVE_INFINITY,
-  )
+  // A message may have waited in a connection for long. Results notice that if the leader gets it, because the last edition is older.
+  const followsAnother = lead === null && leader !== null && leader.peer !== id.peer
+  const ownHeardAt = followsAnother ? undefined : peers.get(id.peer)?.lastHeardAt
+  const heardAt = Math.max(plan.signs.get(name) ?? plan.openedAt, ownHeardAt ?? Number.NEGATIVE_INFINITY)
   // A follower only learns of signs of life with the next heartbeat.
   const relayMs = lead === null ? heartbeatSpec(state).heartbeatIntervalMs : 0
   const isLate = now - heardAt > Math.max(IN_TIME_MS_MIN, silenceMs(state)) + relayMs

@@ -136,7 +136,7 @@ export const liesOfAgreement: readonly Mutation[] = [
   },
   {
     name: 'a refusal frees a start that the refuser had accepted',
-    from: 2900,
+    from: 3530,
     edits: [edit('agreement/catchup.ts', 'joinedPlans.get(plan.uid) === true', 'false')],
   },
   {

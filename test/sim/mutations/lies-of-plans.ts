@@ -13,7 +13,7 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'a requested abort replaces an accepted value',
-    from: 3100,
+    from: 4110,
     edits: [
       edit(
         'plan/leader.ts',
@@ -24,7 +24,7 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'the members never change',
-    from: 5730,
+    from: 6640,
     edits: [edit('plan/course.ts', "  if (decision.kind !== 'abort') plan.members = decision.members\n", '')],
   },
   {
