@@ -245,7 +245,7 @@ it.skipIf(!hasProgram('minio')).each([4, 24])(
     const versioned = await profile()
     expect(versioned.puts).toBe(mib)
     expect(versioned.codes).toContain('VERSIONS_END_LOAD')
-    expect(versioned.limitedBy).not.toBe('storage')
+    expect(versioned.limitedBy).toBe('space')
     expect((await client.send(new ListObjectVersionsCommand({ Bucket: 'bench' }))).Versions).toBeUndefined()
   },
 )

@@ -57,7 +57,7 @@ const pointSchema = z.object({
   /** From this step on, more load mostly raises the latency. */
   isKnee: z.boolean(),
   /** Only in the chosen step of a curve with `answer: peak`. `depth`: the rate still grew with the last step. */
-  limitedBy: z.enum(['storage', 'client', 'depth', 'unknown']).optional(),
+  limitedBy: z.enum(['storage', 'client', 'depth', 'space', 'unknown']).optional(),
   /** A step of such a curve in which operations failed, all with "busy" answers. */
   wasBusy: z.boolean().optional(),
   metrics: z.array(readingSchema),

@@ -198,6 +198,7 @@ const PEAK_LIMITS: Readonly<Record<PeakLimit, string>> = {
   storage: 'limited by the storage',
   client: 'limited by the client',
   depth: 'limited by the largest depth',
+  space: 'cut short by the space for old versions',
   unknown: 'limit unknown',
 }
 
@@ -207,6 +208,7 @@ function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: Part): Line
     storage: wasBusy ? ', which answered "busy"' : '',
     client: ': the storage may have more. Use more hosts, or stop other programs',
     depth: `: the storage may have more. ${isOfProfile ? 'Raise --concurrency' : 'Add a higher step'}`,
+    space: `: the storage may have more. Raise ${isOfProfile ? '--size' : 'versioned_tasks'}`,
     unknown: ': the storage may have more',
   }
   // The row has the depth, but not a second setting.

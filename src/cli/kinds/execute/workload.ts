@@ -18,7 +18,7 @@ import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
-import { formatBytes, formatCount } from '../../shared/format.ts'
+import { formatBytes, formatCount, plural } from '../../shared/format.ts'
 import { answered, cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
 import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import {
@@ -173,7 +173,9 @@ export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): st
   const ops = work.ops.map((op, position) => opText(op, shareText(position, roles)))
   const paced = agentsAtStageRate(roles)
   const rate = paced > 0 ? `, ${rateText(work.rate, paced)}` : ''
-  return `${ops.join(', ')}, ${lanesText(work)}${rate}`
+  const { versionedOpsMax: most } = work
+  const bound = most === undefined ? '' : `, at most ${plural(most, 'operation')} if the bucket may keep versions`
+  return `${ops.join(', ')}, ${lanesText(work)}${rate}${bound}`
 }
 
 /** "logs: write 30% of 4 KiB (sequential, on agent-1)". */

@@ -30,7 +30,7 @@ export const hybrid = stageKind({
     versioned_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        'Like expected_tasks, but only if the stage puts into a bucket that may keep old versions. A plan with a validation or a cleanup finds that out, except on Google.',
+        'Like expected_tasks, but only if the stage puts into a bucket that may keep old versions. That is assumed on Google, and in a plan with neither a validation nor a cleanup.',
       ),
     setup: flag()
       .optional()

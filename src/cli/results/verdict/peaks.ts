@@ -32,6 +32,7 @@ function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
 
   // Quick refusals can saturate a client, so they come first.
   if (results.some(wasThrottled)) return 'storage'
+  if (results.some(lacksSpace)) return 'space'
 
   const room = results.flatMap(roomOfAgents)
   if (room.includes('broken')) return 'client'
@@ -44,7 +45,7 @@ function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
     return results.some(lacksLanes) ? 'client' : 'depth'
   }
 
-  return room.includes('unchecked') || results.some(lacksSpace) ? 'unknown' : 'storage'
+  return room.includes('unchecked') ? 'unknown' : 'storage'
 }
 
 /** After a loss, or at a fixed rate, a flat curve says nothing about the storage. */

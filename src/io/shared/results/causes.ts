@@ -89,7 +89,7 @@ export const IO_CAUSES = {
   },
   VERSIONS_END_LOAD: {
     severity: 'note',
-    text: 'The bucket may keep old versions, so the load ended after {count} operations',
+    text: 'The bucket may keep old versions, so each agent ended an iteration with operation number {count}',
     advice: 'For a longer load, raise the --size of a profile, or the versioned_tasks of a plan',
   },
   HOLLOW_NOT_VERIFIED: {
