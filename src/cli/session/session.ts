@@ -121,6 +121,9 @@ export interface SessionEnd {
   readonly killed?: Killed | null
 }
 
+/** After the first Ctrl-C, a command that only watches waits this long for its result folder, ms. */
+const QUIT_WRITES_MS = 10_000
+
 /** The end of a session that was cancelled before a peer was asked for anything. */
 export const QUIT_BY_HAND: SessionEnd = {
   plan: 0,
@@ -213,7 +216,11 @@ class Session {
     try {
       const end = await Promise.race([following, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
       this.#isOver.resolve()
-      if (typeof end === 'string') return this.#quit()
+      if (typeof end === 'string') {
+        // A folder without its first decision belongs to no plan, so the whole results would never replace it.
+        await atMost(QUIT_WRITES_MS, Promise.race([this.#written, signals.second]))
+        return this.#quit()
+      }
       await this.#commands.finish()
       await this.#written
       const decisions = this.#decisions.map(({ decision }) => decision)

@@ -30,8 +30,12 @@ it('DATA LOST stays after a kill, after a second interruption, and in a rebuilt 
   const first = runs.start(planOf([FILL, read(), CLEAN]))
   await first.says('(read): started')
   await until(() => runs.bucket.served('get', 'data/').length > 100)
+  // On a busy disk, the folder may lag by more than the rest of the load. A get that hangs keeps the stage open.
+  plant(runs, { delayMs: 55_000 })
   await until(async () => (await runs.soFar())?.summary.verdict === 'data_lost')
-  await runs.killAt(first, () => true)
+  killAll(first)
+  await first.ended
+  runs.bucket.faultOf = () => null
 
   runs.bucket.log.length = 0
   const second = runs.resume()
