@@ -184,8 +184,9 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
   })
 
   /** In the first load, h1 and the user's machine lose h2 and h3. */
-  const startInMinority = async (policy: string, duration: string) => {
-    const run = start(plan(duration, `${policy}, agent_barrier_timeout: 8s`))
+  const startInMinority = async (policy: string) => {
+    // The command must have stopped looking for a leader among the others when h1 gives up, or it misses that end.
+    const run = start(plan('25s', `${policy}, agent_barrier_timeout: 8s`))
     await vi.waitFor(() => expect(run.text()).toMatch(/\(first\): .* IOPS/), { timeout: 60_000 })
     const others = [set.net.host(1), set.net.host(2)]
     set.net.split([set.net.host(0)], others)
@@ -195,7 +196,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
   const says = (run: Running, text: string) => vi.waitFor(() => expect(run.text()).toContain(text), 90_000)
 
   it('waits for the majority if it only reaches a minority', async () => {
-    const run = await startInMinority('majority', '9s')
+    const run = await startInMinority('majority')
     await says(run, 'h2, h3 may go on with the plan; waiting')
     set.net.heal()
     const { code, text } = await run.ended
@@ -204,7 +205,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
   })
 
   it('believes a minority without which the others must abort', async () => {
-    const run = await startInMinority('all_or_nothing', '25s')
+    const run = await startInMinority('all_or_nothing')
     await says(run, 'results: ')
     set.net.heal()
     const { code, text } = await run.ended
