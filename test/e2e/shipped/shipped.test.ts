@@ -98,9 +98,10 @@ describe.each(Object.entries(FORMS))('the %s', (_, build) => {
   it.each(USES)('runs $loads', async (use) => await perform(use, await startCloud(), words))
 })
 
+/** It also gives local agents the sources in place of the bundle. */
 const NOTE_IMPORTS = `require('node:module').registerHooks({
   resolve(name, context, next) {
-    const found = next(name, context)
+    const found = next(name.replace('/bin/paceline.js', '/src/cli/main.ts'), context)
     process.getBuiltinModule('fs').appendFileSync(__dirname + '/loaded', found.url + '\\n')
     return found
   },
