@@ -88,7 +88,9 @@ it('joined folders give the newest edition of each agent, and a folder of anothe
   await Promise.all([other.write(toldOf('a', 3, 0)), other.write(toldOf('b', 3, 0))])
   expect((await rebuildResults(own.dir)).stages[0]?.ops[0]?.count).toBe(60)
 
-  const joined = await reportsToJoin(own.dir, [other.dir])
+  const killedEarly = await agentFolder()
+  truncateSync(path.join(killedEarly.dir, 'journal.jsonl'))
+  const joined = await reportsToJoin(own.dir, [killedEarly.dir, other.dir])
   const summary = await rebuildResults(own.dir, undefined, undefined, undefined, joined)
   expect(summary.stages[0]?.ops[0]?.count).toBe(70)
   expect(await rebuildResults(own.dir)).toEqual(summary)
