@@ -1,7 +1,7 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
 import { hostname } from 'node:os'
-import { type CommandNews, type Containment, resolveContainment } from '../../io/mod.ts'
+import { type CommandNews, type Containment, orElse, resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
 import { type Agent, startAgent, warn } from '../agent/agent.ts'
@@ -223,7 +223,9 @@ async function leaveRun(why: string, { command, mesh, observers, stopped, agent 
 
 /** Null without a fixed port, because no successor can have this process's address then. */
 function markFor({ listen, runId }: Options<'node'>, name: string): CutOffMark | null {
-  return listen.some((address) => /\/tcp\/[1-9]/.test(address)) ? new CutOffMark(rendezvousDir(), runId, name) : null
+  if (!listen.some((address) => /\/tcp\/[1-9]/.test(address))) return null
+  // With --no-rendezvous, Deno needs no permission for that folder.
+  return orElse(() => new CutOffMark(rendezvousDir(), runId, name), null)
 }
 
 async function startMesh(command: Options<'node'>, name: string, mark: CutOffMark | null): Promise<Mesh> {

@@ -84,6 +84,11 @@ export function planOfProfile(settings: ProfileSettings): ProfilePlan {
     return timeMs * (1 - TIME_SHARES.overhead - setups * TIME_SHARES.filling)
   })
   const notes = notesOnTime(chosen, durations)
+  if (durations.has('peak-write') && schemeOf(target) === 'az') {
+    notes.push(
+      'peak-write replaces its objects many times. Soft delete keeps all of them, on top of --size. --only can leave that stage out',
+    )
+  }
 
   const stages = [
     ...(isRemote(target) ? stagesOnObjects(durations, settings) : stagesInFolder(durations, settings)),
