@@ -14,6 +14,9 @@ const GROWTH_POWER_MIN = 2 / 3
 /** 1.4 times for four times the lanes. A rate that grows by more while the median latency grows by less was only slow to start. */
 const SLOW_START_POWER = 1 / 4
 
+/** A step's share of busy CPUs includes its end, when lanes only wait. From this share on, they may have been full until then. */
+const BUSY_SHARE_MAX = 0.8
+
 /** Sets `limitedBy` in the chosen points. */
 export function markPeaks(points: readonly Point[]): void {
   for (const curve of curvesIn(points.filter(({ role }) => role === 'answer'))) {
@@ -45,6 +48,8 @@ function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
     return results.some(lacksLanes) ? 'client' : 'depth'
   }
 
+  if (isDeepest && before !== undefined && hasGrown(before, peak) && results.some(wasNearlyFull)) return 'client'
+
   return room.includes('unchecked') ? 'unknown' : 'storage'
 }
 
@@ -67,8 +72,15 @@ function followsDepth(before: Point, step: Point): boolean {
   const gain = rateOf(step) / rateOf(before)
   if (gain >= lanes ** GROWTH_POWER_MIN) return true
 
-  const bound = lanes ** SLOW_START_POWER
-  return gain >= bound && latencyOf(step) / latencyOf(before) < bound
+  return hasGrown(before, step) && latencyOf(step) / latencyOf(before) < lanes ** SLOW_START_POWER
+}
+
+function hasGrown(before: Point, step: Point): boolean {
+  return rateOf(step) / rateOf(before) >= (lanesOf(step) / lanesOf(before)) ** SLOW_START_POWER
+}
+
+function wasNearlyFull({ agents }: StageSummary): boolean {
+  return agents.some(({ room }) => room?.busy != null && room.busy >= BUSY_SHARE_MAX)
 }
 
 function latencyOf({ results }: Point): number {

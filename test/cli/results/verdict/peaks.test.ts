@@ -48,6 +48,8 @@ it.each<[(number | Step)[], string, string]>([
   [[80, 320, { rate: 640, ms: 70 }], '256', 'depth'],
   [[80, 320, { rate: 330, ms: 70 }], '256', 'storage'],
   [[80, 320, { rate: 300, busy: 1 }], '64', 'client'],
+  [[80, 320, { rate: 640, busy: 0.83 }], '256', 'client'],
+  [[80, 320, { rate: 330, busy: 0.83 }], '256', 'storage'],
   [[80, 320, { rate: 330, busy: null }], '256', 'unknown'],
   [[80, 320, { rate: 1200, busy: 1, error: SLOW_DOWN }], '256', 'storage'],
   [[40, 30, 0].map((rate) => ({ rate, error: SLOW_DOWN })), '16', 'storage'],
