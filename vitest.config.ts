@@ -12,8 +12,8 @@ const launchers = [
   'test/hosts/{ssh,ssh-follow,ssh-restarts,ssh-resume,readme,untidy-site,site-traits,site-networks}.test.ts',
   'test/clusters/{kubernetes,slurm}.test.ts',
 ]
-/** These judge rates or races on hosts of their own, so nothing runs beside them. */
-const alone = ['test/hosts/diagnose.test.ts', 'test/clusters/{nfs,smb,storage}.test.ts']
+/** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */
+const alone = ['test/hosts/diagnose.test.ts', 'test/e2e/editions.test.ts', 'test/clusters/{nfs,smb,storage}.test.ts']
 /** These only compute or build, so one runs on each core, with long time limits. */
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
@@ -23,7 +23,7 @@ const compute = [
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
 const timed = [
-  'test/e2e/{arming,editions,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,steady}.test.ts',
+  'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,steady}.test.ts',
   'test/hosts/{last-barrier,load-curve,netns}.test.ts',
   'test/io/**/{editions,error-limits,gaps,last-look,measuring,outages,partial-outages,s3-faults,slow-files,slow-mount,true-figures}.long.test.ts',
   'test/io/**/{byte-rates,counted-warmup,silence,silent-mount}.long.test.ts',
