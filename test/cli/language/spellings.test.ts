@@ -109,6 +109,7 @@ it.each([
 it('every key of a workload stage works in a plan without stages, unless it needs a later stage', () => {
   const keys = Object.keys({ ...execute.keys, ...hybrid.keys })
   expect(keys.filter((key) => !(key in planSchema.shape))).toEqual(['setup'])
+  expect(stagesOf('versioned_tasks: 7')[0]?.workFor('a')).toMatchObject({ type: 'hybrid', versionedOpsMax: 7 })
   expect(stagesOf('cache: drop\noptional: true\ntimeout_secs: 9\nbarrier: { type: majority }')).toMatchObject([
     { dropsCache: true, timeoutMs: 9000, spec: { optional: true, barrier: { policy: 'majority' } } },
   ])

@@ -25,7 +25,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   {
     reason: 'They belong to a plan without stages, which is short for one with stages.',
     keys: {
-      plan: 'shift cache steps stop_when answer repeat expect epochs max_duration expected_tasks requirement',
+      plan: 'shift cache steps stop_when answer repeat expect epochs max_duration expected_tasks versioned_tasks requirement',
       'plan.prepare': 'cleanup cleanup_only',
       prepare: 'cleanup cleanup_only',
     },

@@ -138,8 +138,8 @@ export function withoutInherited<
   return own
 }
 
-/** A plan without stages has no later stage to set up. `versioned_tasks` needs a written hybrid stage too. */
-const { setup: _setup, versioned_tasks: _versioned, ...hybridKeys } = hybrid.keys
+/** A plan without stages has no later stage to set up. */
+const { setup: _setup, ...hybridKeys } = hybrid.keys
 
 /** In a plan without stages, they belong to the stage that runs the workload. */
 export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybridKeys }), ...commonKeys }

@@ -96,11 +96,12 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
   const hasWorkload = plan.workload.length > 0
   if (hasWorkload && written.duration === 0) source.notice(['duration'], 'is 0, so there is no execute stage')
   const { name: _, ...own } = withoutInherited(written)
-  const hasLimit = source.has(['expected_tasks']) || source.has(['max_duration'])
+  const hasLimit = ['expected_tasks', 'versioned_tasks', 'max_duration'].some((key) => source.has([key]))
   const type = hasLimit ? 'hybrid' : 'execute'
   for (const key of Object.keys(kinds.execute.keys)) {
     if (key in kinds[type].keys || !source.has([key])) continue
-    source.problem([key], "can't be combined with expected_tasks or max_duration")
+    const others = source.has(['versioned_tasks']) ? 'versioned_tasks' : 'expected_tasks or max_duration'
+    source.problem([key], `can't be combined with ${others}`)
   }
   const config = { ...own, ...(source.has(['duration']) && hasLimit ? { duration: written.duration } : {}) }
   return [
