@@ -90,7 +90,9 @@ it('joined folders give the newest edition of each agent, and a folder of anothe
 
   const killedEarly = await agentFolder()
   truncateSync(path.join(killedEarly.dir, 'journal.jsonl'))
-  const joined = await reportsToJoin(own.dir, [killedEarly.dir, other.dir])
+  await expect(reportsToJoin(own.dir, [killedEarly.dir])).rejects.toThrow('lacks the start of its plan')
+
+  const joined = await reportsToJoin(own.dir, [other.dir])
   const summary = await rebuildResults(own.dir, undefined, undefined, undefined, joined)
   expect(summary.stages[0]?.ops[0]?.count).toBe(70)
   expect(await rebuildResults(own.dir)).toEqual(summary)

@@ -20,8 +20,10 @@ export async function reportsToJoin(dir: string, others: readonly string[]): Pro
   const newest = new Map<string, { readonly report: StageReport; readonly at: number }>()
   for (const other of others) {
     const found = await inspect(other)
-    // Its agent was killed before it had recorded the start. Each of its editions is in three other folders.
-    if (found.lines.length === 0) continue
+    if (found.lines.length === 0) {
+      const message = `${other} lacks the start of its plan, so its run is unknown. It is damaged, or its agent was killed early: join the others without it`
+      throw new ResultsError('RESULTS_OF_OTHER_RUN', message, { exitCode: 2 })
+    }
     if (identityOf(found) !== identityOf(own)) {
       const message = `${other} is not from the same run as ${dir}: name only folders that the agents of one run have written`
       throw new ResultsError('RESULTS_OF_OTHER_RUN', message, { exitCode: 2 })
