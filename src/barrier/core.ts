@@ -39,7 +39,7 @@ import {
   onReject,
   tickElection,
 } from './leadership/election.ts'
-import { noteEnded, noteRefusal } from './leadership/ended.ts'
+import { onEvidence } from './leadership/ended.ts'
 import { loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
 import {
   endQuery,
@@ -177,8 +177,8 @@ function take(step: Step, input: Input): void {
       onUnreachable(step, input.peer)
       if (step.state.peers.get(input.peer)?.connected === false) stopAwaiting(step, input.peer)
       return
-    case 'ended':
-      return input.isRefusal === true ? noteRefusal(step, input) : noteEnded(step.state, [input])
+    case 'evidence':
+      return onEvidence(step, input, input.evidence)
     case 'crowd':
       return onCrowd(step, input.crowd)
     case 'submit':

@@ -36,8 +36,7 @@ export type Input =
   | { readonly type: 'peer_down'; readonly peer: PeerId }
   /** Its host refused the connection that `probe` asked for: nothing listens there, or another incarnation does. */
   | { readonly type: 'unreachable'; readonly peer: PeerId }
-  /** The driver has other proof that this process has ended: its launcher saw that, or a successor has its port or its folder. `isRefusal`: a dial found it gone. */
-  | ({ readonly type: 'ended'; readonly isRefusal?: boolean } & ProcessId)
+  | ({ readonly type: 'evidence'; readonly evidence: Evidence } & ProcessId)
   | { readonly type: 'crowd'; readonly crowd: Crowd }
   /** This peer's own plan submission, or one handed to it by a client. */
   | { readonly type: 'submit'; readonly spec: PlanSpec }
@@ -245,3 +244,14 @@ export interface CoreStatus {
   readonly clock: { readonly offsetMs: number; readonly roundTripMs: number } | null
   readonly rejected: Readonly<Record<string, number>>
 }
+
+/** What a driver has learned about the end of another process. */
+export type Evidence =
+  /** A dial has found that nothing listens there. */
+  | { readonly kind: 'refusal' }
+  /** Its launcher has seen that it no longer runs, or a successor listens at its address and port. */
+  | { readonly kind: 'gone' }
+  /** This process has taken over its result folder, and with that its last editions. */
+  | { readonly kind: 'folder' }
+  /** Its launcher or its host says that it may still have run at that time. */
+  | { readonly kind: 'running'; readonly msAgo: number }

@@ -228,6 +228,9 @@ export interface PlanState {
   digest: { readonly ballot: Ballot; readonly digest: ReadinessDigest } | null
 }
 
+/** Whether a process stopped with its newest edition. `late`: perhaps not. `presumed`: yes, unless it is known to have worked on. */
+export type EndProof = 'late' | 'presumed' | 'in_time'
+
 /** A plan that ended for this peer. It still sends the decisions to members that ask. */
 export interface ArchivedPlan {
   readonly ref: PlanRef
@@ -373,8 +376,10 @@ export interface PendingSubmit {
 export interface CoreState {
   readonly self: Member
   peers: Map<PeerId, PeerState>
-  /** The processes that are known to have ended, and when the proof came (leadership/ended.ts). */
-  readonly ended: Map<string, 'in_time' | 'late'>
+  /** The processes that are known to have ended (leadership/ended.ts). */
+  readonly ended: Map<string, EndProof>
+  /** The processes that still ran long after their last sign of life. */
+  readonly workedOn: Set<string>
   /** Peers with an open query. */
   asked: Set<PeerId>
   promised: Ballot
@@ -447,6 +452,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     self,
     peers: new Map(),
     ended: new Map(),
+    workedOn: new Set(),
     asked: new Set(),
     promised: NO_BALLOT,
     termSeen: 0,

@@ -26,8 +26,9 @@ export function showInput(input: Input): string {
       return `peer_up ${input.member.peer}`
     case 'peer_down':
     case 'unreachable':
-    case 'ended':
       return `${input.type} ${input.peer}`
+    case 'evidence':
+      return `evidence ${input.peer} ${input.evidence.kind}`
     case 'submit':
       return `submit ${input.spec.submission}`
     case 'abort':

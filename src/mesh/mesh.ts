@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import type { Stream } from '@libp2p/interface'
+import type { Evidence } from '../barrier/mod.ts'
 import {
   barrierLimits,
   type CoreStatus,
@@ -120,8 +121,7 @@ class RunningMesh implements Mesh {
       onHearsay: (peer) => this.#rendezvous?.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
       onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
-      onEnded: ({ peerId, incarnation }, proof) =>
-        this.#driver?.feed({ type: 'ended', peer: peerId, incarnation, isRefusal: proof === 'refusal' }),
+      onEvidence: ({ peerId, incarnation }, evidence) => this.noteEvidence({ peer: peerId, incarnation }, evidence),
       onUnreached: (address, why, name) => {
         // A client needs only one peer, and often has no route to the others.
         if (role === 'agent' || why.kind === 'large_packets') this.#warnUnreached(address, why, name)
@@ -221,8 +221,8 @@ class RunningMesh implements Mesh {
     return this.#crowd.connectMs
   }
 
-  noteEnded({ peer, incarnation }: ProcessId): void {
-    this.#driver?.feed({ type: 'ended', peer, incarnation })
+  noteEvidence({ peer, incarnation }: ProcessId, evidence: Evidence): void {
+    this.#driver?.feed({ type: 'evidence', peer, incarnation, evidence })
   }
 
   status(): CoreStatus {

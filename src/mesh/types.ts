@@ -2,6 +2,7 @@
 
 import type {
   CoreStatus,
+  Evidence,
   Output,
   PlanRef,
   PlanSpec,
@@ -38,7 +39,7 @@ export interface MeshOptions {
    * By default it goes to all.
    */
   readonly watchesProgress?: boolean
-  /** A former process of this agent has worked on without the others. So this one's address doesn't prove when that has ended. */
+  /** A former process of this agent may have worked on without the others. So this one's start doesn't prove when that has ended. */
   readonly isAfterCutOff?: boolean
   /** Used by `joinGroup`: this agent joins the run's group, or founds one with this plan. */
   readonly group?: PlanSpec
@@ -172,8 +173,8 @@ export interface Mesh {
   crowdedMs?(): number
   /** True for another process of this run that was found on this host. */
   sharesHost?(peerId: string): boolean
-  /** Role agent: there is proof that this process has ended, so a decision that drops it won't say that it may work on. */
-  noteEnded?(process: ProcessId): void
+  /** Role agent: by this evidence, a decision that drops the process says whether it may have worked on. */
+  noteEvidence?(process: ProcessId, evidence: Evidence): void
   status(): CoreStatus
   /**
    * Reports events in order; the listener must not throw. Returns a function that removes it. Events from before the first

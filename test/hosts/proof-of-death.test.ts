@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { Cluster } from '../e2e/cluster.ts'
+import { rendezvousDir } from '../../src/cli/session/mesh-options.ts'
+import { Cluster, hasDeno, type PeerOptions } from '../e2e/cluster.ts'
 import { CountingBucket, counted, PUTS_PER_SECOND, putStage } from '../e2e/counted-puts.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -13,10 +14,10 @@ const PLAN = { target: 's3://bucket/', barrier: { type: 'majority', rejoin: '1m'
 const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
 
 /** Resolves after 3 s of the load. */
-async function startLoad(network: HostNetwork, cluster: Cluster, plan: object) {
+async function startLoad(network: HostNetwork, cluster: Cluster, plan: object, h3: PeerOptions = {}) {
   const bucket = await CountingBucket.start(cluster, network.hub.address, on(network.hub))
   for (const host of network.hosts.slice(0, 3))
-    cluster.start(host.name, { ...on(host), ...bucket.access(host.name, MESH) })
+    cluster.start(host.name, { ...on(host), ...bucket.access(host.name, MESH), ...(host.name === 'h3' && h3) })
   await cluster.met()
   const submitter = await cluster.submit(
     JSON.stringify(plan),
@@ -28,10 +29,10 @@ async function startLoad(network: HostNetwork, cluster: Cluster, plan: object) {
 }
 
 /** Resolves to the results of the limits, and the puts of h3 that the server has and the results don't. */
-async function replace(successorHas: 'nothing' | 'its address' | 'its folder', worksOn = false) {
+async function replace(successorHas: 'nothing' | 'its address' | 'its folder', worksOn = false, h3: PeerOptions = {}) {
   await using network = HostNetwork.create({ hosts: 4 })
   await using cluster = await Cluster.create()
-  const { bucket, submitter } = await startLoad(network, cluster, PLAN)
+  const { bucket, submitter } = await startLoad(network, cluster, PLAN, h3)
 
   const lost = network.host(2)
   let spare = network.host(3)
@@ -48,7 +49,7 @@ async function replace(successorHas: 'nothing' | 'its address' | 'its folder', w
   const { args = [], ...access } = bucket.access('h3', MESH)
   const out = cluster.outOf(successorHas === 'its folder' ? 'h3' : 'spare')
   const node = ['node', '--run-id', cluster.runId, '--name', 'h3', '--no-mdns', '--out', out]
-  cluster.command([...node, ...args], { ...on(spare), ...access })
+  cluster.command([...node, ...args], { ...on(spare), ...access, ...h3 })
 
   await submitter.ended
   const { checks, stages } = (await cluster.summary()) as unknown as RunSummary
@@ -90,6 +91,16 @@ describe.skipIf(whyNoNamespaces() !== null)('a silent process', { timeout: 180_0
 
   it('may have worked on if its successor has its address, and finds that it was cut off', async () => {
     const { limits, missing } = await replace('its address', true)
+
+    expect(missing).toBeGreaterThan(5 * PUTS_PER_SECOND)
+    expect(limits).toEqual(['unchecked', 'held'])
+  })
+
+  it.skipIf(!hasDeno).each([
+    ['finds that it was cut off', ['-A']],
+    ['may not use TMPDIR to find that out', ['-A', `--deny-write=${rendezvousDir()}`]],
+  ])('may have worked on if its successor on Deno %s', async (_, denoFlags) => {
+    const { limits, missing } = await replace('its address', true, { runtime: 'deno', denoFlags })
 
     expect(missing).toBeGreaterThan(5 * PUTS_PER_SECOND)
     expect(limits).toEqual(['unchecked', 'held'])

@@ -62,6 +62,8 @@ export interface ProcBook {
   enteredAt: number | null
   /** The stage at `position` is neither finished nor cancelled. */
   running: boolean
+  /** It has finished that stage, and hasn't begun to help. A make-up that it hasn't heard of changes nothing. */
+  isReady: boolean
   unilateral: boolean
   /** A leader has stopped its work. */
   isStopped: boolean
@@ -103,6 +105,7 @@ export class Books {
       position: 0,
       enteredAt: null,
       running: false,
+      isReady: false,
       unilateral: false,
       isStopped: false,
       abortAskedAt: null,

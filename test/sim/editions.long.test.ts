@@ -1,6 +1,7 @@
 /** Which edition a decision carries, and what collecting costs. The checkers watch as in every history. */
 
 import { expect, it } from 'vitest'
+import type { Evidence } from '../../src/barrier/mod.ts'
 import {
   type BarrierSpec,
   barrierLimits,
@@ -209,6 +210,58 @@ it('a member that was ready keeps its last edition if the leader dies after it',
   expect(story.carried(story.y)).toEqual([9])
 })
 
+const GONE = { kind: 'gone' } as const
+const FOLDER = { kind: 'folder' } as const
+const REFUSAL = { kind: 'refusal' } as const
+const ran = (msAgo: number) => ({ kind: 'running', msAgo }) as const
+
+function tell({ world, z }: Story, proc: Proc, ...all: readonly Evidence[]): void {
+  for (const evidence of all) world.cluster.feed(proc, { type: 'evidence', ...z.member, evidence })
+}
+
+it.each([
+  ['it ran until the restart', { leader: [ran(0), GONE] }, true],
+  ['that is learned after the restart', { leader: [GONE, ran(0)] }, true],
+  ['a follower only knows of the restart', { leader: [ran(0)], follower: [GONE] }, true],
+  ['the successor only knows of the restart', { leader: [ran(0)], successor: [GONE] }, true],
+  ['only a follower knows that it ran', { follower: [ran(0), GONE] }, true],
+  ['it last ran as it fell silent', { leader: [ran(8000), GONE] }, undefined],
+  ['its host refuses connections after a reboot', { leader: [REFUSAL, GONE, REFUSAL] }, undefined],
+  ['the successor has its folder', { leader: [ran(0), GONE], successor: [FOLDER] }, undefined],
+])('a restart proves no end of work that has gone on unseen: %s', (_, known, isSilent) => {
+  const story = new Story({ barrier: { rejoinMs: 60_000 }, stageMs: 30_000 })
+  const { cluster } = story.world
+  story.wait(2500)
+  cluster.crash(story.z, 'power')
+  story.wait(8000)
+
+  const procs = { leader: story.first, follower: story.w, successor: cluster.boot(story.z.host) }
+  for (const [who, evidence] of Object.entries(known)) tell(story, procs[who as keyof typeof procs], ...evidence)
+  expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([isSilent])
+})
+
+it('the next leader also knows that a process has worked on', () => {
+  const story = new Story({ stageMs: 30_000 })
+  story.wait(2500)
+  story.world.cluster.crash(story.z, 'power')
+  story.wait(8000)
+  story.kill(story.first)
+  story.wait(500)
+
+  for (const proc of [story.w, story.x, story.y]) tell(story, proc, ran(1000), GONE)
+  expect(story.decision().excluded.find(({ peer }) => peer === story.z.member.peer)?.isSilent).toBe(true)
+})
+
+it('an exit code that arrives late does not undo a refusal that came in time', () => {
+  const story = new Story({ stageMs: 30_000 })
+  story.wait(2500)
+  story.kill(story.z)
+  story.wait(8000)
+
+  tell(story, story.first, ran(0), GONE)
+  expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([undefined])
+})
+
 it.each([
   ['nobody', true],
   ['its successor', undefined],
@@ -221,7 +274,8 @@ it.each([
   story.wait(8000)
 
   const next = cluster.boot(story.z.host)
-  if (who !== 'nobody') cluster.feed(who === 'a follower' ? story.w : next, { type: 'ended', ...story.z.member })
+  if (who === 'a follower') tell(story, story.w, GONE)
+  if (who === 'its successor') tell(story, next, FOLDER)
   expect(story.decision().excluded.map((one) => [one.backAt !== undefined, one.isSilent])).toEqual([[true, isSilent]])
 })
 
@@ -238,7 +292,7 @@ it.each([
 
   for (const waitMs of [ms, 5000]) {
     story.wait(waitMs)
-    cluster.feed(story[who], { type: 'ended', ...story.z.member, isRefusal: true })
+    tell(story, story[who], REFUSAL)
   }
   expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([isSilent])
 })
@@ -253,13 +307,13 @@ it('a message that has waited in a dead connection does not make a later refusal
 
   // Like any message, this counts as a sign of life.
   cluster.feed(story.w, { type: 'peer_up', member })
-  cluster.feed(story.w, { type: 'ended', ...member, isRefusal: true })
+  tell(story, story.w, REFUSAL)
   expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([true])
 })
 
 it('a message of a process refutes that it has ended', () => {
   const story = new Story()
-  story.world.cluster.feed(story.first, { type: 'ended', ...story.z.member })
+  tell(story, story.first, GONE)
   story.wait(2500)
   story.world.separate([story.z], story.world.others(story.z), 'hold', 10_000)
   expect(story.decision().excluded).toMatchObject([{ isSilent: true }])

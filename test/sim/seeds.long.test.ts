@@ -45,6 +45,14 @@ it('seed 1753 with editions: a leader that was suspended while it collected asks
   expect(runHistory(1753, { restarts: true, editions: true }).simulatedMs).toBeGreaterThan(0)
 })
 
+it('seed 1455 with editions: a member that has not heard of a make-up still waits at its barrier', () => {
+  expect(runHistory(1455, { editions: true }).simulatedMs).toBeGreaterThan(0)
+})
+
+it('seed 1800148 with editions: a leader may yield after the last release', () => {
+  expect(runHistory(1800148, { restarts: true, editions: true }).simulatedMs).toBeGreaterThan(0)
+})
+
 it('a seed always gives the same history', () => {
   for (const seed of [3, 260, 4482]) {
     const traces = [0, 1].map(() => {

@@ -78,6 +78,8 @@ export class SteadyRule implements Watcher {
     if (plan === null || plan.uid !== uid || sequence === 0) return
     if (this.#cluster.now - (this.#electedAt.get(proc) ?? 0) < SETTLED_MS) return
     const book = this.#checker.books.plans.get(uid)
+    // Under `best_effort` it may still work after the last release, but it has nothing left to lead.
+    if (book !== undefined && this.#checker.books.ofPeer(proc).decided > book.stages.length) return
     const members = book && votersAt(book, this.#checker.books.ofPeer(proc).slots)
     if (members === undefined || !this.#calm(proc.host) || !this.#calm(uid)) return
     const inTouch = members.filter((member) => this.#inTouch(proc, member, uid))

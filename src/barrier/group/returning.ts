@@ -5,7 +5,7 @@
 
 import { decisionsFor, sendWelcome } from '../agreement/catchup.ts'
 import { faultOf, isNamed } from '../invariants.ts'
-import { endedNote, noteEnded } from '../leadership/ended.ts'
+import { endedNote, hasSurelyEndedInTime, noteEnded } from '../leadership/ended.ts'
 import { loseLeader, pingPeer, stepDown } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
 import { announcedStart, leftPlan, mayReturnAs, openPlan, samePlan } from '../membership.ts'
@@ -158,7 +158,8 @@ export function tickReturning(step: Step): void {
   returning.askAt = now + turns * pauseMs(start)
   returning.tries = isBehind(returning) ? tries + 1 : 0
   const predecessor = (releases.at(-1) ?? start).members.filter(({ name }) => name === state.self.name)
-  const note = { plan: start.plan, sequence: releases.length + 1, isArmed, ...endedNote(state, predecessor) }
+  const proofs = endedNote(predecessor.filter((one) => hasSurelyEndedInTime(state, one)))
+  const note = { plan: start.plan, sequence: releases.length + 1, isArmed, ...proofs }
   step.send(source, { type: 'join', isFree: false, returning: note })
   // It needs the leader's clock for its first stage, even if it has promised a higher ballot and can't follow.
   if (state.leader?.peer !== source) pingPeer(step, source)
@@ -186,7 +187,7 @@ export function returningWakeAt({ state: { returning } }: Step): number | null {
 /** Any peer that has the next decision sends it. For the leader, a peer that has them all and is armed becomes an applicant. */
 export function onReturn(step: Step, member: Member, { plan: ref, sequence, isArmed, ended }: ReturnNote): void {
   const { state } = step
-  noteEnded(state, ended)
+  noteEnded(state, ended ?? [], 'in_time')
   const plan = samePlan(openPlan(state)?.ref ?? null, ref) ? state.plan : null
   const decision = decisionsFor(state, member.peer, ref)[sequence]
   if (decision === undefined) {

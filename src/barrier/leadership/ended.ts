@@ -5,14 +5,17 @@
  * changes no member and no vote: it only says whether a lost member may work on.
  */
 
+import type { Evidence } from '../interface.ts'
 import { limits } from '../limits.ts'
 import { heartbeatSpec, silenceMs } from '../membership.ts'
 import type { Member, ProcessId } from '../protocol/plans.ts'
-import type { CoreState } from '../state.ts'
+import type { CoreState, EndProof } from '../state.ts'
 import type { Step } from '../step.ts'
 
 /** A lost process may take 2 s of work with it, and its last sign of life may be 1 s older. */
 const IN_TIME_MS_MIN = 3000
+
+const WEAKEST_FIRST: readonly EndProof[] = ['late', 'presumed', 'in_time']
 
 const keyOf = ({ peer, incarnation }: ProcessId): string => `${peer} ${incarnation}`
 
@@ -21,7 +24,12 @@ export function hasEnded(state: CoreState, id: ProcessId): boolean {
 }
 
 /** Whether its newest edition counts as the end of its work. */
-export function hasEndedInTime({ peers, ended }: CoreState, id: ProcessId): boolean {
+export function hasEndedInTime(state: CoreState, id: ProcessId): boolean {
+  const isPresumed = state.ended.get(keyOf(id)) === 'presumed' && !state.workedOn.has(keyOf(id))
+  return isPresumed || hasSurelyEndedInTime(state, id)
+}
+
+export function hasSurelyEndedInTime({ peers, ended }: CoreState, id: ProcessId): boolean {
   if (ended.get(keyOf(id)) === 'in_time') return true
 
   // Another incarnation proves nothing by itself: it may be an earlier one, if this peer hasn't met the member yet.
@@ -30,15 +38,32 @@ export function hasEndedInTime({ peers, ended }: CoreState, id: ProcessId): bool
 }
 
 /** A message of the process refutes any proof. */
-export function noteAlive({ ended }: CoreState, id: ProcessId): void {
+export function noteAlive({ ended, workedOn }: CoreState, id: ProcessId): void {
   if (ended.size > 0) ended.delete(keyOf(id))
+  if (workedOn.size > 0) workedOn.delete(keyOf(id))
 }
 
-/** A refusal says that a process has ended, but not when. After a silence, it may have been cut off first, and worked on until now. */
-export function noteRefusal({ state, now }: Step, id: ProcessId): void {
+export function onEvidence(step: Step, id: ProcessId, evidence: Evidence): void {
+  const { state, now } = step
+  switch (evidence.kind) {
+    case 'refusal':
+      // After a silence, it may have been cut off first, and worked on until now.
+      return noteEnded(state, [id], wasSilentAt(step, id, now) ? 'late' : 'in_time')
+    case 'gone':
+      return noteEnded(state, [id], 'presumed')
+    case 'folder':
+      return noteEnded(state, [id], 'in_time')
+    case 'running':
+      if (wasSilentAt(step, id, now - evidence.msAgo)) state.workedOn.add(keyOf(id))
+      return forgetOldest(state.workedOn)
+  }
+}
+
+/** Whether its last sign of life was too old by then. Also true if this peer can't know. */
+function wasSilentAt({ state }: Step, id: ProcessId, at: number): boolean {
   const { plan, peers, lead, leader } = state
   const name = plan?.members.find(({ peer }) => peer === id.peer)?.name
-  if (plan === null || name === undefined) return noteEnded(state, [id], 'late')
+  if (plan === null || name === undefined) return true
 
   // A message may have waited in a connection for long. Results notice that if the leader gets it, because the last edition is older.
   const followsAnother = lead === null && leader !== null && leader.peer !== id.peer
@@ -46,29 +71,26 @@ export function noteRefusal({ state, now }: Step, id: ProcessId): void {
   const heardAt = Math.max(plan.signs.get(name) ?? plan.openedAt, ownHeardAt ?? Number.NEGATIVE_INFINITY)
   // A follower only learns of signs of life with the next heartbeat.
   const relayMs = lead === null ? heartbeatSpec(state).heartbeatIntervalMs : 0
-  const isLate = now - heardAt > Math.max(IN_TIME_MS_MIN, silenceMs(state)) + relayMs
-  noteEnded(state, [id], isLate ? 'late' : 'in_time')
+  return at - heardAt > Math.max(IN_TIME_MS_MIN, silenceMs(state)) + relayMs
 }
 
-export function noteEnded(
-  { ended, self }: CoreState,
-  processes: readonly ProcessId[] = [],
-  proof: 'in_time' | 'late' = 'in_time',
-): void {
+export function noteEnded({ ended, self }: CoreState, processes: readonly ProcessId[], proof: EndProof): void {
   for (const key of processes.map(keyOf)) {
-    if (key !== keyOf(self) && ended.get(key) !== 'in_time') ended.set(key, proof)
+    const isWeaker = WEAKEST_FIRST.indexOf(proof) < WEAKEST_FIRST.indexOf(ended.get(key) ?? proof)
+    if (key !== keyOf(self) && !isWeaker) ended.set(key, proof)
   }
+  forgetOldest(ended)
+}
 
-  for (const oldest of ended.keys()) {
-    if (ended.size <= limits.peersMax) break
-    ended.delete(oldest)
+function forgetOldest(processes: Set<string> | Map<string, EndProof>): void {
+  for (const oldest of processes.keys()) {
+    if (processes.size <= limits.peersMax) break
+    processes.delete(oldest)
   }
 }
 
-/** The part of a message that passes this peer's proofs about these members on to the leader, except late ones. */
-export function endedNote(state: CoreState, members: readonly Member[]): { readonly ended?: readonly ProcessId[] } {
-  const ended = members
-    .filter((one) => hasEndedInTime(state, one))
-    .map(({ peer, incarnation }) => ({ peer, incarnation }))
+/** The part of a message that tells the leader of the end of these members. */
+export function endedNote(members: readonly Member[]): { readonly ended?: readonly ProcessId[] } {
+  const ended = members.map(({ peer, incarnation }) => ({ peer, incarnation }))
   return ended.length === 0 ? {} : { ended }
 }

@@ -22,7 +22,7 @@ import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from '../state.ts'
 import type { Step } from '../step.ts'
-import { noteAlive, noteEnded, noteRefusal } from './ended.ts'
+import { noteAlive, noteEnded, onEvidence } from './ended.ts'
 
 /** True if the peer was restarted: it is a new incarnation, without the promises of the old one. */
 export function onPeerUp(step: Step, member: Member): boolean {
@@ -38,7 +38,7 @@ export function onPeerUp(step: Step, member: Member): boolean {
   if (known === undefined) forgetGone(state)
   else {
     endQuery(state, known)
-    noteEnded(state, [known.member])
+    noteEnded(state, [known.member], 'presumed')
   }
   state.peers.set(member.peer, newPeer(member, now))
   return known !== undefined
@@ -72,7 +72,7 @@ export function onUnreachable(step: Step, peer: PeerId): void {
   const { query } = known
   if (query.attempts < attemptsMax(step.state)) ask(step, known, query)
   else {
-    noteRefusal(step, known.member)
+    onEvidence(step, known.member, { kind: 'refusal' })
     giveUp(step, known, 'dead')
   }
 }

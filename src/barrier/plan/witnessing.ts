@@ -1,7 +1,7 @@
 /** How members pass on the work of a process that won't be ready: they answer the leader's `collect`, and hold deposited reports. */
 
 import type { Input } from '../interface.ts'
-import { endedNote, noteEnded } from '../leadership/ended.ts'
+import { endedNote, hasEndedInTime, noteEnded } from '../leadership/ended.ts'
 import { isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
 import { compareBallots, showBallot } from '../protocol/ballot.ts'
 import type { StageReport } from '../protocol/decisions.ts'
@@ -74,7 +74,7 @@ export function answer(step: Step, input: Extract<Input, { type: 'editions' }>):
   const serials = new Map(input.wanted.map((one) => [workKey(one), one.after]))
   const known = newestReports([...heldReports(plan, plan.spec.stages.length), ...input.reports])
   const newer = known.filter((one) => rankOf(one) > (serials.get(workKey(one)) ?? Number.POSITIVE_INFINITY))
-  const proofs = endedNote(state, plan.members)
+  const proofs = endedNote(plan.members.filter((one) => hasEndedInTime(state, one)))
   const message = { type: 'editions', plan: plan.ref, nonce: input.nonce, reports: fitting(newer), ...proofs } as const
   if (input.asker === state.self.peer) onEditions(step, plan, input.asker, message)
   else step.send(input.asker, message)
@@ -83,7 +83,8 @@ export function answer(step: Step, input: Extract<Input, { type: 'editions' }>):
 /** An answer to an earlier question may still bring a newer edition, but doesn't end the wait for its sender. */
 function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, message: Of<'editions'>): void {
   const { nonce, reports, ended } = message
-  noteEnded(state, ended)
+  // The witness may not have heard yet that a process has worked on.
+  noteEnded(state, ended ?? [], 'presumed')
   keepEditions(plan, reports)
 
   const collection = state.lead?.collection

@@ -58,8 +58,10 @@ export async function runNode(command: Options<'node'>): Promise<number> {
     ...(command.workHere && { currentFolder: process.cwd() }),
   }
   const look = await startLook(command)
-  const mark = markFor(command, name)
-  const mesh = await startMesh(command, name, mark)
+  // No successor can have the address of a process without a fixed port.
+  const needsMark = command.listen.some((address) => /\/tcp\/[1-9]/.test(address))
+  const mark = needsMark ? await openMark(runId, name) : null
+  const mesh = await startMesh(command, name, mark?.wasLeft ?? needsMark)
   mark?.follow(mesh, (error) => warn(observers, 'Cannot note in TMPDIR whether this agent is cut off', error))
   // Ctrl-C reaches every process of a terminal, but a parent that holds our standard input decides when to stop.
   const signals = watchSignals(command.stopOnEof ? ['SIGINT'] : [])
@@ -221,14 +223,16 @@ async function leaveRun(why: string, { command, mesh, observers, stopped, agent 
   return exit !== null && (command.once || (isByHand && isUnderWay)) ? exit : 0
 }
 
-/** Null without a fixed port, because no successor can have this process's address then. */
-function markFor({ listen, runId }: Options<'node'>, name: string): CutOffMark | null {
-  if (!listen.some((address) => /\/tcp\/[1-9]/.test(address))) return null
-  // With --no-rendezvous, Deno needs no permission for that folder.
-  return orElse(() => new CutOffMark(rendezvousDir(), runId, name), null)
+/** Null if TMPDIR is read-only, or Deno may not use it. A former process couldn't leave a mark then, and counts as cut off. */
+async function openMark(runId: string, name: string): Promise<CutOffMark | null> {
+  try {
+    return await CutOffMark.open(rendezvousDir(), runId, name)
+  } catch {
+    return null
+  }
 }
 
-async function startMesh(command: Options<'node'>, name: string, mark: CutOffMark | null): Promise<Mesh> {
+async function startMesh(command: Options<'node'>, name: string, isAfterCutOff: boolean): Promise<Mesh> {
   return await createMesh({
     runId: command.runId,
     name,
@@ -240,7 +244,7 @@ async function startMesh(command: Options<'node'>, name: string, mark: CutOffMar
     rendezvousDir: command.noRendezvous ? null : rendezvousDir(),
     role: 'agent',
     watchesProgress: command.http !== null,
-    isAfterCutOff: mark?.wasLeft === true,
+    isAfterCutOff,
     version: ownVersion(),
   })
 }

@@ -45,8 +45,8 @@ const requestSchema = z.discriminatedUnion('type', [
   }),
   /** The peer closes the stream when the submission's plan has ended there, and its own results are written. */
   z.object({ type: z.literal('written'), submission: z.string().max(128) }),
-  /** The launcher of this agent's process has seen it end. */
-  z.object({ type: z.literal('ended'), peer: name }),
+  /** The launcher of this agent's process has seen it end. `ranMsAgo`: when it last saw it run. */
+  z.object({ type: z.literal('ended'), peer: name, ranMsAgo: z.number().nonnegative().optional() }),
   /** On a separate stream, or on the stream that submitted or follows the plan. With `submission`, it concerns no other plan. */
   z.object({ type: z.literal('abort'), reason: z.string().max(500), submission: z.string().max(128).optional() }),
   /** Only on the stream that submitted or follows the plan. */

@@ -10,9 +10,8 @@ export class EndedPeers {
   /** By agent: the peer ID of the process that the launcher has started. A spare host that takes the name later is another one. */
   readonly #started = new Map<string, string>()
   readonly #seen = new Set<string>()
-  #lost: ReadonlySet<string> = new Set()
-  /** Lost processes that were still running after their loss. Their end proves nothing about their work. */
-  #outlived = new Set<string>()
+  /** By peer ID: when the launcher last saw it run. The agents compare that with its last sign of life. */
+  readonly #ranAt = new Map<string, number>()
   #isRunning = false
 
   constructor(mesh: AskedMesh) {
@@ -24,41 +23,41 @@ export class EndedPeers {
       if (!this.#seen.has(peer) && !this.#started.has(name)) this.#started.set(name, peer)
       this.#seen.add(peer)
     }
-    this.#lost = new Set(agents.flatMap(({ peer, state }) => (state === 'dead' ? peer : [])))
-    this.#outlived = new Set([...this.#outlived].filter((peer) => this.#lost.has(peer)))
     this.#isRunning = end === null && sequence <= stages.length
   }
 
-  /** The exit code of this agent's peer has just arrived. If the others had lost it before, it has outlived its last edition. */
+  /** The exit code of this agent's peer has just arrived. */
   async exited(agent: string): Promise<void> {
     const peer = this.#started.get(agent)
     if (peer === undefined) return
 
-    if (this.#lost.has(peer)) this.#outlived.add(peer)
-    else await this.#tell(peer)
+    this.#ranAt.set(peer, performance.now())
+    await this.#tell(peer)
   }
 
   /** The launcher has just found this agent's peer at work on its host. */
   foundWorking(agent: string): void {
     const peer = this.#started.get(agent)
-    if (peer !== undefined && this.#lost.has(peer)) this.#outlived.add(peer)
+    if (peer !== undefined) this.#ranAt.set(peer, performance.now())
   }
 
   /** The launcher has found that this agent's peer no longer runs, and has started another one. */
   async replaced(agent: string): Promise<void> {
     const peer = this.#started.get(agent)
     this.#started.delete(agent)
-    if (peer !== undefined && !this.#outlived.has(peer)) await this.#tell(peer)
+    if (peer !== undefined) await this.#tell(peer)
   }
 
   /** If no agent gets it, the results say that the process may have worked on. */
   async #tell(peer: string): Promise<void> {
     if (!this.#isRunning) return
 
+    const ranAt = this.#ranAt.get(peer)
+    const ranMsAgo = ranAt === undefined ? undefined : performance.now() - ranAt
     const others = agentsOf(this.#mesh).filter(({ connected, peerId }) => connected && peerId !== peer)
     await Promise.allSettled(
       others.map((other) =>
-        askPeer(this.#mesh, other, { type: 'ended', peer }, AbortSignal.timeout(TELL_MS), () => null),
+        askPeer(this.#mesh, other, { type: 'ended', peer, ranMsAgo }, AbortSignal.timeout(TELL_MS), () => null),
       ),
     )
   }

@@ -98,7 +98,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       await Promise.race([options.untilWritten(request.submission), documents.next()])
       return await channel.close()
     case 'ended':
-      noteEnded(options.mesh, request.peer)
+      noteEnded(options.mesh, request.peer, request.ranMsAgo)
       return await channel.close()
     case 'commands':
       return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
@@ -192,9 +192,12 @@ async function abort(channel: ClientChannel, reason: string, { mesh, feed }: Ser
   else await channel.close()
 }
 
-function noteEnded(mesh: Mesh, peer: string): void {
+function noteEnded(mesh: Mesh, peer: string, ranMsAgo: number | undefined): void {
   const member = mesh.status().members.find((one) => one.peer === peer)
-  if (member !== undefined) mesh.noteEnded?.(member)
+  if (member === undefined) return
+
+  if (ranMsAgo !== undefined) mesh.noteEvidence?.(member, { kind: 'running', msAgo: ranMsAgo })
+  mesh.noteEvidence?.(member, { kind: 'gone' })
 }
 
 /** Also says how the plan has ended, if it is over here. */

@@ -4,6 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
+import type { Evidence } from '../../barrier/mod.ts'
 import { now } from '../clock.ts'
 import type { AddressBook, FailedAddress } from '../discovery/address-book.ts'
 import { hostOf, isLoopback } from '../discovery/addresses.ts'
@@ -44,8 +45,8 @@ export interface PeersEvents {
   /** A frame from a peer that is up, not checked yet. `at`: when it arrived, on this process's clock. */
   onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void
   onUnreachable(peer: string): void
-  /** The host of a lost peer refuses connections, or a successor listens at its address and port. */
-  onEnded?(peer: PeerInfo, proof: 'refusal' | 'successor'): void
+  /** The host of a lost peer refuses connections, or its successor has said hello. */
+  onEvidence?(peer: PeerInfo, evidence: Evidence): void
   /** The network keeps this peer from using an address. `name`: of the peer there, if it has said hello. */
   onUnreached?(address: string, why: Unreached, name: string | undefined): void
   /** The connection to a peer failed several times within minutes, and recovered. */
@@ -525,7 +526,8 @@ export class Peers {
   async #dropPredecessors(record: PeerRecord, { isAfterCutOff }: Hello): Promise<void> {
     for (const old of [...this.#records.all()]) {
       if (old === record || old.info === undefined || old.info.name !== record.info?.name) continue
-      if (!isAfterCutOff && this.where.hasTakenOver(record, old.addrs)) this.#events.onEnded?.(old.info, 'successor')
+      if (isAfterCutOff) this.#events.onEvidence?.(old.info, { kind: 'running', msAgo: 0 })
+      if (this.where.hasTakenOver(record, old.addrs)) this.#events.onEvidence?.(old.info, { kind: 'gone' })
 
       if (!old.up || !this.where.areOnOneHost(old.id, record.id)) continue
       if ((await this.#reach(old)) === 'gone') this.#dialer.hangUp(old, 'another process took its place')
@@ -534,7 +536,9 @@ export class Peers {
 
   async #reach(record: PeerRecord): Promise<'there' | 'gone' | 'silent'> {
     const found = await this.#dialer.reach(record)
-    if (found === 'gone' && record.info !== undefined && !this.#closed) this.#events.onEnded?.(record.info, 'refusal')
+    if (found === 'gone' && record.info !== undefined && !this.#closed) {
+      this.#events.onEvidence?.(record.info, { kind: 'refusal' })
+    }
     return found
   }
 

@@ -8,7 +8,7 @@ import { type AgentView, newPlanView } from '../../../src/cli/control/progress.t
 import { serveClients } from '../../../src/cli/control/serve-clients.ts'
 import { World } from '../../mesh/helpers.ts'
 
-it('agents hear of the end of a process that the launcher has started, unless it has worked on after its loss', async () => {
+it('agents hear of the end of a process that the launcher has started, and when it last ran', async () => {
   await using world = await World.create()
   const { mesh } = await world.peer('a')
   const client = await world.peer('client', { role: 'client', join: mesh.addrs() })
@@ -17,7 +17,7 @@ it('agents hear of the end of a process that the launcher has started, unless it
   vi.spyOn(mesh, 'status').mockReturnValue(status)
 
   const told: string[] = []
-  mesh.noteEnded = ({ peer }) => void told.push(peer)
+  mesh.noteEvidence = ({ peer }, { kind }) => void told.push(`${peer} ${kind}`)
   const unused = { untilWritten: vi.fn(), onCommands: vi.fn(), onRefused: vi.fn(), onDefect: vi.fn() }
   serveClients({ mesh, feed: new PlanFeed('a', () => null), version: '', runtime: '', ...unused })
   await waitForAgent(client.mesh, 60_000)
@@ -28,21 +28,22 @@ it('agents hear of the end of a process that the launcher has started, unless it
 
   see('exited', 'dead')
   await ended.exited('b')
+  expect(told.splice(0)).toEqual(['exited running', 'exited gone'])
   await ended.replaced('b')
+  expect(told.splice(0)).toEqual(['exited running', 'exited gone'])
+
+  // A new leader may call it working for a moment.
   see('working', 'dead')
   ended.foundWorking('b')
+  see('working', 'working')
   await ended.replaced('b')
-  expect(told).toEqual([])
+  expect(told.splice(0)).toEqual(['working running', 'working gone'])
 
-  // It was only cut off for a while, and loses its power later.
-  see('b1', 'dead')
-  ended.foundWorking('b')
-  see('b1', 'working')
   see('b1', 'dead')
   await ended.replaced('b')
-  expect(told).toEqual(['b1'])
+  expect(told.splice(0)).toEqual(['b1 gone'])
 
   for (const peer of ['b1', 'b2', 'spare']) see(peer, 'working')
   await ended.exited('b')
-  expect(told).toEqual(['b1', 'b2'])
+  expect(told).toEqual(['b2 running', 'b2 gone'])
 })

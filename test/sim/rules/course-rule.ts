@@ -53,6 +53,7 @@ export class CourseRule {
     own.decided = 0
     own.position = 0
     own.running = false
+    own.isReady = false
     own.unilateral = false
     own.reportedAlone.clear()
     own.isStopped = false
@@ -71,6 +72,7 @@ export class CourseRule {
     const own = this.#books.ofPeer(proc)
     own.waitingSince = this.#ownNow(proc)
     own.running = false
+    own.isReady = true
   }
 
   decided(proc: Proc, decision: Decision): void {
@@ -166,6 +168,7 @@ export class CourseRule {
     const { plan, sequence, startAt } = output
     const name = proc.member.peer
     if (own.plan !== plan.uid) violated('2 no early start', `${name} runs a stage of ${plan.uid}, which it is not in`)
+    own.isReady = false
     if (output.makeUp !== undefined) return this.#helps(proc, output)
     if (sequence !== own.position + 1) violated('3 order', `${name} runs stage ${sequence} after ${own.position}`)
     const book = this.#books.ofPlan(plan.uid)
@@ -299,9 +302,8 @@ export class CourseRule {
 
   /** Work without a lease goes on through any outage, unless most members are really out of the plan. */
   #checkWorkEnded(proc: Proc, book: PlanBook): void {
-    const { position, isArmed, unilateral, slots } = this.#books.ofPeer(proc)
-    const isWaiting = isArmed || book.readies.has(readyKey(position, proc.member.peer))
-    if (isWaiting || unilateral || book.stages[position - 1]?.isLeased === true) return
+    const { position, isArmed, isReady, unilateral, slots } = this.#books.ofPeer(proc)
+    if (isArmed || isReady || unilateral || book.stages[position - 1]?.isLeased === true) return
 
     const members = votersAt(book, slots) ?? []
     const remaining = [...this.#books.peers()].filter(([other, { plan, unilateral, slotsBefore }]) => {

@@ -4,7 +4,6 @@
  */
 
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Mesh } from '../../../mesh/mod.ts'
@@ -17,13 +16,21 @@ export class CutOffMark {
   readonly wasLeft: boolean
   readonly #file: string
   #isSet: boolean
-  #changed: Promise<void> = Promise.resolve()
+  #changed: Promise<unknown> = Promise.resolve()
 
-  constructor(folder: string, runId: string, agent: string) {
+  private constructor(file: string, wasLeft: boolean) {
+    this.#file = file
+    this.wasLeft = wasLeft
+    this.#isSet = wasLeft
+  }
+
+  /** Rejects if no mark can be made there. A missing one proves nothing then. */
+  static async open(folder: string, runId: string, agent: string): Promise<CutOffMark> {
     const key = createHash('sha256').update(`${runId}\n${agent}`).digest('hex').slice(0, 32)
-    this.#file = path.join(folder, `cut-off-${key}`)
-    this.wasLeft = existsSync(this.#file)
-    this.#isSet = this.wasLeft
+    const file = path.join(folder, `cut-off-${key}`)
+    const isNew = await create(file)
+    if (isNew) await rm(file, { force: true })
+    return new CutOffMark(file, !isNew)
   }
 
   follow(mesh: Pick<Mesh, 'onEvent' | 'status'>, onError: (error: unknown) => void): void {
@@ -34,7 +41,7 @@ export class CutOffMark {
       if (plan === null || isCutOff === this.#isSet) return
 
       this.#isSet = isCutOff
-      const change = (): Promise<void> => (isCutOff ? this.#create() : rm(this.#file, { force: true }))
+      const change = (): Promise<unknown> => (isCutOff ? create(this.#file) : rm(this.#file, { force: true }))
       this.#changed = this.#changed.then(change).catch(onError)
     }
 
@@ -43,13 +50,15 @@ export class CutOffMark {
       if (type === 'leader_elected' || type === 'plan_started') look()
     })
   }
-
-  async #create(): Promise<void> {
-    await mkdir(path.dirname(this.#file), { mode: 0o700 }).catch(unlessThere)
-    await writeFile(this.#file, '', { flag: 'wx', mode: 0o600 }).catch(unlessThere)
-  }
 }
 
-function unlessThere(error: NodeJS.ErrnoException): void {
+/** False if it is already there. */
+async function create(file: string): Promise<boolean> {
+  await mkdir(path.dirname(file), { mode: 0o700 }).catch(unlessThere)
+  return await writeFile(file, '', { flag: 'wx', mode: 0o600 }).then(() => true, unlessThere)
+}
+
+function unlessThere(error: NodeJS.ErrnoException): false {
   if (error.code !== 'EEXIST') throw error
+  return false
 }

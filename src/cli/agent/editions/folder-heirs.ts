@@ -16,7 +16,7 @@ export async function notePredecessors(
   { plan }: StartDecision,
 ): Promise<void> {
   const owners = await ownersIn(out, { planId: plan.uid, agent: mesh.name }).catch(() => [])
-  for (const { process } of owners) if (process !== undefined) mesh.noteEnded?.(process)
+  for (const { process } of owners) if (process !== undefined) mesh.noteEvidence?.(process, { kind: 'folder' })
 }
 
 /** Watches until `ended`. Only a process without a leader can be replaced without hearing of it, so others read no file. */
