@@ -1,7 +1,7 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
 import { hostname } from 'node:os'
-import { type CommandNews, type Containment, orElse, resolveContainment } from '../../io/mod.ts'
+import { type CommandNews, type Containment, resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
 import { type Agent, startAgent, warn } from '../agent/agent.ts'
