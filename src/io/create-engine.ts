@@ -208,6 +208,7 @@ class PlanEngine implements AgentEngine {
         throw new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
       }
       runtime.attendance.enter(context)
+      if ((effects.prepares ?? effects.loads) !== undefined) runtime.locks.throwIfRefused()
       await runtime.checkConsent(work, context, false)
       await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
       inventory = await runtime.inventory.before(context)

@@ -109,6 +109,8 @@ export class Locks {
   #isResumed = false
   /** `lookOnce` may look. After a restart or a second validation, another agent may have written a lock, which proves nothing. */
   #mayLook = false
+  /** The IN_USE of the last validation. */
+  #refusal: IoError | null = null
   readonly #rulesOf: (work: StageWork) => LockRules
   readonly #isKept: (base: string) => boolean
 
@@ -143,6 +145,7 @@ export class Locks {
     signal: AbortSignal,
   ): Promise<void> {
     this.#mayLook = this.#folders.size === 0 && !this.#isResumed
+    this.#refusal = null
     this.#sign(context)
     await settleAll(
       this.#wantedBy(works, context).map(async (wanted) => {
@@ -151,11 +154,17 @@ export class Locks {
           await this.#lock(folder, context, signal)
           if (wanted.needsOthers && !isAlone) await this.#findOthers(folder, context, signal)
         } catch (error) {
+          if (error instanceof IoError && error.code === 'IN_USE') this.#refusal = error
           if (error instanceof IoError && ['IN_USE', 'NOT_SHARED', 'NOT_ALLOWED'].includes(error.code)) throw error
           throw new IoError('NOT_WRITABLE', describeOpError('lock', wanted.base, error), { cause: error })
         }
       }),
     )
+  }
+
+  /** Under `best_effort`, a plan goes on after a failed validation. It must still leave another run's objects alone. */
+  throwIfRefused(): void {
+    if (this.#refusal !== null) throw this.#refusal
   }
 
   /** For an agent that comes back: takes over the locks and markers of its former process. Throws IoError IN_USE. */

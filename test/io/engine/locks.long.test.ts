@@ -6,7 +6,20 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Locks } from '../../../src/io/engine/locks.ts'
 import { runnerOf } from '../../../src/io/kinds/table.ts'
 import { resolveContainment, type SharingMode, type StageWork } from '../../../src/io/mod.ts'
-import { agentOf, allowing, cleanup, execute, objectSet, onCleanup, op, prepare, tempFolder } from '../helpers.ts'
+import {
+  agentOf,
+  allowing,
+  cleanup,
+  execute,
+  objectSet,
+  onCleanup,
+  onFiles,
+  op,
+  prepare,
+  runStage,
+  tempFolder,
+  validation,
+} from '../helpers.ts'
 import { bindfs, freeze, hasBindfs } from '../kinds/consistency/bindfs.ts'
 import { keysBelow, startStorage } from '../stores/s3-servers.ts'
 
@@ -124,6 +137,22 @@ it('a run shows that it is alive', async () => {
   vi.useRealTimers()
   await Promise.all([claim(0, 'first').made, claim(1, 'first').made])
   await expect(claim(0, 'second').made).rejects.toMatchObject({ code: 'IN_USE' })
+})
+
+it('a plan that goes on after IN_USE touches no object until a validation succeeds', async () => {
+  vi.useRealTimers()
+  const first = claim(0, 'first', { isAlone: true })
+  await first.made
+  const { base, engine } = onFiles('file', `${folder}/one`)
+  const fill = prepare([objectSet(base)])
+  const works = [fill, execute([op('put', base)])]
+  const check = { ...validation(base, true), works, isAlone: true }
+
+  for (const work of [check, ...works]) expect((await runStage(engine, work)).code).toBe('IN_USE')
+  expect(files()).toEqual(['.paceline-in-use'])
+
+  await first.locks.close()
+  for (const work of [check, fill]) expect((await runStage(engine, work)).status).toBe('ok')
 })
 
 it('the second agent keeps the lock alive if the first one is lost within a stage', async () => {
