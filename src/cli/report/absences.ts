@@ -55,7 +55,7 @@ function whatLacks({ agent, lacking }: Absence, { stages }: RunSummary): string 
   if (inPart.length === 0) return 'Its work is not in'
 
   const isKnown = inPart.every(({ unseen }) => unseen?.every((one) => one.agent !== agent || !lacksWork(one)))
-  return isKnown ? 'What it had measured counts in' : 'Its work is not whole in'
+  return isKnown ? 'What it had measured counts in' : 'Some of its work may be missing in'
 }
 
 function secondsOf({ from, until }: Absence): number {

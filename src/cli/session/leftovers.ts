@@ -124,7 +124,10 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   const sinceCleanup = summary.stages.slice(cleanupAt + 1).filter((stage) => !isKept(stage))
   const cleans = plan.stages.slice(cleanupAt + 1).some(({ cleans }) => cleans)
   if (!isCompleted || cleans) {
-    const hasWorked = sinceCleanup.some((stage) => !plan.stages[stage.sequence - 1]?.validates)
+    const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
+    const hasWorked = sinceCleanup.some(
+      (stage) => !plan.stages[stage.sequence - 1]?.validates && !(isFirstAttempt && wasLockedOut(stage)),
+    )
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
     const lacksDeletes = sinceCleanup.some((stage) => plan.stages[stage.sequence - 1]?.cleans && lacksReports(stage))
@@ -138,6 +141,14 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   // Where agents may have one storage, the others may have deleted everything.
   const isKnown = hasOwnFiles(plan, summary.agents) && !lacksReports(summary.stages[cleanupAt])
   return `${isKnown ? amountOf(summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
+}
+
+/** The objects there are another run's, and a cleanup would delete them. */
+function wasLockedOut(stage: StageSummary): boolean {
+  const { agents } = stage
+  return (
+    !lacksReports(stage) && agents.length > 0 && agents.every(({ code, ops }) => code === 'IN_USE' && ops.length === 0)
+  )
 }
 
 /** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */

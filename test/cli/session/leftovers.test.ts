@@ -113,6 +113,15 @@ stages:
 `
 const STOPPED = { status: 'aborted', last: { aborted: 'cancelled' }, agents: ['a', 'b'] } as const
 
+it.each([
+  ['IN_USE', false],
+  ['NOT_WRITABLE', true],
+] as const)('after IN_USE on one agent and %s on the other, offers the command: %s', (other, isOffered) => {
+  const works = ['IN_USE', other].map((code) => ({ seconds: 1, result: { status: 'failed', code } as const }))
+  const lines = linesOf(FILLS, summaryOf(FILLS, [works], STOPPED))
+  expect(lines.join().includes('--cleanup-run r')).toBe(isOffered)
+})
+
 it('says that the command also deletes what an earlier run has prepared', () => {
   const sentenceOf = (yaml: string) => linesOf(yaml, summaryOf(yaml, [{ seconds: 1 }], STOPPED))[0]
 
