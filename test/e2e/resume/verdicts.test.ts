@@ -150,6 +150,8 @@ it('a broken promise stays, also in a folder that lacks the earlier figures', as
   const isBroken = ({ name, result }: { name: string; result: string }) =>
     name === 'exclusive_create' && result === 'broken'
   await until(async () => (await runs.soFar())?.summary.checks.some(isBroken) === true)
+  // An edition may reach the folder before the release of the stage before it.
+  await until(async () => (await runs.soFar())?.past.releases.length === 2)
   killAll(first)
 
   const unfinished = await readUnfinished(runs.newest, { runId: null, agents: null })
