@@ -43,6 +43,16 @@ export function onAllWays(op: WorkloadOp, { targets = [] }: Crew): WorkloadOp {
   return { ...op, uris: [...new Set([...op.uris, ...others.filter((uri) => uri.endsWith(op.pattern ?? ''))])] }
 }
 
+/** In the turn of an endpoint, a set has only that one. But a later prepare may have replaced some of its objects through another. */
+export function onKnownWays(set: PreparedSet, lots: readonly Lot[]): PreparedSet {
+  if (set.baseUris.length > 1) return set
+
+  const spread = lots.find(
+    (lot) => lot.set.baseUris.length > 1 && lot.set.subfolder === set.subfolder && haveOnePlace(set, lot.set),
+  )
+  return spread === undefined ? set : { ...set, baseUris: spread.set.baseUris }
+}
+
 /** In the turn of an endpoint, a path below the target also means the objects that were prepared through another one only. */
 export function throughEndpointOf(
   { uris, pattern }: WorkloadOp,

@@ -21,7 +21,7 @@ import {
   type Makers,
   NO_TALLY,
 } from './inventory.ts'
-import { alsoIn, foldersOfSet, sharersIn } from './places.ts'
+import { alsoIn, foldersOfSet, onKnownWays, sharersIn } from './places.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -48,7 +48,7 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
 
 /** Whether all names of a set were prepared, and some of them still have its size. */
 export function hasObjectsOf({ lots }: Inventory, set: PreparedSet): boolean {
-  if (unknownIn(set, lots).count > 0) return false
+  if (unknownIn(onKnownWays(set, lots), lots).count > 0) return false
   return lots.some(
     (lot) => !isGone(lot) && alsoIn(set, lot).count > 0 && distinct([set.size, lot.set.size]).length === 1,
   )
@@ -71,7 +71,7 @@ function unknownIn(set: PreparedSet, lots: readonly Lot[]): Selection {
 export function assuming(inventory: Inventory, sets: readonly PreparedSet[], state: Lot['state'] = 'there'): Inventory {
   const lots = [...inventory.lots]
   for (const set of sets) {
-    const numbers = unknownIn(set, lots)
+    const numbers = unknownIn(onKnownWays(set, lots), lots)
     if (numbers.count > 0) lots.push({ ...newLot(set, UNKNOWN_MAKERS), numbers, state })
   }
   return { ...inventory, lots }
