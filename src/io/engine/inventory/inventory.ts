@@ -12,6 +12,8 @@ import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/
 export interface Lot {
   /** Their places, names and sizes. */
   readonly set: PreparedSet
+  /** The folders of earlier sets that `set` lacks: a prepare through one endpoint may replace objects that were made through all. */
+  readonly otherWays: readonly string[]
   readonly numbers: Selection
   /** `deleted`: by a workload. After a cleanup, their paths are free for other objects. */
   readonly state: 'there' | 'unsure' | 'deleted' | 'cleaned'

@@ -35,22 +35,29 @@ export function areNear(folders: readonly string[], others: readonly string[]): 
   return folders.some((folder) => others.some((other) => folder.startsWith(other) || other.startsWith(folder)))
 }
 
-/** The same op through each of the agent's endpoints. */
-export function onAllWays(op: WorkloadOp, { targets = [] }: Crew): WorkloadOp {
+/** What is below one of the agent's endpoints, below each of them. */
+function belowAllEndpoints(uris: readonly string[], { targets = [] }: Crew): string[] {
   const roots = targets.map(asFolder)
-  const paths = op.uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
-  const others = [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
-  return { ...op, uris: [...new Set([...op.uris, ...others.filter((uri) => uri.endsWith(op.pattern ?? ''))])] }
+  const paths = uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
+  return [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
 }
 
-/** In the turn of an endpoint, a set has only that one. But a later prepare may have replaced some of its objects through another. */
-export function onKnownWays(set: PreparedSet, lots: readonly Lot[]): PreparedSet {
-  if (set.baseUris.length > 1) return set
+/** The same op through each of the agent's endpoints. */
+export function onAllWays(op: WorkloadOp, crew: Crew): WorkloadOp {
+  const others = belowAllEndpoints(op.uris, crew).filter((uri) => uri.endsWith(op.pattern ?? ''))
+  return { ...op, uris: [...new Set([...op.uris, ...others])] }
+}
 
-  const spread = lots.find(
-    (lot) => lot.set.baseUris.length > 1 && lot.set.subfolder === set.subfolder && haveOnePlace(set, lot.set),
-  )
-  return spread === undefined ? set : { ...set, baseUris: spread.set.baseUris }
+/** The same set through the endpoints that it doesn't use. Null if there is none. */
+export function onOtherWays(set: PreparedSet, crew: Crew): PreparedSet | null {
+  const own = set.baseUris.map(asFolder)
+  const baseUris = belowAllEndpoints(own, crew).filter((uri) => !own.includes(uri))
+  return baseUris.length === 0 ? null : { ...set, baseUris }
+}
+
+/** Whether one of the set's folders is known to lead to the lot. */
+export function leadsTo(set: PreparedSet, lot: Lot): boolean {
+  return haveOnePlace(set, lot.set) || lot.otherWays.some((folder) => foldersOfSet(set).includes(folder))
 }
 
 /** In the turn of an endpoint, a path below the target also means the objects that were prepared through another one only. */
@@ -72,8 +79,10 @@ export function throughEndpointOf(
  * tell: `validate` refuses a plan in which both exist at once.
  */
 export function sharedNames(one: PreparedSet, other: PreparedSet): Selection | null {
-  if (!haveOnePlace(one, other)) return NO_NUMBERS
+  return haveOnePlace(one, other) ? equalNames(one, other) : NO_NUMBERS
+}
 
+function equalNames(one: PreparedSet, other: PreparedSet): Selection | null {
   const a = collectionOf(one)
   const b = collectionOf(other)
   const common = allBelow(Math.min(a.count, b.count))
@@ -84,7 +93,7 @@ export function sharedNames(one: PreparedSet, other: PreparedSet): Selection | n
 
 /** The numbers of a lot whose objects this set has too. */
 export function alsoIn(set: PreparedSet, lot: Lot): Selection {
-  return intersection(lot.numbers, sharedNames(set, lot.set) ?? NO_NUMBERS)
+  return leadsTo(set, lot) ? intersection(lot.numbers, equalNames(set, lot.set) ?? NO_NUMBERS) : NO_NUMBERS
 }
 
 /** Names contain their numbers, so the first ones show the masks. `d1_1/f0` and `d1_1/d2_1/f0` meet later if both have files on level 2. */

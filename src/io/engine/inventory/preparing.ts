@@ -21,7 +21,7 @@ import {
   type Makers,
   NO_TALLY,
 } from './inventory.ts'
-import { alsoIn, foldersOfSet, onKnownWays, sharersIn } from './places.ts'
+import { alsoIn, foldersOfSet, leadsTo, onOtherWays, sharersIn } from './places.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -30,6 +30,7 @@ const UNKNOWN_MAKERS: Makers = { agents: [], rotation: 0, arePresumed: true }
 function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Makers): Lot {
   return {
     set,
+    otherWays: [],
     numbers: allBelow(collectionOf(set).count),
     state: 'there',
     missingMax: null,
@@ -48,7 +49,7 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
 
 /** Whether all names of a set were prepared, and some of them still have its size. */
 export function hasObjectsOf({ lots }: Inventory, set: PreparedSet): boolean {
-  if (unknownIn(onKnownWays(set, lots), lots).count > 0) return false
+  if (unknownIn(set, lots).count > 0) return false
   return lots.some(
     (lot) => !isGone(lot) && alsoIn(set, lot).count > 0 && distinct([set.size, lot.set.size]).length === 1,
   )
@@ -71,7 +72,7 @@ function unknownIn(set: PreparedSet, lots: readonly Lot[]): Selection {
 export function assuming(inventory: Inventory, sets: readonly PreparedSet[], state: Lot['state'] = 'there'): Inventory {
   const lots = [...inventory.lots]
   for (const set of sets) {
-    const numbers = unknownIn(onKnownWays(set, lots), lots)
+    const numbers = unknownIn(set, lots)
     if (numbers.count > 0) lots.push({ ...newLot(set, UNKNOWN_MAKERS), numbers, state })
   }
   return { ...inventory, lots }
@@ -107,6 +108,7 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   for (const [at, set] of setsIn(work).entries()) {
     const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
     lots = withMade(lots, newLot(set, makers[at] as Makers), overwrites, outcome, madeUp)
+    lots = withMaybeReplaced(lots, set, outcome.crew)
   }
   return { ...inventory, lots: joined(lots) }
 }
@@ -173,6 +175,7 @@ function withMade(
     const isExact = isWritten && !(overwrites && old !== null)
     const fresh = {
       ...made,
+      otherWays: old === null ? [] : waysBeside(set, old),
       numbers,
       formerMakers: former === null ? [] : otherMakers(former, makers),
       variant: isExact ? variant : UNKNOWN_VARIANT,
@@ -194,6 +197,25 @@ function withMade(
   return [...known, ...replace(null, unknownIn(set, lots))]
 }
 
+function waysBeside(set: PreparedSet, old: Lot): string[] {
+  const own = foldersOfSet(set)
+  return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
+}
+
+/** Two sets that each use another endpoint alone may be on two storages. If they are on one, the later has replaced objects of the earlier. */
+function withMaybeReplaced(lots: Lot[], set: PreparedSet, crew: Crew): Lot[] {
+  const twin = onOtherWays(set, crew)
+  if (twin === null) return lots
+
+  const maybeReplaced = (lot: Lot): Partial<Lot> => ({
+    forms: distinct([...lot.forms, set.data]),
+    otherSizes: distinct([...lot.otherSizes, ...distinct([lot.set.size, set.size]).slice(1)]),
+  })
+  return lots.flatMap((lot) =>
+    isGone(lot) || leadsTo(set, lot) ? lot : changed(lot, alsoIn(twin, lot), maybeReplaced),
+  )
+}
+
 function otherMakers(former: Lot, { agents, rotation }: Makers): Makers[] {
   return distinct([former.makers, ...former.formerMakers]).filter(
     (one) => one.agents.length > 0 && (one.rotation !== rotation || one.agents.join() !== agents.join()),
@@ -206,8 +228,8 @@ function isKeptForSure(lot: Lot, { size }: PreparedSet): boolean {
 
 /** A prepare keeps an object that has the right size, whatever its contents are. */
 function afterKeeping(former: Lot, fresh: Lot): Lot {
-  const { set, numbers, makers, formerMakers } = fresh
-  if (isKeptForSure(former, set)) return { ...former, set, numbers, makers, formerMakers }
+  const { set, otherWays, numbers, makers, formerMakers } = fresh
+  if (isKeptForSure(former, set)) return { ...former, set, otherWays, numbers, makers, formerMakers }
 
   const sizes = [former.set.size, ...former.otherSizes]
   const mayKeep = sizes.some(
@@ -247,7 +269,7 @@ export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: O
   const isDone = troubledAmong(work.sharing === 'isolated' ? [agent] : agents, outcome).length === 0
   const cleaned = (lot: Lot): Partial<Lot> => {
     if (!isDone && (lot.mayRemain || !isGone(lot))) return { state: 'cleaned', mayRemain: true }
-    return { ...newLot(lot.set, UNKNOWN_MAKERS), numbers: lot.numbers, state: 'cleaned' }
+    return { ...newLot(lot.set, UNKNOWN_MAKERS), otherWays: lot.otherWays, numbers: lot.numbers, state: 'cleaned' }
   }
 
   let { lots } = inventory
