@@ -1,8 +1,9 @@
 /** Mistakes of users lead to a clear message, the right exit code and no stack trace, and lose no results. */
 
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:net'
+import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { rendezvousDir } from '../../src/cli/session/mesh-options.ts'
@@ -146,6 +147,18 @@ it('without a temp directory, run fails and submit warns that it cannot find loc
   expect(submit.stderr).toMatch(
     /^warning: Peers on this host cannot find each other in \/proc\/x.*--peer, or set TMPDIR/,
   )
+})
+
+it('without a temp directory, a node with a fixed port warns that it cannot note a cut', async () => {
+  await using taken = createServer().listen(0, '127.0.0.1')
+  await once(taken, 'listening')
+  const listen = `/ip4/127.0.0.1/tcp/${(taken.address() as AddressInfo).port}`
+
+  // The port is in use, so the node ends by itself.
+  const args = ['node', '--run-id', cluster.runId, '--no-mdns', '--no-rendezvous', '--listen', listen]
+  const node = cluster.command(args, { env: { TMPDIR: '/proc/x' } })
+  await node.ended
+  expect(node.stdout).toMatch(/Cannot note in TMPDIR whether this agent is cut off: .*\/proc\/x/)
 })
 
 it('without peers, submit exits with 4 and suggests what to check', async () => {

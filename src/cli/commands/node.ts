@@ -30,6 +30,7 @@ import { ownVersion } from '../shared/version.ts'
 /** With --once: time for clients to receive the end of the plan and the last results before the node exits. */
 const DRAIN_MS = 2000
 const LEAVE_MS = 3000
+const CANNOT_MARK = 'Cannot note in TMPDIR whether this agent is cut off'
 
 export async function runNode(command: Options<'node'>): Promise<number> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
@@ -60,9 +61,10 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   const look = await startLook(command)
   // No successor can have the address of a process without a fixed port.
   const needsMark = command.listen.some((address) => /\/tcp\/[1-9]/.test(address))
-  const mark = needsMark ? await openMark(runId, name) : null
-  const mesh = await startMesh(command, name, mark?.wasLeft ?? needsMark)
-  mark?.follow(mesh, (error) => warn(observers, 'Cannot note in TMPDIR whether this agent is cut off', error))
+  const mark = needsMark ? await openMark(runId, name, observers) : null
+  const isAfterCutOff = needsMark && (mark === null || mark.wasLeft)
+  const mesh = await startMesh(command, name, isAfterCutOff)
+  mark?.follow(mesh, (error) => warn(observers, CANNOT_MARK, error))
   // Ctrl-C reaches every process of a terminal, but a parent that holds our standard input decides when to stop.
   const signals = watchSignals(command.stopOnEof ? ['SIGINT'] : [])
   const ended = takePart({ command, mesh, observers, containment, signals, look }).finally(tracing.close)
@@ -224,10 +226,11 @@ async function leaveRun(why: string, { command, mesh, observers, stopped, agent 
 }
 
 /** Null if TMPDIR is read-only, or Deno may not use it. A former process couldn't leave a mark then, and counts as cut off. */
-async function openMark(runId: string, name: string): Promise<CutOffMark | null> {
+async function openMark(runId: string, name: string, observers: Observers): Promise<CutOffMark | null> {
   try {
     return await CutOffMark.open(rendezvousDir(), runId, name)
-  } catch {
+  } catch (error) {
+    warn(observers, CANNOT_MARK, error)
     return null
   }
 }
