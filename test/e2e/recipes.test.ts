@@ -1,6 +1,6 @@
 /** Every recipe of the manual works as it is written, with less work and on this machine. */
 
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { startFauxqs } from 'fauxqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -9,6 +9,7 @@ import type { RunSummary } from '../../src/cli/mod.ts'
 import { pacelineArguments, root } from '../docs/pages.ts'
 import { isRoot, startDisk } from '../io/helpers.ts'
 import { Cluster } from './cluster.ts'
+import { folderInMemory } from './integrity.ts'
 import { expectPassed } from './outputs.ts'
 import { holdUntil } from './plans.ts'
 import { profilesOf } from './tenant-gateway.ts'
@@ -20,9 +21,12 @@ const DEVICE = '/dev/disk/by-id/DEVICE'
 const JOB = '[read]\nrw=randread\nsize=1m\nruntime=1\ntime_based\n'
 
 let cluster: Cluster
+/** A limit on stale data is only checked if the rate is reached, which a busy disk prevents. */
+let replica: string
 let storage: Awaited<ReturnType<typeof startFauxqs>>
 beforeAll(async () => {
   cluster = await Cluster.create()
+  replica = folderInMemory()
   storage = await startFauxqs({ port: 0, logger: false })
   storage.createBucket('bucket')
   for (const name of ['bench', 'results']) mkdirSync(path.join(cluster.folder, name))
@@ -32,6 +36,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await storage?.stop()
   await cluster?.[Symbol.asyncDispose]()
+  rmSync(replica, { recursive: true })
 })
 
 const blockOf = (recipe: string, language: string) =>
@@ -43,8 +48,8 @@ const blockOf = (recipe: string, language: string) =>
  */
 function small(plan: string): string {
   return plan
+    .replace(/\/mnt\/bench\/site-[ab]/g, `file://${replica}/`)
     .replaceAll('/mnt/bench', path.join(cluster.folder, 'bench'))
-    .replace('site-b', 'site-a')
     .replace(/command: (ssh|sync)\b/, 'command: echo')
     .replace(`'ssh "$HOST"`, `'echo "$HOST"`)
     .replace(/^concurrency: 32$/m, 'concurrency: 2')
