@@ -1,6 +1,8 @@
 /** Prepares of the same names through all endpoints, and through one alone. */
 
 import { expect, it } from 'vitest'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { after, type Inventory } from '../../../src/io/mod.ts'
 import type { Case } from '../case.ts'
 import { judge } from '../oracle/judge.ts'
 import { playPure } from './play.ts'
@@ -48,4 +50,28 @@ it.each([
 it('a get accepts the size that a later set has left through another endpoint', async () => {
   const given = caseOf({ first: 12, second: 6 }, { name: 'read', type: 'hybrid', expected_tasks: 100, workload })
   expect(judge(given, await playPure(given))).toEqual([])
+})
+
+it('two sets on different endpoints stay two after a cleanup has removed a set on all endpoints', async () => {
+  const twoSets = caseOf({ first: 12, second: 6 }).plan.stages
+  const given = caseOf({ all: 12 }, { name: 'early', type: 'cleanup' }, ...twoSets)
+  let lots: Inventory['lots'] = []
+  await playPure(given, (...args) => {
+    const inventory = after(...args)
+    lots = inventory.lots
+    return inventory
+  })
+
+  expect(lots.map(({ set, numbers }) => [set.baseUris, numbers.count])).toEqual([
+    [[`${endpoints[0]}data/`], 6],
+    [[`${endpoints[0]}data/`], 6],
+    [[`${endpoints[1]}data/`], 6],
+  ])
+})
+
+it('a run that skips the prepares also accepts the size of the later set', () => {
+  const { plan } = caseOf({ first: 6, second: 6 }, { name: 'read', type: 'execute', epochs: 1, workload })
+  const inventory = parsePlan(JSON.stringify({ ...plan, skip: ['prepare'] })).objects?.beforeRun('agent-1', ['agent-1'])
+
+  expect(inventory?.lots.map(({ otherSizes }) => otherSizes)).toEqual([[{ kind: 'fixed', bytes: 8192 }], []])
 })

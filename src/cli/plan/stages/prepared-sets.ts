@@ -75,7 +75,7 @@ export class PreparedSets {
   }
 
   #after(inventory: Inventory, prepares: readonly PrepareTemplate[], place: AgentPlace): Inventory {
-    const crew = { agent: place.name, agents: place.members.names }
+    const crew = { agent: place.name, agents: place.members.names, targets: place.endpoints ?? [] }
     return prepares.reduce((known, prepare) => {
       const work = {
         ...createdIn(this.#whole.createdBy(prepare), place),

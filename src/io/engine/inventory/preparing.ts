@@ -175,7 +175,7 @@ function withMade(
     const isExact = isWritten && !(overwrites && old !== null)
     const fresh = {
       ...made,
-      otherWays: old === null ? [] : waysBeside(set, old),
+      otherWays: old === null || old.state === 'cleaned' ? [] : waysBeside(set, old),
       numbers,
       formerMakers: former === null ? [] : otherMakers(former, makers),
       variant: isExact ? variant : UNKNOWN_VARIANT,
@@ -269,7 +269,7 @@ export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: O
   const isDone = troubledAmong(work.sharing === 'isolated' ? [agent] : agents, outcome).length === 0
   const cleaned = (lot: Lot): Partial<Lot> => {
     if (!isDone && (lot.mayRemain || !isGone(lot))) return { state: 'cleaned', mayRemain: true }
-    return { ...newLot(lot.set, UNKNOWN_MAKERS), otherWays: lot.otherWays, numbers: lot.numbers, state: 'cleaned' }
+    return { ...newLot(lot.set, UNKNOWN_MAKERS), numbers: lot.numbers, state: 'cleaned' }
   }
 
   let { lots } = inventory
