@@ -5,18 +5,20 @@ import { crewOf } from './engine/attendance.ts'
 import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
 import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Inventory } from './engine/inventory/inventory.ts'
+import { withSameFolders } from './engine/inventory/twins.ts'
 import { onStageClock } from './engine/late-start.ts'
 import { withLease } from './engine/leased-stage.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
 import { untilCommonEnd } from './engine/missed-start.ts'
 import { checkNeeded, checkServers } from './engine/objects/needed-objects.ts'
+import { clashOfTwins, doubleRemoval, sameFoldersOf } from './engine/objects/twin-check.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
 import { IoError, isIoErrorCode } from './shared/errors.ts'
 import { describeAgentCause } from './shared/results/causes.ts'
-import { plainResult } from './shared/results/result.ts'
+import { failResult, plainResult } from './shared/results/result.ts'
 import type {
   AgentEngine,
   ArmedStage,
@@ -220,11 +222,16 @@ class PlanEngine implements AgentEngine {
     }
     runtime.locks.inherit(context.makeUp === undefined ? context : crewOf(context))
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
+    const { prepares, loads, cleans } = effects
+    // The agents of a cleanup needn't agree: one without the proof only tries its share of the twins too.
+    if (cleans !== undefined)
+      inventory = withSameFolders(inventory, await sameFoldersOf(cleans, inventory, own, runtime))
+    const refusal = loads && (await doubleRemoval(loads, inventory, own, runtime))
     const armFor = async (part: StageWork): Promise<Armed> =>
-      await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
+      refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
     const armed = own.agentIndex < own.agents.length ? await armFor(work) : idle
     this.#armed = armed
-    const usesObjects = (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
+    const usesObjects = (prepares ?? loads ?? cleans) !== undefined
     const stage: ArmedStage = {
       finishArming: async (options) => {
         // An empty mount point must not be listed. `run` waits for the mount, and arms the stage anew.
@@ -251,10 +258,16 @@ class PlanEngine implements AgentEngine {
           usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
         const mayMeet = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
         const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
-        const proof = { ...(seesLocks && { seesLocks }), ...(sees.length > 0 && { sees }) }
+        const sameFolders = mayMeet && prepares ? await sameFoldersOf(prepares, inventory, own, runtime) : []
+        const clash = prepares && clashOfTwins(prepares, inventory, sameFolders)
+        const proof = {
+          ...(seesLocks && { seesLocks }),
+          ...(sees.length > 0 && { sees }),
+          ...(sameFolders.length > 0 && { sameFolders }),
+        }
         const complete = {
-          ...this.#markResults(result),
-          ...((seesLocks || sees.length > 0) && { forInventory: { ...result.forInventory, ...proof } }),
+          ...this.#markResults(clash ? failResult(result, clash) : result),
+          ...(Object.keys(proof).length > 0 && { forInventory: { ...result.forInventory, ...proof } }),
           ...runtime.devices.forResult(),
           storage: isMountDead ? [] : await describe(),
         }

@@ -84,6 +84,10 @@ export function locksOfObjects(work: PrepareWork | CleanupWork, context: StageCo
   )
 }
 
+function onlyForMarkers(base: string, store: Wanted['store']): Wanted {
+  return { base, lock: null, sharers: undefined, needsOthers: false, store }
+}
+
 interface Folder extends Wanted {
   readonly files: SmallFiles
   /** What this agent has written, or taken over from a lost one. */
@@ -278,13 +282,7 @@ export class Locks {
 
   /** Writes this agent's marker into these folders, and gives the neighbours whose markers are in all of them. An error proves nothing. */
   async meet(marks: readonly Mark[], context: StageContext, access: StorageAccess): Promise<string[]> {
-    const wanted = marks.map(({ folder, store }) => ({
-      base: folder,
-      lock: null,
-      sharers: undefined,
-      needsOthers: false,
-      store,
-    }))
+    const wanted = marks.map(({ folder, store }) => onlyForMarkers(folder, store))
     if (wanted.length === 0 || wanted.some(({ base }) => kindOf(base) === 'nothing' || this.#isKept(base))) return []
     this.#sign(context)
 
@@ -301,6 +299,50 @@ export class Locks {
       return [...seen]
     }
     return await within(FOUND_MS, look()).catch(() => [])
+  }
+
+  /** Groups the URIs that are one folder: a marker that is written to one of them shows in the others. An error proves nothing. */
+  async findSame(
+    bases: readonly string[],
+    store: StoreOptions | undefined,
+    context: StageContext,
+    access: StorageAccess,
+  ): Promise<string[][]> {
+    const usable = bases.filter((base) => kindOf(base) !== 'nothing' && !this.#isKept(base))
+    if (usable.length < 2) return []
+    this.#sign(context)
+
+    const look = async (): Promise<string[][]> => {
+      const left = new Set<Folder>()
+      for (const base of usable) {
+        // A cleanup also names folders that don't exist yet.
+        const folder = await this.#open(onlyForMarkers(base, store), access).catch(() => null)
+        if (folder !== null) left.add(folder)
+      }
+
+      const groups: string[][] = []
+      for (const first of left) {
+        left.delete(first)
+        const same = left.size === 0 ? [] : await this.#sameAs(first, left, context)
+        for (const folder of same) left.delete(folder)
+        if (same.length > 0) groups.push([first, ...same].map(({ base }) => base))
+      }
+      return groups
+    }
+    return await within(FOUND_MS, look()).catch(() => [])
+  }
+
+  async #sameAs(folder: Folder, others: Iterable<Folder>, { agent }: StageContext): Promise<Folder[]> {
+    // The agent's usual marker may be in each of the folders.
+    const marker = markerOf(`${agent} ${folder.base}`)
+    await this.#write(folder, marker)
+
+    const same: Folder[] = []
+    for (const other of others) if ((await other.files.read(marker))?.text === this.#signature) same.push(other)
+
+    // No heir would know its name. If this fails, `close` tries again.
+    await folder.files.remove(marker).catch(() => {})
+    return same
   }
 
   /** Call it for each stage. Takes over the files of lost agents. */

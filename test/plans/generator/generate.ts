@@ -19,6 +19,7 @@ import { isSound } from './forecast.ts'
 import { drawLoad } from './loads.ts'
 import { drawPrepare } from './prepares.ts'
 import { drawSettings } from './settings.ts'
+import { withTwins } from './twins.ts'
 import { drawWrittenBlocks } from './written-blocks.ts'
 
 const STAGES_MAX = 8
@@ -46,7 +47,8 @@ export function generate(seed: number): Case {
     given = firstSound(given, () => withLoss(random, given))
   }
   if (random.chance(0.6)) given = withForeignObjects(given)
-  return random.chance(0.6) ? withoutDeclaration(given) : given
+  if (random.chance(0.6)) given = withoutDeclaration(given)
+  return random.chance(0.4) ? withTwins(given) : given
 }
 
 /** The agents' markers must show that their mounts lead to one storage. */

@@ -37,6 +37,9 @@ it.each([
   { all: 12, first: 6, second: 9 },
   { all: 12, second: 9, first: 6 },
   { first: 12, all: 9, second: 9 },
+  { first: 12, second: 6 },
+  { first: 6, second: 12 },
+  { first: 12, second: 9, all: 6 },
 ])('an epoch and a cleanup use each object once after the prepares %o', async (counts) => {
   const given = caseOf(
     counts,
@@ -52,19 +55,19 @@ it('a get accepts the size that a later set has left through another endpoint', 
   expect(judge(given, await playPure(given))).toEqual([])
 })
 
-it('two sets on different endpoints stay two after a cleanup has removed a set on all endpoints', async () => {
+it('two sets on separate storages stay two after a cleanup has removed a set on all endpoints', async () => {
   const twoSets = caseOf({ first: 12, second: 6 }).plan.stages
   const given = caseOf({ all: 12 }, { name: 'early', type: 'cleanup' }, ...twoSets)
   let lots: Inventory['lots'] = []
-  await playPure(given, (...args) => {
-    const inventory = after(...args)
+  await playPure(given, (before, effects, outcome) => {
+    const withoutMarkers = new Map([['agent-1', { isFinished: true }]])
+    const inventory = after(before, effects, { ...outcome, receipts: withoutMarkers })
     lots = inventory.lots
     return inventory
   })
 
   expect(lots.map(({ set, numbers }) => [set.baseUris, numbers.count])).toEqual([
-    [[`${endpoints[0]}data/`], 6],
-    [[`${endpoints[0]}data/`], 6],
+    [[`${endpoints[0]}data/`], 12],
     [[`${endpoints[1]}data/`], 6],
   ])
 })

@@ -2,9 +2,11 @@
 
 import type { Plan, PlanStage } from '../../../src/cli/plan/mod.ts'
 import { withCommonFolders } from '../../../src/io/engine/inventory/common-folders.ts'
+import { foldersOfTwins, withSameFolders } from '../../../src/io/engine/inventory/twins.ts'
 import { after, crewOf, EMPTY_INVENTORY, effectsOf, IoError, type Receipt, receiptOf } from '../../../src/io/mod.ts'
 import { asMadeUp } from '../../../src/io/shared/results/result.ts'
 import { agentsOf, type Case, hasStorageOnEachHost, type Loss } from '../case.ts'
+import { belowTarget } from '../names.ts'
 import type { Evidence, Iteration } from '../oracle/evidence.ts'
 import { MemoryStorage, objectsBefore } from '../storage.ts'
 import { iterationsOf, validate } from '../validate.ts'
@@ -63,12 +65,14 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
 
     const isOneStorage = !hasStorageOnEachHost(given.site)
     const receipts = new Map<string, Receipt>(
-      seats.map(({ context }, at) => {
+      seats.map((seat, at) => {
+        const { context, effects } = seat
         const receipt = receiptOf((armed[at] as Armed)())
         // An agent only finds the markers of those that were quicker.
         const sees = members.slice(0, at).filter((agent) => agent !== lost?.agent)
         const proof = isOneStorage && { seesLocks: planned.validates === true, sees }
-        return [context.agent, { ...receipt, forInventory: { ...receipt.forInventory, ...proof } }]
+        const sameFolders = effects.prepares === undefined ? [] : sameFoldersOf(effects.prepares, seat)
+        return [context.agent, { ...receipt, forInventory: { ...receipt.forInventory, ...proof, sameFolders } }]
       }),
     )
     receipts.delete(lost?.agent ?? '')
@@ -136,5 +140,11 @@ function arm({ prepares, loads, cleans }: ReturnType<typeof effectsOf>, seat: Se
   if (!seat.context.agents.includes(seat.context.agent)) return () => NOTHING_DONE
   if (prepares !== undefined) return armPrepare(prepares, seat)
   if (loads !== undefined) return armLoad(loads, seat)
-  return cleans === undefined ? () => NOTHING_DONE : armCleanup(cleans, seat)
+  if (cleans === undefined) return () => NOTHING_DONE
+  return armCleanup(cleans, { ...seat, inventory: withSameFolders(seat.inventory, sameFoldersOf(cleans, seat)) })
+}
+
+/** What the markers show. Only sites whose endpoints lead to one storage have twins. */
+function sameFoldersOf(work: Parameters<typeof foldersOfTwins>[1], { inventory, context }: Seat): string[][] {
+  return [...Map.groupBy(foldersOfTwins(inventory, work, context), belowTarget).values()]
 }

@@ -8,12 +8,15 @@ import { afterLoad } from './loading.ts'
 import { afterCleanup, afterPrepare } from './preparing.ts'
 import { refilled, withWritten } from './puts.ts'
 import { withTallies } from './tallies.ts'
+import { withSameFolders } from './twins.ts'
 
 export function after(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { isUnknown, fills = [], loads } = effects
   const { crew, receipts, late } = outcome
 
-  const worked = afterWork(afterMarkers(inventory, effects, outcome), effects, outcome)
+  const sameFolders = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.sameFolders ?? [])
+  const proven = withSameFolders(afterMarkers(inventory, effects, outcome), sameFolders)
+  const worked = afterWork(proven, effects, outcome)
   const next = refilled(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 

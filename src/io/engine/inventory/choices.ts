@@ -16,6 +16,7 @@ import {
 import { OPERATIONS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import { placeOf } from '../../shared/uri.ts'
 import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
 import {
   alsoIn,
@@ -27,6 +28,7 @@ import {
   sharersIn,
   throughEndpointOf,
 } from './places.ts'
+import { isTwin, provenWays } from './twins.ts'
 
 /** How one entry uses one lot. */
 export interface Choice {
@@ -70,7 +72,7 @@ export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): 
   const wishes = work.ops.map((op) => {
     const folders = foldersOfOp(op)
     const matching = visible.flatMap(({ lot, named, set: prepared }): Wish[] => {
-      const set = throughEndpointOf(op, prepared, work)
+      const set = reachedBy(op, prepared, inventory, work)
       if (!canUse(op, set) || !areNear(folders, foldersOfSet({ ...set, subfolder: '' }))) return []
 
       const matches = matchesOf(op, set)
@@ -94,6 +96,15 @@ export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): 
   const byLot = Map.groupBy(wishes.flat(), ({ lot }) => lot)
   const given = new Map([...byLot.values()].flatMap((rivals) => [...divided(rivals, work)]))
   return wishes.map((own) => own.map((wish) => ({ ...wish, numbers: given.get(wish) ?? NO_NUMBERS })))
+}
+
+/** A set with the endpoints through which an op uses it. An endpoint that has a twin of the set only leads to that twin. */
+function reachedBy(op: WorkloadOp, set: PreparedSet, inventory: Inventory, work: ExecuteWork): PreparedSet {
+  const proven = provenWays(set, inventory).filter((way) => areNear(foldersOfOp(op), [placeOf(way)]))
+  if (proven.length > 0) return { ...set, baseUris: proven }
+
+  const moved = throughEndpointOf(op, set, work)
+  return moved === set || inventory.lots.some((lot) => isTwin(set, moved, lot)) ? set : moved
 }
 
 /** A pattern that picks single folders among 100 million takes seconds, and each step of a curve asks again. */

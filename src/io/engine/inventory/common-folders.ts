@@ -10,6 +10,7 @@ import type { Effects, Mark, Outcome } from './effects.ts'
 import type { Crew, Inventory } from './inventory.ts'
 import { needsNames } from './outlook.ts'
 import { alsoIn, foldersOfSet } from './places.ts'
+import { foldersOfTwins } from './twins.ts'
 
 /** On each side. So the agents of up to 16 storages may take turns in the list. */
 const NEIGHBOURS = 16
@@ -37,14 +38,18 @@ export function hasOwnWays({ prepares, loads }: Effects): boolean {
   return users.some(({ sharers }) => sharers !== undefined)
 }
 
-/** A prepare needs the proof if the agents have different ways to a set, or if it deals anew what a lost agent has helped to make. */
-export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects, { agents }: Crew): Mark[] {
+/** A prepare needs the proof if the agents have different ways to a set, or if it deals anew a twin, or what a lost agent has helped to make. */
+export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects, crew: Crew): Mark[] {
+  const { agents } = crew
   const present = new Set(agents)
   const ofLost = inventory.lots.filter(({ makers }) => makers.agents.some((agent) => !present.has(agent)))
 
   const sets = prepares === undefined || prepares.sharing === 'isolated' ? [] : setsIn(prepares)
+  const twins = prepares === undefined ? [] : foldersOfTwins(inventory, prepares, crew)
+  const isDealtAnew = (set: PreparedSet): boolean =>
+    set.baseUris.some((base) => twins.includes(asFolder(base))) || ofLost.some((lot) => alsoIn(set, lot).count > 0)
   const ofSets = sets
-    .filter((set) => set.sharers !== undefined || ofLost.some((lot) => alsoIn(set, lot).count > 0))
+    .filter((set) => set.sharers !== undefined || isDealtAnew(set))
     .flatMap(({ baseUris, sharers }) =>
       baseUris.map((base) => ({ folder: asFolder(base), provesTarget: sharers !== undefined, store: prepares?.store })),
     )

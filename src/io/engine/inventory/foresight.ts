@@ -1,7 +1,7 @@
 /** Plays a plan with ideal outcomes, and finds the entries that can't work on healthy storage. Pure. */
 
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import { collectionOf, setsIn } from '../../shared/objects/collections.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { isOnRawDevice, pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { matchesAny } from '../../shared/objects/matching.ts'
 import { transferOf } from '../../shared/operations.ts'
@@ -43,14 +43,18 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
 /** Continues "this stage". Null if the prepare can work. */
 export function prepareFault({ lots }: Inventory, work: PrepareWork): string | null {
   const sets = setsIn(work)
+  const large = sets.find((set) => lots.some((lot) => !isGone(lot) && sharedNames(set, lot.set) === null))
+  if (large === undefined) return clashAmong(sets)
+
+  return `prepares a large set in ${large.baseUris[0]} over one with other shards or folders. Add a cleanup before it, or use another base_uri`
+}
+
+/** Continues "this stage". Null unless sets of one prepare have the same objects, but other sizes or contents. */
+export function clashAmong(sets: readonly PreparedSet[]): string | null {
   for (const [at, set] of sets.entries()) {
-    const [folder] = set.baseUris
-    const twins = sets.slice(0, at).filter((other) => sharedNames(set, other)?.count !== 0)
-    if (distinct([set, ...twins].map(({ size, data, isHollow }) => [size, data, isHollow])).length > 1) {
-      return `prepares two different sets in ${folder}, whose objects would have the same names. Give each its own base_uri`
-    }
-    if (lots.some((lot) => !isGone(lot) && sharedNames(set, lot.set) === null)) {
-      return `prepares a large set in ${folder} over one with other shards or folders. Add a cleanup before it, or use another base_uri`
+    const rivals = sets.slice(0, at).filter((other) => sharedNames(set, other)?.count !== 0)
+    if (distinct([set, ...rivals].map(({ size, data, isHollow }) => [size, data, isHollow])).length > 1) {
+      return `prepares two different sets in ${set.baseUris[0]}, whose objects would have the same names. Give each its own base_uri`
     }
   }
   return null

@@ -12,7 +12,7 @@ import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/
 export interface Lot {
   /** Their places, names and sizes. */
   readonly set: PreparedSet
-  /** The folders of earlier sets that `set` lacks: a prepare through one endpoint may replace objects that were made through all. */
+  /** Folders that `set` lacks, but that lead to them too. An earlier set on all endpoints has said so, or a marker has proved it. */
   readonly otherWays: readonly string[]
   readonly numbers: Selection
   /** `deleted`: by a workload. After a cleanup, their paths are free for other objects. */
@@ -135,6 +135,8 @@ export interface Inventory {
   /** Agents that have seen the run's lock files, which proves that they have one storage. */
   readonly seeingLocks: readonly string[]
   readonly commonFolders: readonly CommonFolder[]
+  /** Markers have proved that the URIs of each group are one folder: see twins.ts. */
+  readonly sameFolders: readonly (readonly string[])[]
   /** Members that were still working when the last barrier was released. */
   readonly late: readonly string[]
 }
@@ -148,6 +150,7 @@ export const EMPTY_INVENTORY: Inventory = {
   devices: { fills: [], trails: [], variant: null },
   seeingLocks: [],
   commonFolders: [],
+  sameFolders: [],
   late: [],
 }
 

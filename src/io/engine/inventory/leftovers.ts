@@ -12,6 +12,7 @@ import { isCommon } from './common-folders.ts'
 import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
 import { alsoIn, sharersIn } from './places.ts'
 import { assuming, madeBy } from './preparing.ts'
+import { withoutProvenTwins } from './twins.ts'
 
 /** One for each of `collectionsIn`. An object that several sets have is in one of them. */
 export function leftoversOf(
@@ -21,9 +22,10 @@ export function leftoversOf(
 ): Leftovers[] {
   const { makeUp } = crew
   const sets = setsIn(work)
+  const goneLast = inventory.lots.toSorted((a, b) => Number(isGone(a)) - Number(isGone(b)))
   // An earlier run may have left the objects that a later stage will prepare.
-  const { lots } = assuming(assuming(inventory, setsInUse(work)), sets, 'unsure')
-  const bySet = lotsBySet(lots, sets)
+  const { lots } = assuming(assuming({ ...inventory, lots: goneLast }, setsInUse(work)), sets, 'unsure')
+  const bySet = lotsBySet(withoutProvenTwins(lots, inventory), sets)
 
   const own = sets.map((set): Leftovers => {
     const all = bySet.get(set) ?? []

@@ -22,6 +22,7 @@ import {
   NO_TALLY,
 } from './inventory.ts'
 import { alsoIn, foldersOfSet, leadsTo, onOtherWays, sharersIn } from './places.ts'
+import { withProvenWays } from './twins.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -105,12 +106,12 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   // Another set may be the same files, seen through another mount.
   let lots = inventory.lots.map((lot) => (overwrites || lot.variant !== 0 ? { ...lot, variant: UNKNOWN_VARIANT } : lot))
   const makers = makersIn(inventory, work, outcome.crew)
+  const withWays = (all: readonly Lot[]): Lot[] => all.map((lot) => withProvenWays(lot, inventory))
   for (const [at, set] of setsIn(work).entries()) {
     const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
-    lots = withMade(lots, newLot(set, makers[at] as Makers), overwrites, outcome, madeUp)
-    lots = withMaybeReplaced(lots, set, outcome.crew)
+    lots = withMade(withWays(lots), newLot(set, makers[at] as Makers), overwrites, outcome, madeUp)
   }
-  return { ...inventory, lots: joined(lots) }
+  return { ...inventory, lots: joined(withWays(lots)) }
 }
 
 /** Who creates the objects of each set. An agent gets those that it has made before, because each host may have its own storage. */
@@ -202,8 +203,8 @@ function waysBeside(set: PreparedSet, old: Lot): string[] {
   return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
 }
 
-/** Two sets that each use another endpoint alone may be on two storages. If they are on one, the later has replaced objects of the earlier. */
-function withMaybeReplaced(lots: Lot[], set: PreparedSet, crew: Crew): Lot[] {
+/** No marker tells whether the twins of an earlier run are on one storage. If they are, the later has replaced objects of the earlier. */
+function withMaybeReplaced(lots: readonly Lot[], set: PreparedSet, crew: Crew): readonly Lot[] {
   const twin = onOtherWays(set, crew)
   if (twin === null) return lots
 
@@ -254,7 +255,9 @@ function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
 /** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
   const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, { isFinished: true }]))
-  const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
+  const prepared = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
+  const written = work.skipVerification && !work.forceOverwrite ? [] : setsIn(work)
+  const lots = written.reduce((known, set) => withMaybeReplaced(known, set, crew), prepared.lots)
   return { ...inventory, lots: lots.map((lot) => ({ ...lot, makers: { ...lot.makers, arePresumed: true } })) }
 }
 

@@ -178,6 +178,8 @@ const forInventory = z.object({
   seesLocks: z.boolean().exactOptional(),
   /** The agents whose markers it has found. */
   sees: z.array(text(1000)).exactOptional(),
+  /** Groups of URIs that its marker has proved to be one folder. */
+  sameFolders: z.array(z.array(text(10_000))).exactOptional(),
   /** For each entry of a workload with puts or deletes: the objects that it has put or deleted. */
   totals: z.array(count).max(STATS_MAX).exactOptional(),
   /** Only with `tracksWrites`. */

@@ -1,0 +1,79 @@
+/**
+ * Twins are sets with equal names that each use another endpoint alone. The plan doesn't say whether they are the same objects, so the
+ * agents of a prepare or a cleanup try that with a marker. Without that proof, each has a storage of its own. Pure.
+ */
+
+import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { intersection, without } from '../../shared/objects/selection.ts'
+import type { CleanupWork, PrepareWork } from '../../shared/types.ts'
+import { asFolder, placeOf } from '../../shared/uri.ts'
+import type { Crew, Inventory, Lot } from './inventory.ts'
+import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherWays, sharedNames } from './places.ts'
+
+/** `moved`: the same set through other endpoints. */
+export function isTwin(set: PreparedSet, moved: PreparedSet, lot: Lot): boolean {
+  return lot.state !== 'cleaned' && !leadsTo(set, lot) && alsoIn(moved, lot).count > 0
+}
+
+/** The folders of the twins that a prepare makes, or a cleanup deletes. */
+export function foldersOfTwins({ lots }: Inventory, work: PrepareWork | CleanupWork, crew: Crew): string[] {
+  // Such a prepare only names what an earlier run has left.
+  if (work.type === 'prepare' && work.skipVerification && !work.forceOverwrite) return []
+
+  const sets = setsIn(work)
+  const twins = sets.flatMap((set) => {
+    const moved = onOtherWays(set, crew)
+    if (moved === null) return []
+
+    const earlier = lots.filter((lot) => isTwin(set, moved, lot)).map((lot) => lot.set)
+    const beside = sets.filter((other) => !haveOnePlace(set, other) && sharedNames(moved, other)?.count !== 0)
+    return earlier.length + beside.length === 0 ? [] : [...earlier, set]
+  })
+  return [...new Set(twins.flatMap(({ baseUris }) => baseUris.map(asFolder)))]
+}
+
+/** Each pair is there in both orders. Lots whose numbers differ have no object in common. */
+export function twinsAmong(lots: readonly Lot[], crew: Crew): [Lot, Lot][] {
+  return lots.flatMap((lot) => {
+    const moved = onOtherWays(lot.set, crew)
+    const twins = moved === null ? [] : lots.filter((other) => isTwin(lot.set, moved, other))
+    return twins
+      .filter(({ numbers }) => intersection(numbers, lot.numbers).count > 0)
+      .map((twin): [Lot, Lot] => [lot, twin])
+  })
+}
+
+/** Adds what markers have proved. If A is B, and B is C, all three are one group. */
+export function withSameFolders(inventory: Inventory, groups: Inventory['sameFolders']): Inventory {
+  let { sameFolders } = inventory
+  for (const proven of groups) {
+    const linked = sameFolders.filter((group) => group.some((folder) => proven.includes(folder)))
+    const others = sameFolders.filter((group) => !linked.includes(group))
+    sameFolders = [...others, [...new Set([...linked.flat(), ...proven])].sort()].sort()
+  }
+  return { ...inventory, sameFolders }
+}
+
+/** The folders that are proven to be that of a set on one endpoint, including its own. None without a proof. */
+export function provenWays({ baseUris }: PreparedSet, { sameFolders }: Inventory): readonly string[] {
+  const isOwn = (folder: string): boolean => baseUris.every((base) => placeOf(asFolder(base)) === placeOf(folder))
+  return sameFolders.find((group) => group.some(isOwn)) ?? []
+}
+
+export function withProvenWays(lot: Lot, inventory: Inventory): Lot {
+  const baseUris = provenWays(lot.set, inventory)
+  if (baseUris.length === 0) return lot
+
+  const all = new Set([...foldersOfSet({ ...lot.set, baseUris }), ...lot.otherWays])
+  return { ...lot, otherWays: [...all].filter((folder) => !foldersOfSet(lot.set).includes(folder)) }
+}
+
+/** For lots from before the proof. Of those that have one object, only the first keeps it. */
+export function withoutProvenTwins(lots: readonly Lot[], inventory: Inventory): Lot[] {
+  return lots.map((lot, at) => {
+    const baseUris = provenWays(lot.set, inventory)
+    const anyWay = { ...lot.set, baseUris }
+    const earlier = baseUris.length === 0 ? [] : lots.slice(0, at)
+    return { ...lot, numbers: earlier.reduce((left, other) => without(left, alsoIn(anyWay, other)), lot.numbers) }
+  })
+}
