@@ -121,7 +121,7 @@ const content = {
 }
 
 const useMultiEndpoint =
-  'false: use the target only. By default, all endpoints of multi_endpoint take turns if the target is below one of them.'
+  'false: use only the target, or the URI as it is written. By default, all endpoints of multi_endpoint take turns if the target is below one of them.'
 
 const objects = z.strictObject({
   base_uri: path()

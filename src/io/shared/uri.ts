@@ -71,3 +71,10 @@ export function waysTo(uri: string): string[] {
   const path = localPath(uri)
   return path === null ? [uri] : schemesWith('files').map((scheme) => scheme + path)
 }
+
+/** What is below one of the endpoints, below each of them. */
+export function belowAllEndpoints(uris: readonly string[], endpoints: readonly string[] = []): string[] {
+  const roots = endpoints.map(asFolder)
+  const paths = uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
+  return [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
+}

@@ -84,3 +84,11 @@ describe('a plan that prepares', () => {
     expect(owned.isForeign(`${BASE}a/notes.txt`)).toBe(true)
   })
 })
+
+it('a folder may show the objects of the same folder below another endpoint', () => {
+  const owned = new Ownership([], { run: 'run', agent: 'a', agents: ['a'] })
+  const endpoints = ['file:///one/', 'file:///two']
+
+  expect(owned.waysTo('file:///one/data/', endpoints)).toEqual(['file:///one/data/', 'file:///two/data/'])
+  expect(owned.waysTo('file:///other/data/', endpoints)).toEqual(['file:///other/data/'])
+})

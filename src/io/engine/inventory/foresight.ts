@@ -43,21 +43,23 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
 /** Continues "this stage". Null if the prepare can work. */
 export function prepareFault({ lots }: Inventory, work: PrepareWork): string | null {
   const sets = setsIn(work)
+  const clash = clashAmong(sets)
+  if (clash !== undefined) {
+    return `prepares two different sets in ${clash.baseUris[0]}, whose objects would have the same names. Give each its own base_uri`
+  }
+
   const large = sets.find((set) => lots.some((lot) => !isGone(lot) && sharedNames(set, lot.set) === null))
-  if (large === undefined) return clashAmong(sets)
+  if (large === undefined) return null
 
   return `prepares a large set in ${large.baseUris[0]} over one with other shards or folders. Add a cleanup before it, or use another base_uri`
 }
 
-/** Continues "this stage". Null unless sets of one prepare have the same objects, but other sizes or contents. */
-export function clashAmong(sets: readonly PreparedSet[]): string | null {
-  for (const [at, set] of sets.entries()) {
+/** A set of a prepare that has objects of an earlier one, but another size or other contents. */
+export function clashAmong(sets: readonly PreparedSet[]): PreparedSet | undefined {
+  return sets.find((set, at) => {
     const rivals = sets.slice(0, at).filter((other) => sharedNames(set, other)?.count !== 0)
-    if (distinct([set, ...rivals].map(({ size, data, isHollow }) => [size, data, isHollow])).length > 1) {
-      return `prepares two different sets in ${set.baseUris[0]}, whose objects would have the same names. Give each its own base_uri`
-    }
-  }
-  return null
+    return distinct([set, ...rivals].map(({ size, data, isHollow }) => [size, data, isHollow])).length > 1
+  })
 }
 
 export interface EntryFault {

@@ -5,7 +5,7 @@ import { type Collection, collectionOf, type PreparedSet } from '../../shared/ob
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { allBelow, filtered, intersection, NO_NUMBERS, type Selection } from '../../shared/objects/selection.ts'
 import type { ExecuteWork, SharingMode, WorkloadOp } from '../../shared/types.ts'
-import { asFolder, placeOf } from '../../shared/uri.ts'
+import { asFolder, belowAllEndpoints, placeOf } from '../../shared/uri.ts'
 import type { Crew, Lot } from './inventory.ts'
 
 /** Sets with different layouts are compared name by name, up to this many. */
@@ -35,23 +35,16 @@ export function areNear(folders: readonly string[], others: readonly string[]): 
   return folders.some((folder) => others.some((other) => folder.startsWith(other) || other.startsWith(folder)))
 }
 
-/** What is below one of the agent's endpoints, below each of them. */
-function belowAllEndpoints(uris: readonly string[], { targets = [] }: Crew): string[] {
-  const roots = targets.map(asFolder)
-  const paths = uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
-  return [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
-}
-
 /** The same op through each of the agent's endpoints. */
 export function onAllWays(op: WorkloadOp, crew: Crew): WorkloadOp {
-  const others = belowAllEndpoints(op.uris, crew).filter((uri) => uri.endsWith(op.pattern ?? ''))
+  const others = belowAllEndpoints(op.uris, crew.targets).filter((uri) => uri.endsWith(op.pattern ?? ''))
   return { ...op, uris: [...new Set([...op.uris, ...others])] }
 }
 
 /** The same set through the endpoints that it doesn't use. Null if there is none. */
 export function onOtherWays(set: PreparedSet, crew: Crew): PreparedSet | null {
   const own = set.baseUris.map(asFolder)
-  const baseUris = belowAllEndpoints(own, crew).filter((uri) => !own.includes(uri))
+  const baseUris = belowAllEndpoints(own, crew.targets).filter((uri) => !own.includes(uri))
   return baseUris.length === 0 ? null : { ...set, baseUris }
 }
 

@@ -27,12 +27,13 @@ export function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolder
   const proven = withSameFolders(inventory, sameFolders)
   const widened = (set: PreparedSet): PreparedSet => ({
     ...set,
-    baseUris: [...set.baseUris, ...provenWays(set, proven)],
+    baseUris: [...new Set([...provenWays(set, proven), ...set.baseUris])],
   })
   const clash = clashAmong(setsIn(work).map(widened))
-  return clash === null
-    ? null
-    : new IoError('SAME_OBJECTS', `The endpoints lead to one storage, so this stage ${clash}`)
+  if (clash === undefined) return null
+
+  const fault = `${clash.baseUris.join(' and ')} are one folder, so two sets with different sizes or contents have overwritten each other`
+  return new IoError('SAME_OBJECTS', `${fault}. Give each set its own folder`)
 }
 
 /** Before a load. If the run has skipped the prepares, the agents don't know that twins are one, and would remove an object twice. */
@@ -50,6 +51,6 @@ export async function doubleRemoval(
   const [same] = await runtime.locks.findSame([...folders], store, context, runtime)
   if (same === undefined) return null
 
-  const fault = `${same.join(' and ')} are one folder, so this stage would remove objects that two sets have`
+  const fault = `${same.join(' and ')} are one folder, so this stage would remove objects that belong to several sets`
   return new IoError('SAME_OBJECTS', `${fault}. Run the plan with its prepares, or keep only one of the sets`)
 }

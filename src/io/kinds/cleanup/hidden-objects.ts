@@ -152,7 +152,7 @@ async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[
 /** Own objects may still be there, because other agents may still be deleting theirs. */
 async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Promise<AgentCause | null> {
   const others: string[] = []
-  const ways = owned.waysTo(folder)
+  const ways = owned.waysTo(folder, lane.job.context.targets)
   let seen = 0
   try {
     for await (const batch of lane.openStore(folder).walk('')) {

@@ -4,7 +4,7 @@
  */
 
 import type { CleanupWork, StageContext } from '../types.ts'
-import { asFolder, placeOf } from '../uri.ts'
+import { asFolder, belowAllEndpoints, placeOf } from '../uri.ts'
 import { type Collection, collectionsOf, isRenamed, putNames, shardFolders } from './collections.ts'
 import { type Pattern, parsePattern } from './glob.ts'
 import { commonStart, numbersByPath } from './sections.ts'
@@ -84,11 +84,11 @@ export class Ownership {
     return this.isForeign(uri) && !this.#isOwned(uri, (owned, path) => owned.hasFolder?.(`${path}/`) === true)
   }
 
-  /** This folder, and those that share a set of objects with it. They may be ways to one storage, and so show each other's objects. */
-  waysTo(folder: string): string[] {
+  /** This folder, also below the other endpoints, and those that share a set with it. They may be ways to one storage, and show each other's objects. */
+  waysTo(folder: string, endpoints?: readonly string[]): string[] {
     const sets = this.claims.flatMap(({ objects, trees }) => [...objects, ...trees])
     const bases = sets.map(({ baseUris }) => baseUris.map(asFolder)).filter((all) => all.includes(folder))
-    return [...new Set([folder, ...bases.flat()])]
+    return [...new Set([folder, ...belowAllEndpoints([folder], endpoints), ...bases.flat()])]
   }
 
   putsInto(folder: string): boolean {
