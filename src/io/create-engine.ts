@@ -225,7 +225,7 @@ class PlanEngine implements AgentEngine {
     const { prepares, loads, cleans } = effects
     // The agents of a cleanup needn't agree: one without the proof only tries its share of the twins too.
     if (cleans !== undefined)
-      inventory = withSameFolders(inventory, await sameFoldersOf(cleans, inventory, own, runtime))
+      inventory = withSameFolders(inventory, await sameFoldersOf(effects, inventory, own, runtime))
     const refusal = loads && (await doubleRemoval(loads, inventory, own, runtime))
     const armFor = async (part: StageWork): Promise<Armed> =>
       refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
@@ -258,7 +258,7 @@ class PlanEngine implements AgentEngine {
           usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
         const mayMeet = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
         const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
-        const sameFolders = mayMeet && prepares ? await sameFoldersOf(prepares, inventory, own, runtime) : []
+        const sameFolders = mayMeet && prepares ? await sameFoldersOf(effects, inventory, own, runtime) : []
         const clash = prepares && clashOfTwins(prepares, inventory, sameFolders)
         const proof = {
           ...(seesLocks && { seesLocks }),

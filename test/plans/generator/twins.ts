@@ -15,6 +15,9 @@ export function withTwins(original: Case): Case {
   // Such a plan already mixes a set on one endpoint with sets on all.
   if (sets.some((set) => set.use_multi_endpoint === false)) return original
 
+  // An entry on the target alone needs `--allow` if only the other endpoint has a set.
+  if (plan.stages.some(({ workload }) => workload?.some((entry) => entry.use_multi_endpoint === false))) return original
+
   const meeting = [...Map.groupBy(sets, (set) => set.base_uri).values()].filter(({ length }) => length > 1)
   for (const [at, set] of meeting.flat().entries()) {
     // Without a scheme, the path would be below the target.

@@ -71,7 +71,7 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
         // An agent only finds the markers of those that were quicker.
         const sees = members.slice(0, at).filter((agent) => agent !== lost?.agent)
         const proof = isOneStorage && { seesLocks: planned.validates === true, sees }
-        const sameFolders = effects.prepares === undefined ? [] : sameFoldersOf(effects.prepares, seat)
+        const sameFolders = effects.prepares === undefined ? [] : sameFoldersOf(effects, seat)
         return [context.agent, { ...receipt, forInventory: { ...receipt.forInventory, ...proof, sameFolders } }]
       }),
     )
@@ -141,10 +141,10 @@ function arm({ prepares, loads, cleans }: ReturnType<typeof effectsOf>, seat: Se
   if (prepares !== undefined) return armPrepare(prepares, seat)
   if (loads !== undefined) return armLoad(loads, seat)
   if (cleans === undefined) return () => NOTHING_DONE
-  return armCleanup(cleans, { ...seat, inventory: withSameFolders(seat.inventory, sameFoldersOf(cleans, seat)) })
+  return armCleanup(cleans, { ...seat, inventory: withSameFolders(seat.inventory, sameFoldersOf({ cleans }, seat)) })
 }
 
 /** What the markers show. Only sites whose endpoints lead to one storage have twins. */
-function sameFoldersOf(work: Parameters<typeof foldersOfTwins>[1], { inventory, context }: Seat): string[][] {
-  return [...Map.groupBy(foldersOfTwins(inventory, work, context), belowTarget).values()]
+function sameFoldersOf(effects: ReturnType<typeof effectsOf>, { inventory, context }: Seat): string[][] {
+  return [...Map.groupBy(foldersOfTwins(inventory, effects, context), belowTarget).values()]
 }

@@ -45,7 +45,7 @@ export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects,
   const ofLost = inventory.lots.filter(({ makers }) => makers.agents.some((agent) => !present.has(agent)))
 
   const sets = prepares === undefined || prepares.sharing === 'isolated' ? [] : setsIn(prepares)
-  const twins = prepares === undefined ? [] : foldersOfTwins(inventory, prepares, crew)
+  const twins = prepares === undefined ? [] : foldersOfTwins(inventory, { prepares }, crew)
   const isDealtAnew = (set: PreparedSet): boolean =>
     set.baseUris.some((base) => twins.includes(asFolder(base))) || ofLost.some((lot) => alsoIn(set, lot).count > 0)
   const ofSets = sets

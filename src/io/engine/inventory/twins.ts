@@ -5,8 +5,8 @@
 
 import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { intersection, without } from '../../shared/objects/selection.ts'
-import type { CleanupWork, PrepareWork } from '../../shared/types.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
+import type { Effects } from './effects.ts'
 import type { Crew, Inventory, Lot } from './inventory.ts'
 import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherWays, sharedNames } from './places.ts'
 
@@ -16,11 +16,12 @@ export function isTwin(set: PreparedSet, moved: PreparedSet, lot: Lot): boolean 
 }
 
 /** The folders of the twins that a prepare makes, or a cleanup deletes. */
-export function foldersOfTwins({ lots }: Inventory, work: PrepareWork | CleanupWork, crew: Crew): string[] {
+export function foldersOfTwins({ lots }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
   // Such a prepare only names what an earlier run has left.
-  if (work.type === 'prepare' && work.skipVerification && !work.forceOverwrite) return []
+  if (prepares?.skipVerification && !prepares.forceOverwrite) return []
 
-  const sets = setsIn(work)
+  const work = prepares ?? cleans
+  const sets = work === undefined ? [] : setsIn(work)
   const twins = sets.flatMap((set) => {
     const moved = onOtherWays(set, crew)
     if (moved === null) return []

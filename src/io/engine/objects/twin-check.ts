@@ -3,8 +3,9 @@
 import { IoError } from '../../shared/errors.ts'
 import { mayMatch } from '../../shared/objects/amounts.ts'
 import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
-import type { CleanupWork, ExecuteWork, PrepareWork, StageContext } from '../../shared/types.ts'
+import type { ExecuteWork, PrepareWork, StageContext } from '../../shared/types.ts'
 import { takesAway } from '../inventory/choices.ts'
+import type { Effects } from '../inventory/effects.ts'
 import { clashAmong } from '../inventory/foresight.ts'
 import { type Inventory, isGone } from '../inventory/inventory.ts'
 import { foldersOfTwins, provenWays, twinsAmong, withSameFolders } from '../inventory/twins.ts'
@@ -12,12 +13,13 @@ import type { PlanRuntime } from '../runtime.ts'
 
 /** Groups of URIs that are one folder. */
 export function sameFoldersOf(
-  work: PrepareWork | CleanupWork,
+  effects: Effects,
   inventory: Inventory,
   context: StageContext,
   runtime: PlanRuntime,
 ): Promise<string[][]> {
-  return runtime.locks.findSame(foldersOfTwins(inventory, work, context), work.store, context, runtime)
+  const { store } = effects.prepares ?? effects.cleans ?? {}
+  return runtime.locks.findSame(foldersOfTwins(inventory, effects, context), store, context, runtime)
 }
 
 /** After a prepare. If it has written different twins to one folder, each object may be either, or a mix. */
