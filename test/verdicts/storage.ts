@@ -4,7 +4,7 @@ import { Connections } from '../../src/io/stores/http/connections.ts'
 import { Endpoint } from '../../src/io/stores/http/endpoint.ts'
 import type { HttpRequest, Operation } from '../../src/io/stores/http/operation.ts'
 import { Prng } from '../sim/prng.ts'
-import { type Fault, type History, isMeasured } from './history.ts'
+import type { Fault, History } from './history.ts'
 import { after, now } from './time.ts'
 
 /** A request that met a fault. It lasted until its answer, or until the agent gave up. */
@@ -14,7 +14,7 @@ export interface Hit {
   readonly sender: string
   /**
    * The fault in which its object last failed for this sender, if none of the sender's failed objects has worked since.
-   * The requests are then the same as if that fault had lasted until now. So they are if the successes since then may be luck.
+   * The requests are then the same as if that fault had lasted until now.
    */
   readonly continues: Fault | null
   readonly fromMs: number
@@ -38,10 +38,6 @@ interface Answer {
 const QUICK_MS = 2
 /** Its multiples spread evenly, so that any share of a few objects has about the right size. */
 const GOLDEN = 0.618034
-/** As in docs/reference/pauses.md: failures of a tenth are an outage, and it takes about 60 successes to rule out those of a fifth. */
-const LUCK = { shareMin: 0.1, chanceMin: 1e-6 }
-/** Fewer failed objects are no wave of failures that a later fault could carry on. */
-const WAVE_OBJECTS_MIN = 10
 const CODES: Readonly<Record<number, string>> = {
   403: 'AccessDenied',
   404: 'NoSuchKey',
@@ -82,8 +78,6 @@ export class Storage {
   readonly #places = new Map<string, number>()
   /** By sender, then by path: the objects that have failed since one of them last worked. */
   readonly #failed = new Map<string, Map<string, Fault>>()
-  /** By sender: the fault of its last failure, and its successes since. */
-  readonly #calms = new Map<string, { readonly after: Fault; successes: number }>()
   #versions = 0
   #load: { readonly startAt: number; readonly faults: readonly Fault[]; readonly hits: Hit[] } | null = null
 
@@ -107,7 +101,6 @@ export class Storage {
   begin(startAt: number, faults: readonly Fault[], hits: Hit[]): void {
     this.#load = { startAt, faults, hits }
     this.#failed.clear()
-    this.#calms.clear()
   }
 
   /** Faults that never heal end with their run, so that the verdict can't rely on a later one, or on the audit. */
@@ -160,23 +153,13 @@ export class Storage {
     const failed = this.#failed.get(sender) ?? new Map<string, Fault>()
     this.#failed.set(sender, failed)
     const earlier = failed.get(path) ?? null
-    const calm = this.#calms.get(sender)
 
     if (fault?.effect === 'errors') {
-      const mayGoOn = calm !== undefined && failed.size >= WAVE_OBJECTS_MIN && this.#mayBeLuck(calm.successes, fault)
       failed.set(path, fault)
-      this.#calms.set(sender, { after: fault, successes: 0 })
-      return earlier ?? (mayGoOn ? calm.after : null)
+      return earlier
     }
-    if (calm !== undefined) calm.successes++
     if (earlier !== null) failed.clear()
     return null
-  }
-
-  /** Whether this many requests in a row may succeed during a partial fault. The loads of measured stories are too quick for that. */
-  #mayBeLuck(successes: number, { share }: Fault): boolean {
-    if (isMeasured(this.#history) || share === 1 || share < LUCK.shareMin) return false
-    return (1 - share) ** successes >= LUCK.chanceMin
   }
 
   #isIn({ share, isRandom }: Fault, { path, query }: HttpRequest): boolean {
