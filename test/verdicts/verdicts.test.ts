@@ -10,6 +10,11 @@ it('gives 10 histories their true verdict', async () => {
   expect(code).toBe(0)
 })
 
+it('tells two faults apart in a slow mix of gets and puts', async () => {
+  const { text } = await run(['test/verdicts/main.ts', '--seed', '2000067'], root)
+  expect(text).toMatch(/^right .*a second fault.*execute \(get, put\)/)
+})
+
 it.each(mutations)('applies to the sources: $name', (mutation) => {
   expect(mutated(mutation, 'src').length).toBeGreaterThan(0)
 })

@@ -116,6 +116,44 @@ describe('at 5 gets a second, all objects fail for 2 s, and later some fail for 
   })
 })
 
+describe('at 10 gets and 10 puts a second, all fail for 2 s', () => {
+  const [ALL, FIFTH] = ['x'.repeat(20), 'x....'.repeat(6)]
+  const calm = (successes: number): string => '.'.repeat(successes)
+
+  /** `x` is a failure. Puts have new names. Gets choose a new object, except for `r`, which reads a broken one with success. */
+  function longestOf(op: string, turns: Record<string, string>): number {
+    const successes: Record<string, number> = { get: 0, put: 0 }
+    const tracker = new OutageTracker((kind) => successes[kind] ?? 0)
+    for (let at = 0; at < 200; at++) {
+      for (const [kind, own] of Object.entries(turns)) {
+        if (own[at] === 'x') tracker.failed(kind, kind === 'get' ? keyOf(0, at) : null, 100 * at, 100 * at)
+        else if (own[at] !== ' ') successes[kind] = (successes[kind] ?? 0) + 1
+        if (own[at] === 'r') tracker.succeeded(keyOf(0, 0), 100 * at)
+      }
+    }
+    return Math.max(...tracker.finish(END_MS).flatMap((one) => (one.op === op ? one.ms : [])))
+  }
+
+  const get = `${ALL}r${calm(27)}${FIFTH}`
+  const put = ALL + calm(28) + FIFTH
+
+  it('a later fault is a second outage of the puts, if the gets have the same calm', () => {
+    expect(longestOf('put', { get, put })).toBe(2500)
+  })
+
+  it('the puts have one outage if only they fail again', () => {
+    expect(longestOf('put', { get: `${ALL}r`, put })).toBe(7300)
+  })
+
+  it('the puts have one outage if too few of them were tried in the calm', () => {
+    expect(longestOf('put', { get, put: ALL + '.   '.repeat(7) + FIFTH })).toBe(7300)
+  })
+
+  it('a fifth stay broken, and a lucky gap soon after the others are back does not end the outage', () => {
+    expect(longestOf('get', { get: `${ALL}${calm(10)}x...xr${calm(29)}${FIFTH}${FIFTH}` })).toBe(12_000)
+  })
+})
+
 describe('with an operation that waits from second 2 to 12', () => {
   type Step = { readonly successes: number; readonly waiting: number }
 

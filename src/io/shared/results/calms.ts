@@ -6,7 +6,7 @@
  * failed before and after them, they lie between two faults. So a gap is compared with its neighbours on both sides.
  */
 
-import { endOf, PAUSE_MS_MIN, type Span, TOLERANCE_MS } from './spans.ts'
+import { endOf, isMostlyIn, PAUSE_MS_MIN, type Span, TOLERANCE_MS } from './spans.ts'
 
 /** A gap is the number of successes between two failures. It is compared with this many gaps before it, and this many after it. */
 const NEIGHBOURS = 16
@@ -17,6 +17,13 @@ const CHANCE_MAX = 1e-6
  * again in a gap of over 1 s that stands out on one side, this chance is enough on the other side.
  */
 const CHANCE_MAX_OTHER_SIDE = 0.01
+/**
+ * Such a gap must lie right at the edge of its fault: it is also compared with only this many nearest gaps. Otherwise, if all objects
+ * fail and a fifth stay broken, each of the next few gaps would have its own try at ending the outage.
+ */
+const EDGE = { gaps: 4, chanceMax: 1e-3, chanceMaxTogether: 1e-5 }
+/** If all kinds of operations together have a calm, one kind shares it at this chance. A rare kind may just not have met its fault. */
+const CHANCE_MAX_SHARED = 0.1
 /** If nine of ten operations fail, a few successes in a row are still luck. A slow load has few in any calm, so there time counts. */
 const SUCCESSES_MIN = { short: 5, long: 2 }
 /** A wave of failures is only an outage while each failure has at most this many successes beside it: one operation in ten fails. */
@@ -29,6 +36,17 @@ export interface Calm extends Span {
   readonly dividesObjects: boolean
 }
 
+/** A gap that is a calm, or may be one with the evidence of other kinds of operations. */
+interface Judged extends Span {
+  readonly hasRecovery: boolean
+  /** `too rare`: it only divides a wave. */
+  readonly alone: 'calm' | 'too rare' | 'unsure'
+  /** That it is luck, by the side with the rarer failures. */
+  readonly chance: number
+  /** That it is luck, by the nearest gaps of the side with the denser failures. */
+  readonly edgeChance: number
+}
+
 /** A calm, unless the failures after it turn out to be as rare. */
 interface Candidate extends Span {
   ms: number
@@ -39,15 +57,70 @@ interface Candidate extends Span {
   readonly gapsAfter: number[]
 }
 
-/** For one kind of operation. Times are ms from the start of the stage. */
-export class CalmFinder {
-  readonly #calms: Calm[] = []
+/**
+ * The calms of a load. Times are ms from the start of the stage.
+ *
+ * Each kind of operation has its own, because a fault may only break puts. But a mix divides the evidence: 30 gets and 30 puts between
+ * two faults say as much as 60 gets, and a put of a new name never shows that a broken object works again. So the kinds also count together.
+ */
+export class Calms {
+  readonly #successesOf: (op: string) => number
+  /** The kinds that have failed. `before`: the successes until the first failure. */
+  readonly #kinds = new Map<string, { readonly finder: CalmFinder; readonly before: number }>()
+  readonly #together = new CalmFinder()
+
+  /** `successesOf`: how many operations of a kind have succeeded so far. */
+  constructor(successesOf: (op: string) => number) {
+    this.#successesOf = successesOf
+  }
+
+  /** An object that had failed has worked again. */
+  recovered(op: string): void {
+    this.#kinds.get(op)?.finder.recovered()
+  }
+
+  failed(op: string, fromMs: number, untilMs: number): void {
+    if (!this.#kinds.has(op)) this.#kinds.set(op, { finder: new CalmFinder(), before: this.#successesOf(op) })
+
+    let total = 0
+    for (const [kind, { finder, before }] of this.#kinds) {
+      const successes = this.#successesOf(kind) - before
+      if (kind === op) finder.failed(fromMs, untilMs, successes)
+      total += successes
+    }
+    this.#together.failed(fromMs, untilMs, total)
+  }
+
+  /** The earliest first. */
+  byKind(): Map<string, Calm[]> {
+    const kinds = [...this.#kinds].map(([op, { finder }]) => ({ op, gaps: finder.calms() }))
+    const recoveries = kinds.flatMap(({ gaps }) => gaps.filter(({ hasRecovery }) => hasRecovery))
+    const common = this.#together
+      .calms()
+      .filter(({ chance, edgeChance }) => chance < CHANCE_MAX_OTHER_SIDE && edgeChance < EDGE.chanceMaxTogether)
+
+    const isShared = (gap: Judged): boolean =>
+      gap.chance < CHANCE_MAX_SHARED &&
+      common.some((calm) => isMostlyIn(gap, calm)) &&
+      recoveries.some((other) => isMostlyIn(gap, other))
+
+    const decided = (gap: Judged): Calm[] => {
+      const { fromMs, ms, alone, hasRecovery } = gap
+      if (alone === 'calm' || isShared(gap)) return [{ fromMs, ms, dividesObjects: hasRecovery }]
+      return alone === 'too rare' ? [{ fromMs, ms, dividesObjects: false }] : []
+    }
+    return new Map(kinds.map(({ op, gaps }) => [op, gaps.flatMap(decided)]))
+  }
+}
+
+/** For one series of failures. */
+class CalmFinder {
+  readonly #calms: Judged[] = []
   readonly #candidates: Candidate[] = []
   readonly #gaps: number[] = []
   #last: { readonly untilMs: number; readonly successes: number } | null = null
   #hasRecovery = false
 
-  /** An object that had failed has worked again. */
   recovered(): void {
     this.#hasRecovery = true
   }
@@ -72,7 +145,7 @@ export class CalmFinder {
   }
 
   /** The earliest first. */
-  calms(): Calm[] {
+  calms(): Judged[] {
     return [...this.#calms, ...this.#candidates.flatMap((one) => calmOf(one) ?? [])]
   }
 
@@ -94,20 +167,26 @@ export class CalmFinder {
 }
 
 /** Null if it is none. */
-function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: Candidate): Calm | null {
+function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: Candidate): Judged | null {
   if (ms <= TOLERANCE_MS) return null
 
   const isLong = ms > PAUSE_MS_MIN
   if (successes < (isLong ? SUCCESSES_MIN.long : SUCCESSES_MIN.short)) return null
 
   const [otherSide, ...more] = [gapsBefore, gapsAfter].filter((gaps) => !standsOut(successes, gaps))
-  if (otherSide === undefined) return { fromMs, ms, dividesObjects: hasRecovery }
+  const doubtful = otherSide === undefined ? [gapsBefore, gapsAfter] : [otherSide]
+  const chance = Math.max(...doubtful.map((gaps) => chanceOf(successes, gaps)))
+  const nearest = [gapsBefore.slice(-EDGE.gaps), gapsAfter.slice(0, EDGE.gaps)]
+  const edgeChance = Math.min(...nearest.map((gaps) => chanceOf(successes, gaps)))
+  const gap = { fromMs, ms, hasRecovery, chance, edgeChance }
+
+  if (otherSide === undefined) return { ...gap, alone: 'calm' }
   if (more.length > 0 || !isLong) return null
-  if (hasRecovery && chanceOf(successes, otherSide) < CHANCE_MAX_OTHER_SIDE) return { fromMs, ms, dividesObjects: true }
+  if (hasRecovery && chance < CHANCE_MAX_OTHER_SIDE && edgeChance < EDGE.chanceMax) return { ...gap, alone: 'calm' }
 
   // All puts fail, then 40 succeed, and then one in 20 fails. These errors are too rare to carry the wave on.
-  const isTooRare = successes + sumOf(otherSide) > WAVE_GAP_MAX * (otherSide.length + 1)
-  return isTooRare ? { fromMs, ms, dividesObjects: false } : null
+  if (successes + sumOf(otherSide) > WAVE_GAP_MAX * (otherSide.length + 1)) return { ...gap, alone: 'too rare' }
+  return chance < CHANCE_MAX_SHARED ? { ...gap, alone: 'unsure' } : null
 }
 
 /** True without gaps, so a candidate is a calm until later failures say otherwise. */

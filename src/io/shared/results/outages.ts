@@ -1,7 +1,7 @@
 /** Finds outages from failed operations: times in which some objects can't be used while others can. Pure. */
 
 import { z } from 'zod'
-import { CalmFinder, cutAt, WAVE_GAP_MAX } from './calms.ts'
+import { type Calm, Calms, cutAt, WAVE_GAP_MAX } from './calms.ts'
 import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, pauseSchema } from './spans.ts'
 
 /** `hasHung`: it is one operation that got no answer for this long. Otherwise operations failed. */
@@ -86,7 +86,7 @@ export class OutageTracker {
   readonly #waves = new Map<string, Wave>()
   /** By operation: objects that failed once, and then worked. */
   readonly #sporadic = new Map<string, number>()
-  readonly #calms = new Map<string, CalmFinder>()
+  readonly #calms: Calms
   #found: Found[] = []
   /** When a failed object last worked again. */
   #backMs = Number.NEGATIVE_INFINITY
@@ -94,6 +94,7 @@ export class OutageTracker {
   /** `successesOf`: how many operations of a kind have succeeded so far. */
   constructor(successesOf: (op: string) => number) {
     this.#successesOf = successesOf
+    this.#calms = new Calms(successesOf)
   }
 
   /** Keeps the keys in this empty list. Call it before the load. */
@@ -114,9 +115,7 @@ export class OutageTracker {
   /** `key`: null for an object that is never used again. */
   failed(op: string, key: number | null, fromMs: number, untilMs: number): void {
     const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0, waitedMs: 0, lastMs: 0 }
-    const calms = this.#calms.get(op) ?? new CalmFinder()
-    this.#calms.set(op, calms)
-    calms.failed(first.fromMs, untilMs, this.#successesOf(op))
+    this.#calms.failed(op, first.fromMs, untilMs)
 
     const wave = this.#waveOf(first)
     const object = key === null ? undefined : this.#watch(key, first)
@@ -137,7 +136,7 @@ export class OutageTracker {
 
     const { op, fromMs, count } = object
     this.#release(slot, object)
-    this.#calms.get(op)?.recovered()
+    this.#calms.recovered(op)
     this.#backMs = atMs
     if (count === 1) this.#sporadic.set(op, (this.#sporadic.get(op) ?? 0) + 1)
     const wave = this.#waves.get(op)
@@ -205,7 +204,9 @@ export class OutageTracker {
   }
 
   #sifted(found: readonly Found[]): Found[] {
-    return distinct(found.filter((one) => !this.#isChance(one)).flatMap((one) => this.#partsOf(one)))
+    const calms = this.#calms.byKind()
+    const real = found.filter((one) => !this.#isChance(one))
+    return distinct(real.flatMap((one) => partsOf(one, calms.get(one.op) ?? [])))
   }
 
   #isChance({ op, inRow, isUnbroken }: Found): boolean {
@@ -213,18 +214,17 @@ export class OutageTracker {
     if (inRow === null || isUnbroken || sporadic === 0) return false
     return sporadic * (sporadic / Math.max(sporadic, this.#successesOf(op))) ** (inRow - 1) > CHANCE_MAX
   }
+}
 
-  /**
-   * An object may fail in two faults without being chosen in between. If other objects recovered in the calm, nothing says that this
-   * one didn't. If none did, the failures of an object in a row are all that is known about it, and they stay one outage.
-   */
-  #partsOf({ isOpen, ...found }: Found): Found[] {
-    const calms = this.#calms.get(found.op)?.calms() ?? []
-    const parts = cutAt(found, found.inRow === null ? calms : calms.filter(({ dividesObjects }) => dividesObjects))
-    return parts
-      .map((part) => ({ ...found, ...part, ...(isOpen && part === parts.at(-1) && { isOpen }) }))
-      .filter(({ ms }) => ms > PAUSE_MS_MIN)
-  }
+/**
+ * An object may fail in two faults without being chosen in between. If other objects recovered in the calm, nothing says that this
+ * one didn't. If none did, the failures of an object in a row are all that is known about it, and they stay one outage.
+ */
+function partsOf({ isOpen, ...found }: Found, calms: readonly Calm[]): Found[] {
+  const parts = cutAt(found, found.inRow === null ? calms : calms.filter(({ dividesObjects }) => dividesObjects))
+  return parts
+    .map((part) => ({ ...found, ...part, ...(isOpen && part === parts.at(-1) && { isOpen }) }))
+    .filter(({ ms }) => ms > PAUSE_MS_MIN)
 }
 
 function ofObject(object: Failures, isOpen: boolean): Found[] {
