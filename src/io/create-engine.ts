@@ -11,13 +11,13 @@ import { withLease } from './engine/leased-stage.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
 import { untilCommonEnd } from './engine/missed-start.ts'
 import { checkNeeded, checkServers } from './engine/objects/needed-objects.ts'
-import { clashOfTwins, doubleRemoval, sameFoldersOf } from './engine/objects/twin-check.ts'
+import { clashOfTwins, compareTwins, doubleRemoval, NO_TWINS } from './engine/objects/twin-check.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
 import { IoError, isIoErrorCode } from './shared/errors.ts'
-import { describeAgentCause } from './shared/results/causes.ts'
+import { describeAgentCause, withCauses } from './shared/results/causes.ts'
 import { failResult, plainResult } from './shared/results/result.ts'
 import type {
   AgentEngine,
@@ -224,8 +224,8 @@ class PlanEngine implements AgentEngine {
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
     const { prepares, loads, cleans } = effects
     // The agents of a cleanup needn't agree: one without the proof only tries its share of the twins too.
-    if (cleans !== undefined)
-      inventory = withSameFolders(inventory, await sameFoldersOf(effects, inventory, own, runtime))
+    const beforeCleanup = cleans ? await compareTwins(effects, inventory, own, runtime) : NO_TWINS
+    inventory = withSameFolders(inventory, beforeCleanup.sameFolders)
     const refusal = loads && (await doubleRemoval(loads, inventory, own, runtime))
     const armFor = async (part: StageWork): Promise<Armed> =>
       refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
@@ -258,15 +258,18 @@ class PlanEngine implements AgentEngine {
           usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
         const mayMeet = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
         const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
-        const sameFolders = mayMeet && prepares ? await sameFoldersOf(effects, inventory, own, runtime) : []
+        const twins = prepares ? await compareTwins(effects, inventory, own, runtime, mayMeet) : NO_TWINS
+        const { sameFolders, hasUnknownTwins } = twins
+        const warned = withCauses(result, [...beforeCleanup.warnings, ...twins.warnings])
         const clash = prepares && clashOfTwins(prepares, inventory, sameFolders)
         const proof = {
           ...(seesLocks && { seesLocks }),
           ...(sees.length > 0 && { sees }),
           ...(sameFolders.length > 0 && { sameFolders }),
+          ...(hasUnknownTwins && { hasUnknownTwins }),
         }
         const complete = {
-          ...this.#markResults(clash ? failResult(result, clash) : result),
+          ...this.#markResults(clash ? failResult(warned, clash) : warned),
           ...(Object.keys(proof).length > 0 && { forInventory: { ...result.forInventory, ...proof } }),
           ...runtime.devices.forResult(),
           storage: isMountDead ? [] : await describe(),

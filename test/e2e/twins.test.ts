@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { readSummary } from '../../src/cli/results/mod.ts'
+import { hashHex } from '../../src/io/shared/random.ts'
 import { Cluster, hasDeno, type Runtime } from './cluster.ts'
 
 const A = { base_uri: 'data/', count: 13, size: 4096, use_multi_endpoint: false }
@@ -30,6 +31,13 @@ function siteIn(cluster: Cluster, storages: number, runtime: Runtime = 'node') {
   const endpoints = [`file://${first}/`, `file://${second}/`]
   let runs = 0
   return {
+    /** A stage that puts folders where the markers would be. */
+    blockMarkers() {
+      const markers = ['agent-1', 'agent-2'].flatMap((agent) =>
+        [first, second].map((root) => `${root}/data/.paceline-in-use-${hashHex(`${agent} file://${root}/data/`)}`),
+      )
+      return { name: 'block', type: 'custom', command: 'mkdir', args: ['-p', ...markers] }
+    },
     files: () =>
       [first, second]
         .flatMap((one) => readdirSync(one, { recursive: true, encoding: 'utf8' }))
@@ -98,4 +106,27 @@ it('separate storages take one prepare of two sizes, and deletes in a later run'
     counts: [8, 25, 25],
   })
   expect(site.files()).toEqual([])
+})
+
+it('without a marker, the run warns, reads accept both sizes, and a load deletes nothing', async () => {
+  await using cluster = await Cluster.create()
+  const site = siteIn(cluster, 1)
+  const stages = [site.blockMarkers(), ...PREPARES, READ]
+
+  const { code, text } = await site.run(stages)
+  expect(text.replace(/\s+/g, ' ')).toContain("a marker couldn't tell")
+  expect(code).toBe(0)
+
+  expect((await site.run([...stages, THIN])).text).toContain('SAME_OBJECTS')
+  expect(site.files().filter((name) => /^data\/[^.]/.test(name))).toHaveLength(2 * B.count)
+})
+
+it('deletes need no second marker if a prepare has found separate storages', async () => {
+  await using cluster = await Cluster.create()
+  const site = siteIn(cluster, 2)
+
+  expect(await site.run([...PREPARES, site.blockMarkers(), THIN])).toMatchObject({
+    code: 0,
+    counts: [13, 20, undefined, 8],
+  })
 })

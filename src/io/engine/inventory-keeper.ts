@@ -201,7 +201,7 @@ export class InventoryKeeper {
     const effects = this.#effectsOf({ work, context })
     const outcome = {
       crew: crewOf(context),
-      receipts: this.#madeUp.has(sequence) ? new Map([[agent, { isFinished: true }]]) : receipts,
+      receipts: this.#madeUp.has(sequence) ? new Map([[agent, ONLY_FINISHED]]) : receipts,
       late,
       variant: variant ?? this.variantUsedIn(sequence) ?? this.variantFor(context),
     }
@@ -214,6 +214,9 @@ export class InventoryKeeper {
     return this.isAgreed ? next : { ...next, lots: next.lots.filter(({ state }) => state !== 'cleaned') }
   }
 }
+
+/** Stands in for a receipt, so it knows of no marker. */
+const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
 
 /** The totals differ after each timed stage. Only listings need them, and those wait for the reports. */
 function forArming(receipts: ReleasedStage['receipts']): Map<string, unknown> {
@@ -237,7 +240,7 @@ function withoutReports(
   const { taken: _, forInventory: { hasDeletedAllTaken: __, reached: ___, ...forInventory } = {}, ...rest } = receipt
   const isAlone = context.agents.length === 1 || ('sharing' in work && work.sharing === 'isolated')
   const isFailedPrepare = isPrepare && (!receipt.isFinished || receipt.hasErrors === true)
-  const own = isFailedPrepare ? { isFinished: true } : isAlone ? receipt : { ...rest, forInventory }
+  const own = isFailedPrepare ? ONLY_FINISHED : isAlone ? receipt : { ...rest, forInventory }
 
   const finished = agents.filter((agent) => !unfinished.includes(agent))
   const receipts = new Map(finished.map((agent) => [agent, agent === context.agent ? own : { isFinished: true }]))

@@ -6,7 +6,7 @@
  */
 
 import { urisOf } from '../lanes/lane-plan.ts'
-import { describeOpError, IoError } from '../shared/errors.ts'
+import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { seatAmong } from '../shared/objects/shares.ts'
 import { patienceOf } from '../shared/progress.ts'
@@ -301,23 +301,29 @@ export class Locks {
     return await within(FOUND_MS, look()).catch(() => [])
   }
 
-  /** Groups the URIs that are one folder: a marker that is written to one of them shows in the others. An error proves nothing. */
+  /**
+   * Groups the URIs that are one folder: a marker that is written to one of them shows in the others. Throws if it can't tell.
+   * Unlike a lock, a marker that stays does no harm, so it is also written to a storage that keeps everything.
+   */
   async findSame(
     bases: readonly string[],
     store: StoreOptions | undefined,
     context: StageContext,
     access: StorageAccess,
   ): Promise<string[][]> {
-    const usable = bases.filter((base) => kindOf(base) !== 'nothing' && !this.#isKept(base))
+    const usable = bases.filter((base) => kindOf(base) !== 'nothing')
     if (usable.length < 2) return []
     this.#sign(context)
 
     const look = async (): Promise<string[][]> => {
       const left = new Set<Folder>()
       for (const base of usable) {
-        // A cleanup also names folders that don't exist yet.
-        const folder = await this.#open(onlyForMarkers(base, store), access).catch(() => null)
-        if (folder !== null) left.add(folder)
+        try {
+          left.add(await this.#open(onlyForMarkers(base, store), access))
+        } catch (error) {
+          // A cleanup also names folders that don't exist yet.
+          if (codeOf(error) !== 'ENOENT') throw error
+        }
       }
 
       const groups: string[][] = []
@@ -329,7 +335,7 @@ export class Locks {
       }
       return groups
     }
-    return await within(FOUND_MS, look()).catch(() => [])
+    return await within(FOUND_MS, look())
   }
 
   async #sameAs(folder: Folder, others: Iterable<Folder>, { agent }: StageContext): Promise<Folder[]> {
@@ -337,12 +343,21 @@ export class Locks {
     const marker = markerOf(`${agent} ${folder.base}`)
     await this.#write(folder, marker)
 
-    const same: Folder[] = []
-    for (const other of others) if ((await other.files.read(marker))?.text === this.#signature) same.push(other)
+    try {
+      // A read that is forbidden finds nothing either.
+      if ((await folder.files.read(marker))?.text !== this.#signature) throw unreadable(folder)
 
-    // No heir would know its name. If this fails, `close` tries again.
-    await folder.files.remove(marker).catch(() => {})
-    return same
+      const same: Folder[] = []
+      for (const other of others) {
+        const text = (await other.files.read(marker))?.text
+        if (text === null) throw unreadable(other)
+        if (text === this.#signature) same.push(other)
+      }
+      return same
+    } finally {
+      // No heir would know its name. If this fails, `close` tries again.
+      await folder.files.remove(marker).catch(() => {})
+    }
   }
 
   /** Call it for each stage. Takes over the files of lost agents. */
@@ -478,6 +493,10 @@ async function untilFree(
     if (lookedAt >= giveUpAt) return { lookedAt, isHeld: false }
     await sleep(LOOK_MS, signal)
   }
+}
+
+function unreadable({ base }: Folder): IoError {
+  return new IoError('FAILED', `it can't be read in ${base}`)
 }
 
 function notShared({ base }: Folder, { agent }: StageContext): IoError {

@@ -16,7 +16,7 @@ export const IO_ERROR_CODES = {
   NOT_WRITABLE: 'a target refuses to be written',
   NOT_DELETABLE: 'a bucket keeps what is written, but the plan promises a cleanup or deletes objects',
   NOT_SHARED: 'an agent has another storage than the others, but the plan says that they share the objects',
-  SAME_OBJECTS: 'two sets on different endpoints are the same objects, and the stage needs them apart',
+  SAME_OBJECTS: 'two sets on different endpoints are or may be the same objects, and the stage needs them apart',
   IN_USE: 'another run is using the same objects',
   NO_SPACE: 'there is not enough free space for the plan',
   NO_CREDENTIALS: 'the credentials for the object storage are missing or incomplete',

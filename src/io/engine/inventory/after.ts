@@ -8,7 +8,7 @@ import { afterLoad } from './loading.ts'
 import { afterCleanup, afterPrepare } from './preparing.ts'
 import { refilled, withWritten } from './puts.ts'
 import { withTallies } from './tallies.ts'
-import { withSameFolders } from './twins.ts'
+import { withComparedFolders, withSameFolders } from './twins.ts'
 
 export function after(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { isUnknown, fills = [], loads } = effects
@@ -16,7 +16,7 @@ export function after(inventory: Inventory, effects: Effects, outcome: Outcome):
 
   const sameFolders = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.sameFolders ?? [])
   const proven = withSameFolders(afterMarkers(inventory, effects, outcome), sameFolders)
-  const worked = afterWork(proven, effects, outcome)
+  const worked = afterWork(withComparedFolders(proven, effects, outcome), effects, outcome)
   const next = refilled(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 

@@ -137,6 +137,8 @@ export interface Inventory {
   readonly commonFolders: readonly CommonFolder[]
   /** Markers have proved that the URIs of each group are one folder: see twins.ts. */
   readonly sameFolders: readonly (readonly string[])[]
+  /** The folders of twins about which a prepare's marker has given an answer. */
+  readonly comparedFolders: readonly string[]
   /** Members that were still working when the last barrier was released. */
   readonly late: readonly string[]
 }
@@ -151,6 +153,7 @@ export const EMPTY_INVENTORY: Inventory = {
   seeingLocks: [],
   commonFolders: [],
   sameFolders: [],
+  comparedFolders: [],
   late: [],
 }
 

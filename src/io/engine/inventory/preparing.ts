@@ -22,7 +22,7 @@ import {
   NO_TALLY,
 } from './inventory.ts'
 import { alsoIn, foldersOfSet, leadsTo, onOtherWays, sharersIn } from './places.ts'
-import { withProvenWays } from './twins.ts'
+import { haveCompared, mayBeTwin, withProvenWays } from './twins.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -111,7 +111,8 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
     const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
     lots = withMade(withWays(lots), newLot(set, makers[at] as Makers), overwrites, outcome, madeUp)
   }
-  return { ...inventory, lots: joined(withWays(lots)) }
+  const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withWays(lots))
+  return { ...inventory, lots: joined(replaced) }
 }
 
 /** Who creates the objects of each set. An agent gets those that it has made before, because each host may have its own storage. */
@@ -203,18 +204,21 @@ function waysBeside(set: PreparedSet, old: Lot): string[] {
   return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
 }
 
-/** No marker tells whether the twins of an earlier run are on one storage. If they are, the later has replaced objects of the earlier. */
-function withMaybeReplaced(lots: readonly Lot[], set: PreparedSet, crew: Crew): readonly Lot[] {
-  const twin = onOtherWays(set, crew)
+/** For twins about which no marker has told. If they are on one storage, the later has replaced objects of the earlier. */
+function withMaybeReplaced(lots: Lot[], set: PreparedSet, outcome: Outcome): Lot[] {
+  const twin = onOtherWays(set, outcome.crew)
   if (twin === null) return lots
 
   const maybeReplaced = (lot: Lot): Partial<Lot> => ({
     forms: distinct([...lot.forms, set.data]),
     otherSizes: distinct([...lot.otherSizes, ...distinct([lot.set.size, set.size]).slice(1)]),
   })
-  return lots.flatMap((lot) =>
-    isGone(lot) || leadsTo(set, lot) ? lot : changed(lot, alsoIn(twin, lot), maybeReplaced),
-  )
+  const isCompared = haveCompared(outcome)
+  return lots.flatMap((lot) => {
+    if (isGone(lot)) return lot
+    if (mayBeTwin(twin, lot)) return { ...lot, ...maybeReplaced(lot) }
+    return isCompared || leadsTo(set, lot) ? lot : changed(lot, alsoIn(twin, lot), maybeReplaced)
+  })
 }
 
 function otherMakers(former: Lot, { agents, rotation }: Makers): Makers[] {
@@ -254,10 +258,9 @@ function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
 
 /** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
-  const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, { isFinished: true }]))
-  const prepared = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
-  const written = work.skipVerification && !work.forceOverwrite ? [] : setsIn(work)
-  const lots = written.reduce((known, set) => withMaybeReplaced(known, set, crew), prepared.lots)
+  const receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
+  const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, receipt]))
+  const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
   return { ...inventory, lots: lots.map((lot) => ({ ...lot, makers: { ...lot.makers, arePresumed: true } })) }
 }
 

@@ -1,18 +1,36 @@
 /**
  * Twins are sets with equal names that each use another endpoint alone. The plan doesn't say whether they are the same objects, so the
- * agents of a prepare or a cleanup try that with a marker. Without that proof, each has a storage of its own. Pure.
+ * agents of a prepare or a cleanup try that with a marker. Without that proof, each counts by itself. Pure.
  */
 
 import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { intersection, without } from '../../shared/objects/selection.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
-import type { Effects } from './effects.ts'
+import type { Effects, Outcome } from './effects.ts'
 import type { Crew, Inventory, Lot } from './inventory.ts'
 import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherWays, sharedNames } from './places.ts'
 
 /** `moved`: the same set through other endpoints. */
 export function isTwin(set: PreparedSet, moved: PreparedSet, lot: Lot): boolean {
   return lot.state !== 'cleaned' && !leadsTo(set, lot) && alsoIn(moved, lot).count > 0
+}
+
+/** Large sets with different layouts may have any name in common. A marker can't make them one, because nobody knows which. */
+export function mayBeTwin(moved: PreparedSet, lot: Lot): boolean {
+  return sharedNames(moved, lot.set) === null
+}
+
+/** Whether the markers of a prepare have given an answer. The agents may have different endpoints, so one that has none is too many. */
+export function haveCompared({ receipts }: Outcome): boolean {
+  const all = [...receipts.values()]
+  return all.some(({ isFinished }) => isFinished) && !all.some(({ forInventory }) => forInventory?.hasUnknownTwins)
+}
+
+export function withComparedFolders(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
+  if (effects.prepares === undefined || !haveCompared(outcome)) return inventory
+
+  const folders = [...inventory.comparedFolders, ...foldersOfTwins(inventory, effects, outcome.crew)]
+  return { ...inventory, comparedFolders: [...new Set(folders)] }
 }
 
 /** The folders of the twins that a prepare makes, or a cleanup deletes. */
@@ -37,7 +55,7 @@ export function foldersOfTwins({ lots }: Inventory, { prepares, cleans }: Effect
 export function twinsAmong(lots: readonly Lot[], crew: Crew): [Lot, Lot][] {
   return lots.flatMap((lot) => {
     const moved = onOtherWays(lot.set, crew)
-    const twins = moved === null ? [] : lots.filter((other) => isTwin(lot.set, moved, other))
+    const twins = moved === null ? [] : lots.filter((other) => isTwin(lot.set, moved, other) || mayBeTwin(moved, other))
     return twins
       .filter(({ numbers }) => intersection(numbers, lot.numbers).count > 0)
       .map((twin): [Lot, Lot] => [lot, twin])
@@ -46,6 +64,8 @@ export function twinsAmong(lots: readonly Lot[], crew: Crew): [Lot, Lot][] {
 
 /** Adds what markers have proved. If A is B, and B is C, all three are one group. */
 export function withSameFolders(inventory: Inventory, groups: Inventory['sameFolders']): Inventory {
+  if (groups.length === 0) return inventory
+
   let { sameFolders } = inventory
   for (const proven of groups) {
     const linked = sameFolders.filter((group) => group.some((folder) => proven.includes(folder)))

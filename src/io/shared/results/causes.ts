@@ -239,6 +239,12 @@ export const IO_CAUSES = {
     severity: 'warning',
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
+  SETS_NOT_COMPARED: {
+    severity: 'warning',
+    shown: 'for_run',
+    text: "The sets in {folders} have equal names, and a marker couldn't tell whether they are the same objects: {reason}",
+    advice: 'On one storage they count twice, so give each set its own folder',
+  },
   INSECURE: {
     severity: 'warning',
     text: 'The certificate of {server} was not checked, because of {setting}',

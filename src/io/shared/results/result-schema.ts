@@ -180,6 +180,8 @@ const forInventory = z.object({
   sees: z.array(text(1000)).exactOptional(),
   /** Groups of URIs that its marker has proved to be one folder. */
   sameFolders: z.array(z.array(text(10_000))).exactOptional(),
+  /** It has prepared sets whose folders may be one, and no marker has told. */
+  hasUnknownTwins: z.boolean().exactOptional(),
   /** For each entry of a workload with puts or deletes: the objects that it has put or deleted. */
   totals: z.array(count).max(STATS_MAX).exactOptional(),
   /** Only with `tracksWrites`. */

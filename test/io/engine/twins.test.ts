@@ -1,0 +1,77 @@
+/** Sets with equal names on two endpoints, if a marker fails or can't help. */
+
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { describe, expect, it } from 'vitest'
+import { twinsAmong } from '../../../src/io/engine/inventory/twins.ts'
+import { Locks } from '../../../src/io/engine/locks.ts'
+import { EMPTY_INVENTORY, effectsOf, after as fold, type Receipt, resolveContainment } from '../../../src/io/mod.ts'
+import { agentOf, context, objectSet, onCleanup, prepare } from '../helpers.ts'
+import { sendError, startScript } from '../stores/s3-servers.ts'
+
+describe('reads of the earlier set', () => {
+  const crew = { ...agentOf(['a', 'b'], 0), targets: ['file:///a/', 'file:///b/'] }
+  const DONE = { isFinished: true }
+  const LATER_SIZE = { kind: 'fixed', bytes: 77 } as const
+
+  function lotsAfter(told: Record<string, Receipt>, count = 10, shards = 2) {
+    const outcomeOf = (receipts: typeof told) => ({
+      crew,
+      receipts: new Map(Object.entries(receipts)),
+      late: [],
+      variant: 1,
+    })
+    const earlier = prepare([objectSet('file:///a/data/', { count, prefixShards: 2 })])
+    const later = prepare([objectSet('file:///b/data/', { count, prefixShards: shards, size: LATER_SIZE })])
+
+    const first = fold(EMPTY_INVENTORY, effectsOf(earlier), outcomeOf({ a: DONE, b: DONE }))
+    return fold(first, effectsOf(later), outcomeOf(told)).lots
+  }
+
+  it('accept only its own size if a marker has found separate storages', () => {
+    expect(lotsAfter({ a: DONE })[0]?.otherSizes).toEqual([])
+  })
+
+  it.each<[string, Record<string, Receipt>]>([
+    ['a marker has failed', { a: DONE, b: { ...DONE, forInventory: { hasUnknownTwins: true } } }],
+    ['all agents were lost before their markers', {}],
+  ])('accept the later size if %s', (_, told) => {
+    expect(lotsAfter(told)[0]?.otherSizes).toEqual([LATER_SIZE])
+  })
+
+  it('accept the later size if the sets are too large to compare, and deletes ask for a marker', () => {
+    const lots = lotsAfter({ a: DONE, b: DONE }, 1e8, 4)
+
+    expect(lots[0]?.otherSizes).toEqual([LATER_SIZE])
+    expect(twinsAmong(lots, crew)).toHaveLength(2)
+  })
+})
+
+describe('a marker', () => {
+  function findSame(root: string, names: string[], endpoint: string | null = null): Promise<string[][]> {
+    const keepsAll = () => true
+    const locks = new Locks(() => ({}), keepsAll)
+    onCleanup(() => locks.close())
+
+    const bases = names.map((name) => `${root}${name}/`)
+    return locks.findSame(bases, undefined, context(), { containment: resolveContainment([root], false), endpoint })
+  }
+
+  it('is also written to a storage that keeps everything, and skips a folder that is missing', async () => {
+    const folder = mkdtempSync(`${tmpdir()}/twins-`)
+    onCleanup(() => rmSync(folder, { recursive: true }))
+    mkdirSync(`${folder}/a`)
+    symlinkSync('a', `${folder}/b`)
+
+    const root = `file://${folder}/`
+    expect(await findSame(root, ['a', 'missing', 'b'])).toEqual([[`${root}a/`, `${root}b/`]])
+  })
+
+  it('proves nothing if the credentials may not read it', async () => {
+    const { base, endpoint } = await startScript(({ method }, response) =>
+      method === 'GET' ? sendError(response, 403, 'AccessDenied') : response.end(),
+    )
+
+    await expect(findSame(base, ['a', 'b'], endpoint)).rejects.toThrow("can't be read")
+  })
+})
