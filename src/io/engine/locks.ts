@@ -6,7 +6,7 @@
  */
 
 import { urisOf } from '../lanes/lane-plan.ts'
-import { codeOf, describeOpError, IoError } from '../shared/errors.ts'
+import { codeOf, describeOpError, IoError, messageOf } from '../shared/errors.ts'
 import { collectionsIn } from '../shared/objects/collections.ts'
 import { seatAmong } from '../shared/objects/shares.ts'
 import { patienceOf } from '../shared/progress.ts'
@@ -326,34 +326,38 @@ export class Locks {
         }
       }
 
+      if (left.size < 2) return []
+
+      // A read that is forbidden finds nothing. So even the last folder is only apart if it shows a marker of its own.
       const groups: string[][] = []
       for (const first of left) {
         left.delete(first)
-        const same = left.size === 0 ? [] : await this.#sameAs(first, left, context)
+        const same = await this.#sameAs(first, left, context)
         for (const folder of same) left.delete(folder)
-        if (same.length > 0) groups.push([first, ...same].map(({ base }) => base))
+        if (same.length > 1) groups.push(same.map(({ base }) => base))
       }
       return groups
     }
     return await within(FOUND_MS, look())
   }
 
+  /** The folders that show a marker of this one, including itself. */
   async #sameAs(folder: Folder, others: Iterable<Folder>, { agent }: StageContext): Promise<Folder[]> {
     // The agent's usual marker may be in each of the folders.
     const marker = markerOf(`${agent} ${folder.base}`)
-    await this.#write(folder, marker)
-
+    let current = folder
     try {
-      // A read that is forbidden finds nothing either.
-      if ((await folder.files.read(marker))?.text !== this.#signature) throw unreadable(folder)
+      await this.#write(folder, marker)
 
       const same: Folder[] = []
-      for (const other of others) {
-        const text = (await other.files.read(marker))?.text
-        if (text === null) throw unreadable(other)
-        if (text === this.#signature) same.push(other)
+      for (current of [folder, ...others]) {
+        const text = (await current.files.read(marker))?.text
+        if (text === this.#signature) same.push(current)
+        else if (text === null || current === folder) throw new IoError('FAILED', "it can't be read")
       }
       return same
+    } catch (error) {
+      throw new IoError('FAILED', `${current.base}${marker}: ${messageOf(error)}`, { cause: error })
     } finally {
       // No heir would know its name. If this fails, `close` tries again.
       await folder.files.remove(marker).catch(() => {})
@@ -493,10 +497,6 @@ async function untilFree(
     if (lookedAt >= giveUpAt) return { lookedAt, isHeld: false }
     await sleep(LOOK_MS, signal)
   }
-}
-
-function unreadable({ base }: Folder): IoError {
-  return new IoError('FAILED', `it can't be read in ${base}`)
 }
 
 function notShared({ base }: Folder, { agent }: StageContext): IoError {

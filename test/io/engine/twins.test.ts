@@ -67,11 +67,28 @@ describe('a marker', () => {
     expect(await findSame(root, ['a', 'missing', 'b'])).toEqual([[`${root}a/`, `${root}b/`]])
   })
 
-  it('proves nothing if the credentials may not read it', async () => {
-    const { base, endpoint } = await startScript(({ method }, response) =>
-      method === 'GET' ? sendError(response, 403, 'AccessDenied') : response.end(),
-    )
+  /** As for credentials that may not list the bucket, a missing object gives 403. `refused`: requests that get it too. */
+  async function onSeparateFolders(refused: RegExp | null): Promise<string[][]> {
+    const written = new Set<string>()
+    const { base, endpoint } = await startScript(({ method, url = '' }, response) => {
+      if (refused?.test(`${method} ${url}`)) return sendError(response, 403, 'AccessDenied')
+      if (method === 'PUT') written.add(url)
+      if (!written.has(url)) return sendError(response, 403, 'AccessDenied')
+      response.end(method === 'GET' ? `${context().run}\nstamp` : '')
+    })
+    return await findSame(base, ['a', 'b'], endpoint)
+  }
 
-    await expect(findSame(base, ['a', 'b'], endpoint)).rejects.toThrow("can't be read")
+  it('finds folders apart if each shows only its own', async () => {
+    expect(await onSeparateFolders(null)).toEqual([])
+  })
+
+  it.each([
+    ['GET', 'a'],
+    ['GET', 'b'],
+    ['PUT', 'a'],
+    ['PUT', 'b'],
+  ])('proves nothing if its %s in %s is refused', async (method, name) => {
+    await expect(onSeparateFolders(new RegExp(`${method} .*/${name}/`))).rejects.toThrow(`/${name}/.paceline-in-use-`)
   })
 })

@@ -43,10 +43,12 @@ async function compare(
   context: StageContext,
   runtime: PlanRuntime,
 ): Promise<Comparison> {
+  // Each stage then uses the same markers, and words its warning alike.
+  const sorted = folders.toSorted()
   try {
-    return { ...NO_TWINS, sameFolders: await runtime.locks.findSame(folders, store, context, runtime) }
+    return { ...NO_TWINS, sameFolders: await runtime.locks.findSame(sorted, store, context, runtime) }
   } catch (error) {
-    const values = { folders: folders.slice(0, 2).join(' and '), reason: messageOf(error).replace(/\.$/, '') }
+    const values = { folders: sorted.slice(0, 2).join(' and '), reason: messageOf(error).replace(/\.$/, '') }
     return { sameFolders: [], hasUnknownTwins: true, warnings: [causeOf('SETS_NOT_COMPARED', values)] }
   }
 }
@@ -91,5 +93,5 @@ export async function doubleRemoval(
   if (same === undefined) return null
 
   const fault = `${same.join(' and ')} are one folder, so this stage would remove objects that belong to several sets`
-  return new IoError('SAME_OBJECTS', `${fault}. Run the plan with its prepares, or keep only one of the sets`)
+  return new IoError('SAME_OBJECTS', `${fault}. Start a new run with the prepares, or keep only one of the sets`)
 }
