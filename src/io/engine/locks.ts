@@ -357,7 +357,7 @@ export class Locks {
       }
       return same
     } catch (error) {
-      throw new IoError('FAILED', `${current.base}${marker}: ${messageOf(error)}`, { cause: error })
+      throw new IoError('FAILED', `${current.base}${LOCK}-*: ${messageOf(error)}`, { cause: error })
     } finally {
       // No heir would know its name. If this fails, `close` tries again.
       await folder.files.remove(marker).catch(() => {})
