@@ -10,9 +10,9 @@ it('gives 10 histories their true verdict', async () => {
   expect(code).toBe(0)
 })
 
-it('tells two faults apart in a slow mix of gets and puts', async () => {
-  const { text } = await run(['test/verdicts/main.ts', '--seed', '2000067'], root)
-  expect(text).toMatch(/^right .*a second fault.*execute \(get, put\)/)
+it.each([2000067, 5880])('tells two faults apart in a slow mix of gets and puts (seed %i)', async (seed) => {
+  const { text } = await run(['test/verdicts/main.ts', '--seed', `${seed}`], root)
+  expect(text).toMatch(/^right .*(a second fault|faults in a row).*execute \(get, put\)/)
 })
 
 it.each(mutations)('applies to the sources: $name', (mutation) => {

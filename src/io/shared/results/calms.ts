@@ -95,9 +95,7 @@ export class Calms {
   byKind(): Map<string, Calm[]> {
     const kinds = [...this.#kinds].map(([op, { finder }]) => ({ op, gaps: finder.calms() }))
     const recoveries = kinds.flatMap(({ gaps }) => gaps.filter(({ hasRecovery }) => hasRecovery))
-    const common = this.#together
-      .calms()
-      .filter(({ chance, edgeChance }) => chance < CHANCE_MAX_OTHER_SIDE && edgeChance < EDGE.chanceMaxTogether)
+    const common = this.#together.calms().filter(isCommonCalm)
 
     const isShared = (gap: Judged): boolean =>
       gap.chance < CHANCE_MAX_SHARED &&
@@ -111,6 +109,11 @@ export class Calms {
     }
     return new Map(kinds.map(({ op, gaps }) => [op, gaps.flatMap(decided)]))
   }
+}
+
+/** For a gap between failures of any kind. If it only stands out on one side, its edge must be sharper. */
+function isCommonCalm({ alone, chance, edgeChance }: Judged): boolean {
+  return chance < CHANCE_MAX_OTHER_SIDE && edgeChance < (alone === 'calm' ? EDGE.chanceMax : EDGE.chanceMaxTogether)
 }
 
 /** For one series of failures. */
@@ -181,12 +184,15 @@ function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: C
   const gap = { fromMs, ms, hasRecovery, chance, edgeChance }
 
   if (otherSide === undefined) return { ...gap, alone: 'calm' }
-  if (more.length > 0 || !isLong) return null
+  if (more.length > 0) return null
+
+  const unsure: Judged | null = chance < CHANCE_MAX_SHARED ? { ...gap, alone: 'unsure' } : null
+  if (!isLong) return unsure
   if (hasRecovery && chance < CHANCE_MAX_OTHER_SIDE && edgeChance < EDGE.chanceMax) return { ...gap, alone: 'calm' }
 
   // All puts fail, then 40 succeed, and then one in 20 fails. These errors are too rare to carry the wave on.
   if (successes + sumOf(otherSide) > WAVE_GAP_MAX * (otherSide.length + 1)) return { ...gap, alone: 'too rare' }
-  return chance < CHANCE_MAX_SHARED ? { ...gap, alone: 'unsure' } : null
+  return unsure
 }
 
 /** True without gaps, so a candidate is a calm until later failures say otherwise. */
