@@ -12,6 +12,7 @@ import { type Effects, type Receipt, receiptOf } from './inventory/effects.ts'
 import type { Interruption, StageEffects } from './inventory/interruption.ts'
 import { EMPTY_INVENTORY, type Inventory } from './inventory/inventory.ts'
 import { mayRewrite, withoutVariants } from './inventory/rewrites.ts'
+import { ONLY_FINISHED } from './inventory/twins.ts'
 import { compute, type Threads } from './tasks/run-task.ts'
 
 /** Up to this many objects are divided on the calling thread, which takes less time than asking another one. The answer is the same. */
@@ -214,9 +215,6 @@ export class InventoryKeeper {
     return this.isAgreed ? next : { ...next, lots: next.lots.filter(({ state }) => state !== 'cleaned') }
   }
 }
-
-/** Stands in for a receipt, so it knows of no marker. */
-const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
 
 /** The totals differ after each timed stage. Only listings need them, and those wait for the reports. */
 function forArming(receipts: ReleasedStage['receipts']): Map<string, unknown> {

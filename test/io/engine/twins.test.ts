@@ -5,7 +5,15 @@ import { tmpdir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { twinsAmong } from '../../../src/io/engine/inventory/twins.ts'
 import { Locks } from '../../../src/io/engine/locks.ts'
-import { EMPTY_INVENTORY, effectsOf, after as fold, type Receipt, resolveContainment } from '../../../src/io/mod.ts'
+import { doubleRemoval } from '../../../src/io/engine/objects/twin-check.ts'
+import {
+  EMPTY_INVENTORY,
+  effectsOf,
+  after as fold,
+  type ObjectSet,
+  type Receipt,
+  resolveContainment,
+} from '../../../src/io/mod.ts'
 import { agentOf, context, objectSet, onCleanup, prepare } from '../helpers.ts'
 import { sendError, startScript } from '../stores/s3-servers.ts'
 
@@ -44,6 +52,40 @@ describe('reads of the earlier set', () => {
 
     expect(lots[0]?.otherSizes).toEqual([LATER_SIZE])
     expect(twinsAmong(lots, crew)).toHaveLength(2)
+  })
+})
+
+describe('a load that deletes', () => {
+  const crew = { ...agentOf(['a'], 0), targets: ['file:///a/', 'file:///b/', 'file:///c/'] }
+  const SAME = [['file:///a/data/', 'file:///b/data/']]
+
+  /** Each prepare's marker has found that A is B. `findSame` is the load's own marker. */
+  async function refusalAfter(prepares: ObjectSet[][], findSame: () => Promise<string[][]>) {
+    const receipts = new Map([['a', { isFinished: true, forInventory: { sameFolders: SAME } }]])
+    const outcome = { crew, receipts, late: [], variant: 1 }
+    const inventory = prepares.reduce((known, sets) => fold(known, effectsOf(prepare(sets)), outcome), EMPTY_INVENTORY)
+
+    const uris = crew.targets.map((target) => `${target}data/**`)
+    const work = { ops: [{ op: 'delete', weight: 1, uris, pattern: 'data/**' }] }
+    return await doubleRemoval(work as never, inventory, crew, { locks: { findSame } } as never)
+  }
+
+  it('is refused if a prepare has proved one folder for large sets, although its own marker fails', async () => {
+    const sets = [
+      objectSet('file:///a/data/', { count: 1e8, prefixShards: 2 }),
+      objectSet('file:///b/data/', { count: 1e8, prefixShards: 4 }),
+    ]
+    const refusal = await refusalAfter([sets], () => Promise.reject(new Error('down')))
+
+    expect(refusal).toMatchObject({ code: 'SAME_OBJECTS', message: expect.stringContaining('are one folder') })
+  })
+
+  it('runs if two sets have become one, and a third is on a separate storage', async () => {
+    const prepares = Object.entries({ a: 20, b: 10, c: 20 }).map(([name, count]) => [
+      objectSet(`file:///${name}/data/`, { count }),
+    ])
+
+    expect(await refusalAfter(prepares, async () => SAME)).toBeNull()
   })
 })
 

@@ -22,7 +22,7 @@ import {
   NO_TALLY,
 } from './inventory.ts'
 import { alsoIn, foldersOfSet, leadsTo, onOtherWays, sharersIn } from './places.ts'
-import { haveCompared, mayBeTwin, withProvenWays } from './twins.ts'
+import { haveCompared, mayBeTwin, ONLY_FINISHED, withProvenWays } from './twins.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -258,8 +258,7 @@ function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
 
 /** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
-  const receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
-  const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, receipt]))
+  const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, ONLY_FINISHED]))
   const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
   return { ...inventory, lots: lots.map((lot) => ({ ...lot, makers: { ...lot.makers, arePresumed: true } })) }
 }

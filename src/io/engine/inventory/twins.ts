@@ -6,9 +6,12 @@
 import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { intersection, without } from '../../shared/objects/selection.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
-import type { Effects, Outcome } from './effects.ts'
+import type { Effects, Outcome, Receipt } from './effects.ts'
 import type { Crew, Inventory, Lot } from './inventory.ts'
 import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherWays, sharedNames } from './places.ts'
+
+/** Stands in for a receipt, so it knows of no marker. */
+export const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
 
 /** `moved`: the same set through other endpoints. */
 export function isTwin(set: PreparedSet, moved: PreparedSet, lot: Lot): boolean {

@@ -9,7 +9,7 @@ import { asFolder } from '../../shared/uri.ts'
 import { takesAway } from '../inventory/choices.ts'
 import type { Effects } from '../inventory/effects.ts'
 import { clashAmong } from '../inventory/foresight.ts'
-import { type Inventory, isGone } from '../inventory/inventory.ts'
+import { type Inventory, isGone, type Lot } from '../inventory/inventory.ts'
 import { foldersOfTwins, provenWays, twinsAmong, withSameFolders } from '../inventory/twins.ts'
 import type { PlanRuntime } from '../runtime.ts'
 
@@ -69,6 +69,12 @@ export function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolder
   return new IoError('SAME_OBJECTS', `${fault}. Give each set its own folder`)
 }
 
+/** The URIs of the one folder that both lots are proven to be in. None without that proof. */
+function commonWays([one, other]: readonly [Lot, Lot], inventory: Inventory): string[] {
+  const others = provenWays(other.set, inventory)
+  return provenWays(one.set, inventory).filter((way) => others.includes(way))
+}
+
 /** Before a load. If no prepare has proved that twins are one, the agents would remove an object twice, or read one that is gone. */
 export async function doubleRemoval(
   { ops, store }: ExecuteWork,
@@ -89,9 +95,12 @@ export async function doubleRemoval(
     return new IoError('SAME_OBJECTS', `${fault}. ${describeAgentCause(warning)}`)
   }
 
-  const [same] = sameFolders
+  // Large twins stay two sets even after a prepare has proved that they have one folder.
+  const proven = withSameFolders(inventory, sameFolders)
+  const same = pairs.map((pair) => commonWays(pair, proven)).find((ways) => ways.length > 0)
   if (same === undefined) return null
 
   const fault = `${same.join(' and ')} are one folder, so this stage would remove objects that belong to several sets`
-  return new IoError('SAME_OBJECTS', `${fault}. Start a new run with the prepares, or keep only one of the sets`)
+  const advice = 'Give each set its own folder, or keep only one of them'
+  return new IoError('SAME_OBJECTS', `${fault}. ${advice}`)
 }
