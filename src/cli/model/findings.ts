@@ -140,6 +140,8 @@ export interface MetricOf<Stage> {
   readonly resolution?: number
   /** The highest value that this iteration may have missed, if that can be more than `resolution`. */
   unnoticed?(stage: Stage, op: string | null): number
+  /** What the value would be if failures that may belong together did. A limit must be above that too. */
+  ifJoined?(stage: Stage, op: string | null): number
   /** Although a stage has a value, it is only judged by it if its kind says so. */
   readonly isSecondary?: true
   /**

@@ -112,6 +112,10 @@ const PAUSE_METRICS = {
         : ops.filter((one) => (op ?? one.op) === one.op)
       return Math.max(0, ...own.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us))) / 1e6
     },
+    ifJoined: ({ causes }, op) => {
+      const own = causes.filter(({ code, values }) => code === 'OUTAGE_UNSURE' && (op === null || values.op === op))
+      return Math.max(0, ...own.map(({ values }) => Number(values.seconds)))
+    },
     leftOut: ({ longestOutageMs }) => (longestOutageMs === undefined ? 'outages' : undefined),
     atLeast: (stage, op) => (stage.watchesPauses ? longestSeconds(interruptionsOf(stage, op)) : null),
     ofStage: (stage, op) => {

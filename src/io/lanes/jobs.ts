@@ -5,6 +5,7 @@ import type { Selection } from '../shared/objects/selection.ts'
 import type { SetShare } from '../shared/objects/shares.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
 import type { Suspected } from '../shared/results/outages.ts'
+import type { Pause } from '../shared/results/spans.ts'
 import type { SharedSchedule } from '../shared/schedule.ts'
 import type {
   CleanupWork,
@@ -293,6 +294,7 @@ export interface ThreadFacts {
   readonly connections: readonly Ends[]
   readonly firstByte: readonly CountedFirstByte[]
   readonly failing: readonly Suspected[]
+  readonly streaks: readonly Pause[]
   /** Set if the stage must fail. The code is that of an IoError or a system error. */
   readonly failure: { readonly code: string; readonly message: string } | null
 }

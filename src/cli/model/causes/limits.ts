@@ -186,6 +186,9 @@ export const LIMIT_CAUSES = {
   LIMIT_NO_VALUE: open('{iteration} has no value for it'),
   LIMIT_TIMED_OUT: open('operations of {iteration} timed out. Raise op_timeout'),
   LIMIT_TOO_FINE: open('only values above {missed} are measured. Raise the limit, or limit max instead'),
+  LIMIT_OUTAGE_UNSURE: open(
+    'too few operations succeeded between the failures to rule out an outage of {missed}. Raise the rate of the load',
+  ),
   LIMIT_ROUNDED: open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
   LIMIT_STILL_OPEN: open('{iteration} ended before it was known. See the warnings, and repeat the test'),
   LIMIT_STILL_FAILING: open('operations still failed or hung when {iteration} ended'),

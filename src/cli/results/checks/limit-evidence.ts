@@ -92,7 +92,7 @@ function ofReading(expectation: MetricExpectation, { metrics, results }: Measure
 
 /** For pauses, lost objects and the like: the worst of all iterations. One that doesn't know its value still gives a lower bound. */
 function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly StageSummary[]): Evidence {
-  const { atLeast, resolution = 0, unnoticed, ofStage, whyUnknown, leftOut } = metricOf(metric) ?? {}
+  const { atLeast, resolution = 0, unnoticed, ifJoined, ofStage, whyUnknown, leftOut } = metricOf(metric) ?? {}
   const values = all.map((iteration) => atLeast?.(iteration, op) ?? 0)
   const value = Math.max(...values)
   const worstIn = values.some((other) => other < value) ? all[values.indexOf(value)]?.name : undefined
@@ -116,6 +116,11 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
   const missed = Math.max(resolution, ...all.map((iteration) => unnoticed?.(iteration, op) ?? 0))
   if (side === 'below' && value < limit && limit < missed)
     return { uncheckedBy: { code: 'LIMIT_TOO_FINE', values: { missed } } }
+
+  // A slow load may see one outage of 10 s as two of 4 s.
+  const joined = Math.max(0, ...all.map((iteration) => ifJoined?.(iteration, op) ?? 0))
+  if (side === 'below' && value < limit && limit <= joined)
+    return { value, worstIn, uncheckedBy: { code: 'LIMIT_OUTAGE_UNSURE', values: { missed: joined } } }
 
   return { value, worstIn, leftOut: all.map((iteration) => leftOut?.(iteration)).find((what) => what !== undefined) }
 }

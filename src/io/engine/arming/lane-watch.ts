@@ -103,6 +103,7 @@ export class LaneWatch {
       done,
       listed: () => Atomics.load(launched.control, CONTROL.LISTED) >>> 0,
       failing: () => this.#facts.all.flatMap(({ failing }) => failing),
+      streaks: () => this.#facts.all.flatMap(({ streaks }) => streaks),
       activity: load === undefined ? null : () => activityOf(boards),
     })
   }

@@ -130,6 +130,7 @@ export class CallMeter {
       errors: () => [this.#errors.totals()],
       done,
       failing: () => this.#outages.finish(now() - startedAt),
+      streaks: () => this.#outages.streaks(),
       activity: () => [this.#activityOf('write'), this.#activityOf('read')],
     })
     meter.start(startedAt, {

@@ -9,6 +9,7 @@ import { withSoFar } from '../../shared/results/editions.ts'
 import { FailureLog } from '../../shared/results/failing.ts'
 import type { Suspected } from '../../shared/results/outages.ts'
 import { type Activity, PauseDetector } from '../../shared/results/pauses.ts'
+import type { Pause } from '../../shared/results/spans.ts'
 import { StallMeter } from '../../shared/results/stalls.ts'
 import type { OpStats, RunOptions, StageResult } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
@@ -34,6 +35,8 @@ export interface MeterOptions extends PerfLogOptions {
   readonly activity: (() => readonly Activity[]) | null
   /** Times so far in which some objects failed. */
   failing(): readonly Suspected[]
+  /** Times so far that may have been one outage each. */
+  streaks(): readonly Pause[]
 }
 
 export class StageMeter {
@@ -175,23 +178,25 @@ export class StageMeter {
   }
 
   #withSeen(built: StageResult): StageResult {
-    const { boards, errors, activity, failing } = this.#options
+    const { boards, errors, activity, failing, streaks } = this.#options
     const again = { succeeded: headSum(boards, HEAD.SUCCEEDED_AGAIN), failed: headSum(boards, HEAD.FAILED_AGAIN) }
     const failed = this.#failures.failing(again)
+    const outages = activity === null ? null : this.#pauses.outages(failing(), largestIn(built.stats))
     const result = {
       ...built,
       measuring: { ...built.measuring, stalledMs: this.#stalls.totalMs },
       errorSamples: joinErrors(errors()),
       failures: joinFailures(errors()),
       ...(failed && { failing: failed }),
-      ...(activity === null
-        ? {}
-        : { pauses: this.#pauses.pauses(), partialOutages: this.#pauses.outages(failing(), largestIn(built.stats)) }),
+      ...(outages && { pauses: this.#pauses.pauses(), partialOutages: outages }),
     }
     // It is compared with the longest pause, so it is as exact as that.
     const seconds = Math.round(this.#pauses.unsureMs) / 1000
     const unsure = seconds === 0 ? null : causeOf('PAUSE_UNSURE', { seconds })
-    return withCauses(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure])
+    const longer = (outages === null ? [] : this.#pauses.unsureOutages(streaks(), outages)).map(({ op, ms }) =>
+      causeOf('OUTAGE_UNSURE', { op, seconds: Math.ceil(ms / 100) / 10 }),
+    )
+    return withCauses(result, [...engineWarnings(result, headSum(boards, HEAD.THROTTLED)), unsure, ...longer])
   }
 }
 

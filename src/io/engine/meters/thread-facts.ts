@@ -14,6 +14,7 @@ const NO_FACTS: ThreadFacts = {
   connections: [],
   firstByte: [],
   failing: [],
+  streaks: [],
   failure: null,
 }
 

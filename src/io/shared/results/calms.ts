@@ -34,6 +34,8 @@ const CALMS_MAX = 2000
 export interface Calm extends Span {
   /** It also divides the failures of one object. Otherwise it only divides a wave, and the load may just not have come to that object. */
   readonly dividesObjects: boolean
+  /** That it is luck. */
+  readonly chance: number
 }
 
 /** A gap that is a calm, or may be one with the evidence of other kinds of operations. */
@@ -103,9 +105,9 @@ export class Calms {
       recoveries.some((other) => isMostlyIn(gap, other))
 
     const decided = (gap: Judged): Calm[] => {
-      const { fromMs, ms, alone, hasRecovery } = gap
-      if (alone === 'calm' || isShared(gap)) return [{ fromMs, ms, dividesObjects: hasRecovery }]
-      return alone === 'too rare' ? [{ fromMs, ms, dividesObjects: false }] : []
+      const { fromMs, ms, alone, hasRecovery, chance } = gap
+      if (alone === 'calm' || isShared(gap)) return [{ fromMs, ms, dividesObjects: hasRecovery, chance }]
+      return alone === 'too rare' ? [{ fromMs, ms, dividesObjects: false, chance }] : []
     }
     return new Map(kinds.map(({ op, gaps }) => [op, gaps.flatMap(decided)]))
   }

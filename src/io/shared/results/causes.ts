@@ -170,6 +170,11 @@ export const IO_CAUSES = {
     text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
     advice: 'Repeat the test with less load on the host',
   },
+  OUTAGE_UNSURE: {
+    severity: 'note',
+    text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',
+    advice: 'Raise the rate for a more exact longest pause',
+  },
   SLOW_OPERATIONS: {
     ...afterPause,
     severity: 'warning',

@@ -2,7 +2,8 @@
 
 import { z } from 'zod'
 import { type Calm, Calms, cutAt, WAVE_GAP_MAX } from './calms.ts'
-import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, pauseSchema } from './spans.ts'
+import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema } from './spans.ts'
+import { Streaks } from './streaks.ts'
 
 /** `hasHung`: it is one operation that got no answer for this long. Otherwise operations failed. */
 export const outageSchema = pauseSchema.extend({ hasHung: z.literal(true).exactOptional() })
@@ -67,6 +68,10 @@ interface Wave extends Failures {
   successes: number
   /** Its objects that worked at their next turn, less those that failed again. */
   back: number
+  /** When its last failure that followed a success has ended. */
+  mixedMs: number
+  /** The end of its last pause, in which everything failed. */
+  pausedUntilMs: number
 }
 
 /** An outage, unless it is chance or calms divide it. */
@@ -87,6 +92,7 @@ export class OutageTracker {
   /** By operation: objects that failed once, and then worked. */
   readonly #sporadic = new Map<string, number>()
   readonly #calms: Calms
+  readonly #streaks = new Streaks()
   #found: Found[] = []
   /** When a failed object last worked again. */
   #backMs = Number.NEGATIVE_INFINITY
@@ -116,6 +122,7 @@ export class OutageTracker {
   failed(op: string, key: number | null, fromMs: number, untilMs: number): void {
     const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0, waitedMs: 0, lastMs: 0 }
     this.#calms.failed(op, first.fromMs, untilMs)
+    this.#streaks.failed(op, first.fromMs, untilMs, this.#successesOf(op))
 
     const wave = this.#waveOf(first)
     const object = key === null ? undefined : this.#watch(key, first)
@@ -134,16 +141,27 @@ export class OutageTracker {
     const object = this.#list.keys[slot] === key ? this.#objects.get(slot) : undefined
     if (object === undefined) return
 
-    const { op, fromMs, count } = object
+    const { op, fromMs, untilMs, count } = object
     this.#release(slot, object)
     this.#calms.recovered(op)
     this.#backMs = atMs
     if (count === 1) this.#sporadic.set(op, (this.#sporadic.get(op) ?? 0) + 1)
     const wave = this.#waves.get(op)
     if (wave === undefined || fromMs < wave.fromMs) return
-    wave.back++
+
+    // Most objects come back after a pause, also if one shard stays broken. So they don't show that the later failures are random.
+    if (untilMs > wave.pausedUntilMs) wave.back++
+    if (wave.back < BACK_MAX && this.isWatching) return
+
+    this.#endWave(wave)
     // If all failed objects work again, later failures are another outage.
-    if (wave.back >= BACK_MAX || !this.isWatching) this.#endWave(wave)
+    if (this.isWatching) this.#streaks.lookedRandom(op)
+    else this.#streaks.end(op)
+  }
+
+  /** The times so far that may have been one outage each: see streaks.ts. */
+  streaks(): Pause[] {
+    return this.#streaks.dividedBy(this.#calms.byKind())
   }
 
   /** The outages, if the load ends at this time. It changes nothing, so the load may go on. */
@@ -161,8 +179,13 @@ export class OutageTracker {
     const successes = this.#successesOf(first.op)
     const known = this.#waves.get(first.op)
     if (known !== undefined && successes - known.successes > known.credit) this.#endWave(known)
-    const wave = this.#waves.get(first.op) ?? { ...first, credit: 0, successes, back: 0 }
+
+    const fresh = { ...first, credit: 0, successes, back: 0, mixedMs: first.untilMs, pausedUntilMs: 0 }
+    const wave = this.#waves.get(first.op) ?? fresh
     this.#waves.set(first.op, wave)
+    if (successes > wave.successes) wave.mixedMs = first.untilMs
+    if (first.untilMs - wave.mixedMs > PAUSE_MS_MIN) wave.pausedUntilMs = first.untilMs
+
     wave.credit = Math.min(CREDIT_MAX, wave.credit - (successes - wave.successes) + WAVE_GAP_MAX)
     wave.successes = successes
     return wave

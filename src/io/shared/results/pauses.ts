@@ -189,6 +189,15 @@ export class PauseDetector {
       .sort((a, b) => a.fromMs - b.fromMs)
   }
 
+  /** For each kind of operation, its longest streak, if that is longer than its pauses and these `outages`. */
+  unsureOutages(streaks: readonly Pause[], outages: readonly Outage[]): Pause[] {
+    const known = [...this.pauses(), ...outages]
+    const isLonger = ({ op, ms }: Pause): boolean => known.every((one) => one.op !== op || one.ms + TOLERANCE_MS < ms)
+
+    const unsure = streaks.map((one) => this.#measured(one)).filter((one) => one.ms > PAUSE_MS_MIN && isLonger(one))
+    return [...Map.groupBy(longest(unsure), ({ op }) => op).values()].flatMap((own) => own.slice(0, 1))
+  }
+
   /** Leaves out the agent's stalls, and adds the last wait: if tries time out at 3 s and 6 s, and the third is answered at 8 s, it is 8 s. */
   #measured({ hasWaited, ...outage }: Suspected): Outage {
     const waits = hasWaited ? (this.#ops.get(outage.op)?.waits(this.#clock) ?? []) : []

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { describePauses } from '../../../../src/cli/model/findings.ts'
 import type { StageResult } from '../../../../src/io/mod.ts'
+import { diagnosedWith } from '../../../../src/io/shared/results/causes.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 
 const OUTAGE = { op: 'get', fromMs: 2000, ms: 10_000 }
@@ -23,6 +24,20 @@ it.each<[string, NonNullable<StageResult['partialOutages']>[number], string, str
   const [stage] = summary.stages
   expect([summary.verdict, stage?.diagnostics.map((one) => one.code)]).toEqual([verdict, codes.split(' ')])
   expect(stage).toMatchObject({ longestPauseMs: 0, longestOutageMs: outage.ms })
+})
+
+it.each([
+  ['pause_below: 6s', 'not_met', 'LIMIT_OUTAGE_UNSURE'],
+  ['get: { pause_below: 6s }', 'not_met', 'LIMIT_OUTAGE_UNSURE'],
+  ['pause_below: 3s', 'not_met', 'LIMIT_MISSED'],
+  ['pause_below: 11s', 'passed', 'LIMIT_MET'],
+])('if an outage of 4 s may have lasted 10 s, %s is %s', (limit, verdict, code) => {
+  const noted = diagnosedWith([{ code: 'OUTAGE_UNSURE', values: { op: 'get', seconds: 10 } }])
+  const work = gets(10, 1, { pauses: [], partialOutages: [{ ...OUTAGE, ms: 4000 }], actions, ...noted })
+  const summary = summaryOf(planOf(`type: execute, ${DURING}, expect: { ${limit} }`), [work])
+
+  const check = summary.checks.find(({ name }) => name.endsWith('pause_below'))
+  expect([summary.verdict, check?.causes[0]?.code]).toEqual([verdict, code])
 })
 
 it('joins the outage that two agents saw, and names it in the headline', () => {
