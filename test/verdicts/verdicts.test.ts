@@ -15,6 +15,11 @@ it.each([2000067, 5880])('tells two faults apart in a slow mix of gets and puts 
   expect(text).toMatch(/^right .*(a second fault|faults in a row).*execute \(get, put\)/)
 })
 
+it('has no doubt about a calm that follows a short fault', async () => {
+  const { text } = await run(['test/verdicts/main.ts', '--seed', '20874'], root)
+  expect(text).toMatch(/^right .*faults in a row\) passed/)
+})
+
 it.each(mutations)('applies to the sources: $name', (mutation) => {
   expect(mutated(mutation, 'src').length).toBeGreaterThan(0)
 })

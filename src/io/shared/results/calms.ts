@@ -34,12 +34,12 @@ const CALMS_MAX = 2000
 export interface Calm extends Span {
   /** It also divides the failures of one object. Otherwise it only divides a wave, and the load may just not have come to that object. */
   readonly dividesObjects: boolean
-  /** That it is luck. */
-  readonly chance: number
+  /** That it is luck, by the neighbours that aren't calms themselves. */
+  readonly ownChance: number
 }
 
 /** A gap that is a calm, or may be one with the evidence of other kinds of operations. */
-interface Judged extends Span {
+interface Judged extends Span, Pick<Calm, 'ownChance'> {
   readonly hasRecovery: boolean
   /** `too rare`: it only divides a wave. */
   readonly alone: 'calm' | 'too rare' | 'unsure'
@@ -105,9 +105,9 @@ export class Calms {
       recoveries.some((other) => isMostlyIn(gap, other))
 
     const decided = (gap: Judged): Calm[] => {
-      const { fromMs, ms, alone, hasRecovery, chance } = gap
-      if (alone === 'calm' || isShared(gap)) return [{ fromMs, ms, dividesObjects: hasRecovery, chance }]
-      return alone === 'too rare' ? [{ fromMs, ms, dividesObjects: false, chance }] : []
+      const { fromMs, ms, alone, hasRecovery, ownChance } = gap
+      if (alone === 'calm' || isShared(gap)) return [{ fromMs, ms, dividesObjects: hasRecovery, ownChance }]
+      return alone === 'too rare' ? [{ fromMs, ms, dividesObjects: false, ownChance }] : []
     }
     return new Map(kinds.map(({ op, gaps }) => [op, gaps.flatMap(decided)]))
   }
@@ -183,7 +183,10 @@ function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: C
   const chance = Math.max(...doubtful.map((gaps) => chanceOf(successes, gaps)))
   const nearest = [gapsBefore.slice(-EDGE.gaps), gapsAfter.slice(0, EDGE.gaps)]
   const edgeChance = Math.min(...nearest.map((gaps) => chanceOf(successes, gaps)))
-  const gap = { fromMs, ms, hasRecovery, chance, edgeChance }
+  // Beside a short fault, one of the neighbours is the calm on its other side.
+  const inFaults = doubtful.map((gaps) => gaps.filter((other) => other < successes / 2))
+  const ownChance = Math.max(...inFaults.map((gaps) => chanceOf(successes, gaps)))
+  const gap = { fromMs, ms, hasRecovery, chance, edgeChance, ownChance }
 
   if (otherSide === undefined) return { ...gap, alone: 'calm' }
   if (more.length > 0) return null

@@ -77,7 +77,7 @@ export class Streaks {
   dividedBy(calms: ReadonlyMap<string, readonly Calm[]>): Pause[] {
     const parts = [...this.#ended, ...this.#open.values()].flatMap((streak) => {
       const { op, failures } = streak
-      const sure = (calms.get(op) ?? []).filter(({ chance }) => chance * failures < CHANCE_MAX)
+      const sure = (calms.get(op) ?? []).filter(({ ownChance }) => ownChance * failures < CHANCE_MAX)
       return cutAt(streak, sure).map((part) => ({ op, ...part }))
     })
     return longest(parts.filter(({ ms }) => ms > PAUSE_MS_MIN))
