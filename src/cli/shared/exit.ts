@@ -1,19 +1,56 @@
-/** Ends the process, also if one of its threads waits for a dead mount. */
+/**
+ * Ends the process without waiting for its threads. Node's `process.exit` waits for them, and two kinds never end: one in a call to a
+ * dead mount, and a compiler thread of V8 that needs a garbage collection (https://github.com/nodejs/node/issues/54918).
+ */
 
-import { existsSync } from 'node:fs'
+import { accessSync, constants } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Time for the last calls to file systems, ms. */
 const GRACE_MS = 500
 const POLL_MS = 10
+const SHELL = '/bin/sh'
 
-/** `process.exit` waits for Node's threads, so the process becomes a shell that only exits. Deno doesn't wait. */
+/** What Node keeps behind a standard stream. A file has none. */
+interface WithHandle {
+  readonly _handle?: { setBlocking?(isBlocking: boolean): void } | null
+}
+
 export async function exit(code: number): Promise<never> {
-  const isCalling = (): boolean =>
-    process.versions.deno === undefined && process.getActiveResourcesInfo().some((name) => name.startsWith('FSReq'))
   for (let waited = 0; waited < GRACE_MS && isCalling(); waited += POLL_MS) await sleep(POLL_MS)
-  if (!isCalling()) process.exit(code)
-  if (existsSync('/bin/sh')) process.execve?.('/bin/sh', ['sh', '-c', `exit ${code}`])
-  process.kill(process.pid, 'SIGKILL')
+  return exitAtOnce(code)
+}
+
+/** Deno doesn't wait for threads. On Node, the process becomes a shell that only exits. */
+export function exitAtOnce(code: number): never {
+  if (process.versions.deno !== undefined) process.exit(code)
+
+  try {
+    becomeShell(code)
+  } catch {
+    // There is no shell, or Node's permissions forbid it.
+  }
+  if (isCalling()) process.kill(process.pid, 'SIGKILL')
   process.exit(code)
+}
+
+function isCalling(): boolean {
+  if (process.versions.deno !== undefined) return false
+  return process.getActiveResourcesInfo().some((name) => name.startsWith('FSReq'))
+}
+
+/** First does what `process.exit` does for others. Returns if this system can't replace a process. */
+function becomeShell(code: number): void {
+  if (process.execve === undefined) return
+  // A failed execve aborts the process.
+  accessSync(SHELL, constants.X_OK)
+
+  process.emit('exit', code)
+  process.removeAllListeners('exit')
+  // The next program on the same pipe would otherwise fail with EAGAIN.
+  for (const stream of [process.stdin, process.stdout, process.stderr]) {
+    const { _handle: handle } = stream as WithHandle
+    handle?.setBlocking?.(true)
+  }
+  process.execve(SHELL, ['sh', '-c', `exit ${code}`], {})
 }
