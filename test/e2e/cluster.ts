@@ -9,6 +9,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { type LogEvent, logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
+import { running } from './running.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 export const main = path.join(root, 'src/cli/main.ts')
@@ -37,10 +38,8 @@ export interface Ended {
   readonly signal: NodeJS.Signals | null
 }
 
-/** Killed when this process exits, because a test that times out doesn't clean up. */
-const running = new Set<ChildProcess>()
 process.on('exit', () => {
-  for (const child of running) child.kill('SIGKILL')
+  for (const program of running) program.process.kill('SIGKILL')
 })
 // Vitest ends a worker this way after a test that hangs. Without a listener, 'exit' isn't emitted then.
 process.once('SIGTERM', () => process.exit(1))
@@ -62,11 +61,11 @@ export class Program {
     this.process.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.stderr += text
     })
-    running.add(this.process)
+    running.add(this)
     this.ended = new Promise((resolve, reject) => {
       this.process.on('error', reject)
       this.process.on('close', (code, signal) => {
-        running.delete(this.process)
+        running.delete(this)
         this.end = { code, signal }
         resolve(this.end)
       })
