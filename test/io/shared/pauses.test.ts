@@ -50,6 +50,24 @@ describe('a pause', () => {
     expect(watch(9000, step).pauses()).toEqual([{ op: 'put', fromMs: 3950, ms: 3050 }])
   })
 
+  it('counts 0.1 s of a time after the last failure in which no operation was due', () => {
+    const step = (ms: number): Step =>
+      between(ms, 2000, 5000) ? { failed: 3 } : between(ms, 5000, 5400) ? {} : { succeeded: 3 }
+    expect(watch(8000, step).pauses()).toEqual([{ op: 'put', fromMs: 2050, ms: 3100 }])
+  })
+
+  it('includes such a time if an operation hangs after it', () => {
+    const afterFailures = (ms: number): Step => (ms <= 5400 ? {} : ms <= 7000 ? { waiting: 1 } : { succeeded: 3 })
+    const step = (ms: number): Step => (ms <= 2000 ? { succeeded: 3 } : ms <= 5000 ? { failed: 3 } : afterFailures(ms))
+    expect(watch(8000, step).pauses()).toEqual([{ op: 'put', fromMs: 2050, ms: 5000 }])
+  })
+
+  it('shows after a short hang of many lanes, which is not the usual time', () => {
+    const hangs = (ms: number): boolean => between(ms, 2000, 2700) || between(ms, 4000, 6500)
+    const step = (ms: number): Step => (hangs(ms) ? { waiting: 64 } : { succeeded: hangs(ms - 100) ? 64 : 5 })
+    expect(watch(7000, step).pauses()).toMatchObject([{ op: 'put', ms: expect.closeTo(2500, -3) }])
+  })
+
   it('shows at a low rate, although the lanes that waited make up many of all operations', () => {
     const step = (ms: number): Step =>
       between(ms, 2000, 6000) ? { waiting: 8 } : ms === 6100 ? { succeeded: 8 } : { succeeded: 1 }

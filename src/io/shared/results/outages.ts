@@ -68,7 +68,7 @@ interface Wave extends Failures {
   successes: number
   /** Its objects that worked at their next turn, less those that failed again. */
   back: number
-  /** When its last failure that followed a success has ended. */
+  /** When it last failed with a success just before. Since then, all operations of its kind have failed. */
   mixedMs: number
   /** The end of its last pause, in which everything failed. */
   pausedUntilMs: number

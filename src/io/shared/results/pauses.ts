@@ -49,6 +49,8 @@ export type Waiting = z.infer<typeof waitingSchema>
 export const STOOD_STILL_MS = 400
 /** After this long without a waiting or failing operation, a later success no longer ends the same pause. */
 const IDLE_MS = 500
+/** Nobody knows when the storage came back while no operation was due. So only this much of that time ends up in a pause. */
+const IDLE_COUNTS_MS = TOLERANCE_MS / 2
 /** The start of a pause lies between two readings. So a wait or an outage that is at most this much longer is that pause. */
 const SAME_MS = 150
 /** Readings should follow closely once a wait has this share of the length from which it counts. */
@@ -62,6 +64,8 @@ interface Gap {
   until: number
   /** Set after an idle time: where the gap ends unless another operation fails or hangs. */
   idleFrom: number | null
+  /** The time without a waiting operation since the last one that failed or hung. */
+  idleMs: number
   busySince: number
   hasFailed: boolean
   /** When an unfinished operation last made progress, and the longest time without progress before that. Null if none has. */
@@ -238,15 +242,20 @@ class OpWatch {
     this.last = now
     const successes = now.succeeded - before.succeeded
     const hasFailed = now.failed > before.failed
-    const waitedMs = this.oldestMs(moment.clock)
     this.#followOldest(moment)
     this.#usual.noteOldest(this.oldestMs(moment.clock), moment.clock)
-    if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, waitedMs, moment)
+    if (successes > 0) this.#succeed(successes, now.bytes - before.bytes, before.waiting, moment)
     if (now.waiting > 0 || hasFailed) this.#wait(hasFailed, moment)
-    else if (this.#gap !== null && moment.clock - this.#gap.until > IDLE_MS) {
-      this.#gap.idleFrom ??= this.#gap.until
-      this.#gap.busySince = moment.clock
-    }
+    else this.#idle(moment)
+  }
+
+  #idle({ clock, stepMs }: Moment): void {
+    const gap = this.#gap
+    if (gap === null) return
+
+    gap.idleMs += stepMs
+    gap.busySince = clock
+    if (clock - gap.until > IDLE_MS) gap.idleFrom ??= gap.until
   }
 
   #followOldest({ at, atMs, clock, stepMs, stills }: Moment): void {
@@ -287,11 +296,14 @@ class OpWatch {
     const age = this.last.oldestAt > 0 && !hasFailed ? at - this.last.oldestAt : stepMs
     const ago = Math.max(0, Math.min(stepMs / 2, age))
     const fresh = { fromMs: Math.max(0, atMs - ago), from: clock - ago, until: clock, idleFrom: null, busySince: clock }
-    const gap = this.#gap ?? { ...fresh, hasFailed, moved: null }
+    const gap = this.#gap ?? { ...fresh, idleMs: 0, hasFailed, moved: null }
     this.#gap = gap
     gap.until = clock
     gap.hasFailed ||= hasFailed
-    if (hasFailed || clock - gap.busySince > PAUSE_MS_MIN) gap.idleFrom = null
+    if (hasFailed || clock - gap.busySince > PAUSE_MS_MIN) {
+      gap.idleFrom = null
+      gap.idleMs = 0
+    }
 
     const { movedAt = 0 } = this.last
     if (movedAt <= this.#movedAt) return
@@ -300,19 +312,19 @@ class OpWatch {
     gap.moved = { from: clock - ago, fromMs: atMs - ago, longest: stillPartOf(gap, clock - ago) }
   }
 
-  /** `waited`: the operations that were under way at the last reading. `waitedMs`: the age of their oldest now. */
-  #succeed(successes: number, bytes: number, waited: number, waitedMs: number, { atMs, clock, stepMs }: Moment): void {
+  /** `waited`: the operations that were under way at the last reading. */
+  #succeed(successes: number, bytes: number, waited: number, { atMs, clock, stepMs }: Moment): void {
     const gap = this.#gap
     this.#gap = null
-    const ms = gap === null ? 0 : (gap.idleFrom ?? clock - stepMs / 2) - gap.from
+    const endedAgo = stepMs / 2 + Math.max(0, (gap?.idleMs ?? 0) - IDLE_COUNTS_MS)
+    const ms = gap === null ? 0 : (gap.idleFrom ?? clock - endedAgo) - gap.from
     // Little's law: the time of one operation, from how many waited and how many ended.
     const each = (Math.max(ms, stepMs) * waited) / successes
     // All that waited through one long gap count once, or a pause with many lanes would pass for the usual time.
-    // If the lanes get stuck one after another, the gap is only the last part of that wait.
-    const longestMs = this.#usual.isUnusual(ms) ? Math.max(ms, waitedMs) : ms
-    this.#usual.learn(each, longestMs > PAUSE_MS_MIN ? 1 : successes)
+    const isLong = ms > PAUSE_MS_MIN || this.#usual.isUnusual(ms)
+    this.#usual.learn(each, isLong ? 1 : successes)
 
-    const wholeMs = gap === null || gap.idleFrom !== null ? ms : Math.max(ms, atMs - stepMs / 2 - gap.fromMs)
+    const wholeMs = gap === null || gap.idleFrom !== null ? ms : Math.max(ms, atMs - endedAgo - gap.fromMs)
     if (gap === null || wholeMs <= PAUSE_MS_MIN) return
 
     const still = stillPartOf(gap, gap.from + ms)
