@@ -47,12 +47,13 @@ export class FailureLog {
       this.#succeededAfter += Math.max(0, successes)
       return
     }
-    // The order within one reading is unknown, so its successes are spread evenly before its failures.
-    const gap = Math.max(0, successes) / failures
+    // The order within one reading is unknown, so its successes are spread evenly around its failures. If one failure and 100
+    // successes end a fault, 50 of them count as after it.
+    const gap = Math.max(0, successes) / (failures + 1)
     const gaps = Array.from({ length: Math.min(failures, 2 * GAPS_KEPT) }, (_, at) =>
       Number((at === 0 ? gap + this.#succeededAfter : gap).toPrecision(3)),
     )
-    this.#succeededAfter = 0
+    this.#succeededAfter = gap
     this.#add({ fromMs: Math.round(Math.max(0, atMs)), ms: 0, failed: failures, gaps })
   }
 
@@ -84,6 +85,6 @@ export class FailureLog {
   failing(again = { succeeded: 0, failed: 0 }): Failing | undefined {
     if (this.#bursts.length === 0) return undefined
     const isRepeated = again.succeeded + again.failed > 0
-    return { bursts: [...this.#bursts], succeededAfter: this.#succeededAfter, ...(isRepeated && { again }) }
+    return { bursts: [...this.#bursts], succeededAfter: Math.round(this.#succeededAfter), ...(isRepeated && { again }) }
   }
 }
