@@ -67,7 +67,9 @@ export function loadEndOf({ endedAt, startedAt, extendedMs = 0 }: StageResult, p
 export function seenBy({ agent, result, samples }: AgentStage, load: Load): Disturbance[] {
   const dueMs = load.plannedMs + (result.extendedMs ?? 0)
   const failing = result.failing ?? failingIn(samples ?? [])
-  const hasTimeouts = load.canTimeOut && result.failures.some(({ code }) => code === 'TIMED_OUT')
+  // A consistency stage also stops waiting for a file system.
+  const givesUp = load.canTimeOut || result.consistency !== undefined
+  const hasTimeouts = givesUp && result.failures.some(({ code }) => code === 'TIMED_OUT')
   const wait = (kind: 'pause' | 'outage', span: NonNullable<StageResult['partialOutages']>[number]): Disturbance => {
     const { op, fromMs, ms, hasHung = false } = span
     const isEnding = (burst: Burst): boolean =>

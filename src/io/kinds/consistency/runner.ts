@@ -194,6 +194,7 @@ function measureWith(meter: CallMeter, run: string): CallerOptions['measure'] {
     const outcome = call()
     const perform = async (): Promise<unknown> => {
       const answer: Outcome<unknown> = await outcome
+      if (answer.is === 'unknown' && answer.hasTimedOut) throw new IoError('TIMED_OUT', answer.reason)
       if (answer.is === 'unknown' && !answer.isConflict) throw new Error(answer.reason)
       return 'reason' in answer ? UNCOUNTED : undefined
     }

@@ -19,6 +19,8 @@ export type Outcome<Value = null> = {
   readonly isConflict?: true
   /** For `unknown`: status 429. Google and Cloudflare R2 allow one write a second to a name. */
   readonly isThrottled?: true
+  /** For `unknown`: the call was given up at `op_timeout`. */
+  readonly hasTimedOut?: true
 } & (
   | { readonly is: 'done'; readonly value: Value }
   | { readonly is: 'lost' | 'missing' }

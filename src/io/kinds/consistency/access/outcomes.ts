@@ -1,12 +1,13 @@
 /** What the ways to files and to objects share. */
 
 import { hostname } from 'node:os'
-import { describeReason, orElse } from '../../../shared/errors.ts'
+import { codeOf, describeReason, orElse } from '../../../shared/errors.ts'
 import type { Outcome } from './access.ts'
 
 export const DONE: Outcome = { is: 'done', value: null }
 
 export const unknown = (reason: string): Outcome<never> => ({ is: 'unknown', reason })
+const timedOut = (reason: string): Outcome<never> => ({ ...unknown(reason), hasTimedOut: true })
 
 /** Deno may hide it. */
 export const hostName = (): string => orElse(hostname, '')
@@ -43,10 +44,12 @@ export class Deadlines {
         if (this.#running.delete(end)) resolve(outcome)
         else if (outcome.is === 'done') onLate?.(outcome.value)
       }
-      const onTimeout = (): void => end(unknown(`no answer within ${this.#timeoutMs} ms`))
+      const onTimeout = (): void => end(timedOut(`no answer within ${this.#timeoutMs} ms`))
+      const onError = (error: unknown): void =>
+        end((codeOf(error) === 'TIMED_OUT' ? timedOut : unknown)(describeReason(error)))
       const timer = isLimited ? setTimeout(onTimeout, this.#timeoutMs) : undefined
       this.#running.add(end)
-      new Promise<Outcome<Value>>((answer) => answer(call())).then(end, (error) => end(unknown(describeReason(error))))
+      new Promise<Outcome<Value>>((answer) => answer(call())).then(end, onError)
     })
   }
 
