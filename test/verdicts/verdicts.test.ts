@@ -20,6 +20,16 @@ it('has no doubt about a calm that follows a short fault', async () => {
   expect(text).toMatch(/^right .*faults in a row\) passed/)
 })
 
+it.each([
+  ['ends a pause although no get is due for a while', 5019, 'not_met'],
+  ['finds a pause after a short hang of 64 lanes', 33201, 'passed'],
+  ['sees that errors have stopped, although a backlog ends with the last one', 30072, 'passed'],
+  ['takes no read that a consistency stage has given up for a slow answer', 208083, 'doubtful'],
+])('%s (seed %i)', async (_, seed, verdict) => {
+  const { text } = await run(['test/verdicts/main.ts', '--seed', `${seed}`], root)
+  expect(text).toMatch(new RegExp(`^right seed=${seed} \\(.*?\\) ${verdict}`))
+})
+
 it.each(mutations)('applies to the sources: $name', (mutation) => {
   expect(mutated(mutation, 'src').length).toBeGreaterThan(0)
 })
