@@ -89,6 +89,8 @@ export interface Findings<Own = object> {
    * even without a limit for them.
    */
   isNoMeasurement?(stage: Own): boolean
+  /** It stops waiting for a call to a file system at `op_timeout`, so such a hang may have been longer than measured. */
+  givesUpOnFiles?(stage: Own): boolean
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
   isUneven?(stage: Own): boolean
   /** For a kind whose reads feed consumers. A load curve can end when they wait too much. Shares are 0..1 of the time. */

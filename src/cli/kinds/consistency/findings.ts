@@ -35,6 +35,7 @@ export const consistency = {
   answer,
   table: examplesTable,
   isNoMeasurement: ({ consistency }) => consistency !== undefined,
+  givesUpOnFiles: ({ consistency }) => consistency !== undefined,
 } as const satisfies Findings<Own>
 
 function brokenIn({ promises }: Consistency): number {

@@ -27,7 +27,7 @@ export interface Load {
   readonly plannedMs: number
   /** When each command began. */
   readonly commandsAt: readonly number[]
-  /** Requests to object storage end at `op_timeout`. A call to a file system can't be ended. */
+  /** Requests to object storage end at `op_timeout`. A call to a file system can't be ended, but some kinds stop waiting for it. */
   readonly canTimeOut: boolean
 }
 
@@ -67,9 +67,7 @@ export function loadEndOf({ endedAt, startedAt, extendedMs = 0 }: StageResult, p
 export function seenBy({ agent, result, samples }: AgentStage, load: Load): Disturbance[] {
   const dueMs = load.plannedMs + (result.extendedMs ?? 0)
   const failing = result.failing ?? failingIn(samples ?? [])
-  // A consistency stage also stops waiting for a file system.
-  const givesUp = load.canTimeOut || result.consistency !== undefined
-  const hasTimeouts = givesUp && result.failures.some(({ code }) => code === 'TIMED_OUT')
+  const hasTimeouts = load.canTimeOut && result.failures.some(({ code }) => code === 'TIMED_OUT')
   const wait = (kind: 'pause' | 'outage', span: NonNullable<StageResult['partialOutages']>[number]): Disturbance => {
     const { op, fromMs, ms, hasHung = false } = span
     const isEnding = (burst: Burst): boolean =>

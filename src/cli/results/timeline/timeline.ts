@@ -4,6 +4,7 @@ import { isRemote } from '../../../io/mod.ts'
 import {
   backInTime,
   type Disturbance,
+  FINDINGS,
   type IterationOutline,
   lacksWork,
   readingsOf,
@@ -37,7 +38,8 @@ export function withTimeline(
   const loadEndMs = Math.max(...agents.map((one) => lagOf(one, startAt) + loadEndOf(one.result, plannedMs)))
   const commands = commandsOf(stage, planned)
   const commandsAt = commands.map(({ fromMs }) => fromMs)
-  const load = { agents, plannedMs, commandsAt, canTimeOut: targets.some(isRemote) }
+  const canTimeOut = targets.some(isRemote) || FINDINGS.some((kind) => kind.givesUpOnFiles?.(stage))
+  const load = { agents, plannedMs, commandsAt, canTimeOut }
 
   const slowestMs = Math.max(0, ...stage.ops.map(({ p90Us }) => p90Us / 1000))
   const lost = [...leftOpenIn(load, slowestMs)]
