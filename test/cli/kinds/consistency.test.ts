@@ -200,6 +200,21 @@ it.each([
   expect([flockIn(summary)?.result, summary.verdict]).toEqual(['held', verdict])
 })
 
+it('a call to a file system that was given up before the command is no slow answer', () => {
+  const result = {
+    stats: [statsOf('write', Array(100).fill(MS), 1)],
+    failures: [{ op: 'write', code: 'TIMED_OUT', class: 'no_answer', reason: 'no answer within 2000 ms', count: 1 }],
+    pauses: [],
+    partialOutages: [{ op: 'write', fromMs: 3000, ms: 2000, hasHung: true }],
+    failing: { bursts: [{ fromMs: 5000, ms: 0, failed: 1, gaps: [50] }], succeededAfter: 50 },
+    actions: [{ name: 'kill', atMs: 4800, ms: 300, exitCode: 0, reason: '' }],
+    consistency: [report('a', [tally()])],
+  } as const
+  const summary = summaryOf(planOf(', during: [{ at: 4800ms, command: kill }]'), [{ seconds: 10, result }])
+  expect(summary.stages[0]?.disturbances).toContainEqual(expect.objectContaining({ fromMs: 3000, hasTimedOut: true }))
+  expect(summary.verdict).toBe('doubtful')
+})
+
 it('a stage without any report has not passed', () => {
   expect(summaryOf(planOf(), [work()]).verdict).toBe('unfinished')
 })
