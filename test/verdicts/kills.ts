@@ -43,12 +43,6 @@ export function withKills(history: History): History {
   return { ...history, agents, runs, eventful: 0, takesTurns: false, kills }
 }
 
-/** Until when the others surely know what the sender of this request has seen. */
-export function knownUntilMs({ kills }: History, hit: Hit): number {
-  const kill = kills.find(({ agent, atMs }) => hit.sender.startsWith(`${agent} `) && hit.fromMs <= atMs + 50)
-  return (kill?.atMs ?? Number.POSITIVE_INFINITY) - LOST_MS
-}
-
 /** `truthOf`: the verdict that these requests would get if nobody were killed. */
 export function truthAfterKills(
   history: History,
@@ -56,8 +50,10 @@ export function truthAfterKills(
   truthOf: (hits: readonly Hit[]) => Truth,
 ): Truth {
   const { kills, durationMs } = history
+  const killOf = (hit: Hit): Kill | undefined =>
+    kills.find(({ agent, atMs }) => hit.sender.startsWith(`${agent} `) && hit.fromMs <= atMs + 50)
   const known = hits.flatMap((hit) => {
-    const knownMs = knownUntilMs(history, hit)
+    const knownMs = (killOf(hit)?.atMs ?? Number.POSITIVE_INFINITY) - LOST_MS
     if (hit.untilMs <= knownMs) return hit
     return hit.fromMs < knownMs && hit.fault.effect === 'hangs' ? { ...hit, untilMs: knownMs } : []
   })

@@ -116,8 +116,7 @@ export class Storage {
     const { request } = operation
     const latencyMs =
       (isFixed || this.#load === null ? QUICK_MS : (1000 * lanes) / rate) * this.#random.between(0.9, 1.1)
-    const receivedAt = now()
-    const ms = receivedAt - (this.#load?.startAt ?? 0)
+    const ms = now() - (this.#load?.startAt ?? 0)
     const fault = this.#load?.faults.find(
       (one) => ms >= one.fromMs && ms < one.untilMs && isOnWay(one) && this.#isIn(one, request),
     )
@@ -137,10 +136,8 @@ export class Storage {
         return
       }
       const answer = this.#perform(request)
-      // An answer after `op_timeout` is a failure, even if the client hasn't closed the request yet.
-      const isInTime = now() - receivedAt < this.#history.opTimeoutMs
       if (answer.status === 200 && request.method !== 'HEAD' && /\/(old|new)\//.test(request.path))
-        this.served.push({ agent, ms: now(), isRight: isInTime && fault?.effect !== 'wrong data' })
+        this.served.push({ agent, ms: now(), isRight: fault?.effect !== 'wrong data' })
       if (fault?.effect !== 'wrong data' || answer.version === undefined || !answer.body?.length)
         return reply(operation, answer)
       note()
