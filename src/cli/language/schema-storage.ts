@@ -245,7 +245,7 @@ export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
   ),
   ...Object.fromEntries(Object.keys(content).map((key) => [key, dataOps])),
   sync: ['put', 'write'],
-  block_size: blockOps,
+  block_size: [...blockOps, 'put', 'get'],
   pattern: blockOps,
   blocks: ['read'],
   offset: blockOps,
@@ -323,7 +323,11 @@ export const workload = z
       range_size: size(1)
         .optional()
         .describe('Read only this many bytes, at a random multiple of it. Default: the whole object.'),
-      block_size: blockSize.prefault('4 KiB').describe('Bytes of one read or write: any size that the storage allows.'),
+      block_size: blockSize
+        .prefault('4 KiB')
+        .describe(
+          'Bytes of one read or write: any size that the storage allows. In a put or get of a file: of each system call, without this default.',
+        ),
       offset: size()
         .optional()
         .describe("Raw devices: with size, the part that this entry uses, counted from the plan's offset."),

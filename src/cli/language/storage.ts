@@ -242,6 +242,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         ...(op !== 'multi_delete' && OPERATIONS[op].isOnBlocks
           ? { blockBytes: written.block_size, order: written.pattern }
           : {}),
+        ...readCallSize(source, written, path),
         ...(written.skew === undefined ? {} : { skew: written.skew }),
         ...(written.op === 'read' && written.blocks === 'written' && { blocks: written.blocks }),
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
@@ -252,6 +253,24 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
       },
     },
   ]
+}
+
+/** The `block_size` of a put or a get, if the plan writes one. */
+function readCallSize(source: PlanSource, written: WrittenOp, path: Path): Pick<WorkloadOp, 'callBytes'> {
+  const { op } = written
+  const key = [...path, 'block_size']
+  if ((op !== 'put' && op !== 'get') || !source.has(key)) return {}
+
+  if (isOnObjects(source, written.path)) {
+    const advice = op === 'put' ? '; part_size sets the bytes of one request' : sizeAdvice(op, 'block_size')
+    source.noEffect(key, `has no effect on a ${op} of object storage${advice}`)
+    return {}
+  }
+  if (op === 'get' && written.range_size !== undefined) {
+    source.noEffect(key, 'has no effect: a range is read with one call')
+    return {}
+  }
+  return { callBytes: written.block_size }
 }
 
 /** The key that sets the bytes of one request. */

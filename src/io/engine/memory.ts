@@ -86,9 +86,10 @@ function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
   const buffer = Math.ceil((transferBytes(work) + PAGE_BYTES) / LARGE_PAGE_BYTES) * LARGE_PAGE_BYTES
   const buffers = mayGetFillers(work) ? 2 : 1
   const ops = isWorkload(work) ? Math.max(1, work.ops.length) : 1
+  const hasLongCalls = isWorkload(work) && work.ops.some(({ callBytes }) => callBytes !== undefined)
+  const worker = WORKER_BYTES + (hasLongCalls ? buffer : 0)
   return (
-    WORKER_BYTES +
-    Math.min(mostLanes(work), LANES_MAX) * (hasModule ? buffers * buffer + ops * COUNTERS_BYTES : WORKER_BYTES)
+    WORKER_BYTES + Math.min(mostLanes(work), LANES_MAX) * (hasModule ? buffers * buffer + ops * COUNTERS_BYTES : worker)
   )
 }
 

@@ -35,5 +35,8 @@ function sizesOfWrites(work: LaneWork): number[] {
 
   return work.ops
     .filter(({ op }) => transferOf(op) === 'put')
-    .map(({ blockBytes, size }) => blockBytes ?? (size === null ? Number.POSITIVE_INFINITY : meanBytes({ size })))
+    .map(
+      ({ blockBytes, callBytes, size }) =>
+        blockBytes ?? callBytes ?? (size === null ? Number.POSITIVE_INFINITY : meanBytes({ size })),
+    )
 }

@@ -257,7 +257,7 @@ function sharesRing(work: LaneWork): boolean {
 const TRANSFER_BYTES_MAX = 64 * CHUNK_BYTES
 
 export function transferBytes(work: LaneWork): number {
-  const blocks = isWorkload(work) ? work.ops.map(({ blockBytes, rangeBytes }) => blockBytes ?? rangeBytes ?? 0) : []
+  const blocks = isWorkload(work) ? work.ops.map((op) => op.blockBytes ?? op.rangeBytes ?? op.callBytes ?? 0) : []
   return Math.ceil(Math.min(TRANSFER_BYTES_MAX, Math.max(CHUNK_BYTES, ...blocks)) / PAGE_BYTES) * PAGE_BYTES
 }
 

@@ -147,13 +147,14 @@ static int64_t check_size(Files *io, Row *r, int fd) {
 /** The most that one call transfers: a whole block if the buffer holds it, with the rest of its first and last page. */
 static uint64_t chunk_of(const Files *io, const Row *r) {
   uint64_t room = io->buffer_bytes - PAGE;
+  if (RARELY(r->flags & IN_BLOCKS)) return r->length < room ? (uint64_t)r->length : room;
   return r->kind == RANGE || r->kind == WRITE || room < CHUNK ? room : CHUNK;
 }
 
 /** How much to ask for in one call. */
 static uint64_t wanted(const Files *io, const Row *r, uint64_t left, int unit) {
   uint64_t most = chunk_of(io, r);
-  return RARELY(left > most) ? most : RARELY(unit) ? up(left, unit) : left;
+  return RARELY(left >= most) ? most : RARELY(unit) ? up(left, unit) : left;
 }
 
 /** Reads `length` bytes at `offset`, or up to the end of the file. read(2) may return less than there is at any time. */
@@ -168,7 +169,7 @@ static int64_t read_all(Files *io, Row *r, int fd, int unit, uint64_t offset, ui
     if ((uint64_t)got > left) got = left;
     if (!is_right(io, r, got, offset + total)) return CORRUPT;
     total += got;
-    if (got == 0 || (unit && total % unit != 0)) break;
+    if (got == 0 || (unit && (uint64_t)got < asked && total % unit != 0)) break;
   }
   return total;
 }
@@ -236,7 +237,7 @@ static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint6
       io->apart += clock_of(io) - from;
     }
     for (uint64_t end = length - at < chunk ? length : at + chunk; done < end;) {
-      int64_t wrote = call_on(io, end - done > CHUNK, SYS_pwrite64, fd, (long)(io->buffer + offset % PAGE + done - at), end - done, offset + done);
+      int64_t wrote = call_on(io, end - done > CHUNK, SYS_pwrite64, fd, (long)(io->buffer + (offset + at) % PAGE + done - at), end - done, offset + done);
       if (wrote < 0) return wrote;
       done += wrote;
       if (RARELY(done < end)) note_bytes(io->marks, io->origin, done);
@@ -460,8 +461,10 @@ static int64_t write_file(Files *io, const Row *r, int fd) {
     if (r->flags & RESERVE && call_on(io, r->length > CHUNK, SYS_fallocate, fd, 0, 0, r->length) == 0) return 0;
     return call_on(io, r->length > CHUNK, SYS_ftruncate, fd, r->length, 0, 0);
   }
-  // Direct I/O writes whole pages only.
-  uint64_t size = r->size, length = r->flags & DIRECT ? up(size, PAGE) : size;
+  // Direct I/O writes whole pages, or whole blocks of the plan.
+  uint64_t size = r->size;
+  bool has_whole_blocks = r->flags & IN_BLOCKS && size > 0 && size % (uint64_t)r->length == 0;
+  uint64_t length = r->flags & DIRECT && !has_whole_blocks ? up(size, PAGE) : size;
   int64_t failed = write_all(io, r, fd, 0, length, 0);
   return !failed && length != size ? call(SYS_ftruncate, fd, size, 0, 0, 0) : failed;
 }

@@ -157,6 +157,7 @@ static void describe_row(const Load *load, const Entry *e, const Part *p, const 
   r->op = e->op;
   r->owner = -1 - 2 * r->part - (e->kind == WRITE);
   r->length = e->kind == PUT || (r->size >= 0 && r->size < e->block) ? r->size : e->block;
+  if (RARELY(r->flags & IN_BLOCKS) && r->size != 0) r->length = e->call_bytes;
   r->offset += p->origin;
   r->form = AT(Int, load, p->forms)[0];
 }

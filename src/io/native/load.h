@@ -75,7 +75,9 @@ typedef struct {
   At skew;
   /** If a part has piles: a uint32_t for each of them. See lanes/load/piles.ts. */
   At pile_counts;
-  Int pad2[2];
+  /** Only with the flag IN_BLOCKS. */
+  Int call_bytes;
+  Int pad2[1];
 } Entry;
 
 /**

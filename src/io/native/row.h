@@ -12,7 +12,7 @@
 
 enum {
   PAGE = 4096,
-  /** The most that one system call of a get or put transfers. */
+  /** The most that one system call of a get or put transfers, unless it is IN_BLOCKS. */
   CHUNK = 1 << 20,
   /** Room for a name of 255 bytes, and for the new name of a rename. Each ends with a zero. */
   NAME = 384,
@@ -46,6 +46,7 @@ enum Flag {
   DEVICE = 128,  // RANGE, WRITE: the file is a block device, `offset` counts from its start, and `size` is that of the region
   EXACT = 256,   // VERIFY: only `variant` is right
   WARM = 512,    // for JavaScript: `is_warm` of the lane that reports this row
+  IN_BLOCKS = 1024, // GET, PUT: each system call transfers `length` bytes
 };
 
 /** Results below 0 are -errno, or one of these. */

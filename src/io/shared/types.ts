@@ -124,6 +124,8 @@ export interface WorkloadOp {
   readonly syncs?: boolean | 'end'
   /** Bytes of a read or write. Default: 4 KiB. */
   readonly blockBytes?: number
+  /** Bytes of each system call in a put or a get of a whole file. Default: up to 1 MiB. */
+  readonly callBytes?: number
   /** Of the blocks. Default: random. */
   readonly order?: 'random' | 'sequential' | 'interleaved'
   /** A read only uses the blocks that earlier stages with `tracksWrites` have written. Default: all. */

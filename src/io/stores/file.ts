@@ -29,9 +29,14 @@ export function kindOf(step: Step, range: number): number {
   return step === 'get' && range > 0 ? KIND.RANGE : (KINDS[step] ?? KIND.REFUSED)
 }
 
-export function flagsOf({ verifies, keeps, syncs }: Pick<Operation, 'verifies' | 'keeps' | 'syncs'>): number {
+export function flagsOf({
+  verifies,
+  keeps,
+  syncs,
+  callBytes,
+}: Pick<Operation, 'verifies' | 'keeps' | 'syncs' | 'callBytes'>): number {
   const sync = syncs === 'end' ? FLAG.SYNC_END : syncs ? FLAG.SYNC : 0
-  return sync | (verifies ? FLAG.VERIFY : 0) | (keeps ? FLAG.KEEP : 0)
+  return sync | (verifies ? FLAG.VERIFY : 0) | (keeps ? FLAG.KEEP : 0) | (callBytes > 0 ? FLAG.IN_BLOCKS : 0)
 }
 
 /** Counts the kinds of files that lanes of this thread keep open. */
@@ -74,7 +79,7 @@ export class FileStore implements RowStore {
     } else if (step === 'put' && op.hollow >= 0) {
       times[at + ROW.LENGTH] = op.hollow
       flags |= FLAG.HOLLOW | (op.isPiece ? FLAG.RESERVE : 0)
-    }
+    } else times[at + ROW.LENGTH] = op.callBytes
     if (op.verifies && op.variant !== UNKNOWN_VARIANT) flags |= FLAG.EXACT
     if (op.verifies || step === 'put' || step === 'write') writeContents(op, this.base, words, word)
     words[word + ROW_WORD.KIND] = kind | (flags << UPPER_HALF)

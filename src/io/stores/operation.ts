@@ -70,6 +70,8 @@ export class Operation {
   copy: { readonly store: Store; readonly name: string } | null = null
   /** See WorkloadOp. */
   syncs: boolean | 'end' = false
+  /** See WorkloadOp. 0: the default. */
+  callBytes = 0
   /** A put gives the file this size without writing it; -1: it writes. */
   hollow = -1
   /** It is one of several operations that put a large file. */

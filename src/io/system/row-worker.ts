@@ -45,14 +45,14 @@ const NAP_MS = 100
 /** EAGAIN usually passes at once; from a pipe it may last forever. */
 const TRIES_MAX = 100
 
-const { memory, rows, files, bell, timeOrigin, schedule: shared }: RowWorkerData = workerData
+const { memory, rows, files, transferBytes, bell, timeOrigin, schedule: shared }: RowWorkerData = workerData
 const schedule = shared === undefined ? null : new Schedule(shared)
 const queue = new RowQueue(memory, rows, PATH_BYTES)
 const { words, times } = queue
 const rings = new Int32Array(bell)
 const toPlanner = performance.timeOrigin - timeOrigin
 const clock = (): number => performance.now() + toPlanner
-const buffer = pageAligned(CHUNK_BYTES)
+const buffer = pageAligned(transferBytes + PAGE_BYTES)
 const progress = new RowProgress(queue, clock)
 const pools = new ContentPools()
 
@@ -126,6 +126,11 @@ class Row {
     return SAFE | (this.has(FLAG.DIRECT) ? O_DIRECT : 0)
   }
 
+  /** The most that one system call transfers. */
+  get chunk(): number {
+    return this.has(FLAG.IN_BLOCKS) ? Math.min(this.time(ROW.LENGTH), transferBytes) : CHUNK_BYTES
+  }
+
   /** Of a rename. */
   get newPath(): Buffer {
     return Buffer.concat([this.path.subarray(0, this.path.lastIndexOf('/') + 1), queue.nameAt(this.slot, true)])
@@ -187,15 +192,15 @@ function readAll(row: Row, fd: number, offset: number, length: number, directUni
   while (total < length) {
     if (total > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
     const left = length - total
-    const wanted = Math.min(CHUNK_BYTES, Math.ceil(left / unit) * unit)
+    const wanted = Math.min(row.chunk, Math.ceil(left / unit) * unit)
     const got = Math.min(
       left,
-      persist(() => readSync(fd, buffer, 0, wanted, offset + total)),
+      progress.call(wanted > CHUNK_BYTES, () => persist(() => readSync(fd, buffer, 0, wanted, offset + total))),
     )
     row.check(offset + total, got)
     total += got
     if (total < length) progress.noteBytes(total)
-    if (got === 0 || total % unit !== 0) break
+    if (got === 0 || (got < wanted && total % unit !== 0)) break
   }
   return total
 }
@@ -330,8 +335,9 @@ function put(row: Row): number {
   const fd = openToWrite(row)
   const isMuch = row.size > PROGRESS_BYTES
   try {
-    // Direct I/O writes whole pages only.
-    const length = row.has(FLAG.DIRECT) ? Math.ceil(row.size / PAGE_BYTES) * PAGE_BYTES : row.size
+    // Direct I/O writes whole pages, or whole blocks of the plan.
+    const length =
+      row.has(FLAG.DIRECT) && row.size % row.chunk !== 0 ? Math.ceil(row.size / PAGE_BYTES) * PAGE_BYTES : row.size
     if (row.has(FLAG.HOLLOW)) progress.call(row.size > CHUNK_BYTES, () => ftruncateSync(fd, row.time(ROW.LENGTH)))
     else writeAll(row, fd, 0, length, row.size)
     if (!row.has(FLAG.HOLLOW) && length > row.size) ftruncateSync(fd, row.size)
@@ -351,7 +357,7 @@ function put(row: Row): number {
 function makeChunk(row: Row, offset: number, left: number, size: number): Buffer {
   const { key, form } = row
   const skip = offset % PAGE_BYTES
-  const end = Math.min(CHUNK_BYTES, skip + left)
+  const end = skip + Math.min(row.chunk, left)
   const edition = { ...key, halvings: halvingsFor(size, form.copies), variant: row.word(ROW_WORD.VARIANT) }
   fillPages(buffer.subarray(0, Math.ceil(end / PAGE_BYTES) * PAGE_BYTES), edition, form, (offset - skip) / PAGE_BYTES)
   return buffer.subarray(skip, end)
@@ -364,7 +370,8 @@ function writeAll(row: Row, fd: number, offset: number, length: number, size: nu
     const data = makeChunk(row, offset + at, length - at, size)
     apart += clock() - from
     for (let done = 0; done < data.length; ) {
-      done += persist(() => writeSync(fd, data, done, data.length - done, offset + at + done))
+      const write = (): number => writeSync(fd, data, done, data.length - done, offset + at + done)
+      done += progress.call(data.length > CHUNK_BYTES, () => persist(write))
       if (at + done < length) progress.noteBytes(at + done)
     }
     at += data.length

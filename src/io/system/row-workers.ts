@@ -10,6 +10,7 @@ export interface RowWorkerData {
   readonly memory: SharedArrayBuffer
   readonly rows: number
   readonly files: number
+  readonly transferBytes: number
   /** Int32 [0]: changes whenever a lane needs the thread that plans. */
   readonly bell: SharedArrayBuffer
   /** `performance.timeOrigin` of that thread. */
@@ -27,7 +28,7 @@ const START_WITHIN_MS = 10_000
 export const UP = 1
 export const CLOSED = 2
 
-export function openWorkers({ lanes, rows, files, schedules = [] }: LaneSizes): LaneThreads {
+export function openWorkers({ lanes, rows, files, transferBytes, schedules = [] }: LaneSizes): LaneThreads {
   const bell = new SharedArrayBuffer(4)
   const rings = new Int32Array(bell)
   const length = Math.min(rows, ROWS_MAX)
@@ -35,7 +36,15 @@ export function openWorkers({ lanes, rows, files, schedules = [] }: LaneSizes): 
   const queues = memories.map((memory) => new RowQueue(memory, length, PATH_BYTES))
   const workers = memories.map((memory, lane) => {
     const { timeOrigin } = performance
-    const workerData: RowWorkerData = { memory, rows: length, files, bell, timeOrigin, schedule: schedules[lane] }
+    const workerData: RowWorkerData = {
+      memory,
+      rows: length,
+      files,
+      transferBytes,
+      bell,
+      timeOrigin,
+      schedule: schedules[lane],
+    }
     return new Worker(ENTRY, { workerData })
   })
   // They must be up before the stage starts.

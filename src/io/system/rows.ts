@@ -29,6 +29,7 @@ export const FLAG = {
   DEVICE: 128,
   EXACT: 256,
   WARM: 512,
+  IN_BLOCKS: 1024,
 } as const
 
 /** Results below 0 are -errno, or one of these. */

@@ -11,8 +11,11 @@ const readsObjects = ({ op }: OpTemplate): boolean => op.weight > 0 && (op.op ==
 
 export function checkSizes(ops: readonly OpTemplate[], at: Reading): void {
   const { source, keys, varied, name } = at
-  if (varied.includes('block_size') && ops.every(({ op }) => op.blockBytes === undefined)) {
-    source.problem([...keys, 'steps', 'block_size'], 'needs a workload with op: read or write')
+  if (varied.includes('block_size') && ops.every(({ op }) => (op.blockBytes ?? op.callBytes) === undefined)) {
+    source.problem(
+      [...keys, 'steps', 'block_size'],
+      'needs a workload with op: read or write, or a put or get of files that has a block_size',
+    )
   }
   if (varied.includes('size') && !ops.some((one) => readsObjects(one) || (isPut(one) && one.op.weight > 0))) {
     source.problem(
@@ -31,9 +34,12 @@ export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): Op
   const bytes = parseSize(steps.size ?? '')
 
   return ops.map((one) => {
-    if (blockBytes !== undefined && one.op.blockBytes !== undefined) return { ...one, op: { ...one.op, blockBytes } }
-    if (bytes !== undefined && isPut(one)) return { ...one, op: { ...one.op, size: { kind: 'fixed', bytes } } }
-    return one
+    let { op } = one
+    if (blockBytes !== undefined && op.blockBytes !== undefined) op = { ...op, blockBytes }
+    if (blockBytes !== undefined && op.callBytes !== undefined) op = { ...op, callBytes: blockBytes }
+    if (bytes !== undefined && isPut(one)) op = { ...op, size: { kind: 'fixed', bytes } }
+
+    return op === one.op ? one : { ...one, op }
   })
 }
 

@@ -18,7 +18,7 @@ import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
-import { formatBytes, formatCount, plural } from '../../shared/format.ts'
+import { formatBytes, formatCount, plural, withoutZeros } from '../../shared/format.ts'
 import { answered, cache, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
 import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import {
@@ -184,6 +184,7 @@ function opText(op: WorkloadOp, share: string): string {
   const size = blockBytes === undefined ? op.size : ({ kind: 'fixed', bytes: blockBytes } as const)
   const more = [
     ...(order === undefined ? [] : [order]),
+    ...(op.callBytes === undefined ? [] : [`calls of ${withoutZeros(formatBytes(op.callBytes))}`]),
     ...(op.blocks === undefined ? [] : ['written blocks']),
     ...(op.skew === undefined ? [] : [skewText(op.skew)]),
     ...(op.credentials === undefined ? [] : [`as ${op.credentials.join(', ')}`]),

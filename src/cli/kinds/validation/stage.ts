@@ -108,6 +108,7 @@ function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): Validati
     target.writes ||= writes
     if (op?.op === 'get' && op.rangeBytes !== null) target.ranges.add(op.rangeBytes)
     if (op?.blockBytes !== undefined) target.blocks.add(op.blockBytes)
+    if (op?.callBytes !== undefined) target.blocks.add(op.callBytes)
   }
   const owners = ownersOf(plan, whole, place)
   const addOwned = (uri: string): void => add(uri, credentialsIn({ owners }, uri), true)

@@ -17,7 +17,7 @@ export const LAYOUT = {
   Entry: [
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
     ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch skew'),
-    ...words('pile_counts _ _'),
+    ...words('pile_counts call_bytes _'),
   ],
   Progress: words('weight first step count made removed ran_out seed period written size_seed pile piles'),
   Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),

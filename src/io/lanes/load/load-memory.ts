@@ -146,13 +146,15 @@ export class LoadMemory {
 
   #entry(entry: LoadEntry): Values<'Entry'> {
     const { spec, parts, own, step, block, batch, shuffle, limit, op } = entry
+    const callBytes = spec?.callBytes ?? 0
     if (parts.some(({ hasPiles }) => hasPiles)) {
       this.#pileCountsAt.set(entry, this.#writer.table(new Int32Array(this.#job.lanes)))
     }
 
     return {
       kind: kindOf(step, block),
-      flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false }),
+      flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false, callBytes }),
+      call_bytes: callBytes,
       order: ORDERS.indexOf(entry.order),
       skew: entry.skew === null ? 0 : this.#skew(entry.skew),
       is_epoch: Number(entry.isEpoch),

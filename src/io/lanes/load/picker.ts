@@ -268,6 +268,7 @@ export class Picker {
     op.keeps = entry.keeps
     op.hollow = this.#part?.isHollow === true ? op.size : -1
     op.syncs = spec?.syncs ?? false
+    op.callBytes = spec?.callBytes ?? 0
     op.options = spec?.options
     op.partBytes = spec?.partBytes ?? null
     op.renaming = step === 'rename' ? { other: this.#otherName(position), isBack: this.#isBack } : null
