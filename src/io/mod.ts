@@ -85,6 +85,7 @@ export {
 } from './shared/limits.ts'
 export { findOption } from './shared/mount-table.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
+export { isWholeEpoch } from './shared/objects/epochs.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'
 export { isOnRawDevice, parsePattern, placesOf } from './shared/objects/glob.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'

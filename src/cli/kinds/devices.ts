@@ -31,7 +31,7 @@ export function checkDevices(source: PlanSource, plan: PlanContext, stages: read
   const paths = stages.flatMap(({ ops = [] }) => ops.map(({ path }) => path))
   if ([...places.map(({ target }) => target), ...paths].some((uri) => devicePath(uri ?? '') !== null)) return
   if (places.some(({ target }) => mayBeDeviceElsewhere(target, stages))) return
-  for (const key of ['offset', 'size']) {
+  for (const key of ['offset', 'size', 'max_size']) {
     if (source.has([key]))
       source.problem(
         [key],
@@ -113,7 +113,8 @@ function opFault(
     return `the raw device ${device} is one file, so ${op} can't have a path. Remove it`
   if (!supports(isRelative(path) ? target : path, 'direct')) return needsDirect(device)
   const end = (region?.offset ?? 0) + (region?.bytes ?? 1)
-  const { bytes } = plan.region
+  const { offset, endMax } = plan.region
+  const bytes = endMax === undefined ? plan.region.bytes : endMax - offset
   return bytes !== null && end > bytes
     ? `the offset and size of ${op} must be within the plan's size of ${bytes} bytes`
     : null

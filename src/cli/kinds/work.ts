@@ -105,6 +105,7 @@ function sharersOf(place: AgentPlace, template: OpTemplate): Pick<WorkloadOp, 's
 function deviceUseOf({ place, plan }: Scene, template: OpTemplate): DeviceUse {
   const { offset, bytes } = template.region ?? { offset: 0, bytes: null }
   return {
+    ...plan.region,
     offset: plan.region.offset + offset,
     bytes: bytes ?? (plan.region.bytes === null ? null : plan.region.bytes - offset),
     ...sharersOf(place, template),

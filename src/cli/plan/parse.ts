@@ -198,7 +198,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
   const store = storeOptionsOf(source, written)
   return {
     bufferedPaths,
-    region: { offset: written.offset, bytes: written.size ?? null },
+    region: regionOf(source, written),
     prepare,
     workload,
     agents: readAgents(source, distributed.agents),
@@ -228,6 +228,12 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
       partitionOverlap: distributed.partition_overlap,
     },
   }
+}
+
+function regionOf(source: PlanSource, { offset, size, max_size: most }: WrittenPlan): PlanContext['region'] {
+  if (size !== undefined && most !== undefined) source.problem(['max_size'], "can't be combined with size")
+
+  return { offset, bytes: size ?? null, ...(most !== undefined && { endMax: offset + most }) }
 }
 
 /** As in sai3-bench, `shared_filesystem` decides. Only plans of ours may omit it. */

@@ -1,6 +1,6 @@
 /** Warns about a plan with `verify: true` that will verify nothing. Unlike fio, Paceline doesn't read its writes back by itself. */
 
-import { devicePath, type ExecuteWork, transferOf, type WorkloadOp } from '../../io/mod.ts'
+import { devicePath, type ExecuteWork, isWholeEpoch, transferOf, type WorkloadOp } from '../../io/mod.ts'
 import { isStored, type PlanContext } from '../kinds/mod.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { Stage } from './stages/read-stages.ts'
@@ -31,7 +31,7 @@ export function noteNothingToVerify(
     const reads = work.ops.filter(({ op, uris }) => transferOf(op) === 'get' && uris.some(isStored))
     if (reads.some((read) => mayBeFilled || !readsUnwrittenBlocks(read, work))) return
 
-    mayBeFilled ||= work.ops.some(({ op }) => op === 'put' || (op === 'write' && work.isEpoch === true))
+    mayBeFilled ||= work.ops.some(({ op }) => op === 'put' || (op === 'write' && isWholeEpoch(work)))
   }
 
   const advice = 'Add a stage that reads what the plan has written, or remove verify'

@@ -88,6 +88,8 @@ export interface DeviceRegion {
   readonly offset: number
   /** Null: up to the end. */
   readonly bytes: number | null
+  /** Without `bytes`: it ends here, or after the last whole MiB of a smaller device. */
+  readonly endMax?: number
 }
 
 export interface DeviceUse extends DeviceRegion {
@@ -284,6 +286,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly dropsCache?: boolean
   /** The agents read each object once, in an order that differs from stage to stage. */
   readonly isEpoch?: boolean
+  /** The stage is meant to do its whole epoch or `opsMax`, and `durationMs` only limits its time. Default: no. */
+  readonly hasTimeLimit?: boolean
   /** The puts of a script are synced before they count as done. The kind that makes the script sets this. Default: no. */
   readonly syncsScripted?: boolean
   /** Repeat a log instead of choosing from `ops`. Default: null. */

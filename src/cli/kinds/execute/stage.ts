@@ -37,6 +37,9 @@ const keys = {
   epochs: count(1, 100)
     .optional()
     .describe('Instead of a duration: go through all objects or blocks this many times, each time up to a barrier.'),
+  max_duration: length
+    .optional()
+    .describe('With epochs: end each epoch after this time, even if objects or blocks are left.'),
   expected_objects: uncounted,
 }
 
@@ -50,12 +53,14 @@ export const execute = stageKind({
   ends: 'after its duration; to end after a number of operations, use type: hybrid with expected_tasks',
   varies: [...workloadSettings, ...paceSettings],
   read(written, at) {
-    const { pace, epochs } = written
+    const { pace, epochs, max_duration: limitMs } = written
     const ops = readOps(written, at)
     const fault = trainingFault(written, ops, at)
     if (fault !== null)
       at.source.problem(placeOfStage(at, pace === undefined ? 'epochs' : 'pace'), `: stage "${at.name}": ${fault}`)
     if (epochs !== undefined) checkEpochs(written, at)
+    else if (limitMs !== undefined)
+      at.source.problem([...at.keys, 'max_duration'], 'needs epochs; for a fixed time, use duration')
     if (pace !== undefined) checkPaceSteps(at)
     const hasLanes = at.source.has(['concurrency'])
     const time = {
@@ -70,15 +75,17 @@ export const execute = stageKind({
     const lastLook = lastLookOf(at, 'execute')
     const part: Part<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
+      ...(limitMs !== undefined && { time: { durationMs: limitMs, warmupMs: 0 }, isCounted: true }),
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({
         ...loadIn(on),
         ...lastLook,
         ...(epochs === undefined ? {} : { isEpoch: true, warmupMs: 0 }),
+        ...(limitMs !== undefined && { hasTimeLimit: true }),
       }),
     }
     return {
-      metrics: [...(pace === undefined ? [] : paceMetrics(at)), 'ops', 'throughput', 'p99'],
+      metrics: written.setup ? [] : [...(pace === undefined ? [] : paceMetrics(at)), 'ops', 'throughput', 'p99'],
       parts: [part],
       ...opsOfAllSteps(written, ops),
     }
@@ -114,6 +121,9 @@ function checkEpochs(written: WrittenExecute, { source, keys }: Reading): void {
   }
   for (const key of ['duration', 'warmup_period']) {
     if (source.has([...keys, key]))
-      source.noEffect([...keys, key], 'has no effect: an epoch uses each object or block once')
+      source.noEffect(
+        [...keys, key],
+        `has no effect: an epoch uses each object or block once${key === 'duration' ? '; max_duration limits its time' : ''}`,
+      )
   }
 }

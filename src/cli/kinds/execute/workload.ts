@@ -15,7 +15,7 @@ import {
   type WorkloadOp,
 } from '../../../io/mod.ts'
 import { ioRate, workload } from '../../language/schema-storage.ts'
-import { count, duration } from '../../language/schema-values.ts'
+import { count, duration, flag } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { pathOfLimit } from '../../model/mod.ts'
 import { formatBytes, formatCount, plural, withoutZeros } from '../../shared/format.ts'
@@ -37,6 +37,11 @@ import { type Role, rolesIn, shareAmong } from './roles.ts'
 import { checkSizes, withSizes } from './sizes.ts'
 
 export const workloadKeys = {
+  setup: flag()
+    .optional()
+    .describe(
+      'The stage only creates data for later ones, like a prepare. It has no answer, and "busy" answers don\'t fail it. Default: false.',
+    ),
   concurrency: lanes,
   threads,
   warmup_period: duration()
@@ -104,6 +109,11 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
   }
   if (written.steps?.io_rate === 'auto' && ops.length > 0 && ops.every(({ op }) => op.rate !== undefined)) {
     source.problem([...keys, 'steps', 'io_rate'], ': auto needs a workload entry without an io_rate of its own')
+  }
+  for (const key of ['expect', 'steps', 'repeat'] as const) {
+    if (written.setup && written[key] !== undefined) {
+      source.problem([...keys, key], "can't be combined with setup, which measures nothing")
+    }
   }
   checkSizes(ops, at)
   checkByteRates(written, ops, at)
@@ -248,8 +258,9 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
 /** Nothing for a write to files. */
 function overwriteText({ uris: [uri = ''], device }: WorkloadOp): string[] {
   if (device === undefined) return []
-  const { offset, bytes } = device
-  const amount = bytes !== null ? formatBytes(bytes) : 'all'
+  const { offset, bytes, endMax } = device
+  const rest = endMax === undefined ? 'all' : `up to ${formatBytes(endMax - offset)}`
+  const amount = bytes !== null ? formatBytes(bytes) : rest
   const from = offset === 0 && bytes === null ? '' : `, from byte ${formatCount(offset)} on`
   return [`The workload overwrites ${amount} of the raw device ${localPath(uri)}${from}. The data there is lost.`]
 }

@@ -2,7 +2,7 @@
 
 import { type ExecuteWork, OPERATIONS } from '../../../io/mod.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
-import { count, flag } from '../../language/schema-values.ts'
+import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
@@ -32,11 +32,6 @@ export const hybrid = stageKind({
       .describe(
         'Like expected_tasks, but only if the stage puts into a bucket that may keep old versions. That is assumed on Google, and in a plan with neither a validation nor a cleanup.',
       ),
-    setup: flag()
-      .optional()
-      .describe(
-        'The stage only creates data for later ones, like a prepare with a time limit. It has no answer, and "busy" answers don\'t fail it. Default: false.',
-      ),
     ...workloadKeys,
   },
   completion: 'duration_or_tasks',
@@ -47,16 +42,12 @@ export const hybrid = stageKind({
     if (longest !== undefined && duration !== undefined) {
       at.source.noEffect([...at.keys, 'duration'], 'has no effect: max_duration counts')
     }
-    for (const key of ['expect', 'steps', 'repeat'] as const) {
-      if (written.setup && written[key] !== undefined) {
-        at.source.problem([...at.keys, key], "can't be combined with setup, which measures nothing")
-      }
-    }
 
     const ops = readOps(written, at)
     const durationMs = longest ?? duration ?? (opsMax === null ? at.plan.durationMs : null)
     const versioned = versionedOpsMax !== undefined && { versionedOpsMax }
     const isCounted = opsMax !== null || versioned !== false
+    const limited = longest !== undefined && opsMax !== null && { hasTimeLimit: true }
     const countKey = opsMax === null ? 'versioned_tasks' : 'expected_tasks'
     const warmupMs = warmupOf(written.warmup_period, isCounted && ops.some(createsOrRemoves) ? countKey : null, at)
     const lastLook = lastLookOf(at, 'hybrid')
@@ -64,7 +55,15 @@ export const hybrid = stageKind({
       ...(durationMs === null ? {} : { time: { durationMs, warmupMs } }),
       isCounted,
       dropsCache: dropsCache(written, at.plan),
-      work: (on) => ({ ...loadOf(on, written, ops), ...lastLook, ...versioned, type: 'hybrid', opsMax, warmupMs }),
+      work: (on) => ({
+        ...loadOf(on, written, ops),
+        ...lastLook,
+        ...versioned,
+        ...limited,
+        type: 'hybrid',
+        opsMax,
+        warmupMs,
+      }),
     }
     const metrics = written.setup ? [] : (['ops', 'throughput', 'p99'] as const)
     return { metrics, parts: [part], ...opsOfAllSteps(written, ops) }

@@ -139,10 +139,10 @@ export function withoutInherited<
 }
 
 /** A plan without stages has no later stage to set up. */
-const { setup: _setup, ...hybridKeys } = hybrid.keys
+const { setup: _setup, ...loadKeys } = { ...execute.keys, ...hybrid.keys }
 
 /** In a plan without stages, they belong to the stage that runs the workload. */
-export const stageKeys = { ...withoutInherited({ ...execute.keys, ...hybridKeys }), ...commonKeys }
+export const stageKeys = { ...withoutInherited(loadKeys), ...commonKeys }
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
@@ -154,6 +154,9 @@ export const planSchema = z.strictObject({
     ),
   offset: size().prefault(0).describe('Raw devices: the first byte that the plan uses.'),
   size: size(1).optional().describe('Raw devices: how much the plan uses from offset on. Default: all up to the end.'),
+  max_size: size(2 ** 20)
+    .optional()
+    .describe('Raw devices, instead of size: use this much, or all whole MiB of a smaller device.'),
   duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
   concurrency: count(1, lanesMax).prefault(16).describe('Lanes per agent: operations in progress at the same time.'),
   threads: threads.describe(

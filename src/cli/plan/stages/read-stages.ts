@@ -96,11 +96,14 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
   const hasWorkload = plan.workload.length > 0
   if (hasWorkload && written.duration === 0) source.notice(['duration'], 'is 0, so there is no execute stage')
   const { name: _, ...own } = withoutInherited(written)
-  const hasLimit = ['expected_tasks', 'versioned_tasks', 'max_duration'].some((key) => source.has([key]))
+  const limits = ['expected_tasks', 'versioned_tasks', ...(source.has(['epochs']) ? [] : ['max_duration'])]
+  const hasLimit = limits.some((key) => source.has([key]))
   const type = hasLimit ? 'hybrid' : 'execute'
   for (const key of Object.keys(kinds.execute.keys)) {
     if (key in kinds[type].keys || !source.has([key])) continue
-    const others = source.has(['versioned_tasks']) ? 'versioned_tasks' : 'expected_tasks or max_duration'
+    const others = source.has(['versioned_tasks'])
+      ? 'versioned_tasks'
+      : limits.filter((one) => one !== 'versioned_tasks').join(' or ')
     source.problem([key], `can't be combined with ${others}`)
   }
   const config = { ...own, ...(source.has(['duration']) && hasLimit ? { duration: written.duration } : {}) }

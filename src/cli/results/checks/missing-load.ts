@@ -40,7 +40,7 @@ export function missingLoad(iteration: Checked): Cause[] {
 /** For how much of the measured time the load may be lighter, 0..1. */
 function bearableShare({ result, stage, planned, isChosen }: Checked, away: readonly string[]): number {
   // Nobody does the rest of a replay or an epoch, which may have been its hardest part.
-  const isTimed = planned.expectedSeconds !== null || planned.timesItself === true
+  const isTimed = (planned.expectedSeconds !== null && planned.repeat?.word !== 'epoch') || planned.timesItself === true
   if (!isTimed && !away.every((name) => wasContinued(name, result))) return 0
 
   // This step may only be the best one because the storage could catch up meanwhile.

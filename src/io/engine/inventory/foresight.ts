@@ -2,6 +2,7 @@
 
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { isWholeEpoch } from '../../shared/objects/epochs.ts'
 import { isOnRawDevice, pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { matchesAny } from '../../shared/objects/matching.ts'
 import { transferOf } from '../../shared/operations.ts'
@@ -20,7 +21,7 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
   const receiptOf = (agent: string): Receipt => {
     if (loads === undefined) return { isFinished: true }
 
-    const { ops, opsMax, durationMs, isEpoch } = loads
+    const { ops, opsMax, durationMs } = loads
     const own = ops.filter((op) => performersAmong([agent], op).length > 0)
     const taken = ops.map(({ batch = 1 }) => batch * (opsMax ?? Number.POSITIVE_INFINITY))
     const isCounted = durationMs === null && own.length === 1
@@ -29,7 +30,7 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
     return {
       isFinished: true,
       taken,
-      forInventory: { hasDeletedAllTaken: isEpoch === true || isCounted, totals },
+      forInventory: { hasDeletedAllTaken: isWholeEpoch(loads) || isCounted, totals },
     }
   }
   return {

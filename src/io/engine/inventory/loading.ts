@@ -4,6 +4,7 @@ import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
 import { agentFolder, collectionOf, setsIn } from '../../shared/objects/collections.ts'
+import { isWholeEpoch } from '../../shared/objects/epochs.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { allBelow, intersection, NO_NUMBERS, type Selection, slice, union } from '../../shared/objects/selection.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
@@ -64,7 +65,7 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   )
 
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
-  const open = work.ops.filter(({ op, weight }) => op === 'write' && weight > 0 && work.isEpoch !== true)
+  const open = work.ops.filter(({ op, weight }) => op === 'write' && weight > 0 && !isWholeEpoch(work))
   const openWrites = distinct([...inventory.openWrites, ...open])
   const next: Inventory = { ...inventory, lots: joined(lots), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
@@ -131,7 +132,7 @@ function ofPut({ op, outcome }: Ended, { lot, numbers, performers }: Choice): Ch
 function ofWrite({ op, work, outcome }: Ended, { lot, numbers, performers }: Choice): Change {
   const block = blockOf(op)
   const isInBlocks = (size: SizeSpec): boolean => size.kind === 'fixed' && size.bytes % block === 0
-  const isComplete = work.isEpoch === true && troubledAmong(performers, outcome).length === 0
+  const isComplete = isWholeEpoch(work) && troubledAmong(performers, outcome).length === 0
   if (!isComplete || ![lot.set.size, ...lot.otherSizes].every(isInBlocks)) {
     return { lot, numbers, to: ({ filling }) => (filling === 'hollow' ? { filling: 'patchy' } : {}) }
   }
@@ -189,7 +190,7 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
   if (OPERATIONS[op.op].maker === undefined || choices.some(({ lot }) => lot.state === 'there')) return inventory
 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
-  const isComplete = work.isEpoch === true && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
+  const isComplete = isWholeEpoch(work) && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
   const isEmptied = isComplete && neighbours.every((other) => other.op.op === op.op)
   return withRemoval(inventory, { op, isEmptied, isTimed: work.durationMs !== null }, performers)
 }
@@ -254,7 +255,7 @@ function afterDeviceWrites(inventory: Inventory, work: ExecuteWork, outcome: Out
   const { agent, agents, agentsOnHost = 1, incarnation = 0 } = outcome.crew
   const fills = work.ops.filter((op) => {
     const writers = performersAmong(sharersIn(outcome.crew, work.sharing, op.device?.sharers), op)
-    if (op.op !== 'write' || work.isEpoch !== true || !writers.includes(agent)) return false
+    if (op.op !== 'write' || !isWholeEpoch(work) || !writers.includes(agent)) return false
 
     // On another host, the same name may be another device.
     const isOneDevice = writers.length === 1 || op.device?.isShared === true || agentsOnHost >= agents.length

@@ -57,7 +57,7 @@ function isFilledForATime(set: PreparedSet, works: readonly StageWork[]): boolea
 
   const fills = (op: WorkloadOp): boolean => transferOf(op.op) === 'put' && canUse(op, set) && mayMatch(op, set)
   const writing = works.filter((work) => 'ops' in work).filter(({ ops }) => ops.some(fills))
-  return writing.length > 0 && writing.every(({ durationMs, isEpoch }) => durationMs !== null && isEpoch !== true)
+  return writing.length > 0 && writing.every(({ durationMs }) => durationMs !== null)
 }
 
 /** Objects are spread evenly over the URIs of several endpoints. */

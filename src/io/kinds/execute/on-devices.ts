@@ -89,6 +89,7 @@ export async function loadOnDevices(
     (used) => work.verify && used.op.op === 'read' && !shares.has(used.op) && !isWritten(used),
   )
   const isRewritten = work.ops.some(({ op }) => op === 'write')
+  const unfilled = own.filter(({ op }) => op.op === 'read' && !inventory.written.some((one) => isOnRawDevice(one.op)))
   const variant = (isRewritten ? null : inventory.devices.variant) ?? UNKNOWN_VARIANT
   const sources = work.ops.map((op, listing): Source => {
     const forms = op.op === 'write' ? [op.data] : deviceForms(op, inventory, work)
@@ -107,6 +108,7 @@ export async function loadOnDevices(
     containment: { ...runtime.containment, allow: folders },
     warnings: [
       ...[...new Set(unwritten.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_VERIFIED', { device })),
+      ...[...new Set(unfilled.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_FILLED', { device })),
       ...[...shares.values()].flatMap(({ causes }) => causes),
     ],
     readsMixedFiles: [...shares.values()].some(({ isSure }) => !isSure),

@@ -56,6 +56,7 @@ import { loggedChanges } from '../replay/logged-changes.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../replay/scripts.ts'
 import { claimsOfWorkload } from './effects.ts'
 import { emptyListings } from './empty-listings.ts'
+import { withEnd } from './ends.ts'
 import { newGatewayLoads } from './least-connections.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
@@ -406,7 +407,7 @@ class Workload {
     const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, halves, options)
     const result = complete(await this.#stage.watch(launched, amending({ ...options, signal }, complete), rules))
     await untilComputed(result, options.signal)
-    return withReached(result, this.#writeLayouts, work, job)
+    return withReached(withEnd(result, work, job), this.#writeLayouts, work, job)
   }
 
   /** Adds what only a workload knows, to the final result and to each edition. */
@@ -461,12 +462,12 @@ function progressOf(
 ): (seconds: number) => number | null {
   const { durationMs, warmupMs, opsMax, isEpoch } = work
   return (seconds) => {
+    const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)
     if (job.replay !== null || isEpoch === true) {
       const { ops, errors } = totalsOf(boards)
       const length = job.replay === null ? epochLength : job.replay.own.byteLength / 4
-      return length === 0 ? 1 : Math.min(1, (ops + errors) / length)
+      return length === 0 ? 1 : Math.min(1, Math.max(byTime, (ops + errors) / length))
     }
-    const byTime = durationMs === null ? 0 : (seconds * 1000) / (durationMs + warmupMs)
     const taken = opsMax === null ? 0 : Number(Atomics.load(takenIn(control), 0)) / opsMax
     const measuredMs = seconds * 1000 - warmupMs
     const byOps = taken === 0 || measuredMs <= 0 ? 0 : (seconds * 1000) / (warmupMs + measuredMs / taken)

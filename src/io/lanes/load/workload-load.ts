@@ -20,6 +20,7 @@ import { hashNumbers } from '../../shared/random.ts'
 import { isFixedRate } from '../../shared/rates.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import { rowsOf } from '../counters/board.ts'
+import { leavesTrail } from '../counters/write-progress.ts'
 import type { Expected, Job, ListedPart, PreparedPart, Source } from '../jobs.ts'
 import { isOwnOp, laneGroups, needsRequests } from '../lane-plan.ts'
 import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf, turnsOf } from './load.ts'
@@ -306,9 +307,11 @@ class Describer {
     const isInterleaved = order === 'interleaved'
     const own = stretchOf(all, agentIndex, agents, isInterleaved)
     // At a fixed rate, the last blocks of a slow lane would wait for it while the others have ended. A sequential stretch stays with
-    // its lane, whose open file reads ahead, and so do renames, which the lane takes back.
+    // its lane, whose open file reads ahead, and so do renames, which the lane takes back. If writes may end early, only the
+    // stretches of the lanes tell which blocks they have reached.
     const isPaced = isFixedRate(this.#spec.rate ?? this.#work.rate)
-    const sharesStretch = isEpoch && isPaced && order !== 'sequential' && op !== 'rename'
+    const needsTrail = this.#work.durationMs !== null && leavesTrail(this.#spec, this.#work)
+    const sharesStretch = isEpoch && isPaced && !needsTrail && order !== 'sequential' && op !== 'rename'
     return {
       order: 'stretch',
       sharesStretch,

@@ -10,6 +10,10 @@ const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as con
 const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
 const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
+const belowRow = { severity: 'note', shown: 'as_answer' } as const
+
+const numbersOf = (all: readonly CauseValues[], name: string): number[] => all.map((values) => Number(values[name]))
+const sumOf = (all: readonly CauseValues[], name: string): number => numbersOf(all, name).reduce((a, b) => a + b, 0)
 
 export const IO_CAUSES = {
   STALLED: {
@@ -91,6 +95,29 @@ export const IO_CAUSES = {
     severity: 'note',
     text: 'The bucket may keep old versions, so each agent ended an iteration with operation number {count}',
     advice: 'For a longer load, raise the --size of a profile, or the versioned_tasks of a plan',
+  },
+  WORK_ENDS_LOAD: {
+    ...belowRow,
+    text: 'ended early, after {seconds} of {duration} s: it had done all its {count:operation}',
+    merge: {
+      same: ['duration'],
+      total: (all) => ({ ...all[0], seconds: Math.max(...numbersOf(all, 'seconds')), count: sumOf(all, 'count') }),
+    },
+  },
+  TIME_ENDS_LOAD: {
+    ...belowRow,
+    text: 'ended at its time limit of {duration} s, with {left:operation} not done',
+    merge: { same: ['duration'], total: (all) => ({ ...all[0], left: sumOf(all, 'left') }) },
+  },
+  TOO_FEW_FOR_DEPTH: {
+    ...belowRow,
+    text: 'too few objects or blocks for a depth of {lanes}: an agent had only {count:operation}',
+    merge: { same: ['lanes'], total: (all) => ({ ...all[0], count: Math.min(...numbersOf(all, 'count')) }) },
+  },
+  DEVICE_NOT_FILLED: {
+    severity: 'note',
+    text: 'This run read {device} without filling it first. An SSD or a thin volume may answer unwritten blocks without using the medium',
+    merge: { same: ['device'], total: (all) => ({ ...all[0] }) },
   },
   HOLLOW_NOT_VERIFIED: {
     severity: 'warning',

@@ -182,9 +182,10 @@ export function describeMarks({ identity, signatures = [] }: DeviceMarks): strin
 }
 
 /** The whole blocks within a plan's `offset` and `size`. Throws IoError BAD_WORK if they don't fit the device. Pure. */
-export function regionIn(device: Device, { offset, bytes: size }: DeviceRegion, blockBytes: number): Region {
+export function regionIn(device: Device, { offset, bytes: size, endMax }: DeviceRegion, blockBytes: number): Region {
   const { path: place, sectorBytes } = device
-  const bytes = size ?? device.bytes - offset
+  const rest = device.bytes - offset
+  const bytes = size ?? (endMax === undefined ? rest : Math.min(endMax - offset, rest - (rest % 2 ** 20)))
   if (bytes <= 0 || offset + bytes > device.bytes) {
     const wanted = size === null ? `offset ${offset} is` : `offset ${offset} and size ${size} end`
     throw new IoError('BAD_WORK', `${wanted} beyond the device ${place}, which has ${device.bytes} bytes`)
