@@ -21,6 +21,7 @@ import {
   typeIn,
   weight,
 } from '../language/schema-values.ts'
+import { endpointsMax } from './endpoints.ts'
 import { profiles, requestKeys } from './object-storage.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
@@ -28,7 +29,6 @@ export const objectsMax = 1_000_000_000_000
 const factorMax = 1_000_000
 /** Most lanes per agent. The engine may use fewer, and says so. */
 export const lanesMax = 65_536
-const endpointsMax = 256
 export const entryNameCharsMax = 100
 const entriesMax = 1000
 export const blockSize = size(1).refine((bytes) => bytes <= 2 ** 30, 'must be at most 1 GiB')
@@ -385,7 +385,9 @@ export const multiEndpoint = z.strictObject({
     .array(target())
     .min(1)
     .max(endpointsMax)
-    .describe('Ways to the same storage: full paths or URIs of mount points, or addresses of an S3 server.'),
+    .describe(
+      'Ways to the same storage: full paths or URIs of mount points, or addresses of an S3 server. Ranges such as gw[1-4] and gw{1...4} count as several.',
+    ),
 })
 
 export type WrittenObjects = z.output<typeof objects>

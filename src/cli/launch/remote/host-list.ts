@@ -2,6 +2,7 @@
 
 import { PacelineError } from '../../shared/errors.ts'
 import { plainName } from '../../shared/names.ts'
+import { expandRanges, wordsOfList } from '../../shared/ranges.ts'
 
 export interface PlannedHost {
   /** Its name for the launcher. */
@@ -24,33 +25,18 @@ export function readHostsFile(text: string): string[] {
 
 /** Lines or comma-separated words, with Slurm's ranges such as `node[01-16,20]`; `#` begins a comment. Throws `BAD_HOSTS`. */
 export function readHostList(text: string): string[] {
-  const hosts: string[] = []
-  for (const [word] of text
-    .replaceAll(/#.*/g, '')
-    .replaceAll(SLOTS, '')
-    .matchAll(/(?:\[[\d,-]{1,8000}\]|[^\s,])+/g)) {
-    if (word.includes('=')) throw badHosts(`"${word}" is not the name of a host; put options of SSH into ~/.ssh/config`)
-    for (const host of expand(word)) {
-      if (hosts.push(host) > HOSTS_MAX) throw badHosts(`it has more than ${HOSTS_MAX} hosts`)
-    }
-  }
-  return hosts
-}
+  const words = wordsOfList(text.replaceAll(/#.*/g, '').replaceAll(SLOTS, ''))
+  const option = words.find((word) => word.includes('='))
+  if (option !== undefined)
+    throw badHosts(`"${option}" is not the name of a host; put options of SSH into ~/.ssh/config`)
 
-function* expand(word: string): Generator<string> {
-  const [, before, ranges, after = ''] = /^([^[]*)\[([\d,-]+)\](.*)$/.exec(word) ?? []
-  if (ranges === undefined) {
-    // Brackets with colons hold an IPv6 address.
-    if (/[[\]]/.test(word) && !word.includes(':')) throw badHosts(`"${word}" is not a range such as node[01-16]`)
-    return yield word
-  }
-  for (const range of ranges.split(',')) {
-    const [, first = '', last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? []
-    if (first === '' || Number(last) < Number(first)) throw badHosts(`"${range}" in ${word} is not a rising range`)
-    for (let number = Number(first); number <= Number(last); number++) {
-      yield* expand(`${before}${String(number).padStart(first.length, '0')}${after}`)
-    }
-  }
+  const expanded = expandRanges(words, HOSTS_MAX, 'hosts')
+  if ('fault' in expanded) throw badHosts(expanded.fault)
+
+  // Brackets with colons hold an IPv6 address.
+  const odd = expanded.names.find((name) => /[[\]]/.test(name) && !name.includes(':'))
+  if (odd !== undefined) throw badHosts(`"${odd}" is not a range such as node[01-16]`)
+  return expanded.names
 }
 
 /**

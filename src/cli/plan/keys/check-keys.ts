@@ -3,11 +3,14 @@
 import type { z } from 'zod'
 import { listSchemes, schemeOf, serviceOf, uriFault } from '../../../io/mod.ts'
 import { execute } from '../../kinds/mod.ts'
+import { expandEndpoints } from '../../language/endpoints.ts'
+import { withValueAt } from '../../language/plain-values.ts'
 import { asFlag, notThis } from '../../language/schema-values.ts'
 import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../../language/schema-walk.ts'
 import { type PlanSource, pathText } from '../../language/source.ts'
 import { isRelative } from '../../language/storage.ts'
 import { nearestWord } from '../../shared/nearest.ts'
+import { hasRange } from '../../shared/ranges.ts'
 import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
 import { type FullPath, fullPathsAmong, withUris } from './full-paths.ts'
 import { hintForStageKey, hintForValue, hintForWord } from './other-words.ts'
@@ -45,8 +48,30 @@ export function checkPlanWithUris(
   lacksDirect: boolean,
 ): { written: WrittenPlan; paths: FullPath[] } {
   const written = checkPlan(source)
-  const paths = fullPathsAmong(knownKeysOf(planSchema, source.value))
-  return { written: withUris(written, paths, lacksDirect) as WrittenPlan, paths }
+  const lists = endpointLists(source, written)
+  const expand = (plan: unknown): unknown =>
+    lists.reduce((whole, { path, names }) => withValueAt(whole, path, names), plan)
+
+  const paths = fullPathsAmong(knownKeysOf(planSchema, expand(source.value)))
+  return { written: withUris(expand(written), paths, lacksDirect) as WrittenPlan, paths }
+}
+
+/** Each `multi_endpoint.endpoints`, with its ranges written out. Throws PlanError. */
+function endpointLists(source: PlanSource, written: WrittenPlan): { path: Path; names: string[] }[] {
+  const agents = written.distributed.agents.map((owner, at) => ({ owner, above: ['distributed', 'agents', at] }))
+  const lists = [{ owner: written, above: [] }, ...agents].flatMap(({ owner, above }) => {
+    if (owner.multi_endpoint === undefined) return []
+
+    const path = [...above, 'multi_endpoint', 'endpoints']
+    const expanded = expandEndpoints(owner.multi_endpoint.endpoints)
+    if ('names' in expanded) return { path, names: expanded.names }
+
+    source.problem(path, `: ${expanded.fault}`)
+    return []
+  })
+
+  source.finish()
+  return lists
 }
 
 /** Messages for values whose schema has none. */
@@ -144,6 +169,8 @@ function checkUri(source: PlanSource, path: Path, value: string, form: unknown):
   if (schemeOf(uri) !== null) {
     const fault = uriFault(uri)
     if (fault !== null) source.problem(path, `: ${fault}`)
+    if (!path.includes('endpoints') && hasRange(uri.split('/')[2] ?? ''))
+      source.problem(path, ': a range of servers belongs in multi_endpoint.endpoints')
     const caveat = serviceOf(value)?.caveats.ofUri?.(value) ?? null
     if (caveat !== null) source.notice(path, `: ${caveat}`)
     return
