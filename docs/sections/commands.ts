@@ -26,7 +26,7 @@ const LAUNCHING = COMMANDS.filter(({ flags }) => flags.some(({ name }) => name =
 export function commandsTable(): string {
   const parts = COMMANDS.map((command) => {
     const own = orderedFlags(command).filter((flag) => usersOf(flag).length === 1)
-    const notes = command.notes.map(ownPartOf).filter((note) => note !== '')
+    const notes = [...command.intro, ...command.notes].map(ownPartOf).filter((note) => note !== '')
     const flags = own.length === 0 ? [] : [markdownList(own.map(rowOf))]
     return [
       `## paceline ${usageOf(command)}`,

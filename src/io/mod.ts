@@ -78,6 +78,7 @@ export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from '
 export {
   EDITION_MS,
   KEPT_LISTINGS_BYTES,
+  LANES_MAX,
   PERF_SAMPLES_ALL_MAX,
   PERF_SAMPLES_MAX,
   THREAD_BYTES,

@@ -49,6 +49,7 @@ import {
   toggle,
   uriPrefix,
 } from './flags.ts'
+import { load } from './load-command.ts'
 import { check, diagnose, profile } from './planless-commands.ts'
 import { accept, report } from './record-commands.ts'
 
@@ -409,6 +410,7 @@ const completion = command({
 
 export const COMMANDS = [
   run,
+  load,
   profile,
   check,
   diagnose,

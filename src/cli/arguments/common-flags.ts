@@ -32,15 +32,18 @@ export function command<const N extends string, S extends Readonly<Record<string
   /** By name, in camel case. The operands are those without help. */
   readonly options: S
   readonly rules?: readonly Rule<NoInfer<keyof S & string>>[]
+  /** Paragraphs before the examples. */
+  readonly intro?: readonly string[]
   /** Paragraphs after the flags. */
   readonly notes: readonly string[]
 }) {
-  const { name, summary, notes } = spec
+  const { name, summary, intro = [], notes } = spec
   const all = Object.entries(spec.options).map(describeFlag)
   const rules: readonly Rule[] = spec.rules ?? []
   return {
     name,
     summary,
+    intro,
     notes,
     rules,
     operand: all.find(({ help }) => help === '') ?? null,
@@ -104,7 +107,7 @@ export const skips = {
   skipPrepare: toggle('use objects that an earlier run has created'),
   noCleanup: toggle('keep the objects'),
 }
-const settings = (help: string) => repeatable('KEY=VALUE', z.string(), help)
+export const settings = (help: string) => repeatable('KEY=VALUE', z.string(), help)
 export const set = settings(
   'change a key of the plan, as in --set duration=10s --set target=s3://other/ --set stages.mixed.concurrency=64; stages.*.duration: in all stages that have one',
 )

@@ -12,6 +12,16 @@ export interface FlagGroup {
 
 /** A flag is in the first group that names it. `command.key` is for a flag that means something else in one command. */
 const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}`)[]>> = {
+  'More about the load': [
+    'warmup',
+    'ioRate',
+    'load.repeat',
+    'sync',
+    'verify',
+    'existing',
+    'load.noCleanup',
+    'printPlan',
+  ],
   'Parts of the plan': ['prepareOnly', 'skipPrepare', 'noCleanup', 'cleanupRun', 'resume'],
   Traces: ['cacheBlocks', 'replay.blockSize'],
   'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],

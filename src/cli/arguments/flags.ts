@@ -15,6 +15,8 @@ export interface About {
   readonly env?: string
   /** With this flag, the command takes any number of operands: all but the last become values of the flag. `all`: its own value is enough. */
   readonly takesOperands?: true | 'all'
+  /** One of these words may follow a switch, and is then its value. */
+  readonly words?: readonly string[]
 }
 
 const table = z.registry<About>()
@@ -47,6 +49,13 @@ export function several<T extends z.ZodType>(value: string, type: T, help: strin
 
 export function toggle(help: string) {
   return flag(null, z.boolean().default(false), help)
+}
+
+/** A switch with a third state, as in `--sync end`. It also takes true and false, as its key in plans does. */
+export function toggleOr<const Word extends string>(word: Word, help: string) {
+  const own = z.union([z.boolean(), z.literal(word), z.stringbool()]).default(false)
+  table.add(own, { value: null, help, words: [word, 'true', 'false'] })
+  return own
 }
 
 /** `noMdns` -> `no-mdns`. */

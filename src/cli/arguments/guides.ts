@@ -20,6 +20,38 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
     ],
     usual: ['agents', 'hosts', 'set'],
   },
+  load: {
+    examples: [
+      ['Random reads of 4 KiB at three queue depths', '/mnt/bench randread --block-size 4k --concurrency 1,8,64'],
+      ['Create 2,048 files, and read each once', '/mnt/bench put get --count 2048 --size 32k --once'],
+      [
+        'Write and read 8 files, on the local disks of two hosts',
+        '/mnt/local write read --size 1g --count 8 --concurrency 4 --once --hosts a,b --not-shared',
+      ],
+      [
+        'A mix on a raw device, whose data is lost',
+        '/dev/sdX randread:70,randwrite:30 --block-size 16k --allow /dev/sdX',
+      ],
+      ["warp's mix", 's3://bench get:45,stat:30,put:15,delete:10 --size 4k --endpoint http://127.0.0.1:9000'],
+      [
+        'Put with MD5 into a new bucket, and keep the objects',
+        's3://new put --size 32m --duration 5m --no-cleanup --set create_bucket=true --set checksum=md5',
+      ],
+      [
+        'Three sizes in parts, through four gateways',
+        "s3://bench put get --size 16m,64m,256m --set part_size=8MiB --endpoint 'http://gw[1-4]:9000'",
+      ],
+      [
+        'The latency of ranges in one large object',
+        's3://bench randread --size 1g --count 1 --concurrency 1 --block-size 4k,64k,1m,4m',
+      ],
+      [
+        'Get each object that is there once, for at most a minute',
+        's3://bench/data get --existing --once --duration 1m',
+      ],
+    ],
+    usual: ['size', 'count', 'blockSize', 'concurrency', 'duration', 'once', 'hosts', 'notShared', 'agents'],
+  },
   profile: {
     examples: [
       ['How fast is this folder?', '/mnt/bench'],

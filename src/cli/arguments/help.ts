@@ -25,7 +25,7 @@ function renderOverview(): string {
     '',
     '"paceline COMMAND --help" shows examples and flags.',
     '"paceline --version" prints the version.',
-    'First steps:  paceline profile FOLDER, or paceline run PLAN.yaml',
+    'First steps:  paceline profile FOLDER, or paceline load FOLDER randread',
     '',
   ].join('\n')
 }
@@ -35,6 +35,7 @@ function renderCommandHelp(command: CommandSpec): string {
   const flags = command.flags.length === 0 ? '' : `${required.join('')} [FLAGS]`
   const lines = [`Usage: paceline ${usageOf(command)}${flags}`, '', ...wrap(sentence(command.summary), WIDTH)]
 
+  for (const text of command.intro) lines.push('', ...wrap(text, WIDTH))
   lines.push('', 'Examples:', ...GUIDES[command.name].examples.flatMap((example) => exampleLines(command, example)))
   for (const group of flagGroupsOf(command)) lines.push('', `${group.title}:`, ...group.flags.flatMap(flagLines))
   for (const note of command.notes) lines.push('', ...wrap(note, WIDTH))
@@ -76,7 +77,10 @@ function entryLines(name: string, text: string): string[] {
 }
 
 export function usageOf({ name, operands }: CommandSpec): string {
-  return [name, ...operands.map(({ required, value }) => (required ? value : `[${value}]`))].join(' ')
+  return [
+    name,
+    ...operands.map(({ required, value }) => (required || value?.endsWith('...') ? value : `[${value}]`)),
+  ].join(' ')
 }
 
 export function sentence(text: string): string {

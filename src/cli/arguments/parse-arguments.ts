@@ -1,10 +1,13 @@
 /** argv -> command. Pure: reads no file, looks at no network. */
 
 import { parseArgs } from 'node:util'
+import { binarySpelling, parseSize } from '../language/quantities.ts'
 import { PacelineError } from '../shared/errors.ts'
+import { formatCount } from '../shared/format.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
 import { flagName } from './flags.ts'
+import { adviceOnOtherFlag } from './load-command.ts'
 import { adviceOnKeyFlag, faultOfSetting } from './set-keys.ts'
 
 type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
@@ -61,16 +64,37 @@ function unknownCommand(word: string): PacelineError {
 }
 
 function readCommand(spec: CommandSpec, argv: readonly string[], env: Environment): Command {
-  const values = tokenize(spec, argv, env)
+  const values = tokenize(spec, withWordsJoined(spec, argv), env)
   const parsed = spec.schema.safeParse(values)
   if (!parsed.success) {
     const [issue] = parsed.error.issues
     const flag = spec.flags.find(({ key }) => key === issue?.path[0])
-    throw usageError(`${flag === undefined ? spec.operand?.value : `--${flag.name}`}: ${issue?.message}`)
+    const operand = spec.operands.find(({ key }) => key === issue?.path[0]) ?? spec.operand
+    throw usageError(`${flag === undefined ? operand?.value?.replace('...', '') : `--${flag.name}`}: ${issue?.message}`)
   }
   const broken = spec.rules.find((rule) => isBroken(rule, values))
   if (broken !== undefined) throw usageError(broken.error)
   return parsed.data
+}
+
+/** `--sync end` becomes `--sync=end`, so that the word isn't taken for an operand. */
+function withWordsJoined({ flags }: CommandSpec, argv: readonly string[]): string[] {
+  const joined: string[] = []
+  for (const word of argv) {
+    const isValue = flags.some(({ name, words }) => joined.at(-1) === `--${name}` && words?.includes(word))
+    joined.push(isValue ? `${joined.pop()}=${word}` : word)
+  }
+  return joined
+}
+
+/** A note for `--block-size 64k`, which only `load` reads as fio does. Null for other lines. */
+export function noteOnBlockSize(argv: readonly string[]): string | null {
+  const words = argv.flatMap((word) => word.split('='))
+  const text = words.find((_, at) => words[at - 1] === '--block-size') ?? ''
+  const binary = binarySpelling(text)
+  if (argv[0] === 'load' || binary === undefined) return null
+
+  return `--block-size ${text} is ${formatCount(parseSize(text) ?? 0)} bytes here. For fio's ${text}, write ${binary}`
 }
 
 function isBroken(rule: Rule, values: Values): boolean {
@@ -133,7 +157,8 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
   throw usageError(`${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
 }
 
-function flagValue({ name, value: placeholder }: FlagSpec, value: string | undefined): string | boolean {
+function flagValue({ name, value: placeholder, words }: FlagSpec, value: string | undefined): string | boolean {
+  if (value !== undefined && words?.includes(value)) return value
   if (placeholder === null) {
     if (value !== undefined) throw usageError(`--${name} takes no value: got "${value}"`)
     return true
@@ -151,7 +176,8 @@ function checkSetting(spec: CommandSpec, word: string): void {
 
 /** `next`: the word after the flag. */
 function unknownFlag(spec: CommandSpec, raw: string, next: string | undefined): PacelineError {
-  const advice = adviceOnKeyFlag(spec, raw, next?.startsWith('--') ? undefined : next)
+  const ofOtherTool = spec.name === 'load' ? adviceOnOtherFlag(raw) : undefined
+  const advice = ofOtherTool ?? adviceOnKeyFlag(spec, raw, next?.startsWith('--') ? undefined : next)
   if (advice !== undefined) return usageError(`paceline ${spec.name} has no flag ${raw}: ${advice}`)
 
   // The flag of another command isn't mistyped, but it may be the start of one of this command.

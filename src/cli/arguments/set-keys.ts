@@ -6,22 +6,24 @@ import type { CommandSpec } from './command-table.ts'
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/)
 
-/** All that commands with a plan of their own take: none of these names a place, a load or a limit. */
-export const REQUEST_KEYS = words('encryption kms_key_id headers tags storage_class checksum addressing credentials')
+/** All that commands which choose their own load take: none of these names a place, a load or a limit. */
+export const REQUEST_KEYS = words(
+  'encryption kms_key_id headers tags storage_class checksum addressing credentials create_bucket',
+)
 
 export const PLAN_KEYS = [
   ...REQUEST_KEYS,
   ...words(`
     name source target offset size duration concurrency threads warmup_period prepare workload io_rate stages shift cache steps
     stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs during
-    multi_endpoint verify part_size part_concurrency create_bucket versioning dynamic_put_pool op_timeout error_handling perf_log
+    multi_endpoint verify part_size part_concurrency versioning dynamic_put_pool op_timeout error_handling perf_log
     op_log op_log_path skip distributed answer versioned_tasks max_size`),
 ]
 
 /** Of workload entries. */
 export const ENTRY_KEYS = words(`
   op path weight size object_size min_size max_size fill dedup_factor compress_factor range_size block_size pattern skew sync
-  batch_size blocks`)
+  batch_size blocks folder versions`)
 
 /** Flags of fio, warp and our other commands, and keys in other sections. */
 const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
@@ -41,6 +43,7 @@ const readsPlan = ({ operand }: CommandSpec): boolean => operand?.key === 'plan'
 
 /** The first parts of the keys that the command's `--set` takes. */
 export function setKeysOf(spec: CommandSpec): readonly string[] {
+  if (spec.name === 'load') return [...new Set([...PLAN_KEYS, ...ENTRY_KEYS])]
   return readsPlan(spec) ? PLAN_KEYS : REQUEST_KEYS
 }
 
@@ -52,7 +55,7 @@ export function faultOfSetting(spec: CommandSpec, word: string): string | null {
   }
 
   const [first = '', ...rest] = key.split('.')
-  if (readsPlan(spec) || REQUEST_KEYS.includes(first)) return null
+  if (readsPlan(spec) || spec.name === 'load' || REQUEST_KEYS.includes(first)) return null
 
   const near = PLAN_KEYS.includes(first) ? undefined : nearestWord(first, REQUEST_KEYS)
   const advice =
@@ -75,7 +78,7 @@ export function adviceOnKeyFlag(spec: CommandSpec, flag: string, value = 'VALUE'
   if (!hasFlag(spec, 'set')) return undefined
 
   const word = flag.replace(/^--/, '').replace(/^[^.]+/, (first) => first.replaceAll('-', '_'))
-  const key = ENTRY_KEYS.includes(word) ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
+  const key = ENTRY_KEYS.includes(word) && spec.name !== 'load' ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
   if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return readsPlan(spec) ? undefined : ownWayTo(spec, key)
 
   if (key === 'headers' || key === 'tags') return `use ${setFlag(`${key}.NAME`, 'VALUE')}`

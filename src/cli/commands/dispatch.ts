@@ -1,7 +1,7 @@
 /** argv -> command -> exit code. Prints expected errors without a stack. */
 
 import type { Options } from '../arguments/command-table.ts'
-import { type CommandLine, parseCommandLine } from '../arguments/parse-arguments.ts'
+import { type CommandLine, noteOnBlockSize, parseCommandLine } from '../arguments/parse-arguments.ts'
 import { PlanError, type PlanProblem } from '../language/errors.ts'
 import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
@@ -9,12 +9,15 @@ import { printJson } from '../terminal/json.ts'
 import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 
 /** Commands whose last line starts with a verdict. */
-const WITH_VERDICT = ['run', 'submit', 'profile', 'check', 'diagnose', 'replay', 'verify']
+const WITH_VERDICT = ['run', 'submit', 'load', 'profile', 'check', 'diagnose', 'replay', 'verify']
 const EXIT_USAGE = 2
 
 /** Resolves to the exit code; never rejects. */
 export async function runCommand(argv: readonly string[]): Promise<number> {
   const json = argv.includes('--json')
+  const note = noteOnBlockSize(argv)
+  if (note !== null) say(`note: ${note}`)
+
   try {
     const exit = await dispatch(parseCommandLine(argv, process.env))
     repeatVerdict()
@@ -54,6 +57,8 @@ async function dispatch(command: CommandLine): Promise<number> {
     }
     case 'run':
       return await runPlan(command.options)
+    case 'load':
+      return await (await import('./load/load.ts')).runLoad(command.options)
     case 'profile':
       return await (await import('./profile.ts')).profileTarget(command.options)
     case 'check':

@@ -1,11 +1,26 @@
 /** Looks at the target of a command that works in a new subfolder, such as `profile`. `verb`: that command's name. */
 
+import { realpath } from 'node:fs/promises'
 import path from 'node:path'
-import { isRemote, lacksBucket, uriFault } from '../../io/mod.ts'
+import {
+  checkUnclaimed,
+  checkWritable,
+  devicePath,
+  IoError,
+  isRemote,
+  lacksBucket,
+  localPath,
+  lookAtDevice,
+  resolveContainment,
+  uriFault,
+} from '../../io/mod.ts'
 import { type Options, run } from '../arguments/command-table.ts'
+import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { sizeText } from '../language/quantities.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { newRunId } from '../launch/own-folder.ts'
+import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
 import { PacelineError } from '../shared/errors.ts'
 
@@ -24,8 +39,7 @@ export async function waysOf(
   ways: readonly string[],
   given: Options<'check' | 'diagnose' | 'accept'>,
 ): Promise<Ways> {
-  const isTask = isSlurmTask(given)
-  const isHere = !hasLauncher(given) && !isTask
+  const isHere = runsHere(given)
   const parents = [...new Set(ways.map((way) => folderOf(verb, way, isHere) ?? way.replace(/\/+$/, '')))]
   const folders = parents.filter((parent) => !isRemote(parent))
   if (folders.length > 0 && folders.length < parents.length) {
@@ -34,15 +48,86 @@ export async function waysOf(
   }
   const disks: Disk[] = []
   if (isHere) for (const one of folders) disks.push(await writableDisk(verb, one, 'Name the folder that it is in'))
-  const command = {
+  return { command: ownRun(verb, given, folders), parents, disks }
+}
+
+type Given = Partial<Options<'run'>> & Parameters<typeof hasLauncher>[0]
+
+/** `folders`: those that the run works in or below. */
+function ownRun(verb: string, given: Given, folders: readonly string[]): Ways['command'] {
+  return {
     ...run.schema.parse({}).options,
     ...given,
-    ...{ plan: `${verb}.yaml`, runId: newRunId(verb, isTask) },
+    plan: `${verb}.yaml`,
+    runId: newRunId(verb, isSlurmTask(given)),
     // On other hosts this also checks that the folders exist, which finds a forgotten mount.
-    allow: isHere ? [] : folders,
+    allow: runsHere(given) ? [] : folders,
     mount: given.mount ?? (given.kubernetes ? (folders[0] ?? null) : null),
   }
-  return { command, parents, disks }
+}
+
+function runsHere(given: Given): boolean {
+  return !hasLauncher(given) && !isSlurmTask(given)
+}
+
+/** The one target of `profile` or `load`. */
+export interface Target {
+  readonly kind: 'files' | 'objects' | 'device'
+  /** A full path, or a URI of object storage. */
+  readonly place: string
+  /** The agents run on this machine. By default, there is one. */
+  readonly isHere: boolean
+  readonly command: Ways['command']
+}
+
+/** Writes nothing. */
+export async function chooseTarget(verb: string, target: string, given: Given): Promise<Target> {
+  const { allow = [] } = given
+  const isHere = runsHere(given)
+  const flags = { ...given, agents: isHere ? (given.agents ?? 1) : given.agents }
+
+  const folder = folderOf(verb, target, isHere)
+  if (folder === null) return { kind: 'objects', place: target, isHere, command: ownRun(verb, flags, []) }
+
+  const device = await deviceNamed(folder, isHere, allow)
+  if (device === null) return { kind: 'files', place: folder, isHere, command: ownRun(verb, flags, [folder]) }
+  return { kind: 'device', place: device, isHere, command: { ...ownRun(verb, flags, []), allow } }
+}
+
+/** The device that a full path stands for; null if it is a folder. On other hosts, `--allow` for the path says that it is a device. */
+async function deviceNamed(place: string, isHere: boolean, allow: readonly string[]): Promise<string | null> {
+  const resolved = () => realpath(place).catch(() => place)
+  if (isHere) return devicePath(`file://${place}`) ?? devicePath(`file://${await whileAnswering(place, resolved())}`)
+  return allow.some((one) => (localPath(one) ?? one) === place) ? place : devicePath(`file://${place}`)
+}
+
+/** How a plan names the device. A plain path outside /dev would mean a folder. */
+export function deviceUri(place: string): string {
+  return devicePath(`file://${place}`) === null ? `direct://${place}` : place
+}
+
+/** For a device of this machine. The agents check the same, but this needs no run to say what is wrong. `allow`: empty for reads. */
+export function usableDevice(place: string, allow: readonly string[]): ReturnType<typeof lookAtDevice> {
+  try {
+    const device = lookAtDevice(place)
+    checkUnclaimed(device)
+    if (allow.length > 0) checkWritable(device, resolveContainment(allow, false))
+    return device
+  } catch (error) {
+    throw error instanceof IoError ? new PacelineError('BAD_TARGET', error.message, { exitCode: 2 }) : error
+  }
+}
+
+/** What to say after reads of a device that the run hasn't written. `bytes`: the part that it has read; null: all. */
+export function adviceOnFill({ place, command }: Target, bytes: number | null, notShared = false): string[] {
+  const size = bytes === null ? null : sizeText(bytes)
+  const agents = command.kubernetes ? (command.agents?.toString() ?? null) : null
+  const flags = flagWords({ once: true, size, notShared, ...placeFlags(command), agents, allow: place })
+
+  return [
+    'To fill the device first, which destroys its data:',
+    commandLine([...srunWords(command), 'paceline', 'load', place, 'write', ...flags]),
+  ]
 }
 
 /** A full path; null for object storage. */

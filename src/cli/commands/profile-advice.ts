@@ -32,6 +32,14 @@ export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: numb
   return [`${who} wrote and read only ${amounts} allowed. If a cache can hold that much, use a longer --time`]
 }
 
+/** The rows say which stages have ended early. `isChosen`: the user has named them with `--only`. */
+export function noteOnEarlyEnds({ summary }: SessionEnd, isChosen: boolean): string[] {
+  const measured = summary?.stages.filter(({ name }) => !name.startsWith('create-')) ?? []
+  if (!measured.some(({ causes }) => causes.some(({ code }) => code === 'WORK_ENDS_LOAD'))) return []
+
+  return [`A stage ends early when its space is full. For more, ${isChosen ? 'raise' : 'use --only and'} --size`]
+}
+
 /** Lines for people. `bytes`: the most that each agent was to store. */
 export function adviceOnProfile({ summary, results }: SessionEnd, command: Options<'run'>, bytes: number): string[] {
   const agents = summary?.stages.flatMap((stage) => stage.agents) ?? []

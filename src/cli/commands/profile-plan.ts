@@ -1,11 +1,12 @@
 /** The plan of `paceline profile`. Pure. */
 
-import { stringify } from 'yaml'
 import { isRemote, schemeOf } from '../../io/mod.ts'
 import { durationText, sizeText } from '../language/quantities.ts'
+import { objectsMax } from '../language/schema-storage.ts'
 import { PacelineError } from '../shared/errors.ts'
 import { listed } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
+import { CLEANUP, deviceFill, type Keys, planText } from './own-plan.ts'
 import {
   chosenStages,
   depthsOf,
@@ -50,7 +51,7 @@ const LARGE_FILES_MAX = 256
  * takes twice as long at worst if the four lanes together write 48 MiB/s. Smaller files would be more than LARGE_FILES_MAX at 6 GiB/s.
  */
 const LARGE_BYTES_PER_SECOND = 24 * MIB
-/** Few enough to be deleted within seconds. */
+/** Few enough to be deleted within seconds. A stage of `--only` has no such limit. */
 const SMALL_FILES_MAX = 20_000
 /** No time limit ends a prepare, so it creates only this many objects. */
 const PREPARED_MAX = 32
@@ -59,7 +60,6 @@ const PUTS_OF_ONE_NAME = 1_000_000
 /** A comparison estimates the noise from five rows of the log, so a plan with shorter steps logs more often. */
 const LOGGED_MS_MIN = 5000
 
-type Keys = Readonly<Record<string, unknown>>
 type Durations = ReadonlyMap<StageName, number>
 
 /** Objects that a stage puts until its time or its share of the space is used up. */
@@ -68,6 +68,8 @@ interface Filling {
   readonly size: number
   readonly share: number
   readonly sync?: true
+  /** Of each call. */
+  readonly blockSize?: number | null | undefined
 }
 
 /**
@@ -92,12 +94,12 @@ export function planOfProfile(settings: ProfileSettings): ProfilePlan {
 
   const stages = [
     ...(isRemote(target) ? stagesOnObjects(durations, settings) : stagesInFolder(durations, settings)),
-    { name: 'cleanup', type: 'cleanup', remove_folders: true, barrier: { type: 'best_effort' } },
+    CLEANUP,
   ]
-  return { text: planText({ target }, stages, durations), notes }
+  return { text: profileText({ target }, stages, durations), notes }
 }
 
-/** Sequential stages come first, so that reads find written blocks. Throws like `planOfProfile`. */
+/** If it may write, its reads use only the blocks that a sequential write has reached. Throws like `planOfProfile`. */
 export function planOfDevice(settings: DeviceSettings): ProfilePlan {
   const { target, timeMs, bytes, writes, only } = settings
   checkSectors(settings)
@@ -109,27 +111,41 @@ export function planOfDevice(settings: DeviceSettings): ProfilePlan {
   }
 
   const chosen = chosenStages(settings).filter((name) => name !== 'small-files' && (writes || onlyReads(name)))
-  const durations = durationsOf(chosen, settings, () => timeMs)
+  const needsFill = writes && chosen.some(onlyReads) && !chosen.includes('sequential-write')
+  const fillMs = needsFill ? Math.round(TIME_SHARES.filling * timeMs) : 0
+  const durations = durationsOf(chosen, settings, () => timeMs - fillMs)
   const notes = notesOnTime(chosen, durations)
-  const stages = [...durations].map(([name, ms]) => ({
-    ...timed(name, ms, settings),
-    workload: [blockOp(name, settings)],
-  }))
 
-  return { text: planText({ target, ...(bytes !== null && { size: sizeText(bytes) }) }, stages, durations), notes }
+  const fill = deviceFill(sizeText(Math.max(MIB, settings.blockSize ?? 0)), { duration: durationText(fillMs) })
+  const measured = [...durations].map(([name, ms]) => ({
+    ...timed(name, ms, settings),
+    workload: [{ ...blockOp(name, settings), ...(writes && onlyReads(name) && { blocks: 'written' }) }],
+  }))
+  const stages = needsFill ? [fill, ...measured] : measured
+
+  return { text: profileText({ target, ...(bytes !== null && { size: sizeText(bytes) }) }, stages, durations), notes }
 }
 
 function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[] {
   const { target, blockSize } = settings
   const isBuffered = target.startsWith('file:')
-  const large: Filling = { path: 'large/', size: largeFileSize(settings), share: 7 / 8, sync: true }
-  const small: Filling = { path: 'small/', size: blockSize ?? 4 * KIB, share: 1 / 8, ...(isBuffered && { sync: true }) }
-  const setups = setupsFor([...durations.keys()], settings).map((name) => setupStage(name, large, settings))
+  const names = [...durations.keys()]
+  const largeShare = names.includes('small-files') ? 7 / 8 : 1
+  const smallShare = names.length > 1 ? 1 / 8 : 1
+
+  const large: Filling = { path: 'large/', size: largeFileSize(settings), share: largeShare, sync: true }
+  const small: Filling = {
+    path: 'small/',
+    size: blockSize ?? 4 * KIB,
+    share: smallShare,
+    ...(isBuffered && { sync: true }),
+  }
+  const setups = setupsFor(names, settings).map((name) => setupStage(name, large, settings))
 
   const measured = [...durations].map(([name, ms]): Keys => {
     const stage = timed(name, ms, settings)
     if (name === 'small-files') return filling(stage, small, settings)
-    if (name === 'sequential-write' && setups.length === 0) return filling(stage, large, settings)
+    if (name === 'sequential-write') return filling(stage, { ...large, blockSize }, settings)
 
     return {
       ...stage,
@@ -242,15 +258,13 @@ function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
 }
 
 /** The stages whose data `names` need, and don't create themselves. */
-function setupsFor(names: readonly StageName[], { target, blockSize }: ProfileSettings): StageName[] {
+function setupsFor(names: readonly StageName[], { target }: ProfileSettings): StageName[] {
   if (isRemote(target)) {
     const makers = names.filter(onlyReads).map((name) => (isLarge(name) ? 'sequential-write' : 'random-write'))
     return [...new Set(makers)].filter((name) => !names.includes(name))
   }
 
-  // A put has no block size. With one, `sequential-write` overwrites the files instead.
-  const createsFiles = names.includes('sequential-write') && blockSize == null
-  return createsFiles || names.every((name) => name === 'small-files') ? [] : ['sequential-write']
+  return names.includes('sequential-write') || names.every((name) => name === 'small-files') ? [] : ['sequential-write']
 }
 
 /** Creates the data of the stage `maker`, without being a result. */
@@ -274,20 +288,29 @@ function timed(name: StageName, ms: number, load: ProfileLoad): Keys {
 }
 
 function filling(stage: Keys, objects: Filling, settings: ProfileSettings): Keys {
-  const { path, size, sync } = objects
-  const workload = [{ op: 'put', path, size: sizeText(size), ...(sync && { sync }) }]
+  const { path, size, sync, blockSize } = objects
+  const workload = [
+    {
+      op: 'put',
+      path,
+      size: sizeText(size),
+      ...(blockSize && { block_size: sizeText(blockSize) }),
+      ...(sync && { sync }),
+    },
+  ]
   return { ...stage, type: 'hybrid', expected_tasks: countOf(objects, settings), workload }
 }
 
 /** How many of these objects one agent may create. */
-function countOf({ size, share }: Filling, { bytes, files }: ProfileSettings): number {
-  const fitting = (share * bytes) / size
+function countOf({ size, share }: Filling, { target, bytes, files, only }: ProfileSettings): number {
+  // A small file takes a whole block of its file system.
+  const fitting = (share * bytes) / (isRemote(target) ? size : Math.max(size, 4 * KIB))
   if (fitting < 1) {
     const needed = sizeText(MIB * Math.ceil(size / share / MIB))
     throw badFlags(`This --block-size doesn't fit into the space. Use a smaller one, or a --size of ${needed} or more`)
   }
 
-  const countMax = size < MIB ? SMALL_FILES_MAX : Number.POSITIVE_INFINITY
+  const countMax = size < MIB && only == null ? SMALL_FILES_MAX : objectsMax
   return Math.max(1, Math.floor(Math.min(fitting, countMax, (files ?? Number.POSITIVE_INFINITY) / 2)))
 }
 
@@ -324,13 +347,7 @@ function badFlags(message: string): PacelineError {
   return new PacelineError('USAGE', message, { exitCode: 2 })
 }
 
-function planText(keys: Keys, list: readonly Keys[], durations: Durations): string {
-  const all: Keys[] = [{ name: 'check', type: 'validation' }, ...list]
-  const stages = all.map(({ name, type, ...stage }, at) => ({ name, order: at + 1, type, ...stage }))
+function profileText(keys: Keys, stages: readonly Keys[], durations: Durations): string {
   const hasShortSteps = [...durations].some(([name, ms]) => isPeak(name) && ms < LOGGED_MS_MIN)
-  const log = hasShortSteps && { perf_log: { interval: '400ms' } }
-
-  const head = '# Made by "paceline profile". You can edit this plan, and start it with "paceline run".\n'
-  const plan = { name: 'profile', ...keys, ...log, distributed: { stages } }
-  return head + stringify(plan, { lineWidth: 0, aliasDuplicateObjects: false })
+  return planText('profile', { ...keys, ...(hasShortSteps && { perf_log: { interval: '400ms' } }) }, stages)
 }

@@ -1,14 +1,13 @@
 /** `paceline profile`: measures a folder or a bucket with a generated plan, in a new subfolder that it always removes. */
 
-import { type Options, run } from '../arguments/command-table.ts'
-import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import type { Options } from '../arguments/command-table.ts'
 import type { Disk } from '../launch/disk.ts'
-import { launchInOwnFolder, newRunId, ownFolderIn } from '../launch/own-folder.ts'
+import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
 import { say } from '../terminal/say.ts'
-import { badTarget, folderOf, writableDisk } from './own-target.ts'
-import { adviceOnProfile, BYTES_MIN, noteOnData } from './profile-advice.ts'
-import { deviceNamed, profileDevice } from './profile-device.ts'
+import { badTarget, chooseTarget, writableDisk } from './own-target.ts'
+import { adviceOnProfile, BYTES_MIN, noteOnData, noteOnEarlyEnds } from './profile-advice.ts'
+import { profileDevice } from './profile-device.ts'
 import { loadOf } from './profile-load.ts'
 import { planOfProfile } from './profile-plan.ts'
 
@@ -16,34 +15,30 @@ import { planOfProfile } from './profile-plan.ts'
 const USUAL_BYTES = { here: 4 * 2 ** 30, elsewhere: 2 ** 30 }
 
 export async function profileTarget(given: Options<'profile'>): Promise<number> {
-  const isTask = isSlurmTask(given)
-  const isHere = !hasLauncher(given) && !isTask
-  const runId = newRunId('profile', isTask)
-  const agents = isHere ? (given.agents ?? 1) : given.agents
-  const parent = folderOf('profile', given.target, isHere)
-  const device = parent === null ? null : await deviceNamed(parent, isHere, given.allow)
-  if (device !== null) return await profileDevice({ ...given, agents }, device, runId, isHere)
+  const chosen = await chooseTarget('profile', given.target, given)
+  if (chosen.kind === 'device') return await profileDevice(given, chosen)
   if (given.allow.length > 0) throw badTarget('profile', given.target, '--allow is only for a raw device. Leave it out')
-  const disk = parent !== null && isHere ? await checkedDisk(parent) : null
+
+  const { place, isHere, command } = chosen
+  const { agents } = command
+  const isFolder = chosen.kind === 'files'
+  const disk = isFolder && isHere ? await checkedDisk(place) : null
   const scheme = given.buffered || disk?.hasDirect === false ? 'file' : 'direct'
-  const target = `${parent === null ? '' : `${scheme}://`}${ownFolderIn(parent ?? given.target, runId)}/`
-  const bytes = bytesOf(given, disk, agents ?? 1, isHere || parent === null)
+  const target = `${isFolder ? `${scheme}://` : ''}${ownFolderIn(place, command.runId)}/`
+
+  const bytes = bytesOf(given, disk, agents ?? 1, isHere || !isFolder)
   const files = disk?.freeFiles == null ? null : disk.freeFiles / (agents ?? 1)
   const { text, notes } = planOfProfile({ ...loadOf(given, disk !== null), target, bytes, files })
   for (const note of notes) say(`note: ${note}`)
 
-  const command = {
-    ...run.schema.parse({}).options,
-    ...given,
-    ...{ plan: 'profile.yaml', runId, agents },
-    // On other hosts this also checks that the folder exists, which finds a forgotten mount.
-    allow: isHere || parent === null ? [] : [parent],
-    mount: given.mount ?? (given.kubernetes ? parent : null),
-  }
   const who = agents === 1 ? 'It stores' : 'Each agent stores'
   const announcement = `The profile takes about ${withoutZeros(formatSeconds(given.time / 1000))}. ${who} up to ${withoutZeros(formatBytes(bytes))} in a new folder, overwrites and reads that data, and deletes it at the end: ${target}`
-  return await launchInOwnFolder(command, text, [parent ?? given.target], announcement, {
-    advise: (end) => [...noteOnData(end, bytes), ...adviceOnProfile(end, command, bytes)],
+  return await launchInOwnFolder(command, text, [place], announcement, {
+    advise: (end) => [
+      ...noteOnData(end, bytes),
+      ...noteOnEarlyEnds(end, given.only !== null),
+      ...adviceOnProfile(end, command, bytes),
+    ],
   })
 }
 

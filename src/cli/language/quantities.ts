@@ -113,3 +113,9 @@ export function readingsOf(text: string): Readings | undefined {
   const isClear = !startsWithZero && (unit === '' || digits === '000')
   return isClear ? undefined : { here: joined, other: fraction }
 }
+
+/** `64KiB` for `64k`, which fio and elbencho read as a power of two. Undefined for other texts. */
+export function binarySpelling(text: string): string | undefined {
+  const [, amount, unit] = /^\s*([\d.]+)\s*([kmgtp])$/i.exec(text) ?? []
+  return unit === undefined ? undefined : `${amount}${unit.toUpperCase()}iB`
+}

@@ -30,7 +30,8 @@ export async function lookAtDisk(folder: string): Promise<Disk> {
       isMemory: MEMORY_TYPES.includes(stats?.type ?? 0),
       hasDirect: handle !== null,
       freeBytes: stats === null || stats.blocks === 0 ? null : stats.bavail * stats.bsize,
-      freeFiles: stats === null || stats.files === 0 ? null : stats.ffree,
+      // rclone reports no free inode, although it has just taken the probe.
+      freeFiles: stats === null || stats.files === 0 || stats.ffree === 0 ? null : stats.ffree,
     }
   } finally {
     await rm(file, { force: true })

@@ -53,7 +53,7 @@ export async function launchInOwnFolder(
   let exit: number | undefined
   const tellOwn: typeof tellEnd = (end, runId, started) => {
     exit = exitOf(end)
-    show({ ...end, exit }, runId, started, announcement !== undefined, [
+    show({ ...end, exit }, runId, started, announcement === undefined ? 'full' : 'brief', [
       ...adviceOnDenial(end, parents),
       ...advise(end),
     ])
@@ -63,7 +63,7 @@ export async function launchInOwnFolder(
 }
 
 /** A bucket policy that demands a header only answers "access denied", and these commands have no plan to edit. */
-function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
+export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
   const isDenied = summary?.stages.some(
     ({ agents, failures }) =>
       agents.some(({ code }) => code === 'FORBIDDEN') || failures.some(({ classes }) => classes.includes('denied')),

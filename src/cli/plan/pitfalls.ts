@@ -2,11 +2,12 @@
 
 import type { Whole } from '../kinds/kind.ts'
 import { servicesIn } from '../language/object-storage.ts'
-import { parseNumber, readingsOf } from '../language/quantities.ts'
+import { binarySpelling, parseNumber, parseSize, readingsOf } from '../language/quantities.ts'
 import { duration } from '../language/schema-values.ts'
 import type { KnownKey, Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import { metricOf } from '../model/mod.ts'
+import { formatCount } from '../shared/format.ts'
 import { describeCharacter } from '../shared/width.ts'
 
 /** Says how `1.500 MB` is read, and that a plain number as the limit of a latency means seconds. */
@@ -68,16 +69,20 @@ const sizeKeys: ReadonlySet<PropertyKey> = new Set(
   ),
 )
 
-/** fio reads `4k` as 4096. Says once what it means here. */
-export function noteDecimalSizes(source: PlanSource, values: readonly { path: Path; value: unknown }[]): void {
-  for (const { path, value } of values) {
-    const [, amount, unit = ''] = /^\s*([\d.]+)\s*([kmgt])$/i.exec(typeof value === 'string' ? value : '') ?? []
-    if (amount === undefined || !sizeKeys.has(path.at(-1) ?? '')) continue
-    const power = 1 + 'kmgt'.indexOf(unit.toLowerCase())
-    const [here, fio] = [1000, 1024].map((base) => Math.round(Number(amount) * base ** power).toLocaleString('en-US'))
-    const binary = `${amount}${unit.toUpperCase()}iB`
+/** fio reads `4k` as 4096. Says what it means here: once for the sizes of blocks, and once for the others. */
+export function noteDecimalSizes(source: PlanSource, values: readonly KnownKey[]): void {
+  const told = new Set<boolean>()
+  for (const { path, value } of [...values, ...values.flatMap(numbersOfSteps)]) {
+    const key = path.findLast((part) => typeof part === 'string') ?? ''
+    const isBlock = key === 'block_size'
+    if (typeof value !== 'string' || !sizeKeys.has(key) || told.has(isBlock)) continue
+
+    const binary = binarySpelling(value)
+    if (binary === undefined) continue
+
+    const [here, fio] = [value, binary].map((text) => formatCount(parseSize(text.trim()) ?? 0))
     source.notice(path, `is ${here} bytes, as in sai3-bench; fio reads ${value} as ${fio}, which is ${binary} here`)
-    return
+    told.add(isBlock)
   }
 }
 

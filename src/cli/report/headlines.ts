@@ -5,6 +5,7 @@ import {
   type Cause,
   describeValue,
   FINDINGS,
+  headlineOf,
   isMeasurement,
   isReleased,
   metricOf,
@@ -18,7 +19,6 @@ import {
 import { isWatchedInFull } from '../model/pause-sentence.ts'
 import {
   formatBytes,
-  formatCount,
   formatMeasured,
   formatShare,
   formatValue,
@@ -45,6 +45,31 @@ export function partsWithLines(parts: readonly Part[]): Part[] {
     if (isCovered(part, at)) return []
     const next = parts[at + 1]
     return next?.isExpected && !part.isExpected && isCovered(next, at + 1) ? { ...part, headline: next.headline } : part
+  })
+}
+
+/** Sizes don't compete as depths do, so each one gets a line. A second setting keeps the value that it has in the answer. */
+export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
+  const { name, points, chosen, main, expect, headline } = part
+  const isSize = ({ setting }: Part['chosen']['steps'][number]): boolean =>
+    setting === 'size' || setting === 'block_size'
+  if (headline === undefined || !chosen.steps.some(isSize)) return [headlineLine(part, notes)]
+
+  const sizes = points.filter(
+    ({ steps, results, repeat }) =>
+      results.length > 0 &&
+      repeat === chosen.repeat &&
+      steps.every((step, at) => isSize(step) || step.value === chosen.steps[at]?.value),
+  )
+  return sizes.map((point) => {
+    if (point === chosen) return headlineLine(part, notes)
+
+    const own = [name, ...point.steps.filter(isSize).map(({ value }) => value)].join('-')
+    // Without points, it repeats none of the totals of the stage.
+    return headlineLine(
+      { ...part, name: own, points: [], chosen: point, headline: headlineOf(point, main, expect) },
+      [],
+    )
   })
 }
 
@@ -84,7 +109,7 @@ function figureIn({ name, op, value, unit }: Reading, results: readonly StageSum
   const ops = new Set(results.flatMap((one) => one.ops.map((figures) => figures.op)).filter(countsInTotals))
   const of = op === null || (ops.size === 1 && ops.has(op)) ? '' : `${op} `
   if (name === 'ops') {
-    const rate = value < 1000 ? formatValue(value, unit) : formatCount(Number(value.toPrecision(3)))
+    const rate = formatValue(value, unit)
     const word = [...ops].every((one) => ON_BLOCKS.includes(one)) && ops.size > 0 ? 'IOPS' : 'ops/s'
     return { value: rate, label: of + word, text: `${of}${rate} ${word}` }
   }

@@ -16,10 +16,11 @@ import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import { absencesTable } from './absences.ts'
 import { interruptedTable, resumedLines } from './attempts.ts'
+import { withAdviceOnce } from './causes/advice-once.ts'
 import { outcomeText } from './causes/outcome.ts'
 import type { Part } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
-import { headlineLine, partsWithLines } from './headlines.ts'
+import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
 import type { Line, Overview } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
@@ -66,7 +67,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
     verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), ...wordsBeside(summary), mark, tone },
     checks,
-    headlines: partsWithLines(parts).map((part) => headlineLine(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
+    headlines: partsWithLines(parts).flatMap((part) => headlinesOf(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
     agents: summary.agents.length,
     hosts: hostsTable(parts, summary),
     expectations: expectationsTable(summary.answers),
@@ -89,7 +90,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
     remarks: remarks.map(warningText),
   }
-  return withDiagnosis(overview, summary)
+  return withAdviceOnce(withDiagnosis(overview, summary))
 }
 
 /** The page leaves out words that repeat the verdict. Its checks name the problems. */

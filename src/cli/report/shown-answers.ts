@@ -202,13 +202,21 @@ const PEAK_LIMITS: Readonly<Record<PeakLimit, string>> = {
   unknown: 'limit unknown',
 }
 
+export const PEAK_ADVICE = {
+  hosts: 'Use more hosts, or stop other programs on them',
+  depthFlag: 'Raise --concurrency',
+  depthKey: 'Add a higher step',
+  spaceFlag: 'Raise --size',
+  spaceKey: 'Raise versioned_tasks',
+}
+
 function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: Part): Line {
   const wasBusy = points.slice(points.indexOf(chosen)).some((point) => point.wasBusy)
   const endings = {
     storage: wasBusy ? ', which answered "busy"' : '',
-    client: ': the storage may have more. Use more hosts, or stop other programs',
-    depth: `: the storage may have more. ${isOfProfile ? 'Raise --concurrency' : 'Add a higher step'}`,
-    space: `: the storage may have more. Raise ${isOfProfile ? '--size' : 'versioned_tasks'}`,
+    client: `: the storage may have more. ${PEAK_ADVICE.hosts}`,
+    depth: `: the storage may have more. ${isOfProfile ? PEAK_ADVICE.depthFlag : PEAK_ADVICE.depthKey}`,
+    space: `: the storage may have more. ${isOfProfile ? PEAK_ADVICE.spaceFlag : PEAK_ADVICE.spaceKey}`,
     unknown: ': the storage may have more',
   }
   // The row has the depth, but not a second setting.

@@ -152,7 +152,7 @@ export function textLines({ text, tone }: Line, look: TableOptions, indent = '')
 }
 
 /** If the table is too wide, it loses its spare columns, and then the ends of long names. Nothing for a table without rows. */
-export function tableLines({ columns, rows, isExact }: Table, look: TableOptions): string[] {
+export function tableLines({ columns, rows, isExact }: Table, look: TableOptions, indent = INDENT): string[] {
   if (rows.length === 0) return []
   const all = [columns.map(({ title }): Line => ({ text: title })), ...rows.map(({ cells }) => cells)]
   const kept = columns.map((column, at) => {
@@ -160,7 +160,7 @@ export function tableLines({ columns, rows, isExact }: Table, look: TableOptions
     return { ...column, at, texts, width: texts.reduce((most, text) => Math.max(most, columnsOf(text)), 0) }
   })
   const excess = (): number =>
-    kept.reduce((sum, { width }) => sum + GAP.length + width, INDENT.length - GAP.length) - widthOf(look)
+    kept.reduce((sum, { width }) => sum + GAP.length + width, indent.length - GAP.length) - widthOf(look)
   for (const column of kept
     .filter(({ spare }) => spare !== undefined)
     .sort((a, b) => (b.spare ?? 0) - (a.spare ?? 0))) {
@@ -181,7 +181,7 @@ export function tableLines({ columns, rows, isExact }: Table, look: TableOptions
       const [shown, space] = [painted(text, cells[at]?.tone, look), ' '.repeat(width - columnsOf(text))]
       return isText ? shown + space : space + shown
     })
-    return (INDENT + texts.join(GAP)).trimEnd()
+    return (indent + texts.join(GAP)).trimEnd()
   })
 }
 

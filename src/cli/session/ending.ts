@@ -5,7 +5,15 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { besideVerdict, VERDICTS, type Verdict } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
-import { checkLines, describeEnd, overviewOf, renderOverview, type TableOptions } from '../report/mod.ts'
+import {
+  checkLines,
+  describeEnd,
+  overviewOf,
+  type RowNames,
+  renderOverview,
+  renderPhases,
+  type TableOptions,
+} from '../report/mod.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted, lookOf, say, sayVerdict } from '../terminal/say.ts'
@@ -25,6 +33,9 @@ export interface Launch extends Pick<SessionOptions, 'noted'> {
   readonly tell: typeof tellEnd
 }
 
+/** `brief`: without the table of stages. Names of rows: only the table of `paceline load`. */
+type View = 'full' | 'brief' | RowNames
+
 /** For the ends of the command, which aren't ends of the plan. */
 const OWN_ENDS = {
   rejected: 'The plan was rejected',
@@ -34,20 +45,20 @@ const OWN_ENDS = {
 
 /**
  * Prints the results and the checks to standard output, then why the plan didn't complete to standard error, so that it also shows
- * if only standard output is redirected, and last the verdict. `isBrief`: without the table of stages.
+ * if only standard output is redirected, and last the verdict.
  * `advice`: lines that the command adds to the cause.
  */
 export function tellEnd(
   end: SessionEnd,
   runId: string,
   command: Started,
-  isBrief = false,
+  view: View = 'full',
   advice: readonly string[] = [],
 ): void {
   const { json } = command
   const { exit, status } = end
   if (json) printJson(endDocument(runId, end))
-  else process.stdout.write(describeResults(end, isBrief))
+  else process.stdout.write(describeResults(end, view))
   // A detached plan has no verdict yet.
   if (status === 'accepted') {
     if (!json) process.stdout.write(`plan ${end.plan} accepted\n`)
@@ -58,7 +69,7 @@ export function tellEnd(
   for (const line of describeResuming(end, runId, command)) say(line)
   if (!json && (end.summary !== null || why.length > 0)) process.stdout.write('\n')
   // The causes of a diagnosis are its answer. A verdict below them would contradict its exit code.
-  if (isBrief && exit === 0 && end.summary?.bottlenecks !== undefined) {
+  if (view === 'brief' && exit === 0 && end.summary?.bottlenecks !== undefined) {
     if (!json) process.stdout.write(`report: ${placeOf(end)}\n`)
     return
   }
@@ -77,14 +88,17 @@ function savePlan(yaml: string): string | null {
 }
 
 /** The folder and the results; '' if there are none. */
-function describeResults({ summary, killed, results }: SessionEnd, isBrief: boolean): string {
+function describeResults({ summary, killed, results }: SessionEnd, view: View): string {
   const folder = results === null ? [] : [`results: ${results.dir}`]
   // What came of --kill is part of the answer, so it stands on the last screen.
   const death = killed === undefined ? [] : [fitted(describeKilled(killed), process.stdout)]
   if (summary === null) return [...folder, ...death].map((line) => `${line}\n`).join('')
   const overview = overviewOf(summary)
   const checks = overview.checks.filter(({ isEnd }) => !isEnd)
-  const text = renderOverview({ ...overview, checks }, lookOf(process.stdout), isBrief)
+  const shown = { ...overview, checks }
+  const look = lookOf(process.stdout)
+  const text =
+    typeof view === 'string' ? renderOverview(shown, look, view === 'brief') : renderPhases(summary, shown, view, look)
   return `\n${[...folder, text, ...death].filter((block) => block !== '').join('\n\n')}\n`
 }
 

@@ -59,8 +59,19 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   ]
 }
 
-function commandLine(words: readonly string[]): string {
+/** Indented, so that a terminal doesn't break it. */
+export function commandLine(words: readonly string[]): string {
   return `  ${words.map(shellWord).join(' ')}`
+}
+
+/** The command that deletes what a run has kept on purpose. `folder`: its results. */
+export function cleanupLine(folder: string, end: SessionEnd, runId: string, command: Started): string {
+  return commandLine(cleanupWords(path.join(folder, 'plan.yaml'), end, runId, command, false))
+}
+
+/** For a task of srun, the start of a command on the same nodes. Other nodes would have other local disks. */
+export function srunWords(command: Parameters<typeof isSlurmTask>[0]): string[] {
+  return isSlurmTask(command) ? ['srun', `--nodelist=${process.env.SLURM_STEP_NODELIST}`, '--ntasks-per-node=1'] : []
 }
 
 function verifyWords(folder: string, command: Started): string[] {
@@ -225,9 +236,7 @@ function cleanupWords(plan: string, end: SessionEnd, runId: string, command: Sta
     plan,
     ...flagWords({ cleanupRun, ...placeFlags(command), ...count }),
   ]
-  // Other nodes would have other local disks.
-  if (isSlurmTask(command))
-    return ['srun', `--nodelist=${process.env.SLURM_STEP_NODELIST}`, '--ntasks-per-node=1', ...words({})]
+  if (isSlurmTask(command)) return [...srunWords(command), ...words({})]
   return words(command.slurm ? { nodes: agents } : command.kubernetes || !hasLauncher(command) ? { agents } : {})
 }
 

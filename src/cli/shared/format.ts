@@ -74,9 +74,15 @@ export function formatMilliseconds(ms: number): string {
   return ms === 0 ? '0 ms' : formatNanoseconds(ms * 1e6)
 }
 
-/** "2.07", "50", "812", "23.4k", "1.20M". */
+/** "2.07", "50", "812", "23,400", "1,200,000". */
 export function formatRate(perSecond: number): string {
   if (perSecond < 999.5) return Number.isInteger(perSecond) ? String(perSecond) : threeDigits(perSecond)
+  return formatCount(Number(perSecond.toPrecision(3)))
+}
+
+/** For the marks of an axis, and other narrow places: "812", "23.4k", "1.20M". */
+export function formatShort(perSecond: number): string {
+  if (perSecond < 999.5) return formatRate(perSecond)
   if (perSecond < 999.5e3) return `${threeDigits(perSecond / 1e3)}k`
   return `${threeDigits(perSecond / 1e6)}M`
 }

@@ -501,7 +501,8 @@ async function untilFree(
 
 function notShared({ base }: Folder, { agent }: StageContext): IoError {
   const what = `${agent} doesn't find the files of the other agents in ${base}`
-  const advice = 'If each host has its own storage, add "distributed: { shared_filesystem: false }" to the plan'
+  const advice =
+    'If each host has its own storage, add "distributed: { shared_filesystem: false }" to the plan, or --not-shared to paceline load'
   return new IoError('NOT_SHARED', `${what}. ${advice}`)
 }
 

@@ -139,8 +139,9 @@ export const integrity = stageKind({
 
 function deviceEffect({ bases: [base = ''], device }: IntegrityWork): string | null {
   if (device === undefined) return null
-  const { offset, bytes } = device
-  const amount = bytes === null ? 'all' : formatBytes(bytes)
+  const { offset, bytes, endMax } = device
+  const rest = endMax === undefined ? 'all' : `up to ${formatBytes(endMax - offset)}`
+  const amount = bytes === null ? rest : formatBytes(bytes)
   const from = offset === 0 && bytes === null ? '' : ` from byte ${formatCount(offset)} on`
   return `An integrity stage overwrites blocks throughout ${amount} of the raw device ${devicePath(base)}${from}, which destroys its data.`
 }

@@ -148,6 +148,6 @@ function noteOnVariable(plan: Plan, { parts }: Setting): string[] {
   return isUnused ? [`no fio job has \${${name}}`] : []
 }
 
-function noteOnSecret({ key, text }: Setting): string[] {
+export function noteOnSecret({ key, text }: Pick<Setting, 'key' | 'text'>): string[] {
   return looksSecret(key, text) ? ['if this is a secret: all agents get it, and the results contain it'] : []
 }

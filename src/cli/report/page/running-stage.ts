@@ -6,6 +6,7 @@ import {
   formatPercent,
   formatRate,
   formatSeconds,
+  formatShort,
   formatThroughput,
   withoutZeros,
 } from '../../shared/format.ts'
@@ -64,7 +65,7 @@ function progressOf({ open, seconds, notice, totals }: PlanNow): Child {
   if (totals === undefined) return null
   const { done, secondsLeft, p99Us } = totals
   // More than seven digits don't fit.
-  const total = (value: number) => (value < 1e7 ? formatCount(value) : formatRate(value))
+  const total = (value: number) => (value < 1e7 ? formatCount(value) : formatShort(value))
   const time = (value: number) => withoutZeros(formatSeconds(Math.round(value)))
   const figures = Object.entries({
     IOPS: formatRate(totals.opsPerSecond),

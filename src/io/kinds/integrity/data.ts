@@ -53,7 +53,7 @@ export interface IntegrityWork extends OnStores {
   /** The audit also covers this many runs of the stage before its own. Default: 0. */
   readonly earlierRuns?: number
   /** Set if the only base is a raw device: the part of it that the plan uses. `bytes` null: up to its end. */
-  readonly device?: { readonly offset: number; readonly bytes: number | null }
+  readonly device?: { readonly offset: number; readonly bytes: number | null; readonly endMax?: number }
   /** How long an object must stay old before the audit calls it lost. */
   readonly settleMs: number
 }

@@ -42,8 +42,8 @@ const INSUFFICIENT_STORAGE = 507
 
 /** What to do about the most common errors. */
 const HINTS: Readonly<Record<string, string>> = {
-  NoSuchBucket: 'create the bucket, or correct its name; create_bucket: true in the plan creates it',
-  ContainerNotFound: 'create the container, or correct its name; create_bucket: true in the plan creates it',
+  NoSuchBucket: 'create the bucket, or correct its name; --set create_bucket=true creates it',
+  ContainerNotFound: 'create the container, or correct its name; --set create_bucket=true creates it',
   AuthenticationFailed: "check the account's key or the SAS token, and this machine's clock",
   InvalidAccessKeyId: 'check the access key',
   SignatureDoesNotMatch: 'check the secret key',

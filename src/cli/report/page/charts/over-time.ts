@@ -1,6 +1,13 @@
 /** Charts of IOPS, throughput and latency over time. */
 
-import { formatCount, formatMicroseconds, formatMoment, formatRate, formatThroughput } from '../../../shared/format.ts'
+import {
+  formatCount,
+  formatMicroseconds,
+  formatMoment,
+  formatRate,
+  formatShort,
+  formatThroughput,
+} from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import type { AgentSeries, Focus, ReportData, ReportStage, StageSeries } from '../../types.ts'
 import { type Child, h, muted, section } from '../dom.ts'
@@ -44,7 +51,7 @@ function overTime(data: ReportData): Child {
   const [spread, spreadControl] = buttons('Latency of agents', SPREADS, isMany ? 'highest' : 'each')
   const series = data.series.filter(({ sequence }) => stage === 'all' || `${sequence}` === stage)
   const frame = frameOf(series, data)
-  const rates = { ...frame, formatY: MEASURES[measure].format, formatTick: formatRate }
+  const rates = { ...frame, formatY: MEASURES[measure].format, formatTick: formatShort }
   const times = { ...frame, formatY: formatMicroseconds, formatTick: formatMicroseconds, logarithmic: true }
   return [
     h('div', { class: 'controls' }, stageControl, measureControl, viewControl, percentileControl, spreadControl),
@@ -76,7 +83,7 @@ export function focusChart(data: ReportData, { sequence, measure, limit }: Focus
       : {
           ...rateLines(lines, MEASURES[measure].title, 'total'),
           formatY: MEASURES[measure].format,
-          formatTick: formatRate,
+          formatTick: formatShort,
         }
   const title = `${stageName(data, sequence)}: ${spec.title}`
   const { xs, landmarks = [], shades = [], ...frame } = frameOf(series, { ...data, leaders: [] })

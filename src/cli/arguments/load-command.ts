@@ -1,0 +1,147 @@
+/** The flags of `paceline load`, and those of other tools that mean the same. */
+
+import {
+  agents,
+  allow,
+  command,
+  envFile,
+  exitCodes,
+  hostRules,
+  hosts,
+  insecure,
+  json,
+  lingerAlone,
+  out,
+  pages,
+  port,
+  proxy,
+  secretFile,
+  settings,
+} from './common-flags.ts'
+import { count, duration, flag, optional, place, repeatable, toggle, toggleOr } from './flags.ts'
+import { blockSizes, depths, endpoints, objectCount, phase, rates, sizes } from './load-values.ts'
+
+const WEEK_MS = 7 * 86_400_000
+
+export const load = command({
+  name: 'load',
+  summary: 'run exactly the load that one line names, on a folder, a bucket or a raw device',
+  options: {
+    target: flag('TARGET', place),
+    phases: repeatable('PHASE...', phase, ''),
+    size: optional(
+      'SIZE,...',
+      sizes,
+      'size of each object or file, or the used part of a device (default: 1MiB; 1GiB if all phases use blocks; 4KiB if none moves data)',
+    ),
+    count: optional(
+      'N',
+      objectCount,
+      'objects or files of all agents together (default for each agent: 1000; 1 if all phases use blocks). Both defaults shrink to fit 2GiB for each agent',
+    ),
+    blockSize: optional(
+      'SIZE,...',
+      blockSizes,
+      'size of each read, write or range (default: 4KiB if random, else 1MiB); in a put or get of a file, that of each call',
+    ),
+    concurrency: optional('N,...', depths, 'queue depth of each agent: threads times iodepth (default: 16)'),
+    duration: optional(
+      'TIME',
+      duration.refine((ms) => ms >= 1 && ms <= WEEK_MS, 'must be between 1ms and 7d'),
+      'how long each phase runs (default: 10s); with --once, its time limit',
+    ),
+    once: toggle('go once through the objects or blocks, as a delete always does; a put creates --count objects'),
+    warmup: optional(
+      'TIME',
+      duration.refine((ms) => ms <= WEEK_MS, 'must be at most 7d'),
+      'run each phase this long before its measured time',
+    ),
+    ioRate: optional(
+      'RATE,...',
+      rates,
+      'fixed rate of each agent: 500 operations a second, or 200MiB/s (default: no limit)',
+    ),
+    repeat: optional('N', count(100), 'measure this many times'),
+    sync: toggleOr(
+      'end',
+      'sync each put of a file, and each write; "--sync end" syncs writes once, within the measured time',
+    ),
+    verify: toggle('compare all that is read with what was written'),
+    existing: toggle('read what the target has, with its subfolders; write and delete nothing'),
+    noCleanup: toggle('keep the data, and print the lines that read it again and delete it'),
+    notShared: toggle('each host has its own storage under this name, such as a local disk'),
+    printPlan: toggle('print the plan of this line, and run nothing'),
+    set: settings(
+      'set any other key of a plan, such as create_bucket=true, part_size=8MiB, checksum=md5, folder=per_lane or expect.p99_below=5ms; may be repeated',
+    ),
+    allow: allow('for a raw device: permit writes, which destroy its data. Name exactly that device'),
+    ...hosts,
+    port,
+    agents: agents('number of local agents (default: 1) or pods (default: 3)'),
+    secretFile,
+    envFile,
+    endpoint: optional(
+      'URL,...',
+      endpoints,
+      'server of object storage, or several S3 gateways as in http://gw[1-4]:9000 (default: from the environment and ~/.aws)',
+    ),
+    insecure,
+    proxy,
+    ...pages,
+    out,
+    json,
+  },
+  rules: [lingerAlone, ...hostRules([])],
+  intro: [
+    'Phases run in order. Each is an operation, or a mix such as get:70,put:30. Whole objects or files: put, get, stat, list, delete. Blocks: read and write in order, randread and randwrite at random; in a bucket, these reads get ranges. Files also have mkdir, rmdir, rename and setattr, and buckets copy, tag, versions and multi_delete.',
+    'A phase uses what an earlier one has written; other data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. Two flags may have lists, and each combination gets a row.',
+  ],
+  notes: [
+    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C.',
+    'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws. Other hosts do not get your environment: give them these variables with --env-file.',
+    'On a raw device, a line that only reads never writes. Without --size, a line that reads and writes uses the first 1GiB, and others the whole device.',
+    exitCodes,
+  ],
+})
+
+/** Our way to say it, and the flags of fio, warp, elbencho and IOR. */
+const OTHER_FLAGS: Readonly<Record<string, string>> = {
+  '--size': '--obj.size --obj-size --object-size --filesize --file-size -s',
+  '--count': '--objects --nrfiles --files -n -N',
+  '--block-size': '--bs --blocksize --block --block_size -b',
+  'the phase randread, with --block-size': '--range --range-size',
+  '--concurrency': '--iodepth --concurrent --numjobs --threads --depth --queue-depth -t',
+  '--duration': '--runtime --time --timelimit --time_based --infloop --max-duration',
+  '--warmup': '--ramp_time --warmup-period',
+  '--io-rate': '--rate --rate_iops --rps-limit --limitread --limitwrite --io_rate',
+  '--repeat': '--loops --iterations -i',
+  '--once': '--epochs',
+  '--sync': '--fsync --fdatasync',
+  '--sync end': '--end_fsync -e',
+  '--verify': '--do_verify',
+  '--no-cleanup': '--keep-data --noclear --keep -k',
+  '--existing': '--list-existing --skip-prepare',
+  '--not-shared': '--nosvcshare',
+  '--print-plan': '--dry-run --dryrun',
+  '--endpoint for servers of object storage, and --hosts for clients': '--host',
+  '--endpoint, with http:// or https://': '--s3endpoints --endpoints --endpoint-url --tls',
+  '--hosts': '--warp-client --client',
+  '--hosts-file': '--hostsfile --hostfile',
+  '--set part_size=SIZE': '--part.size',
+  '--set checksum=md5': '--md5',
+  "--set 'size={ min: 4KiB, max: 1MiB }'": '--obj.randsize',
+  'phases after the target, such as write randread': '--rw --readwrite --read --write --rand --op --only -r -w',
+  'a phase with weights, such as randread:70,randwrite:30': '--rwmixread --rwmixwrite --rwmixpct',
+  'a phase with weights, such as get:45,stat:30,put:15,delete:10':
+    '--get-distrib --stat-distrib --put-distrib --delete-distrib',
+  'the first operand: paceline load TARGET': '--bucket --directory --filename --target',
+  'a plain path as target for direct I/O, and file:///path for the page cache': '--direct --buffered',
+  'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or --env-file':
+    '--access-key --secret-key --s3key --s3secret',
+}
+
+/** Undefined for a flag that no other tool is known to have. */
+export function adviceOnOtherFlag(flag: string): string | undefined {
+  const [ours] = Object.entries(OTHER_FLAGS).find(([, theirs]) => theirs.split(' ').includes(flag)) ?? []
+  return ours && `use ${ours}`
+}

@@ -1,0 +1,119 @@
+/** The phases and the lists of `paceline load`. Pure. */
+
+import { z } from 'zod'
+import { OPS, type OpName } from '../../io/mod.ts'
+import { expandEndpoints } from '../language/endpoints.ts'
+import { binarySpelling, parseByteRate, parseCount, parseSize } from '../language/quantities.ts'
+import { nearestWord } from '../shared/nearest.ts'
+import { wordsOfList } from '../shared/ranges.ts'
+import { path, url } from './flags.ts'
+
+export type LoadOp = OpName | 'randread' | 'randwrite' | 'multi_delete'
+/** One operation, or a mix. */
+export type Phase = readonly { readonly op: LoadOp; readonly weight: number }[]
+
+const LOAD_OPS: readonly LoadOp[] = [...OPS, 'randread', 'randwrite', 'multi_delete']
+const LIST_LENGTH_MAX = 100
+
+/** What fio, warp and elbencho call a phase. */
+const OTHER_PHASES: ReadonlyMap<string, string> = new Map([
+  ['randrw', 'randread:50,randwrite:50'],
+  ['rw', 'read:50,write:50'],
+  ['readwrite', 'read:50,write:50'],
+  ['mixed', 'get:45,stat:30,put:15,delete:10'],
+  ['head', 'stat'],
+  ['create', 'put'],
+  ['upload', 'put'],
+  ['download', 'get'],
+  ['remove', 'delete'],
+  ['unlink', 'delete'],
+])
+
+function refuse(context: z.RefinementCtx, message: string): never {
+  context.addIssue({ code: 'custom', message })
+  return z.NEVER
+}
+
+export const phase = path.transform((text, context): Phase => {
+  const entries: Phase[number][] = []
+
+  for (const part of text.toLowerCase().split(',')) {
+    const [, word = '', weight] = /^([a-z_-]+)(?::(\d{1,6}(?:\.\d{1,3})?)%?)?$/.exec(part.trim()) ?? []
+    if (word === '')
+      return refuse(
+        context,
+        `"${text}" must be an operation such as get, or a mix such as get:70,put:30. The target comes first`,
+      )
+
+    const op = LOAD_OPS.find((one) => one === word)
+    if (op === undefined) return refuse(context, `"${word}" isn't an operation: ${adviceOnOp(word)}`)
+    if (entries.some((one) => one.op === op)) return refuse(context, `"${text}" has ${op} twice. Give it one weight`)
+    if (weight === undefined && text.includes(':')) {
+      return refuse(context, `${op} has no weight in "${text}". Give each operation one, as in get:70,put:30`)
+    }
+    entries.push({ op, weight: Number(weight ?? 1) })
+  }
+
+  // A shell loop over the share of reads may begin with 0.
+  const used = entries.filter(({ weight }) => weight > 0)
+  return used.length > 0 ? used : refuse(context, `"${text}" needs a weight above 0`)
+})
+
+function adviceOnOp(word: string): string {
+  const meant = OTHER_PHASES.get(word) ?? nearestWord(word, LOAD_OPS)
+  return meant === undefined ? `use ${LOAD_OPS.join(', ')}` : `did you mean ${meant}?`
+}
+
+/** Values with commas between them. `read` returns undefined for a wrong one. */
+function listOf<T>(expected: string, read: (text: string) => T | undefined) {
+  return path.transform((text, context): readonly T[] => {
+    const values: T[] = []
+    for (const part of text.split(',').map((one) => one.trim())) {
+      if (/^0\d/.test(part))
+        return refuse(context, `commas make a list here, so write numbers without them: got "${text}"`)
+
+      const value = read(part)
+      if (value === undefined) return refuse(context, `must be ${expected}, or a list of them: got "${part}"`)
+      if (values.includes(value)) return refuse(context, `has ${part} twice`)
+      values.push(value)
+    }
+    return values.length > LIST_LENGTH_MAX ? refuse(context, `has more than ${LIST_LENGTH_MAX} values`) : values
+  })
+}
+
+function within(value: number | undefined, min: number, max: number): number | undefined {
+  return value !== undefined && value >= min && value <= max ? value : undefined
+}
+
+const bytesOf = (text: string): number | undefined => parseSize(binarySpelling(text) ?? text)
+
+export const sizes = listOf('a size such as 4k or 1g', (text) => within(bytesOf(text), 0, 2 ** 50))
+export const blockSizes = listOf('a size from 1 byte to 1g, such as 4k', (text) => within(bytesOf(text), 1, 2 ** 30))
+export const depths = listOf('a number from 1 to 65536', (text) => within(parseCount(text), 1, 65_536))
+
+/** Operations per second, or bytes per second as plans write them. */
+export const rates = listOf('operations per second such as 500, or bytes such as 200MiB/s', (text) => {
+  const binary = text.endsWith('/s') ? binarySpelling(text.slice(0, -2)) : undefined
+  // `5k/s` may mean operations.
+  const inBytes = parseByteRate(binary === undefined || binary.endsWith('KiB') ? text : `${binary}/s`)
+  if (inBytes === undefined) return within(parseCount(text), 1, 1e9)
+
+  return inBytes.amount > 0 ? `${inBytes.amount}${inBytes.unit}` : undefined
+}).refine((all) => all.every((one) => typeof one === typeof all[0]), 'give all rates a unit, or none')
+
+/** `100,200` would look like a list, and mean 100200. */
+export const objectCount = path
+  .transform((text) => (/,[1-9]/.test(text) ? undefined : within(parseCount(text), 1, 1e12)))
+  .pipe(z.number('must be one whole number from 1 to a trillion, such as 10000'))
+
+export const endpoints = z.string().transform((text, context): readonly string[] => {
+  const expanded = expandEndpoints(wordsOfList(text))
+  if ('fault' in expanded) return refuse(context, expanded.fault)
+
+  const { names } = expanded
+  const wrong = names.length === 0 ? text : names.find((one) => !url.safeParse(one).success)
+  if (wrong !== undefined) return refuse(context, `each must be a URL such as http://127.0.0.1:9000: got "${wrong}"`)
+
+  const twice = names.find((one, at) => names.indexOf(one) < at)
+  return twice === undefined ? names : refuse(context, `has ${twice} twice`)
+})

@@ -1,0 +1,43 @@
+/** Reads the plan of a line, with its `--set`. */
+
+import { localPath } from '../../../io/mod.ts'
+import { isBelow } from '../../language/storage.ts'
+import { localPeerNames, type Plan, PlanError, planOfText, withAgents } from '../../plan/mod.ts'
+import { changesNothing, type Line, opsIn, type Site } from './line.ts'
+import { refusal } from './refusals.ts'
+import { settingsOf } from './settings.ts'
+import type { Stage } from './stages.ts'
+import { planOfLine } from './translate.ts'
+
+/** Throws PacelineError USAGE: the lines of a plan that nobody has seen would be no help. */
+export async function checkedPlan(line: Line, site: Site, stages: readonly Stage[]): Promise<Plan> {
+  const text = planOfLine(line, site, stages)
+  try {
+    const plan = await planOfText(text, 'load.yaml', line.noCleanup ? ['cleanup'] : [], null, settingsOf(line, stages))
+    const names = localPeerNames(plan, site.agents)
+    checkPlaces(withAgents(plan, names), names, line, site)
+    return plan
+  } catch (error) {
+    if (!(error instanceof PlanError)) throw error
+    throw refusal(asTyped(error.problems[0]?.message ?? error.message))
+  }
+}
+
+/** Without the start that `settingsOf` has given a key. */
+function asTyped(sentence: string): string {
+  return sentence.replaceAll(/stages\."[^"]*"\.((workload|ensure_objects)\.\d+\.)?/g, '')
+}
+
+/** Whatever `--set` changes, the line stays in its folder, and one that only reads existing data writes nothing. */
+function checkPlaces(plan: Plan, agents: readonly string[], line: Line, { kind, uris }: Site): void {
+  const isReadOnly = line.existing || (kind === 'device' && opsIn(...line.phases).every(changesNothing))
+  const plain = (uri: string): string => localPath(uri) ?? uri
+  const advice = 'For that, give the output of --print-plan to "paceline run"'
+
+  for (const { uri, writes } of plan.alike(agents).flatMap(([agent = '']) => plan.placesFor(agent))) {
+    if (writes && isReadOnly) throw refusal(`--set would let this line write to ${uri}. ${advice}`)
+
+    const isInside = uris.some((own) => isBelow(plain(uri), plain(own))) && !uri.includes('/../')
+    if (!isInside) throw refusal(`--set would let this line use ${uri}, outside its own folder. ${advice}`)
+  }
+}

@@ -1,0 +1,95 @@
+/** A line of `paceline load`: what its phases do, its combinations, and how it is typed. Pure. */
+
+import { OPERATIONS, type OpName } from '../../../io/mod.ts'
+import type { Options } from '../../arguments/command-table.ts'
+import { load } from '../../arguments/load-command.ts'
+import type { LoadOp, Phase } from '../../arguments/load-values.ts'
+import { flagWords } from '../../arguments/parse-arguments.ts'
+import { durationText, shortSizeText } from '../../language/quantities.ts'
+import { settingText } from '../../language/set-flag.ts'
+import { commandLine, srunWords } from '../../session/leftovers.ts'
+import type { Target } from '../own-target.ts'
+
+export type Line = Options<'load'>
+
+/** All that the translation knows besides the line. */
+export interface Site {
+  readonly kind: Target['kind']
+  /** Where the plan works, through each gateway. */
+  readonly uris: readonly string[]
+  readonly agents: number
+}
+
+/** The flags that take lists. The first one changes slowest. */
+const LISTS = ['size', 'blockSize', 'concurrency', 'ioRate'] as const
+export type ListFlag = (typeof LISTS)[number]
+
+export function listsOf(line: Line): ListFlag[] {
+  return LISTS.filter((flag) => (line[flag]?.length ?? 0) > 1)
+}
+
+/** A line without lists for each combination. */
+export function combinationsOf(line: Line): Line[] {
+  let lines = [line]
+  for (const flag of listsOf(line)) {
+    lines = lines.flatMap((one) => (line[flag] ?? []).map((value) => ({ ...one, [flag]: [value] })))
+  }
+  return lines
+}
+
+/** The operation as results count it. */
+export function plainOp(op: LoadOp): OpName {
+  if (op === 'randread') return 'read'
+  if (op === 'randwrite') return 'write'
+  return op === 'multi_delete' ? 'delete' : op
+}
+
+export const isOnBlocks = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].isOnBlocks === true
+export const readsData = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].group === 'get'
+export const writesData = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].group === 'put'
+export const movesData = (op: LoadOp): boolean => readsData(op) || writesData(op)
+export const changesNothing = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].does === 'read'
+export const removes = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].maker !== undefined
+/** It makes up its names, and needs no objects. */
+export const makes = (op: LoadOp): boolean => op === 'put' || op === 'mkdir'
+
+export function opsIn(...phases: readonly Phase[]): LoadOp[] {
+  return phases.flat().map(({ op }) => op)
+}
+
+export function phaseOf(op: LoadOp): Phase {
+  return [{ op, weight: 1 }]
+}
+
+/** Nothing can be deleted twice, so such a phase implies `--once`. */
+export function runsOnce(phase: Phase, { once }: Line): boolean {
+  return once || opsIn(phase).every(removes)
+}
+
+export function phaseText(phase: Phase): string {
+  return phase.map(({ op, weight }) => (phase.length === 1 ? op : `${op}:${weight}`)).join(',')
+}
+
+/** The whole command, to be copied. */
+export function lineText(line: Line): string {
+  const { target, phases, size, blockSize, duration, warmup, linger, runAs } = line
+  const usual: Readonly<Record<string, unknown>> = load.schema.parse({ target }).options
+  const values: Readonly<Record<string, unknown>> = {
+    ...line,
+    size: size?.map(shortSizeText),
+    blockSize: blockSize?.map(shortSizeText),
+    duration: duration && durationText(duration),
+    warmup: warmup && durationText(warmup),
+    linger: linger && linger / 1000,
+    runAs: runAs && `${runAs.uid}:${runAs.gid}`,
+    set: line.set.map((word) => word.replace(/^([^=]*)=(.*)$/s, (_, key, value) => settingText(key, value))),
+  }
+
+  const flags = load.flags.flatMap(({ key, repeatable }) => {
+    const value = values[key]
+    if (value == null || value === usual[key]) return []
+
+    return flagWords({ [key]: value === true || (repeatable && Array.isArray(value)) ? value : String(value) })
+  })
+  return commandLine([...srunWords(line), 'paceline', 'load', target, ...phases.map(phaseText), ...flags])
+}

@@ -1,0 +1,359 @@
+/** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
+
+import { barrierLimits } from '../../../barrier/mod.ts'
+import { LANES_MAX, listsNames, supports } from '../../../io/mod.ts'
+import { flagName } from '../../arguments/flags.ts'
+import type { LoadOp } from '../../arguments/load-values.ts'
+import { shortSizeText } from '../../language/quantities.ts'
+import { storageOfOp } from '../../language/schema-storage.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { formatBytes, formatCount, plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import {
+  changesNothing,
+  combinationsOf,
+  isOnBlocks,
+  type Line,
+  lineText,
+  listsOf,
+  makes,
+  movesData,
+  opsIn,
+  phaseOf,
+  phaseText,
+  plainOp,
+  readsData,
+  removes,
+  runsOnce,
+  type Site,
+  writesData,
+} from './line.ts'
+import { USUAL_DURATION_MS } from './stages.ts'
+import { stagesOfLine, storedBy, withDefaults } from './translate.ts'
+
+/** What is known about a storage of this machine. */
+export interface Room {
+  /** The free space of a folder, or the size of a device. */
+  readonly bytes?: number | null
+  readonly files?: number | null
+  readonly sectorBytes?: number
+}
+
+interface Fault {
+  readonly why: string
+  /** The change that removes it. */
+  readonly cure: Partial<Line>
+}
+
+/** Only its first fault counts. It may rely on the rules before it. */
+type Rule = (line: Line, site: Site, room: Room) => Iterable<Fault>
+
+const PAGE_BYTES = 4096
+const MIB = 2 ** 20
+/** A cure may bring the next fault to light. */
+const CURES_MAX = 40
+
+const RULES: readonly Rule[] = [
+  ofOperations,
+  ofExisting,
+  ofEnds,
+  ofLists,
+  ofDepth,
+  ofDevice,
+  ofIdleFlags,
+  ofBlocks,
+  ofDeletes,
+  ofSpace,
+]
+
+/** Throws PacelineError USAGE. */
+export function checkLine(line: Line, site: Site, room: Room = {}): void {
+  const fault = faultOf(line, site, room)
+  if (fault === null) return
+
+  const cured = curedLine(line, site, room)
+  if (cured === null) throw refusal(fault.why)
+
+  const destroys = site.kind === 'device' && opsIn(...cured.phases).some(writesData)
+  const offer = `This line would work${destroys ? ', and destroy the data on the device' : ''}:`
+  throw refusal([fault.why, offer, lineText(cured)].join('\n'))
+}
+
+export function refusal(message: string): PacelineError {
+  return new PacelineError('USAGE', message, { exitCode: 2 })
+}
+
+function curedLine(given: Line, site: Site, room: Room): Line | null {
+  let line = given
+  for (let cures = 0; cures < CURES_MAX; cures++) {
+    const fault = faultOf(line, site, room)
+    if (fault === null) return line
+    line = { ...line, ...fault.cure }
+  }
+  return null
+}
+
+function faultOf(line: Line, site: Site, room: Room): Fault | null {
+  for (const rule of RULES) {
+    const [fault] = rule(line, site, room)
+    if (fault !== undefined) return fault
+  }
+  return null
+}
+
+/** The phases with another operation in place of one, or without it. */
+function replacing({ phases }: Line, op: LoadOp, other?: LoadOp): Partial<Line> {
+  const changed = phases.map((phase) =>
+    other === undefined || opsIn(phase).includes(other)
+      ? phase.filter((entry) => entry.op !== op)
+      : phase.map((entry) => (entry.op === op ? { ...entry, op: other } : entry)),
+  )
+  return { phases: changed.filter((phase) => phase.length > 0) }
+}
+
+const ON_DEVICES: Partial<Record<LoadOp, LoadOp>> = { get: 'read', put: 'write' }
+
+function* ofOperations(line: Line, { kind, uris: [uri = ''] }: Site): Iterable<Fault> {
+  if (line.phases.length === 0) {
+    const cure = { phases: [phaseOf(kind === 'objects' ? 'get' : 'randread')] }
+    yield { why: 'load needs a phase after its target, such as get, put, randread or write', cure }
+  }
+
+  for (const op of opsIn(...line.phases)) {
+    const needs = storageOfOp(op === 'multi_delete' ? op : plainOp(op))
+    if (kind === 'device' && !isOnBlocks(op)) {
+      const why = `A raw device has no files for ${op}. It takes read, write, randread and randwrite`
+      yield { why, cure: replacing(line, op, ON_DEVICES[op]) }
+    }
+    if (kind === 'objects' && plainOp(op) === 'write') {
+      yield {
+        why: `${op} needs files, because an object can only be written as a whole. Use put`,
+        cure: replacing(line, op, 'put'),
+      }
+    }
+    if (kind === 'objects' && needs === 'files') {
+      yield { why: `${op} needs a folder as target`, cure: replacing(line, op) }
+    }
+    if (kind === 'files' && needs === 'objects') {
+      yield { why: `${op} needs object storage`, cure: replacing(line, op, removes(op) ? 'delete' : undefined) }
+    }
+    if (op === 'tag' && !supports(uri, 'tags')) yield { why: 'This service has no tags', cure: replacing(line, op) }
+  }
+}
+
+function* ofExisting(line: Line, { kind }: Site): Iterable<Fault> {
+  if (!line.existing) return
+
+  for (const op of opsIn(...line.phases).filter((one) => !changesNothing(one))) {
+    const cure = kind === 'device' ? replacing(line, op) : { existing: false }
+    yield { why: `--existing only reads, and ${op} would change the target`, cure }
+  }
+  if (kind === 'device') return
+
+  if (line.size !== null) {
+    yield { why: '--size has no effect: with --existing, the objects have their own sizes', cure: { size: null } }
+  }
+  if (line.count !== null) yield { why: '--count has no effect: --existing uses all objects', cure: { count: null } }
+}
+
+function* ofEnds(line: Line): Iterable<Fault> {
+  const { phases, once, warmup } = line
+  for (const mix of phases.filter((phase) => phase.length > 1 && runsOnce(phase, line))) {
+    const apart = { phases: phases.flatMap((phase) => (phase === mix ? opsIn(mix).map(phaseOf) : [phase])) }
+    if (!once) yield { why: `${phaseText(mix)} only removes, so it runs once, and can't have weights`, cure: apart }
+
+    // `put,get` without weights was probably meant as two phases.
+    const hasWeights = mix.some(({ weight }) => weight !== 1)
+    yield {
+      why: `--once can't keep the shares of the mix ${phaseText(mix)}`,
+      cure: hasWeights ? { once: false } : apart,
+    }
+  }
+
+  if (warmup && phases.every((phase) => runsOnce(phase, line))) {
+    const what = once ? '--once' : 'a phase of deletes'
+    yield { why: `--warmup has no effect: ${what} uses each object or block only once`, cure: { warmup: null } }
+  }
+}
+
+function* ofLists(line: Line, site: Site): Iterable<Fault> {
+  const lists = listsOf(line)
+  const last = lists.at(-1) ?? 'size'
+  const shorter = { [last]: line[last]?.slice(0, 1) ?? null }
+  if (lists.length > 2) {
+    const flags = lists.map((flag) => `--${flagName(flag)}`).join(', ')
+    yield { why: `Only two flags can have lists, but these have one: ${flags}`, cure: shorter }
+  }
+
+  // A plan also has a validation and a cleanup. The first comparison spares the translation of a huge line.
+  const most = barrierLimits.stagesMax - 2
+  const measured = line.phases.length * combinationsOf(line).length * (line.repeat ?? 1)
+  if (measured > most || measured + stagesOfLine(line, site).filter(({ row }) => row === undefined).length > most) {
+    const why = `The phases, lists and --repeat make ${formatCount(measured)} measurements. With their prepares, a run can have ${most}`
+    yield { why, cure: line.repeat === null ? shorter : { repeat: null } }
+  }
+}
+
+function* ofDepth({ concurrency }: Line, { kind }: Site): Iterable<Fault> {
+  if (kind === 'objects' || concurrency === null || Math.max(...concurrency) <= LANES_MAX) return
+
+  const lower = concurrency.map((depth) => Math.min(depth, LANES_MAX))
+  yield {
+    why: `On files and devices, --concurrency can be at most ${LANES_MAX}`,
+    cure: { concurrency: [...new Set(lower)] },
+  }
+}
+
+function* ofDevice(line: Line, { kind }: Site, room: Room): Iterable<Fault> {
+  const { target, allow, count, size, verify } = line
+  if (kind !== 'device') {
+    if (allow.length > 0) yield { why: '--allow is only for a raw device', cure: { allow: [] } }
+    return
+  }
+
+  const ops = opsIn(...line.phases)
+  const write = ops.find(writesData)
+  if (target.startsWith('file://')) {
+    yield { why: 'A raw device is only used with direct I/O', cure: { target: target.slice('file://'.length) } }
+  }
+  if (write !== undefined && allow.length === 0) {
+    yield {
+      why: `${write} destroys the data on ${target}, so it needs --allow for that device`,
+      cure: { allow: [target] },
+    }
+  }
+  if (count !== null && count > 1) {
+    yield { why: '--count has no effect: a raw device is one file', cure: { count: null } }
+  }
+  if (verify && write === undefined) {
+    yield {
+      why: '--verify needs data that this line has written, but it only reads the device',
+      cure: { verify: false },
+    }
+  }
+
+  for (const flag of ['size', 'blockSize'] as const) {
+    if (room.bytes == null || Math.max(...(line[flag] ?? [])) <= room.bytes) continue
+    yield {
+      why: `--${flagName(flag)} is larger than the ${formatBytes(room.bytes)} of ${target}`,
+      cure: { [flag]: null },
+    }
+  }
+
+  // The blocks of a fill must divide the size, and a small size is also the default block.
+  const mayFill = write !== undefined && ops.some(readsData)
+  if (size?.some((bytes) => bytes % PAGE_BYTES !== 0 && (mayFill || bytes < MIB))) {
+    const rounded = size.map((bytes) => Math.max(PAGE_BYTES, bytes - (bytes % (bytes < MIB ? PAGE_BYTES : MIB))))
+    yield { why: 'On a raw device, this --size must be a multiple of 4KiB', cure: { size: [...new Set(rounded)] } }
+  }
+}
+
+/** A flag without effect would let the line say something that doesn't happen. */
+function* ofIdleFlags(line: Line, site: Site): Iterable<Fault> {
+  const { phases, sync, verify, size, count, blockSize, ioRate, endpoint } = line
+  const { kind } = site
+  const ops = opsIn(...phases)
+
+  if (endpoint !== null && kind !== 'objects') {
+    yield { why: '--endpoint needs a target such as s3://bucket', cure: { endpoint: null } }
+  }
+  if (sync && kind === 'objects') {
+    yield { why: '--sync has no effect: object storage answers a put when the object is safe', cure: { sync: false } }
+  }
+  if (sync && !ops.some(writesData)) yield { why: '--sync has no effect: no phase writes', cure: { sync: false } }
+  if (verify && !ops.some(readsData)) {
+    const cure = { phases: [...phases, phaseOf(ops.some(isOnBlocks) ? 'read' : 'get')] }
+    yield { why: '--verify checks reads, but no phase reads data', cure }
+  }
+
+  if (blockSize !== null && kind === 'objects' && !ops.some(isOnBlocks)) {
+    const why =
+      'On object storage, --block-size is for the ranges of read and randread. Objects have --size, and parts --set part_size=SIZE'
+    yield { why, cure: { blockSize: null, size: size ?? blockSize } }
+  }
+  if (blockSize !== null && !ops.some(movesData)) {
+    yield { why: '--block-size has no effect: no phase moves data', cure: { blockSize: null } }
+  }
+
+  const withoutBytes = phases.find((phase) => size?.includes(0) || !opsIn(phase).some(movesData))
+  if (withoutBytes !== undefined && typeof ioRate?.[0] === 'string') {
+    yield { why: `--io-rate is in bytes, but ${phaseText(withoutBytes)} moves none`, cure: { ioRate: null } }
+  }
+  if (kind === 'device' || line.existing) return
+
+  const stages = stagesOfLine(line, site)
+  if (count !== null && storedBy(stages).objects === 0) {
+    const cure = phases.some((phase) => phase.length > 1) ? { count: null } : { once: true }
+    yield { why: `--count has no effect: without --once, ${ops[0]} creates as many as it can in its time`, cure }
+  }
+  if (size !== null && !ops.includes('put') && !stages.some(({ keys }) => 'ensure_objects' in keys)) {
+    yield { why: '--size has no effect: folders have no size', cure: { size: null } }
+  }
+}
+
+function* ofBlocks(
+  { phases, size, blockSize, target }: Line,
+  { kind }: Site,
+  { sectorBytes = 512 }: Room,
+): Iterable<Fault> {
+  const odd = blockSize?.find((bytes) => bytes % sectorBytes !== 0)
+  if (blockSize !== null && odd !== undefined && (kind === 'device' || target.startsWith('direct:'))) {
+    const rounded = blockSize.map((bytes) => (bytes === odd ? PAGE_BYTES * Math.ceil(bytes / PAGE_BYTES) : bytes))
+    const why = `Direct I/O needs a --block-size that is a multiple of ${sectorBytes} bytes, not ${formatCount(odd)}`
+    yield { why, cure: { blockSize: [...new Set(rounded)] } }
+  }
+  if (size === null || !opsIn(...phases).some(isOnBlocks)) return
+
+  const largest = Math.max(...(blockSize ?? [1]))
+  if (size.includes(0)) yield { why: 'With --size 0, there is no block to read or write', cure: { size: null } }
+  if (Math.min(...size) < largest) {
+    const why = `--block-size ${shortSizeText(largest)} is larger than --size ${shortSizeText(Math.min(...size))}`
+    yield { why, cure: { size: [...new Set(size.map((bytes) => Math.max(bytes, largest)))] } }
+  }
+}
+
+/** The deletes and renames of a mix get half of the objects. How long those last is only known at a fixed rate. */
+function* ofDeletes(line: Line, site: Site): Iterable<Fault> {
+  const { count, ioRate, duration, warmup } = withDefaults(line, site)
+  const rate = Math.max(0, ...(ioRate ?? []).filter((one) => typeof one === 'number'))
+  const seconds = ((duration ?? USUAL_DURATION_MS) + (warmup ?? 0)) / 1000
+
+  for (const phase of line.phases) {
+    // Later phases use what this one creates.
+    if (opsIn(phase).every(makes)) return
+
+    const takers = opsIn(phase).filter((op): boolean => removes(op) || op === 'rename')
+    if (phase.length === 1 || takers.length === 0) continue
+
+    const weightOf = (isOne: (op: LoadOp) => boolean): number =>
+      sum(phase, ({ op, weight }) => (isOne(op) ? weight : 0))
+    const lost = Math.ceil((rate * seconds * (weightOf(removes) - weightOf(makes))) / weightOf(() => true))
+    const isHalved = opsIn(phase).some((op) => !takers.includes(op) && !makes(op) && !listsNames(op))
+
+    const needed = (isHalved ? 2 : 1) * site.agents * Math.max(takers.length, lost)
+    if (count !== null && count < needed) {
+      const why = `${phaseText(phase)} needs at least ${plural(needed, 'object')}, but --count is ${formatCount(count)}`
+      yield { why, cure: { count: Math.max(100, 2 * needed) } }
+    }
+  }
+}
+
+/** The cures leave half of the space free. */
+function* ofSpace(line: Line, site: Site, room: Room): Iterable<Fault> {
+  const { size, count } = withDefaults(line, site)
+  if (site.kind === 'device' || size === null || count === null) return
+
+  const { objects, bytes } = storedBy(stagesOfLine(line, site).filter(({ mayStoreLess }) => !mayStoreLess))
+  const fewer = (share: number): Partial<Line> => ({ size, count: Math.max(1, Math.floor((share * count) / 2)) })
+
+  if (room.bytes != null && bytes > room.bytes) {
+    const share = room.bytes / bytes
+    const smaller = size.map((one) => 2 ** Math.max(0, Math.floor(Math.log2((share * one) / 2))))
+    const why = `--size and --count need ${formatBytes(bytes)}, but only ${formatBytes(room.bytes)} are free`
+    yield { why, cure: share * count >= 2 * site.agents ? fewer(share) : { count, size: [...new Set(smaller)] } }
+  }
+  if (room.files != null && objects > room.files) {
+    const why = `--count needs ${plural(objects, 'inode')}, but only ${formatCount(room.files)} are free`
+    yield { why, cure: fewer(room.files / objects) }
+  }
+}

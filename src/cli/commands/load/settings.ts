@@ -1,0 +1,105 @@
+/** The `--set` of `paceline load`. Its user hasn't seen the plan, so a key of a stage or an entry goes to all that take it. Pure. */
+
+import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
+import { opsOfKey } from '../../language/schema-storage.ts'
+import { noteOnSecret } from '../../plan/set/check-effects.ts'
+import type { Keys } from '../own-plan.ts'
+import type { Line } from './line.ts'
+import { refusal } from './refusals.ts'
+import type { Stage } from './stages.ts'
+
+/** The line says these in its own words, and the translation depends on them. */
+const OWN_WORDS: ReadonlyMap<string, string> = new Map([
+  ['target', 'the first operand'],
+  ['op', 'a phase'],
+  ['weight', 'a phase such as get:70,put:30'],
+  ['count', '--count'],
+  ['object_size', '--size'],
+  ['expected_tasks', '--count with --once'],
+  ['epochs', '--once'],
+  ['duration', '--duration'],
+  ['max_duration', '--duration with --once'],
+  ['warmup_period', '--warmup'],
+  ['concurrency', '--concurrency'],
+  ['block_size', '--block-size'],
+  ['repeat', '--repeat'],
+  ['distributed.shared_filesystem', '--not-shared'],
+])
+
+const STAGE_KEYS = [
+  'workload',
+  'io_rate',
+  'shift',
+  'cache',
+  'steps',
+  'stop_when',
+  'answer',
+  'expect',
+  'until_steady',
+  'pace',
+  'during',
+  'timeout_secs',
+  'requirement',
+  'optional',
+]
+export const CONTENT_KEYS = ['fill', 'dedup_factor', 'compress_factor']
+/** Prepared objects get them too. */
+const DATA_KEYS = ['size', ...CONTENT_KEYS]
+
+/** Each KEY=VALUE as `run` takes it. Throws PacelineError USAGE. */
+export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
+  return line.set.flatMap((typed) => {
+    const word = typed.trim().replace(/^(stages\.\*\.)?(workload\.\*\.)?/, '')
+    const key = word.slice(0, word.indexOf('=')).trim()
+    const [first = ''] = key.split('.')
+
+    checkSetting(key, word, line)
+    if (!STAGE_KEYS.includes(first) && !ENTRY_KEYS.includes(first)) return word
+
+    const places = stages.flatMap((stage) =>
+      placesOf(first, stage).map((place) => `stages."${stage.keys.name}".${place}`),
+    )
+    if (places.length === 0) throw refusal(`--set ${key}: has no effect, because no phase of this line takes it`)
+    return places.map((place) => place + word)
+  })
+}
+
+function checkSetting(key: string, word: string, { size, ioRate, existing }: Line): void {
+  const refuse = (why: string): never => {
+    throw refusal(`--set ${key}: ${why}`)
+  }
+
+  if (OWN_WORDS.has(key)) refuse(`in paceline load, use ${OWN_WORDS.get(key)}`)
+  if (key === 'size' && size !== null) refuse('it would replace --size. Leave one out')
+  if (key === 'io_rate' && ioRate !== null) refuse('it would replace --io-rate. Leave one out')
+  if (key === 'path' && !existing) refuse('needs --existing, whose objects it chooses')
+  if (key === 'fill' && /none/i.test(word)) refuse('reads would meet holes. A write with --once gets empty files')
+}
+
+/** The starts of the key's paths within a stage. */
+function placesOf(key: string, { keys, row }: Stage): string[] {
+  if (row === undefined && !DATA_KEYS.includes(key)) return []
+  if (STAGE_KEYS.includes(key)) return ['']
+  if (keys.workload === undefined) return ['ensure_objects.1.']
+
+  return keys.workload.flatMap((entry, at) => (takes(entry, key) ? `workload.${at + 1}.` : []))
+}
+
+function takes({ op }: Keys, key: string): boolean {
+  // Only these choose among their objects.
+  const ops = key === 'skew' ? ['get', 'stat', 'read', 'write', 'copy', 'tag', 'setattr'] : opsOfKey[key]
+  return ops?.includes(String(op)) ?? true
+}
+
+/** Whether `--set` may change what the line stores. Then the plan announces itself. */
+export function changesWrites({ set }: Line): boolean {
+  const keys = /^\s*(stages|workload|steps|(min_|max_)?size|during|distributed|skip|offset|cleanup_run|left_behind)\b/
+  return set.some((word) => keys.test(word))
+}
+
+export function notesOnSecrets({ set }: Line): string[] {
+  return set.flatMap((word) => {
+    const [key = '', ...value] = word.split('=')
+    return noteOnSecret({ key, text: value.join('=') }).map((note) => `--set ${key}: ${note}`)
+  })
+}

@@ -1,0 +1,328 @@
+/** Turns the phases of a line into stages, with the prepares that they need. Pure. */
+
+import { listsNames } from '../../../io/mod.ts'
+import type { LoadOp, Phase } from '../../arguments/load-values.ts'
+import type { Amount } from '../../kinds/kind.ts'
+import { durationText, shortSizeText } from '../../language/quantities.ts'
+import { sum } from '../../shared/numbers.ts'
+import { deviceFill, type Keys } from '../own-plan.ts'
+import {
+  isOnBlocks,
+  type Line,
+  type ListFlag,
+  listsOf,
+  makes,
+  opsIn,
+  plainOp,
+  readsData,
+  removes,
+  runsOnce,
+  type Site,
+  writesData,
+} from './line.ts'
+
+const MIB = 2 ** 20
+const USUAL_BLOCK_BYTES = { random: 4096, sequential: MIB }
+const USUAL_DEPTH = 16
+export const USUAL_DURATION_MS = 10_000
+
+const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
+  size: 'size',
+  blockSize: 'block_size',
+  concurrency: 'concurrency',
+  ioRate: 'io_rate',
+}
+
+export interface Stage {
+  readonly keys: Keys & { readonly name: string; readonly workload?: readonly Keys[] }
+  /** Its name in the last table, which has the size and the depth beside it. Missing if it only creates data. */
+  readonly row?: string
+  /** What all agents store in it. Missing if that is nothing, or has no bound. */
+  readonly stores?: Amount
+  /** A time limit may keep it from storing all of that. */
+  readonly mayStoreLess?: boolean
+}
+
+/** One run through all phases, on data of its own. */
+export interface Pass {
+  /** It has a count and a size, unless it works on a device or on existing data. Its lists become steps. */
+  readonly line: Line
+  /** Ends the names of its stages and folders: "-4KiB-x8". */
+  readonly suffix: string
+  /** Ends the name of a phase's row. */
+  readonly rowSuffix: (phase: Phase) => string
+  /** Its rate is one of a list. Such rates have equal gaps, as steps do. */
+  readonly hasEqualGaps: boolean
+}
+
+/** Objects that later phases can use. */
+interface Stock {
+  readonly folder: string
+  readonly isPrepared: boolean
+}
+
+export function stagesOf(pass: Pass, site: Site): Stage[] {
+  const writer = new StageWriter(pass, site)
+  for (const at of pass.line.phases.keys()) writer.addPhase(at)
+  return writer.stages
+}
+
+class StageWriter {
+  readonly stages: Stage[] = []
+  readonly #pass: Pass
+  readonly #line: Line
+  readonly #site: Site
+  /** How often each name of a stage or a folder was used. */
+  readonly #names = new Map<string, number>()
+  /** Null until a phase needs or puts objects, and after they are deleted. */
+  #objects: Stock | null = null
+  /** Where a mkdir has made folders that still exist. */
+  #folders: string | null = null
+  /** The last phase that made anything made folders. So a stat or a rename means those, as in mdtest. */
+  #isAboutFolders = false
+
+  constructor(pass: Pass, site: Site) {
+    this.#pass = pass
+    this.#line = pass.line
+    this.#site = site
+  }
+
+  addPhase(at: number): void {
+    const phase = this.#line.phases[at] ?? []
+    const ops = opsIn(phase)
+    const isOnDevice = this.#site.kind === 'device'
+
+    if (isOnDevice && at === 0) this.#fillDevice()
+    if (!isOnDevice && !this.#line.existing) this.#provide(ops, at)
+    this.#measure(phase)
+    this.#forgetRemoved(ops)
+  }
+
+  /** Chooses the folders of a phase, and creates what it needs. */
+  #provide(ops: readonly LoadOp[], at: number): void {
+    if (ops.every(makes)) {
+      this.#isAboutFolders = !ops.includes('put')
+      if (ops.includes('put')) this.#objects = { folder: this.#newFolder('data'), isPrepared: false }
+      if (ops.includes('mkdir')) this.#folders = this.#newFolder('folders')
+      return
+    }
+
+    if (this.#objects === null && ops.some((op) => !makes(op) && !this.#usesFolders(op))) this.#prepare(at)
+    if (this.#folders === null && ops.includes('rmdir')) this.#makeFolders()
+  }
+
+  /** Beside a get, deletes only take from one half. Later phases go on with the rest of a put, but a prepare must give them --count. */
+  #forgetRemoved(ops: readonly LoadOp[]): void {
+    const sparesHalf = ops.some((op) => !removes(op) && !makes(op) && !listsNames(op) && !this.#usesFolders(op))
+    const staysInUse = sparesHalf && this.#objects?.isPrepared === false
+    if (ops.map(plainOp).includes('delete') && !staysInUse) this.#objects = null
+
+    if (ops.includes('rmdir')) {
+      this.#folders = null
+      this.#isAboutFolders = false
+    }
+  }
+
+  #usesFolders(op: LoadOp): boolean {
+    return op === 'mkdir' || op === 'rmdir' || (this.#isAboutFolders && (op === 'stat' || op === 'rename'))
+  }
+
+  #prepare(at: number): void {
+    const { notShared, duration } = this.#line
+    const folder = this.#newFolder('data')
+    const isHollow = this.#writesNewFiles(at)
+    const count = notShared ? this.#countOfAgent : (this.#line.count ?? 0)
+    const set = { base_uri: folder, count, ...this.#size(), ...(isHollow && { fill: 'none' }) }
+
+    this.#objects = { folder, isPrepared: true }
+    this.stages.push({
+      keys: { name: this.#name('prepare'), type: 'prepare', ensure_objects: [set] },
+      stores: this.#amountOf(notShared ? count * this.#site.agents : count),
+      mayStoreLess: isHollow && duration !== null,
+    })
+  }
+
+  /**
+   * A write with --once gets empty files, unless a read could then meet a hole. Timed writes get full ones: otherwise their first
+   * seconds would allocate blocks, and the rest wouldn't.
+   */
+  #writesNewFiles(at: number): boolean {
+    const { phases, once, noCleanup } = this.#line
+    const [phase = [], ...later] = phases.slice(at)
+    if (!once || !opsIn(phase).every(writesData)) return false
+
+    const isRead = noCleanup || opsIn(...later).some(readsData)
+    return !isRead || this.#writesAll(phase)
+  }
+
+  #writesAll(phase: Phase): boolean {
+    const { once, duration, size, blockSize } = this.#line
+    const [op] = opsIn(phase)
+    if (!once || duration !== null || op === undefined || plainOp(op) !== 'write') return false
+
+    // On a device, reads of the same blocks leave out the same end.
+    if (this.#site.kind === 'device' && blockSize !== null) return true
+    return (size?.[0] ?? MIB) % this.#blockBytes(op) === 0
+  }
+
+  #fillDevice(): void {
+    const { phases, size } = this.#line
+    const firstRead = phases.findIndex((phase) => opsIn(phase).some(readsData))
+    if (firstRead < 0 || !opsIn(...phases).some(writesData)) return
+    if (phases.slice(0, firstRead).some((phase) => this.#writesAll(phase))) return
+
+    // An epoch only writes whole blocks.
+    let block = MIB
+    while ((size?.[0] ?? MIB) % block !== 0) block /= 2
+
+    const fill = deviceFill(shortSizeText(block), { epochs: 1 }, this.#size())
+    this.stages.push({ keys: { ...fill, name: this.#name('fill') } })
+  }
+
+  #makeFolders(): void {
+    this.#folders = this.#newFolder('folders')
+    const workload = [{ op: 'mkdir', path: this.#folders }]
+
+    this.stages.push({
+      keys: { name: this.#name('prepare'), type: 'hybrid', setup: true, expected_tasks: this.#countOfAgent, workload },
+      stores: { objects: this.#countOfAgent * this.#site.agents, bytes: 0 },
+    })
+  }
+
+  #measure(phase: Phase): void {
+    const line = this.#line
+    const ops = opsIn(phase)
+    const name = this.#name(phase.length > 1 ? 'mixed' : ops.join())
+    const workload = phase.map(({ op, weight }) => ({ ...this.#entry(op, ops), ...(phase.length > 1 && { weight }) }))
+
+    const lists = listsOf(line).filter((flag) => flag !== 'blockSize' || ops.some((op) => this.#hasBlocks(op)))
+    const steps = Object.fromEntries(lists.map((flag) => [STEP_KEYS[flag], this.#valuesOf(flag)]))
+    const usualDepth = line.once && ops.every(listsNames) ? 1 : USUAL_DEPTH
+    // As fio's `invalidate`, which is on by default.
+    const dropsCache = this.#site.uris.some((uri) => uri.startsWith('file:')) && ops.some(readsData)
+
+    this.stages.push({
+      keys: {
+        name,
+        ...this.#end(phase),
+        ...(!lists.includes('concurrency') && { concurrency: line.concurrency?.[0] ?? usualDepth }),
+        ...this.#rate(),
+        ...(lists.length > 0 && { steps }),
+        ...(dropsCache && { cache: 'drop' }),
+        workload,
+      },
+      row: name.slice(0, name.length - this.#pass.suffix.length) + this.#pass.rowSuffix(phase),
+      ...(line.once && ops.every(makes) && { stores: this.#madeOnce(ops), mayStoreLess: line.duration !== null }),
+    })
+  }
+
+  /** The type of a phase's stage, and the keys that end it. */
+  #end(phase: Phase): Keys {
+    const { duration, warmup, repeat } = this.#line
+    const repeated = repeat !== null && repeat > 1 && { repeat }
+    if (!runsOnce(phase, this.#line)) {
+      const time = durationText(duration ?? USUAL_DURATION_MS)
+      return { type: 'execute', duration: time, ...(warmup && { warmup_period: durationText(warmup) }), ...repeated }
+    }
+
+    const ops = opsIn(phase)
+    const limit = duration !== null && { max_duration: durationText(duration) }
+    if (ops.every(makes)) return { type: 'hybrid', expected_tasks: this.#countOfAgent, ...limit, ...repeated }
+    // One listing goes through all objects.
+    if (ops.every(listsNames)) return { type: 'hybrid', expected_tasks: 1, ...limit, ...repeated }
+    return { type: 'execute', epochs: repeat ?? 1, ...limit }
+  }
+
+  #rate(): Keys {
+    const [rate, ...others] = this.#line.ioRate ?? []
+    if (rate === undefined || others.length > 0) return {}
+
+    return {
+      io_rate: this.#pass.hasEqualGaps && typeof rate === 'number' ? { iops: rate, distribution: 'fixed' } : rate,
+    }
+  }
+
+  /** `beside`: all operations of its phase. */
+  #entry(op: LoadOp, beside: readonly LoadOp[]): Keys {
+    const { sync } = this.#line
+    const isOnDevice = this.#site.kind === 'device'
+    // Results would have one row for read and randread.
+    const needsName = beside.some((other) => other !== op && plainOp(other) === plainOp(op))
+
+    return {
+      ...(needsName && { name: op }),
+      op: isOnBlocks(op) ? plainOp(op) : op,
+      ...(!isOnDevice && { path: this.#pathOf(op, beside) }),
+      ...((op === 'put' || isOnDevice) && this.#size()),
+      ...(this.#hasBlocks(op) && { block_size: shortSizeText(this.#blockBytes(op)) }),
+      ...(isOnBlocks(op) && { pattern: patternOf(op) }),
+      // A put syncs at the end of its file anyway.
+      ...(sync && writesData(op) && { sync: op === 'put' || sync }),
+    }
+  }
+
+  #pathOf(op: LoadOp, beside: readonly LoadOp[]): string {
+    if (this.#line.existing) return listsNames(op) ? '/' : '**'
+
+    // In a mix, new objects only join the others if deletes take them again.
+    const remover = op === 'put' ? 'delete' : 'rmdir'
+    if (makes(op) && !beside.every(makes) && !beside.map(plainOp).includes(remover)) return this.#newFolder('new')
+
+    const folder = (this.#usesFolders(op) ? this.#folders : this.#objects?.folder) ?? ''
+    return makes(op) || listsNames(op) || op === 'rmdir' ? folder : `${folder}*`
+  }
+
+  #hasBlocks(op: LoadOp): boolean {
+    const hasCalls = (op === 'put' || op === 'get') && this.#site.kind === 'files'
+    return isOnBlocks(op) || (hasCalls && this.#line.blockSize !== null)
+  }
+
+  #blockBytes(op: LoadOp): number {
+    const { blockSize, size } = this.#line
+    return blockSize?.[0] ?? Math.min(USUAL_BLOCK_BYTES[patternOf(op)], ...(size ?? []))
+  }
+
+  /** Nothing if steps set it. */
+  #size(): Keys {
+    const [size, ...others] = this.#valuesOf('size')
+    return size === undefined || others.length > 0 ? {} : { size }
+  }
+
+  #valuesOf(flag: ListFlag): readonly (string | number)[] {
+    return (flag === 'size' || flag === 'blockSize' ? this.#line[flag]?.map(shortSizeText) : this.#line[flag]) ?? []
+  }
+
+  get #countOfAgent(): number {
+    return Math.ceil((this.#line.count ?? 0) / this.#site.agents)
+  }
+
+  /** Each size has this many objects. */
+  #amountOf(count: number): Amount {
+    const sizes = this.#line.size ?? []
+    return { objects: count * sizes.length, bytes: count * sum(sizes) }
+  }
+
+  /** Each step and each run creates --count. */
+  #madeOnce(ops: readonly LoadOp[]): Amount {
+    const others = listsOf(this.#line).filter((flag) => flag !== 'size')
+    const times = others.reduce((product, flag) => product * this.#valuesOf(flag).length, this.#line.repeat ?? 1)
+
+    const { objects, bytes } = this.#amountOf(times * this.#countOfAgent * this.#site.agents)
+    return { objects, bytes: ops.includes('put') ? bytes : 0 }
+  }
+
+  #newFolder(word: string): string {
+    return `${this.#name(word)}/`
+  }
+
+  /** "get", then "get2". With a dash, it would look like a step of the first one. */
+  #name(word: string): string {
+    const number = (this.#names.get(word) ?? 0) + 1
+    this.#names.set(word, number)
+    return `${word}${number === 1 ? '' : number}${this.#pass.suffix}`
+  }
+}
+
+function patternOf(op: LoadOp): 'random' | 'sequential' {
+  return op.startsWith('rand') ? 'random' : 'sequential'
+}

@@ -1,0 +1,150 @@
+/** Translates a line of `paceline load` into a plan. The same line gives the same load on every storage of its kind. Pure. */
+
+import { listsNames } from '../../../io/mod.ts'
+import type { Phase } from '../../arguments/load-values.ts'
+import type { Amount } from '../../kinds/kind.ts'
+import { shortSizeText, sizeText } from '../../language/quantities.ts'
+import { sum } from '../../shared/numbers.ts'
+import { CLEANUP, planText } from '../own-plan.ts'
+import {
+  combinationsOf,
+  isOnBlocks,
+  type Line,
+  type ListFlag,
+  listsOf,
+  makes,
+  movesData,
+  opsIn,
+  plainOp,
+  readsData,
+  removes,
+  type Site,
+  writesData,
+} from './line.ts'
+import { type Pass, type Stage, stagesOf } from './stages.ts'
+
+const MIB = 2 ** 20
+const GIB = 2 ** 30
+/** For each agent. */
+const USUAL_COUNT = 1000
+/** The defaults of --size and --count shrink until each agent stores at most this much. */
+const USUAL_BYTES_MAX = 2 * GIB
+/** Without --size, a line that reads and writes uses this much of a device, because it may have to fill that first. */
+export const USUAL_DEVICE_BYTES = GIB
+
+export function stagesOfLine(line: Line, site: Site): Stage[] {
+  return stagesOfPasses(withDefaults(line, site), site)
+}
+
+function stagesOfPasses(line: Line, site: Site): Stage[] {
+  return passesOf(line, site).flatMap((pass) => stagesOf(pass, site))
+}
+
+export function storedBy(stages: readonly Stage[]): Amount {
+  return {
+    objects: sum(stages, ({ stores }) => stores?.objects ?? 0),
+    bytes: sum(stages, ({ stores }) => stores?.bytes ?? 0),
+  }
+}
+
+export function usesStartOfDevice({ phases, size }: Line, { kind }: Site): boolean {
+  const ops = opsIn(...phases)
+  return kind === 'device' && size === null && ops.some(readsData) && ops.some(writesData)
+}
+
+export function planOfLine(line: Line, site: Site, stages: readonly Stage[]): string {
+  const { verify, notShared, existing } = line
+  const { kind, uris, agents } = site
+  // A plan only verifies a device of several hosts if it says whether they share it.
+  const saysSharing = notShared || (kind === 'device' && verify && agents > 1)
+
+  const keys = {
+    target: uris[0],
+    ...(uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
+    ...(usesStartOfDevice(line, site) && { max_size: sizeText(USUAL_DEVICE_BYTES) }),
+    ...(verify && { verify }),
+    ...(saysSharing && { distributed: { shared_filesystem: !notShared } }),
+  }
+  const cleanup = kind === 'device' || existing ? [] : [CLEANUP]
+  return planText('load', keys, [...stages.map((stage) => stage.keys), ...cleanup])
+}
+
+/** The line with a size and a count, if it makes its own objects. */
+export function withDefaults(line: Line, site: Site): Line {
+  if (site.kind === 'device' || line.existing) return line
+
+  const bytesOfAgent = (size: readonly number[], count: number): number =>
+    storedBy(stagesOfPasses({ ...line, size, count }, site)).bytes / site.agents
+
+  const least = Math.max(4096, ...(line.blockSize ?? []))
+  let usual = Math.max(least, usualSize(line))
+  while (usual >= 2 * least && bytesOfAgent([usual], line.count ?? site.agents) > USUAL_BYTES_MAX) usual /= 2
+
+  const size = line.size ?? [usual]
+  const fitting = Math.floor(USUAL_BYTES_MAX / bytesOfAgent(size, site.agents))
+  const countOfAgent = opsIn(...line.phases).every(isOnBlocks) ? 1 : Math.max(1, Math.min(USUAL_COUNT, fitting))
+  return { ...line, size, count: line.count ?? countOfAgent * site.agents }
+}
+
+function usualSize({ phases }: Line): number {
+  const ops = opsIn(...phases)
+  if (ops.every(isOnBlocks)) return GIB
+  return ops.some(movesData) || ops.includes('copy') ? MIB : 4096
+}
+
+/** One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. */
+function passesOf(line: Line, site: Site): Pass[] {
+  const lists = listsOf(line)
+  const isRepeatable = keepsItsData(line, site)
+  if (isRepeatable && (!lists.includes('size') || line.phases.every(takesStepsOverSize))) {
+    return [{ line, suffix: '', rowSuffix: () => '', hasEqualGaps: false }]
+  }
+
+  const runs = isRepeatable ? 1 : (line.repeat ?? 1)
+  return combinationsOf(line).flatMap((one) =>
+    Array.from({ length: runs }, (_, before): Pass => {
+      const run = runs > 1 ? [`run${before + 1}`] : []
+      const wordsFor = (flags: readonly ListFlag[]): string[] => [
+        '',
+        ...flags.map((flag) => wordFor(flag, one)),
+        ...run,
+      ]
+
+      return {
+        line: isRepeatable ? one : { ...one, repeat: null },
+        suffix: wordsFor(lists).join('-').replaceAll('/', ''),
+        rowSuffix: (phase) => wordsFor(lists.filter((flag) => !isInRow(flag, phase))).join(' '),
+        hasEqualGaps: lists.includes('ioRate'),
+      }
+    }),
+  )
+}
+
+/** Whether each phase can run again and again, and each time finds the data that it found first. */
+function keepsItsData({ phases, once }: Line, { kind }: Site): boolean {
+  const ops = opsIn(...phases)
+  const handsOn = phases.slice(0, -1).some((phase) => opsIn(phase).every(makes))
+  const fillsFiles = once && kind === 'files' && ops.map(plainOp).includes('write')
+  return !ops.some(removes) && !handsOn && !fillsFiles
+}
+
+/** Such steps only give their own objects to gets and copies, and to the entries beside those. */
+function takesStepsOverSize(phase: Phase): boolean {
+  const ops = opsIn(phase)
+  if (ops.some((op) => isOnBlocks(op) || listsNames(op))) return false
+  return ops.includes('get') || ops.includes('copy') || ops.every((op) => op === 'put')
+}
+
+function wordFor(flag: ListFlag, line: Line): string {
+  if (flag === 'concurrency') return `x${line.concurrency}`
+  if (flag === 'ioRate') return `rate${line.ioRate}`
+  return `${flag === 'size' ? '' : 'bs'}${line[flag]?.map(shortSizeText)}`
+}
+
+/** Whether the column "size x depth" shows the flag's value. */
+function isInRow(flag: ListFlag, phase: Phase): boolean {
+  const moving = opsIn(phase).filter(movesData)
+  if (flag === 'size') return moving.length > 0 && !moving.some(isOnBlocks)
+  if (flag === 'blockSize') return moving.length > 0 && moving.every(isOnBlocks)
+  return flag === 'concurrency'
+}

@@ -1,0 +1,40 @@
+/** Several lines may end with the same advice. Only the last of them keeps it, because that one stays on the screen. Pure. */
+
+import { CAUSES } from '../../model/mod.ts'
+import type { Line, Overview } from '../shown.ts'
+import { PEAK_ADVICE } from '../shown-answers.ts'
+
+const ENDINGS = [...Object.values(CAUSES).flatMap(({ advice }) => advice ?? []), ...Object.values(PEAK_ADVICE)].map(
+  (advice) => `. ${advice}`,
+)
+
+export function withAdviceOnce(overview: Overview): Overview {
+  const given = new Set<string>()
+  const shorten = (text: string): string => {
+    // The stages of a check follow its advice.
+    const ending = ENDINGS.find((one) => text.endsWith(one) || text.includes(`${one} (`))
+    if (ending === undefined) return text
+    if (given.has(ending)) return text.replace(ending, '')
+
+    given.add(ending)
+    return text
+  }
+  const shortenLine = <L extends Line>(line: L): L => ({ ...line, text: shorten(line.text) })
+
+  const checks = fromLast(overview.checks, shortenLine)
+  const headlines = fromLast(overview.headlines, (one) => ({ ...one, notes: fromLast(one.notes, shortenLine) }))
+  const remarks = fromLast(overview.remarks, shorten)
+
+  // Views leave out the sentences of an answer that its headline has, so both must stay equal.
+  const answers = overview.answers.map((answer) => {
+    const at = headlines.findIndex(({ name }) => name === answer.name)
+    const asNote = (line: Line): Line =>
+      headlines[at]?.notes.find((_, index) => overview.headlines[at]?.notes[index]?.text === line.text) ?? line
+    return { ...answer, sentences: answer.sentences.map(asNote) }
+  })
+  return { ...overview, checks, headlines, remarks, answers }
+}
+
+function fromLast<T>(items: readonly T[], change: (item: T) => T): T[] {
+  return items.toReversed().map(change).reverse()
+}
