@@ -24,6 +24,7 @@ const compute = [
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
 const timed = [
   'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,steady}.test.ts',
+  'test/lines/*.long.test.ts',
   'test/hosts/{last-barrier,load-curve,netns}.test.ts',
   'test/io/**/{editions,error-limits,gaps,last-look,measuring,outages,partial-outages,s3-faults,slow-files,slow-mount,true-figures}.long.test.ts',
   'test/io/**/{byte-rates,counted-warmup,silence,silent-mount}.long.test.ts',

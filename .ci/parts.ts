@@ -26,6 +26,7 @@ export const GATE_SUITES = {
   clusters: ['hosts/readme', 'hosts/untidy-site'],
   timed: [
     'e2e/failover',
+    'lines/exact.long',
     'io/kinds/execute/error-limits.long',
     'io/kinds/execute/last-look.long',
     'io/stores/http/silence.long',
@@ -43,6 +44,7 @@ export const GATE_SUITES = {
     'io/stores/real-stores.long',
     // Lost agents, Ctrl-C and failing storage.
     'e2e/kill',
+    'e2e/load',
     'e2e/partial-results',
     'e2e/resume/curve',
     'e2e/failed-operations',

@@ -64,14 +64,17 @@ function route(service: Service, exchange: Exchange): void {
   if (request.method === 'POST') return refuse(response, 501, 'NotImplemented')
   if (request.method === 'PUT') return put(service, key, exchange)
   if (request.method === 'DELETE') {
+    service.note('delete', key)
     service.objects.delete(key)
     return reply(response, 204, '')
   }
 
   const contents = service.objects.get(key)
   if (contents === undefined) return refuse(response, 404, 'NoSuchKey')
-  if (request.method === 'HEAD') return reply(response, OK, contents)
-  get(service, key, contents, exchange)
+  if (request.method !== 'HEAD') return get(service, key, contents, exchange)
+
+  service.note('stat', key)
+  reply(response, OK, contents)
 }
 
 function put(service: Service, key: string, { request, response, arrivedAt, body }: Exchange): void {

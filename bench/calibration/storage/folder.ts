@@ -95,6 +95,8 @@ export class Files {
         this.#objects.set(path, EMPTY)
         return Buffer.concat([entryOut(this.#add(path), keepsName), openOut({ hasParallelWrites })])
       case CALL.UNLINK:
+        this.#service.note('delete', path)
+        return this.#remove(path)
       case CALL.RMDIR:
         return this.#remove(path)
       case CALL.RENAME:
@@ -119,7 +121,7 @@ export class Files {
     // A get reads once more to find the end of the file.
     if (part.length === 0) return answer(EMPTY)
 
-    const request = { arrivedAt, op: 'get', key, bytes: part.length, via: thread } as const
+    const request = { arrivedAt, op: 'get', key, offset, bytes: part.length, via: thread } as const
     this.#service.serve(request, (status) => answer(status === OK ? part : EIO))
   }
 
@@ -127,7 +129,7 @@ export class Files {
     const offset = Number(body.readBigUInt64LE(8))
     const data = body.subarray(40)
 
-    this.#service.serve({ arrivedAt, op: 'put', key, bytes: data.length, via: thread }, (status) => {
+    this.#service.serve({ arrivedAt, op: 'put', key, offset, bytes: data.length, via: thread }, (status) => {
       if (status !== OK) return answer(EIO)
       const size = Math.max(this.#objects.get(key)?.length ?? 0, offset + data.length)
       data.copy(this.#resize(key, size), offset)

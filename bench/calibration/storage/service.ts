@@ -10,6 +10,8 @@ export interface Served {
   readonly key: string
   /** 0 after a failure. */
   readonly bytes: number
+  /** Only in the folder. */
+  readonly offset?: number
   /** 200, or that of a planned failure. */
   readonly status: number
   /** The bucket's port, or the ID of the thread that called the folder. */
@@ -30,6 +32,8 @@ export class Service {
   readonly objects = new Map<string, Buffer>()
   /** In the order of the answers. */
   readonly log: Served[] = []
+  /** Stats in the bucket, and deletes. They take no time. */
+  readonly others: { readonly arrivedAt: number; readonly op: 'stat' | 'delete'; readonly key: string }[] = []
   onServed: (served: Served) => void = () => {}
   readonly #timetable: Timetable
   readonly #only: RegExp
@@ -71,6 +75,10 @@ export class Service {
       this.#open.delete(open)
     })
     this.#open.add(open)
+  }
+
+  note(op: 'stat' | 'delete', key: string): void {
+    if (!BOOKKEEPING.test(key)) this.others.push({ arrivedAt: now(), op, key })
   }
 
   /** Resolves when all requests that have arrived are in the log. */

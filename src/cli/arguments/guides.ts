@@ -25,7 +25,7 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
       ['Random reads of 4 KiB at three queue depths', '/mnt/bench randread --block-size 4k --concurrency 1,8,64'],
       ['Create 2,048 files, and read each once', '/mnt/bench put get --count 2048 --size 32k --once'],
       [
-        'Write and read 8 files, on the local disks of two hosts',
+        'Write and read 8 files on two hosts with local disks',
         '/mnt/local write read --size 1g --count 8 --concurrency 4 --once --hosts a,b --not-shared',
       ],
       [
@@ -34,7 +34,7 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
       ],
       ["warp's mix", 's3://bench get:45,stat:30,put:15,delete:10 --size 4k --endpoint http://127.0.0.1:9000'],
       [
-        'Put with MD5 into a new bucket, and keep the objects',
+        'Put with MD5 into a new bucket, and keep the data',
         's3://new put --size 32m --duration 5m --no-cleanup --set create_bucket=true --set checksum=md5',
       ],
       [

@@ -55,13 +55,14 @@ type Given = Partial<Options<'run'>> & Parameters<typeof hasLauncher>[0]
 
 /** `folders`: those that the run works in or below. */
 function ownRun(verb: string, given: Given, folders: readonly string[]): Ways['command'] {
+  const { allow = [] } = given
   return {
     ...run.schema.parse({}).options,
     ...given,
     plan: `${verb}.yaml`,
     runId: newRunId(verb, isSlurmTask(given)),
     // On other hosts this also checks that the folders exist, which finds a forgotten mount.
-    allow: runsHere(given) ? [] : folders,
+    allow: runsHere(given) || allow.length > 0 ? allow : folders,
     mount: given.mount ?? (given.kubernetes ? (folders[0] ?? null) : null),
   }
 }
@@ -80,8 +81,8 @@ export interface Target {
   readonly command: Ways['command']
 }
 
-/** Writes nothing. */
-export async function chooseTarget(verb: string, target: string, given: Given): Promise<Target> {
+/** Writes nothing. `mayBeDevice`: on other hosts, `--allow` for the path says that it is a device. */
+export async function chooseTarget(verb: string, target: string, given: Given, mayBeDevice = true): Promise<Target> {
   const { allow = [] } = given
   const isHere = runsHere(given)
   const flags = { ...given, agents: isHere ? (given.agents ?? 1) : given.agents }
@@ -89,12 +90,12 @@ export async function chooseTarget(verb: string, target: string, given: Given): 
   const folder = folderOf(verb, target, isHere)
   if (folder === null) return { kind: 'objects', place: target, isHere, command: ownRun(verb, flags, []) }
 
-  const device = await deviceNamed(folder, isHere, allow)
+  const device = await deviceNamed(folder, isHere, mayBeDevice ? allow : [])
   if (device === null) return { kind: 'files', place: folder, isHere, command: ownRun(verb, flags, [folder]) }
-  return { kind: 'device', place: device, isHere, command: { ...ownRun(verb, flags, []), allow } }
+  return { kind: 'device', place: device, isHere, command: ownRun(verb, flags, []) }
 }
 
-/** The device that a full path stands for; null if it is a folder. On other hosts, `--allow` for the path says that it is a device. */
+/** The device that a full path stands for; null if it is a folder. */
 async function deviceNamed(place: string, isHere: boolean, allow: readonly string[]): Promise<string | null> {
   const resolved = () => realpath(place).catch(() => place)
   if (isHere) return devicePath(`file://${place}`) ?? devicePath(`file://${await whileAnswering(place, resolved())}`)

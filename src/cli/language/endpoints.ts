@@ -1,6 +1,6 @@
 /** Ranges among the endpoints of a plan or a command line. Pure. */
 
-import { type Expanded, expandRanges } from '../shared/ranges.ts'
+import { type Expanded, expandRanges } from './ranges.ts'
 
 export const endpointsMax = 256
 

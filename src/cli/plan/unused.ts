@@ -57,10 +57,10 @@ function noteSections(source: PlanSource, { prepare, workload }: PlanContext, st
   if (workload.length > 0 && !isRun && !cleans) source.noEffect(['workload'], 'has no effect: no stage runs it')
 }
 
-/** sai3-bench counts the warm-up as part of the duration. */
+/** sai3-bench counts the warm-up as part of the duration. Its plans have no `stages` at their top. */
 function noteWarmup(source: PlanSource, stages: readonly Stage[]): void {
   const warm = stages.find(({ parts }) => parts.some(({ time }) => (time?.warmupMs ?? 0) > 0))
-  if (warm === undefined) return
+  if (warm === undefined || source.has(['stages'])) return
   const path = warm.path.length > 0 && source.has([...warm.keys, 'warmup_period']) ? warm.path : ['warmup_period']
   source.notice(path, ': the warm-up comes before the duration and is not measured; in sai3-bench it is a part of both')
 }

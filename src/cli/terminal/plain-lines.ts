@@ -80,7 +80,7 @@ export function plainStart(before: PlanView, after: PlanView): string[] {
 /** Operations that count no bytes, such as those on names and locks, have no throughput. */
 export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
   if (silence !== '') return [silence]
-  return [`${formatRate(opsPerSecond)} ops/s`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
+  return [`${formatRate(opsPerSecond)} IOPS`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
 }
 
 export function beforeStart({ isResuming }: PlanView): string {

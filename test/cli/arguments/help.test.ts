@@ -7,15 +7,16 @@ import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 function examplesIn(help: string) {
   const [top = ''] = help.replaceAll('\\\n', '').split(/^ {2}--/m)
   const lines = top.match(/(?<=^ {2}paceline ).*/gm) ?? []
-  return lines.map((line) => parseCommandLine(line.split(/ +/), {}))
+  return lines.map((line) => parseCommandLine(line.replaceAll("'", '').split(/ +/), {}))
 }
 
 const flagsIn = (help: string): string[] => help.match(/(?<=^ {2}--)[\w-]+/gm) ?? []
 
 describe.each(COMMANDS)('the help of $name', ({ name, flags }) => {
-  it('starts with two or three examples that the command accepts', () => {
+  it('starts with a few examples that the command accepts', () => {
     const examples = examplesIn(renderHelp(name))
-    expect([2, 3]).toContain(examples.length)
+    // The examples of `load` stand in for a plan's keys.
+    expect(name === 'load' ? [9] : [2, 3]).toContain(examples.length)
     for (const example of examples) expect(example.name).toBe(name)
   })
 

@@ -112,7 +112,7 @@ it('named parts of a workload have their own rows, unless one did all the work',
   const { summary } = await cleanRun()
   const tableOf = (...names: readonly string[]): string =>
     renderTable(changed(summary, ({ ops }) => ({ jobs: names.map((name) => ({ name, seconds: 1, ops })) })))
-  expect(tableOf('data', 'log')).toMatch(/^ +log: get +[\d,]+ +0 +51.9k/m)
+  expect(tableOf('data', 'log')).toMatch(/^ +log: get +[\d,]+ +0 +51,900/m)
   expect(tableOf('data')).toBe(renderTable(summary))
 })
 

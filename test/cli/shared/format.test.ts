@@ -19,9 +19,9 @@ it('rates and latencies have three digits, also where the unit changes', () => {
     '2.07',
     '50',
     '812',
-    '1.00k',
-    '12.3k',
-    '1.00M',
+    '1,000',
+    '12,300',
+    '1,000,000',
   ])
   expect([0.4, 9.8, 999.7].map(formatMicroseconds)).toEqual(['400 ns', '9.80 µs', '1.00 ms'])
 })

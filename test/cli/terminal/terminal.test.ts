@@ -64,7 +64,7 @@ describe('the live block', () => {
   it('shows stage, progress, time left, IOPS, throughput, p99, agents and leader', () => {
     expect(block(80)).toEqual([
       `stage 2 of 2  read  ${'█'.repeat(14)}${'░'.repeat(20)}  40%  4.00 s, 6.00 s left`,
-      '  370,368 ops   123k IOPS   973 MiB/s   p99 1.23 ms',
+      '  370,368 ops   123,000 IOPS   973 MiB/s   p99 1.23 ms',
       '  running 3: alpha, beta, gamma',
       '  leader: alpha',
     ])
@@ -74,8 +74,8 @@ describe('the live block', () => {
     expect(block(40)).toEqual([
       'stage 2 of 2  read',
       `  ${'█'.repeat(5)}${'░'.repeat(7)}  40%  4.00 s, 6.00 s left`,
-      '  370,368 ops   123k IOPS   973 MiB/s',
-      '  p99 1.23 ms',
+      '  370,368 ops   123,000 IOPS',
+      '  973 MiB/s   p99 1.23 ms',
       '  running 3: alpha, beta, gamma',
       '  leader: alpha',
     ])
@@ -313,7 +313,7 @@ it('shows no rate when the agents have stopped reporting', () => {
   const agents = [{ ...agent('alpha'), heardAt: NOW - 10_000 }]
   expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, no news from the agents for 10 s, 40%')
   expect(block(80, { agents })[1]).toBe('  123,456 ops   no news from the agents for 10 s')
-  expect(plainStatus(view({ agents: [...agents, { ...agent('beta'), heardAt: NOW }] }), NOW)).toContain('41.2k IOPS')
+  expect(plainStatus(view({ agents: [...agents, { ...agent('beta'), heardAt: NOW }] }), NOW)).toContain('41,200 IOPS')
 })
 
 it('shows how many operations wait while the storage pauses, and the age of the oldest', () => {
@@ -334,5 +334,5 @@ it('shows how many operations wait while the storage pauses, and the age of the 
 it('shows no throughput for operations that count no bytes', () => {
   const { progress, ...rest } = agent('alpha')
   const agents = [{ ...rest, progress: progress && { ...progress, bytes: 0, bytesPerSecond: 0 } }]
-  expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, 41.2k IOPS, 40%')
+  expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, 41,200 IOPS, 40%')
 })

@@ -56,6 +56,7 @@ export function drawLoad(random: Prng, given: Case, name: string): Stage {
   if (stage.epochs === undefined && random.chance(0.1)) stage.repeat = 2
   if (stage.stop_when !== undefined && given.seed % 2 === 0) stage.answer = 'peak'
   if (onlyFills(stage, workload) && given.seed % 4 === 0) stage.setup = true
+  if (stage.epochs !== undefined && given.seed % 3 === 0) stage.max_duration = '5m'
   if (stage.epochs === undefined && random.chance(0.12)) stage.warmup_period = 0.05
   if (given.agents > 1 && random.chance(0.12)) stage.shift = random.int(0, 2)
   if (!isBucket(given.site) && random.chance(0.05)) stage.cache = 'drop'
@@ -80,8 +81,8 @@ function foldersOf({ plan, existing }: Case): string[] {
   return paths.length === 0 ? ['new/'] : paths.map(topFolderOf)
 }
 
-function onlyFills({ type, steps, repeat }: Stage, workload: readonly Entry[]): boolean {
-  return type === 'hybrid' && steps === undefined && repeat === undefined && workload.every(creates)
+function onlyFills({ steps, repeat }: Stage, workload: readonly Entry[]): boolean {
+  return steps === undefined && repeat === undefined && workload.every(creates)
 }
 
 function drawLength(random: Prng, name: string, workload: readonly Entry[]): Stage {
@@ -106,6 +107,8 @@ function drawEntry(random: Prng, given: Case, folder: string): Entry {
 
   const entry = op === 'put' ? drawPut(random, given, folder) : drawUse(random, op, folder)
   if ((op === 'put' || op === 'write') && !isBucket(given.site) && random.chance(0.05)) entry.sync = true
+  const hasCalls = (op === 'put' || op === 'get') && entry.range_size === undefined && !isBucket(given.site)
+  if (hasCalls && given.seed % 5 === 0) entry.block_size = 4096
   entry.path = drawWayTo(random, given, entry.path)
   if (given.site.includes('with two') && random.chance(0.08)) entry.use_multi_endpoint = false
   return entry

@@ -66,6 +66,6 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   },
   {
     reason: 'They need a raw device, a new bucket or a second run, which no site has.',
-    keys: { plan: 'offset size create_bucket versioning cleanup_run', workload: 'offset' },
+    keys: { plan: 'offset size max_size create_bucket versioning cleanup_run', workload: 'offset' },
   },
 ]

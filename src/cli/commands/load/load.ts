@@ -9,7 +9,7 @@ import { printJson } from '../../terminal/json.ts'
 import { say } from '../../terminal/say.ts'
 import { chooseTarget, type Target } from '../own-target.ts'
 import { checkedPlan } from './checked-plan.ts'
-import type { Line, Site } from './line.ts'
+import { isOnBlocks, type Line, opsIn, type Site } from './line.ts'
 import { checkLine } from './refusals.ts'
 import { adviceOnLoad, announcementOf, linesOnKept } from './sentences.ts'
 import { changesWrites, notesOnSecrets } from './settings.ts'
@@ -21,7 +21,8 @@ import { stagesOfLine } from './translate.ts'
 export async function runLoad(line: Line): Promise<number> {
   // The text of the plan will have what --set and --no-cleanup say.
   const flags = { ...line, endpoint: line.endpoint?.[0] ?? null, set: [], noCleanup: false }
-  const chosen = await chooseTarget('load', line.target, flags)
+  const mayBeDevice = opsIn(...line.phases).every(isOnBlocks) && !line.target.endsWith('/')
+  const chosen = await chooseTarget('load', line.target, flags, mayBeDevice)
   const { command, agents } = await withAgentsCounted(chosen.command)
   const target = { ...chosen, command }
 

@@ -206,10 +206,7 @@ function* ofDepth({ concurrency }: Line, { kind }: Site): Iterable<Fault> {
 
 function* ofDevice(line: Line, { kind }: Site, room: Room): Iterable<Fault> {
   const { target, allow, count, size, verify } = line
-  if (kind !== 'device') {
-    if (allow.length > 0) yield { why: '--allow is only for a raw device', cure: { allow: [] } }
-    return
-  }
+  if (kind !== 'device') return
 
   const ops = opsIn(...line.phases)
   const write = ops.find(writesData)

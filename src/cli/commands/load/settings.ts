@@ -1,10 +1,12 @@
 /** The `--set` of `paceline load`. Its user hasn't seen the plan, so a key of a stage or an entry goes to all that take it. Pure. */
 
+import { listsNames } from '../../../io/mod.ts'
+import type { LoadOp } from '../../arguments/load-values.ts'
 import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
 import { opsOfKey } from '../../language/schema-storage.ts'
 import { noteOnSecret } from '../../plan/set/check-effects.ts'
 import type { Keys } from '../own-plan.ts'
-import type { Line } from './line.ts'
+import { type Line, makes, removes } from './line.ts'
 import { refusal } from './refusals.ts'
 import type { Stage } from './stages.ts'
 
@@ -85,10 +87,12 @@ function placesOf(key: string, { keys, row }: Stage): string[] {
   return keys.workload.flatMap((entry, at) => (takes(entry, key) ? `workload.${at + 1}.` : []))
 }
 
-function takes({ op }: Keys, key: string): boolean {
+function takes(entry: Keys, key: string): boolean {
+  const op = entry.op as LoadOp
   // Only these choose among their objects.
-  const ops = key === 'skew' ? ['get', 'stat', 'read', 'write', 'copy', 'tag', 'setattr'] : opsOfKey[key]
-  return ops?.includes(String(op)) ?? true
+  if (key === 'skew') return !makes(op) && !removes(op) && !listsNames(op) && op !== 'rename'
+
+  return opsOfKey[key]?.includes(op) ?? true
 }
 
 /** Whether `--set` may change what the line stores. Then the plan announces itself. */

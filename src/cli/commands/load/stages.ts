@@ -237,9 +237,8 @@ class StageWriter {
     const [rate, ...others] = this.#line.ioRate ?? []
     if (rate === undefined || others.length > 0) return {}
 
-    return {
-      io_rate: this.#pass.hasEqualGaps && typeof rate === 'number' ? { iops: rate, distribution: 'fixed' } : rate,
-    }
+    if (typeof rate === 'string') return { io_rate: { throughput: rate } }
+    return { io_rate: { iops: rate, ...(this.#pass.hasEqualGaps && { distribution: 'fixed' }) } }
   }
 
   /** `beside`: all operations of its phase. */

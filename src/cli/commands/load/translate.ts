@@ -112,7 +112,7 @@ function passesOf(line: Line, site: Site): Pass[] {
 
       return {
         line: isRepeatable ? one : { ...one, repeat: null },
-        suffix: wordsFor(lists).join('-').replaceAll('/', ''),
+        suffix: wordsFor(lists).join('-').replace('@', 'at').replace('/s', ''),
         rowSuffix: (phase) => wordsFor(lists.filter((flag) => !isInRow(flag, phase))).join(' '),
         hasEqualGaps: lists.includes('ioRate'),
       }
@@ -137,7 +137,7 @@ function takesStepsOverSize(phase: Phase): boolean {
 
 function wordFor(flag: ListFlag, line: Line): string {
   if (flag === 'concurrency') return `x${line.concurrency}`
-  if (flag === 'ioRate') return `rate${line.ioRate}`
+  if (flag === 'ioRate') return `@${line.ioRate}`
   return `${flag === 'size' ? '' : 'bs'}${line[flag]?.map(shortSizeText)}`
 }
 

@@ -1,8 +1,8 @@
 /** Which hosts a run uses, and the names of their agents. Pure. */
 
+import { expandRanges, wordsOfList } from '../../language/ranges.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { plainName } from '../../shared/names.ts'
-import { expandRanges, wordsOfList } from '../../shared/ranges.ts'
 
 export interface PlannedHost {
   /** Its name for the launcher. */

@@ -1,20 +1,20 @@
 /** The last screen of `paceline load`: one table with a row for each phase and combination. Pure. */
 
-import { metricOf, type RunSummary, readingIn, speedOf } from '../model/mod.ts'
-import { formatMeasured, plural } from '../shared/format.ts'
-import { columnsOf } from '../shared/width.ts'
-import type { Part } from './charts.ts'
-import { headlineLine } from './headlines.ts'
-import type { Column, Line, Overview } from './shown.ts'
-import { notesOf, partsOf } from './shown-answers.ts'
-import { checkLines, joinBlocks, type TableOptions, tableLines, textLines, warningLines } from './terminal-text.ts'
+import { metricOf, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
+import { formatMeasured, plural } from '../../shared/format.ts'
+import { columnsOf } from '../../shared/width.ts'
+import type { Part } from '../charts.ts'
+import { headlineLine } from '../headlines.ts'
+import type { Column, Line, Overview } from '../shown.ts'
+import { notesOf, partsOf } from '../shown-answers.ts'
+import { checkLines, joinBlocks, type TableOptions, tableLines, textLines, warningLines } from '../terminal-text.ts'
 
 /** The names of the rows, by stage. */
 export type RowNames = ReadonlyMap<string, string>
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
-const STEP_WORDS: Readonly<Record<string, string>> = { size: '', block_size: 'bs', io_rate: 'rate' }
+const STEP_WORDS: Readonly<Record<string, string>> = { size: '', block_size: 'bs', io_rate: '@' }
 
 interface PhaseRow {
   readonly name: string
@@ -34,12 +34,21 @@ export function renderPhases(summary: RunSummary, overview: Overview, names: Row
       : []
 
   return joinBlocks([
-    [...incomplete, ...[...facts, ...total].map((text) => ({ text }))].flatMap((line) => textLines(line, look)),
+    [...incomplete, ...[...withOneStorage(facts, summary), ...total].map((text) => ({ text }))].flatMap((line) =>
+      textLines(line, look),
+    ),
     warningLines(remarks, look),
     tableLines(hosts, look),
     ...tablesOf(rows, look),
     checkLines(checks, look),
   ])
+}
+
+/** The facts begin with a line for each gateway or host, and these would fill the screen. */
+function withOneStorage(facts: readonly string[], { storage }: RunSummary): readonly string[] {
+  if (storage.length < 2) return facts
+
+  return facts.toSpliced(0, storage.length, `${facts[0]}. The report lists ${storage.length - 1} more`)
 }
 
 /** A mix has its total first, and then each operation. */
@@ -86,14 +95,17 @@ function tablesOf(rows: readonly PhaseRow[], look: TableOptions): string[][] {
   return fits ? [withNotes(whole)] : [withNotes(linesOf(rows, RATES)), linesOf(rows, LATENCIES)]
 }
 
+/** The name and the load share a column, because a long name often has a short load: "delete 32KiB  x 16". */
 function linesOf(rows: readonly PhaseRow[], metrics: readonly string[]): string[] {
+  const head = { name: 'phase', load: 'size x depth' }
+  const width = Math.max(...[head, ...rows].map(({ name, load }) => `${name}  ${load}`.length))
+  const labelOf = ({ name, load }: typeof head): string => name + load.padStart(width - name.length)
+
   const columns: Column[] = [
-    { title: 'phase', isText: true },
-    { title: 'size x depth' },
+    { title: labelOf(head), isText: true },
     ...metrics.map((name) => ({ title: metricOf(name)?.title ?? name })),
   ]
-  const cellsOf = ({ name, load, figure }: PhaseRow): Line[] =>
-    [name, load, ...metrics.map(figure)].map((text) => ({ text }))
+  const cellsOf = (row: PhaseRow): Line[] => [labelOf(row), ...metrics.map(row.figure)].map((text) => ({ text }))
 
   return tableLines({ title: '', columns, rows: rows.map((row) => ({ cells: cellsOf(row) })) }, {}, '')
 }

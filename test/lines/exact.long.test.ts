@@ -1,0 +1,94 @@
+/** Generated lines of `paceline load` run on the reference storage, whose log must show exactly what they say. */
+
+import { existsSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
+import { mountFolder } from '../../bench/calibration/storage/folder.ts'
+import { Service } from '../../bench/calibration/storage/service.ts'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { Cluster } from '../e2e/cluster.ts'
+import { isRoot } from '../io/helpers.ts'
+import { type ExactLine, exactLine, wordsOf } from './generate.ts'
+import { faultsOf, type Request, readsOfHoles } from './judge.ts'
+
+const canMount = isRoot && existsSync('/dev/fuse')
+/** The clocks of two processes agree this well. */
+const SLACK_MS = 1
+
+/** Returns the requests of each measured iteration. Only their times come from Paceline. */
+async function play(line: ExactLine): Promise<Request[][]> {
+  await using cluster = await Cluster.create()
+  const service = new Service({ ms: 12 })
+  const folder = path.join(cluster.folder, 'data')
+  const bucket = line.on === 'bucket' ? await startBucket(service) : null
+  const close = bucket?.close ?? (await mountFolder(service, folder))
+
+  try {
+    const target = bucket === null ? [folder] : ['s3://bucket', '--endpoint', bucket.endpoint]
+    const program = cluster.command(['load', ...target, ...wordsOf(line), '--json'], { env: BUCKET_ENVIRONMENT })
+    expect((await program.ended).code, program.stderr).toBe(0)
+    expect([...service.objects.keys(), ...(await readdir(folder))]).toEqual([])
+    expect(readsOfHoles(service.log)).toEqual([])
+
+    const { stages, answers }: RunSummary = JSON.parse(program.stdout).summary
+    const measured = stages.filter(({ sequence }) => answers.some(({ sequences }) => sequences.includes(sequence)))
+    return measured.map(({ agents }) => {
+      const from = Math.min(...agents.map(({ startedAt }) => startedAt)) - SLACK_MS
+      const until = Math.max(...agents.map(({ endedAt }) => endedAt)) + SLACK_MS
+      return [...service.log, ...service.others].filter(({ arrivedAt }) => from <= arrivedAt && arrivedAt <= until)
+    })
+  } finally {
+    await close()
+  }
+}
+
+const GATE_SEEDS = 10
+const first = Number(process.env.PACELINE_TEST_FIRST_SEED ?? GATE_SEEDS)
+
+for (let at = 0; at < 50; at++) {
+  const isInGate = at < GATE_SEEDS
+  const seed = isInGate ? at : first + at - GATE_SEEDS
+  const line = exactLine(seed)
+
+  it.skipIf(line.on === 'folder' && !canMount)(
+    `seed ${seed}: ${line.on} ${wordsOf(line).join(' ')}`,
+    { tags: isInGate ? [] : ['soak'] },
+    async () => {
+      expect(faultsOf(line, await play(line))).toEqual([])
+    },
+  )
+}
+
+it('the judge notices each way in which a load differs from its line', async () => {
+  const line: ExactLine = {
+    on: 'bucket',
+    phases: [{ get: 80, stat: 20 }],
+    sizes: [4096],
+    blocks: [],
+    depths: [4],
+    count: 20,
+    ms: 1000,
+    rate: null,
+    repeat: 1,
+    agents: 1,
+    notShared: false,
+  }
+  const measured = await play(line)
+  const others: Record<string, Partial<ExactLine>> = {
+    operation: { phases: [{ get: 1 }] },
+    share: { phases: [{ get: 30, stat: 70 }] },
+    size: { sizes: [4000] },
+    depth: { depths: [5] },
+    time: { ms: 2000 },
+    count: { count: 15 },
+    rate: { rate: 8 },
+    measurements: { repeat: 2 },
+  }
+
+  expect(faultsOf(line, measured)).toEqual([])
+  for (const [fault, other] of Object.entries(others))
+    expect(faultsOf({ ...line, ...other }, measured).join()).toContain(`${fault}:`)
+  expect(readsOfHoles([{ op: 'get', key: 'a', offset: 0, bytes: 4096, arrivedAt: 0 }])).toHaveLength(1)
+})

@@ -1,0 +1,116 @@
+/** The plans and the refusals of `paceline load`. */
+
+import { expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { GUIDES } from '../../src/cli/arguments/guides.ts'
+import { describePlan } from '../../src/cli/plan/mod.ts'
+import { sum } from '../../src/cli/shared/numbers.ts'
+import { pages, shellLines } from '../docs/pages.ts'
+import { anyWords } from './generate.ts'
+import { planOf, workingLine } from './translate.ts'
+
+const stagesOf = async (text: string) => parse((await planOf(text)).yaml).stages.slice(1)
+
+it.each(['/mnt/x', 's3://bucket', '/dev/none'])(
+  'any line for %s gives a plan without notes, or offers one that does',
+  async (target) => {
+    for (let seed = 0; seed < 60; seed++) {
+      const line = await workingLine(`${target} ${anyWords(seed).join(' ')} --agents ${1 + (seed % 3)}`)
+      expect((await planOf(line)).notices, line).toEqual([])
+    }
+  },
+)
+
+it('the lines of the help and the manual work', async () => {
+  const inManual = pages.flatMap(shellLines).flatMap((line) => /^paceline load ([^$]*)$/.exec(line)?.[1] ?? [])
+  for (const line of [...GUIDES.load.examples.map(([, words]) => words), ...inManual]) {
+    expect((await planOf(line)).notices, line).toEqual([])
+  }
+})
+
+it.each([
+  ['/mnt/x put get --size 4k,1m', 'put-4KiB get-4KiB put-1MiB get-1MiB cleanup'],
+  ['/mnt/x get --size 4k,1m --concurrency 1,8', 'prepare get cleanup'],
+  ['/mnt/x delete get get', 'prepare delete prepare2 get get2 cleanup'],
+  ['/mnt/x delete --repeat 2', 'prepare-run1 delete-run1 prepare-run2 delete-run2 cleanup'],
+  ['/mnt/x get --existing', 'get'],
+  ['/dev/none randread --allow /dev/none', 'randread'],
+  ['/dev/none write randread --allow /dev/none', 'fill write randread'],
+  ['/dev/none write randread --once --allow /dev/none', 'write randread'],
+  ['/dev/none write randread --once --duration 1s --allow /dev/none', 'fill write randread'],
+])('%s has the stages %s', async (line, names) => {
+  expect(await stagesOf(line)).toMatchObject(names.split(' ').map((name) => ({ name })))
+})
+
+it.each([
+  ['write read --once', 'none'],
+  ['write --once --duration 1s', 'none'],
+  ['write --once --duration 1s --no-cleanup', undefined],
+  ['write read --once --duration 1s', undefined],
+  ['write get --once --size 1500k', undefined],
+  ['write read', undefined],
+])('the files of "%s" have the fill %s', async (line, fill) => {
+  expect((await stagesOf(`/mnt/x ${line}`))[0].ensure_objects[0].fill).toBe(fill)
+})
+
+it.each([
+  'get',
+  'get --size 64m,512m',
+  'randread --count 64',
+  'write read --once --concurrency 1,2,4,8,16',
+  'delete --size 8m --repeat 9',
+])('the defaults of "%s" prepare at most 2 GiB', async (line) => {
+  const bytes = sum(describePlan(await planOf(`/mnt/x ${line}`), 1).stages, (stage) => stage.bytes ?? 0)
+  expect(bytes).toSatisfy((value: number) => value > 2 ** 29 && value <= 2 ** 31)
+})
+
+it.each([
+  ['s3://bucket write --block-size 4k', 's3://bucket put --size 4KiB'],
+  ['/mnt/x put --count 100', '/mnt/x put --count 100 --once'],
+  ['/mnt/x put,get --once --hosts a,b', '/mnt/x put get --once --hosts a,b'],
+  ['/mnt/x put --verify', '/mnt/x put get --verify'],
+  ['/dev/none randwrite --block-size 4KB', '/dev/none randwrite --block-size 4KiB --allow /dev/none'],
+  ['/mnt/x get --size 1g --count 100', '/mnt/x get --size 1GiB --count 4'],
+  ['/mnt/x get,delete --io-rate 1000', '/mnt/x get:1,delete:1 --count 20000 --io-rate 1000'],
+])('%s is refused, and offers %s', async (line, offered) => {
+  expect(await workingLine(line, { bytes: 2 ** 33 })).toBe(offered)
+})
+
+it.each([
+  ['/mnt/x read --bs=4k', 'use --block-size'],
+  ['/mnt/x read --iodepth 4', 'use --concurrency'],
+  ['s3://bucket get --obj.size 1MiB', 'use --size'],
+  ['s3://bucket put --part-size 8MiB', '--set part_size=8MiB'],
+  ['/mnt/x randrw', 'randread:50,randwrite:50'],
+  ['/mnt/x get:70,put', 'put has no weight'],
+  ['/mnt/x get --size 4,096', 'commas make a list'],
+  ['/mnt/x get --count 100,200', 'one whole number'],
+  ['/mnt/x get --set duration=5s', 'use --duration'],
+  ['/mnt/x get --set shift=x', '--set shift'],
+  ['/mnt/x get --set stages.prepare.ensure_objects.1.base_uri=file:///mnt/y/', 'outside its own folder'],
+  ['/mnt/x get --existing --set workload.1.op=delete', 'would let this line write'],
+  ['/dev/none read --allow /dev/none --set workload.1.op=write', 'would let this line write'],
+  ['s3://bucket get --endpoint http://gw[1-999999999]:9000', 'more than 256'],
+  ['s3://bucket get --endpoint http://a,https://b', 'all use http or all https'],
+])('%s is refused with "%s"', async (line, words) => {
+  await expect(planOf(line)).rejects.toMatchObject({ exitCode: 2, message: expect.stringContaining(words) })
+})
+
+it('a key of --set reaches all stages and entries that take it', async () => {
+  const stages = await stagesOf(
+    '/mnt/x get,put stat --set compress_factor=2 --set folder=per_lane --set expect.p99_below=5ms',
+  )
+
+  expect(stages.slice(0, 3)).toMatchObject([
+    { ensure_objects: [{ compress_factor: 2 }] },
+    { expect: { p99_below: '5ms' }, workload: [{ compress_factor: 2 }, { compress_factor: 2, folder: 'per_lane' }] },
+    { expect: { p99_below: '5ms' } },
+  ])
+})
+
+it('each gateway gets its port', async () => {
+  const plan = await planOf('s3://bucket get --existing --endpoint https://gw[1,3],https://[::1]:90{0...1}')
+  expect(plan.targetsFor('a')).toEqual(
+    ['gw1:443', 'gw3:443', '[::1]:900', '[::1]:901'].map((host) => `s3://${host}/bucket/`),
+  )
+})
