@@ -112,7 +112,7 @@ export { classOfOldText, failuresInOldSamples } from './shared/results/old-error
 export { outageSchema } from './shared/results/outages.ts'
 export { type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'
-export { FAILURES_MAX, resultSchema } from './shared/results/result-schema.ts'
+export { FAILURES_MAX, hostSettingsSchema, resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
 export type { Quota, SoFar, ToldSample } from './shared/results/so-far.ts'
 export { HUNG_MS_MIN, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'

@@ -21,6 +21,7 @@ import {
   insecure,
   json,
   kill,
+  label,
   lingerAlone,
   lingering,
   noMdns,
@@ -73,6 +74,11 @@ const setsNewPlan = {
   with: ['attach'],
   error: '--set: cannot be combined with --attach, which follows a plan that was submitted before',
 } as const
+const keepsLabel = {
+  given: ['label'],
+  with: ['attach', 'resume'],
+  error: '--label: a run keeps the label that it was started with. Leave it out with --attach and --resume',
+} as const
 
 export const run = command({
   name: 'run',
@@ -118,6 +124,7 @@ export const run = command({
     lingerAlone,
     resumesAlone,
     setsNewPlan,
+    keepsLabel,
     skipsPrepare,
     {
       given: ['cleanupRun'],
@@ -258,6 +265,7 @@ const submit = command({
   options: {
     plan: optional('PLAN.yaml', path),
     set,
+    label,
     ...client,
     runId: flag('ID', peerName.default(''), 'name of the run; needed unless --resume is given'),
     agents: agents('agents to wait for (default: those in the plan, else all peers)'),
@@ -275,6 +283,7 @@ const submit = command({
     { without: ['runId', 'resume'], error: 'submit needs --run-id ID' },
     resumesAlone,
     setsNewPlan,
+    keepsLabel,
     {
       without: ['plan', 'attach', 'resume'],
       error: 'PLAN.yaml: a plan is needed, or --attach for the one that the run has',

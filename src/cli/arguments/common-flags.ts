@@ -134,7 +134,14 @@ const userAndGroup = z
   .regex(/^[1-9][0-9]{0,9}(:[0-9]{1,10})?$/, 'must be a number above 0, or two numbers such as 1000:1000')
   .transform((text) => ({ uid: Number.parseInt(text, 10), gid: Number(text.replace(/^.*:/, '')) }))
 export const hostList = z.string().max(100_000, 'is too long')
+export const label = optional(
+  'TEXT',
+  z.string().max(200, 'must have at most 200 characters').regex(/\S/, 'must not be blank'),
+  'what this run tries, such as "new disk"; "paceline report --compare" groups runs by it',
+)
+/** Of every command that starts agents for a plan: where they run, and the label of their run. */
 export const hosts = {
+  label,
   hosts: optional(
     'LIST',
     hostList,

@@ -14,6 +14,7 @@ import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { PacelineError } from '../shared/errors.ts'
+import { ownVersion } from '../shared/version.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
 
@@ -75,7 +76,9 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
   const hasUnknownAgents = plan.wanted.kind === 'all' && command.agents === null
   const checked = hasUnknownAgents ? withAnyAgents(plan) : withAgents(plan, localPeerNames(plan, command.agents))
   tellNotices({ plan: checked }, command.agents)
-  return { plan, agents: command.agents, attachedTo: null }
+
+  const origin = { version: ownVersion(), ...(command.label !== null && { label: command.label }) }
+  return { plan, agents: command.agents, attachedTo: null, noted: { note: { origin } } }
 }
 
 function checkDetach(plan: Plan, { detach }: Options<'submit'>): void {

@@ -67,6 +67,7 @@ function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly st
 
   return {
     version: ownVersion(),
+    ...(command.label !== null && { label: command.label }),
     ...(command.endpoint !== null && { endpoint: command.endpoint }),
     ...(worksHere && { workingFolder: process.cwd() }),
     ...(inputs.length > 0 && { inputs: [...inputs] }),

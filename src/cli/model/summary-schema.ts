@@ -1,6 +1,7 @@
 /** The fields of summary.json. docs/reference/summary.md lists them from here. */
 
 import { z } from 'zod'
+import { hostSettingsSchema } from '../../io/mod.ts'
 import { KIND_FIELDS } from '../kinds/findings.ts'
 import { aboutSchema } from '../shared/about.ts'
 import { answerSchema, verdictSchema } from './answer-schema.ts'
@@ -15,9 +16,9 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
  * diagnostics, answers and verdict. 4: checks, files.json, and diagnostics without sentences in the agents' reports. 5: the causes of checks.
  * 6: the work of lost processes is in the figures, and so are operations that were due and never sent. 7: reports say what a stage
- * has done to objects.
+ * has done to objects. 8: the label, and the settings of the hosts.
  */
-export const FORMAT = 7
+export const FORMAT = 8
 
 /** Whether waiting counts in the figures of this format, and `max` and `errors` take the worst run. */
 export function countsWaiting(format: number): boolean {
@@ -38,6 +39,7 @@ const storageSchema = z.object({
   mountPoint: text,
   /** The stage that created the target's folder; null if it was there before. */
   createdBy: text.nullable(),
+  settings: hostSettingsSchema.optional(),
 })
 
 /** A file of a result folder that isn't whole. `file`: its path in the folder. */
@@ -57,8 +59,9 @@ export const absenceSchema = z.object({
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z.literal([1, 2, 3, 4, 5, 6, FORMAT]).describe('format of the folder; later releases open all older ones'),
+  format: z.literal([1, 2, 3, 4, 5, 6, 7, FORMAT]).describe('format of the folder; later releases open all older ones'),
   run: text.describe('run ID'),
+  label: text.optional().describe('from `--label`'),
   plan: number.describe('number of the plan in its run'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z
@@ -86,7 +89,12 @@ export const summarySchema = z.object({
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .default([])
     .describe('program, host and hardware of each agent'),
-  storage: z.array(storageSchema).default([]).describe('file system, device and mount point of each target'),
+  storage: z
+    .array(storageSchema)
+    .default([])
+    .describe(
+      'file system, device and mount point of each target; since format 8 also its `settings`: `mountOptions`, `scheduler`, `readAhead`, `writeCache`',
+    ),
   outline: outlineSchema.default({ name: '', stages: [] }).describe('as in `outline.json`'),
   damaged: z
     .array(damageSchema)

@@ -4,7 +4,8 @@ import { existsSync, statSync } from 'node:fs'
 import { resolvePath } from '../shared/containment.ts'
 import type { StoreOptions, TargetStorage } from '../shared/types.ts'
 import { isLocal, isRemote, parseUri } from '../shared/uri.ts'
-import { mountOf } from '../stores/mounts.ts'
+import { hostSettingsOf } from '../stores/host-settings.ts'
+import { mountOf, rawNumberOf } from '../stores/mounts.ts'
 import { serversOf } from '../stores/remote.ts'
 import { untilAnswering } from '../system/answering.ts'
 import type { PlanRuntime } from './runtime.ts'
@@ -55,10 +56,17 @@ function ifAnswering(uris: readonly string[]): Promise<readonly string[]> {
 function onFileSystem(uri: string, created: boolean): TargetStorage {
   const stats = statSync(pathOf(uri))
   if (stats.isBlockDevice() || stats.isCharacterDevice()) {
-    return { uri, fileSystem: '', device: pathOf(uri), mountPoint: '', created }
+    const settings = hostSettingsOf(rawNumberOf(pathOf(uri)), null)
+    return { uri, fileSystem: '', device: pathOf(uri), mountPoint: '', created, settings }
   }
-  const { fileSystem, device, mountPoint } = mountOf(pathOf(uri)) ?? { fileSystem: '', device: '', mountPoint: '' }
-  return { uri, fileSystem, device, mountPoint, created }
+
+  const mount = mountOf(pathOf(uri))
+  if (mount === null) return { uri, fileSystem: '', device: '', mountPoint: '', created }
+
+  const { fileSystem, device, mountPoint } = mount
+  // Btrfs gives its mounts other numbers than that of their device.
+  const number = (device.startsWith('/dev/') ? rawNumberOf(device) : null) ?? mount.number
+  return { uri, fileSystem, device, mountPoint, created, settings: hostSettingsOf(number, mount) }
 }
 
 /** None if the settings are wrong: the stage itself reports that. */

@@ -16,16 +16,20 @@ export interface Mount {
   readonly options: readonly string[]
   /** The folder of the file system that the mount point shows: `/`, unless only a part of it is mounted. */
   readonly root: string
+  /** The options of the mount point itself, such as `noatime`. */
+  readonly flags: readonly string[]
 }
 
 export function mountsIn(table: string): Mount[] {
   return table.split('\n').flatMap((line) => {
     // The name of a device may be a hyphen too.
     const [, place = '', source = ''] = /^(.*?) - (.*)$/.exec(line) ?? []
-    const [, , number = '', root = '', mountPoint = ''] = place.split(' ').map(unescaped)
+    const [, , number = '', root = '', mountPoint = '', flags = ''] = place.split(' ').map(unescaped)
     const [fileSystem = '', device = '', options = ''] = source.split(' ').map(unescaped)
 
-    return mountPoint === '' ? [] : { fileSystem, device, mountPoint, number, options: options.split(','), root }
+    if (mountPoint === '') return []
+
+    return { fileSystem, device, mountPoint, number, options: options.split(','), root, flags: flags.split(',') }
   })
 }
 

@@ -11,6 +11,7 @@ import { whyOf } from '../../session/ending.ts'
 import type { StopSignal } from '../../session/signals.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_EXPECTATION_NOT_MET } from '../../shared/exit-codes.ts'
+import { ownVersion } from '../../shared/version.ts'
 import { runOnLocalPeers } from './run-local.ts'
 
 export interface RunPlanOptions {
@@ -20,6 +21,8 @@ export interface RunPlanOptions {
   readonly out?: string | undefined
   /** Name of the run. Default: generated. */
   readonly runId?: string | undefined
+  /** Comparisons group runs by it. */
+  readonly label?: string | undefined
   /** Only use storage with these prefixes. Default: all that the plan names. */
   readonly allow?: readonly string[] | undefined
   /** S3 endpoint for targets that name no host. */
@@ -68,11 +71,11 @@ export class RunError extends PacelineError {
   }
 }
 
-const { out, runId, allow, endpoint, insecure, proxy } = run.schema.in.shape
+const { out, runId, label, allow, endpoint, insecure, proxy } = run.schema.in.shape
 const argumentsSchema = z.object({
   file: path,
   options: z.strictObject({
-    ...{ out, runId, allow, endpoint, insecure, proxy },
+    ...{ out, runId, label, allow, endpoint, insecure, proxy },
     agents: z.int().min(1).max(AGENTS_MAX).optional(),
     signal: z.instanceof(AbortSignal).optional(),
     onProgress: z.instanceof(Function).optional(),
@@ -99,6 +102,7 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
   signal.addEventListener('abort', stop)
   const end = await runOnLocalPeers(command, plan, null, {
     signals: { first: stopped.promise, second: new Promise(() => {}) },
+    noted: { note: { origin: { version: ownVersion(), label: options.label } } },
     stopReason: 'cancelled by the program that started it',
     onView: (view) => void onView(view).catch((error) => thrown.abort(error)),
   }).finally(() => signal.removeEventListener('abort', stop))

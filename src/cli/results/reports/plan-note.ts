@@ -7,9 +7,11 @@ import { jsonIn } from '../../shared/json-in.ts'
 
 const text = z.string().max(10_000)
 
-/** How the run was started, as far as `--resume` has to know. */
+/** How the run was started, as far as `--resume` and comparisons have to know. */
 const originSchema = z.object({
   version: text,
+  /** From `--label`. */
+  label: text.optional(),
   /** From `--endpoint`. */
   endpoint: text.optional(),
   /** Where fio works, for agents on the user's machine. */

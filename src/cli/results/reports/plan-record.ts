@@ -98,7 +98,7 @@ export class PlanRecord {
   readonly start: StartDecision
   outline: Outline
   /** Results that are made again from the reports of formats 1 to 5 have format 5: they weren't measured by later rules. */
-  format: 5 | 6 | typeof FORMAT = FORMAT
+  format: 5 | 6 | 7 | typeof FORMAT = FORMAT
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
@@ -206,7 +206,8 @@ export class PlanRecord {
     try {
       const report = read(payload)
       const { result } = report
-      if (report.format === undefined || report.format === 6) this.format = report.format ?? 5
+      if (report.format === undefined) this.format = 5
+      if (report.format === 6 || report.format === 7) this.format = report.format
       stage.isBeforeEditions = this.format < 6
       if (!this.machines.has(agent)) this.machines.set(agent, report.about)
       if (report.kill !== undefined) this.kills.set(agent, report.kill)

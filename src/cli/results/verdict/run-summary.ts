@@ -6,7 +6,7 @@ import { withActions } from '../figures/command-results.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
 import { withLostShares } from '../figures/lost-shares.ts'
 import { storageOf } from '../figures/target-storage.ts'
-import { attemptsBefore } from '../reports/plan-note.ts'
+import { attemptsBefore, noteOf } from '../reports/plan-note.ts'
 import type { PlanRecord } from '../reports/plan-record.ts'
 import { withTimeline } from '../timeline/timeline.ts'
 import { conclude } from './conclude.ts'
@@ -29,9 +29,11 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
   })
 
   const resumed = [...attemptsBefore(start.spec)]
+  const label = noteOf(start.spec)?.origin.label
   const run = conclude({
     format: record.format,
     run: runId,
+    ...(label !== undefined && { label }),
     plan: start.plan.number,
     hash: start.spec.hash,
     status,

@@ -101,6 +101,14 @@ const traffic = z.object({
   hasResults: z.literal(true).exactOptional(),
 })
 
+/** How a host has set up the way to a target. A key is missing if the system didn't say. */
+export const hostSettingsSchema = z.object({
+  mountOptions: text(2000).optional(),
+  scheduler: text(256).optional(),
+  readAhead: text(256).optional(),
+  writeCache: text(256).optional(),
+})
+
 const targetStorage = z.object({
   uri: text(5000),
   /** `ext4`, `nfs4`, …, or `S3`. */
@@ -110,6 +118,8 @@ const targetStorage = z.object({
   mountPoint: text(5000),
   /** The folder didn't exist before this stage. */
   created: z.boolean(),
+  /** Only on files and devices, and from format 8. */
+  settings: hostSettingsSchema.optional(),
 })
 
 /** `name`: as the plan has it. */

@@ -1,0 +1,50 @@
+/** Reads how this host has set up the way to a target: the options of its mount, and the queue of its device. It needs no root. */
+
+import { readFileSync } from 'node:fs'
+import { orElse } from '../shared/errors.ts'
+import type { Mount } from '../shared/mount-table.ts'
+import type { TargetStorage } from '../shared/types.ts'
+
+type HostSettings = NonNullable<TargetStorage['settings']>
+
+const TEXT_MAX = 2000
+
+/** Options that say who logs in, and how. */
+const PRIVATE_NAME = /pass|pwd|secret|key|token|cred|auth|sig$|user|name$|domain|^dom$/i
+/** Options that name a machine, or that change with each mount. */
+const PASSING_NAME = /addr|^ip$|host|^(fd|pgrp|pipe_ino|mountport|[rw]fd(no)?)$/i
+/** Paths and URLs aren't plain: they may contain a password, or the ID of a container. */
+const PLAIN_OPTION = /^[\w.-]{1,40}(=[\w.:+%-]{0,32})?$/
+
+/** `number`: of the device, as `8:1`. `mount`: null for a raw device. What the system doesn't say is left out. */
+export function hostSettingsOf(number: string | null, mount: Mount | null, sys = '/sys'): HostSettings {
+  // A partition has the queue of its disk.
+  const ofQueue = (name: string): string | null =>
+    textOf(`${sys}/dev/block/${number}/queue/${name}`) ?? textOf(`${sys}/dev/block/${number}/../queue/${name}`)
+
+  // The file lists all schedulers, as in "none [mq-deadline] bfq".
+  const scheduler = ofQueue('scheduler')?.replace(/^.*\[(.*)\].*$/, '$1')
+  // NFS and FUSE have no queue, but they do read ahead.
+  const readAhead = ofQueue('read_ahead_kb') ?? textOf(`${sys}/class/bdi/${number}/read_ahead_kb`)
+  const writeCache = ofQueue('write_cache')
+
+  return {
+    ...(mount && { mountOptions: tuningOptionsOf(mount).join(',').slice(0, TEXT_MAX) }),
+    ...(scheduler && { scheduler }),
+    ...(readAhead && { readAhead: `${readAhead}KiB` }),
+    ...(writeCache && { writeCache }),
+  }
+}
+
+function tuningOptionsOf({ flags, options }: Mount): string[] {
+  return [...new Set([...flags, ...options])].filter((option) => {
+    const [name = '', value] = option.split('=')
+    if (!PLAIN_OPTION.test(option)) return false
+
+    return value === undefined || !(PRIVATE_NAME.test(name) || PASSING_NAME.test(name))
+  })
+}
+
+function textOf(file: string): string | null {
+  return orElse(() => readFileSync(file, 'utf8').trim().slice(0, 200), null)
+}
