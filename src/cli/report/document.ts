@@ -37,6 +37,8 @@ export function renderPage({ title, main, data, text, styles: more = [], connect
     `script-src ${scripts.map(hashOf).join(' ')}`,
     // Scripts set the positions of bars, which this policy allows.
     `style-src ${hashOf(styles)}`,
+    // A chart becomes a picture through an image that the page makes itself.
+    'img-src data:',
     `connect-src ${connect}`,
     "base-uri 'none'",
     "form-action 'none'",

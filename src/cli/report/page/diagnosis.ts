@@ -1,6 +1,7 @@
 /** The causes that a diagnosis found, and its hosts by endpoints as bars: a slow host is a row, a slow endpoint a column. */
 
 import type { Overview, Table } from '../shown.ts'
+import { pictureButton } from './charts/picture.ts'
 import { type Child, h, list, muted, percent, section } from './dom.ts'
 
 const LEGEND = 'Below an endpoint, all hosts worked through it at once. Alone and together, they used all endpoints.'
@@ -36,5 +37,6 @@ function picture({ title, columns, rows }: Table): HTMLElement {
     columns.map((column) => h('th', { scope: 'col' }, column.title)),
   )
   const table = h('table', {}, h('thead', {}, head), h('tbody', {}, body))
-  return h('div', { class: 'scroll matrix', tabindex: 0, role: 'region', 'aria-label': title }, table)
+  const matrix = h('div', { class: 'scroll matrix', tabindex: 0, role: 'region', 'aria-label': title }, table)
+  return h('div', { class: 'pictured' }, matrix, pictureButton(title))
 }

@@ -4,6 +4,7 @@ import { isCompared } from '../../shared/compared-agents.ts'
 import { formatChange, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import type { ReportData, ReportStage } from '../types.ts'
+import { pictureButton } from './charts/picture.ts'
 import { type Child, h, muted, percent, section } from './dom.ts'
 import { compare } from './table.ts'
 import { buttons } from './view.ts'
@@ -85,8 +86,13 @@ function stageBlock(stage: ReportStage, isWhole: boolean): HTMLElement {
   const rest = hosts.length - shown.length
   return h(
     'div',
-    { class: 'host-stage' },
-    h('h3', {}, stage.name, h('small', {}, ` ${what}`)),
+    { class: 'host-stage pictured' },
+    h(
+      'div',
+      { class: 'chart-head' },
+      h('h3', {}, stage.name, h('small', {}, ` ${what}`)),
+      pictureButton(`${stage.name} by agent`),
+    ),
     h(
       'ol',
       { class: 'hosts', 'aria-label': `Agents in ${stage.name}, the slowest first`, style: { '--median': median } },

@@ -9,6 +9,7 @@ import {
   withoutZeros,
 } from '../../shared/format.ts'
 import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
+import { pictureButton } from './charts/picture.ts'
 import { hasShortStages, type Scale, timeScale } from './charts/scale.ts'
 import { type Child, h, percent, section } from './dom.ts'
 import { slowHosts } from './hosts.ts'
@@ -61,9 +62,18 @@ export function timelineSection(data: ReportData): HTMLElement {
     'timeline',
     'Timeline',
     h('div', { class: 'controls' }, control),
-    picture({ ...data, agents }, timeScale(data, scale === 'widened')),
+    h(
+      'div',
+      { class: 'pictured' },
+      picture({ ...data, agents }, timeScale(data, scale === 'widened')),
+      h(
+        'div',
+        { class: 'chart-head' },
+        h('ul', { class: 'legend', 'aria-hidden': 'true' }, keysOf(data)),
+        pictureButton('Timeline'),
+      ),
+    ),
     more,
-    h('ul', { class: 'legend', 'aria-hidden': 'true' }, keysOf(data)),
     folded('events', 'Event log', () => h('ol', { class: 'events' }, events())),
     folded('times', 'Run and wait times by agent', () => timesTable(data)),
   )

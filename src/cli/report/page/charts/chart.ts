@@ -4,10 +4,10 @@ import type UPlot from 'uplot'
 import { formatAxisTime, withoutZeros } from '../../../shared/format.ts'
 import type { Chart } from '../../shown.ts'
 import { fill, h, isolated } from '../dom.ts'
-import { download, fileName } from '../share.ts'
 import { colour, dashOf, lineName, swatch } from '../theme.ts'
 import { kept, paperWidth } from '../view.ts'
 import { type Clipping, clippingOf, HEADROOM } from './clipping.ts'
+import { pictureButton } from './picture.ts'
 import { TIME_STEPS } from './scale.ts'
 
 /**
@@ -104,12 +104,8 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       'Use the arrow keys to read the chart. A table with the same numbers follows.',
     ),
   )
-  const png = h(
-    'button',
-    { type: 'button', class: 'save', 'aria-label': `Save as PNG: ${label}`, onclick: () => save() },
-    'PNG',
-  )
-  const element = h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, title, png), frame, legend)
+  const png = pictureButton(label, () => spec?.title ?? label)
+  const element = h('div', { class: 'chart pictured' }, h('div', { class: 'chart-head' }, title, png), frame, legend)
   const hidden = new Set<string>()
   let spec: ChartSpec | null = null
   let chart: UPlot | null = null
@@ -187,41 +183,6 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     readout.hidden = values.length === 0
   }
 
-  /** The chart with its title and legend, as a picture on the page's background. */
-  function save(): void {
-    const current = spec
-    if (chart === null || current === null) return
-    const source = chart.ctx.canvas
-    const unit = devicePixelRatio
-    const [top, row] = [34 * unit, 20 * unit]
-    const entries = current.lines.filter(({ label }) => !hidden.has(label))
-    const canvas = h('canvas')
-    const context = canvas.getContext('2d')
-    if (context === null) return
-    const font = `${12 * unit}px system-ui, sans-serif`
-    context.font = font
-    const places = legendPlaces(context, entries, source.width, unit)
-    canvas.width = source.width
-    canvas.height = top + source.height + row * ((places.at(-1)?.row ?? 0) + 1) + 8 * unit
-    context.fillStyle = colour('surface')
-    context.fillRect(0, 0, canvas.width, canvas.height)
-    context.fillStyle = colour('text')
-    context.font = `600 ${14 * unit}px system-ui, sans-serif`
-    context.fillText(`${document.documentElement.dataset.name}: ${current.title}`, 10 * unit, 21 * unit)
-    context.drawImage(source, 0, top)
-    context.font = font
-    for (const { line, x, row: at } of places) {
-      const y = top + source.height + row * at + 12 * unit
-      context.fillStyle = colour(lineName(line.index))
-      context.fillRect(x, y - 5 * unit, 16 * unit, 3 * unit)
-      context.fillStyle = colour('text')
-      context.fillText(isolated(line.label), x + 21 * unit, y)
-    }
-    canvas.toBlob((blob) => {
-      if (blob !== null) download(fileName(current.title, 'png'), blob)
-    })
-  }
-
   new ResizeObserver(() => {
     if (chart !== null && paperWidth() === null && plot.clientWidth > 0 && chart.width !== plot.clientWidth) {
       chart.setSize({ width: plot.clientWidth, height: HEIGHT })
@@ -241,23 +202,6 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       element.hidden = fresh.lines.length === 0
     },
   }
-}
-
-/** Positions of a legend's entries, in as many rows as they need. */
-function legendPlaces(
-  context: CanvasRenderingContext2D,
-  lines: readonly Line[],
-  width: number,
-  unit: number,
-): { line: Line; x: number; row: number }[] {
-  let [x, row] = [10 * unit, 0]
-  return lines.map((line) => {
-    const needed = context.measureText(line.label).width + 37 * unit
-    if (x + needed > width && x > 10 * unit) [x, row] = [10 * unit, row + 1]
-    const place = { line, x, row }
-    x += needed
-    return place
-  })
 }
 
 function shapeOf(

@@ -5,6 +5,7 @@ import type { Chart, ChartPoint } from '../../shown.ts'
 import { fill, h, isolated } from '../dom.ts'
 import { dashOf, lineName, swatch } from '../theme.ts'
 import { kept, paperWidth } from '../view.ts'
+import { pictureButton } from './picture.ts'
 
 const HEIGHT = 280
 const MARGIN = { top: 24, right: 36, bottom: 40, left: 76 }
@@ -41,7 +42,8 @@ function newChart(chart: Chart): HTMLElement {
     chart.limit !== undefined && h('span', {}, h('i', { class: 'shade limit' }), chart.limit.label),
   )
   const frame = h('div', { class: 'frame curve', role: 'img', 'aria-label': chart.title }, plot, legend)
-  return h('div', { class: 'chart' }, h('div', { class: 'chart-head' }, h('h3', {}, chart.title)), frame)
+  const head = h('div', { class: 'chart-head' }, h('h3', {}, chart.title), pictureButton(chart.title))
+  return h('div', { class: 'chart pictured' }, head, frame)
 }
 
 function picture(chart: Chart, width: number): SVGElement {
