@@ -32,6 +32,6 @@ it('shows and judges the names, warns of empty listings, and calls those of an o
   expect(paceline('report', 'old')).toMatch(/list .* unknown +unknown/)
   const [run] = readdirSync(`${folder}/results`)
   expect(paceline('report', '--compare', 'old', `results/${run}`)).toMatch(
-    /names\/listing +(unknown → 30|30 → unknown)/,
+    /names\/listing +(unknown +30|30[ !]+unknown)/,
   )
 })

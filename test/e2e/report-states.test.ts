@@ -177,7 +177,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     await writeComparison(file, compareRuns(base, other, { between }))
     const page = await openPage(browser, pathToFileURL(file).href, { ...SCREENS[0], offline: true })
     expect(await page.evaluate(LARGEST)).toMatch(/^Slower since 2027-02-02/)
-    expect(await page.locator('.curve circle').count()).toBe(30)
+    expect(await page.locator('.curve').first().locator('circle').count()).toBe(30)
     for (const screen of SCREENS) await expectFitAndAccessible(page, 'trend', screen)
     await page.close()
   })

@@ -138,13 +138,13 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
   report: {
     examples: [
       ['Show the results of a run again', 'results/monday'],
-      ['Compare two runs', '--compare results/monday results/tuesday'],
+      ['Which label or setting is faster?', '--compare results/*'],
       [
         'Fail if the latest run is worse by more than 10 %',
         '--compare results/monday results/tuesday --fail-above 10%',
       ],
     ],
-    usual: ['compare', 'failAbove', 'record'],
+    usual: ['compare', 'baseline', 'csv', 'failAbove', 'record'],
   },
   verify: {
     examples: [

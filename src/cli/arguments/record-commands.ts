@@ -1,6 +1,7 @@
 /** The commands that can make an acceptance record. */
 
 import { fileURLToPath } from 'node:url'
+import { z } from 'zod'
 import {
   agents,
   command,
@@ -61,14 +62,21 @@ export const accept = command({
 
 export const report = command({
   name: 'report',
-  summary: 'rebuild the tables and the report of a result folder',
+  summary: 'show the results of a run again, list runs, or compare them',
   options: {
     dir: flag('DIR', path),
+    others: repeatable('DIR...', path, '', Number.POSITIVE_INFINITY),
     compare: several(
       'DIR',
       path,
-      'compare with the run in this folder, or show the trend of many: --compare nightly/*. The oldest run is the baseline',
+      'compare the runs in these folders, in groups by their labels and settings: --compare results/*',
     ),
+    baseline: optional(
+      'LABEL',
+      z.string().max(4096, 'is too long'),
+      'the group that the others are compared with (default: that of the oldest run)',
+    ),
+    csv: file('write a row for each run, stage, step and operation to this file, for one DIR or many'),
     record: several(
       'DIR',
       path,
@@ -94,6 +102,13 @@ export const report = command({
     json,
   },
   rules: [
+    {
+      given: ['others'],
+      without: ['compare', 'record', 'join', 'csv'],
+      error: 'paceline report takes one DIR: for several, add --compare or --csv FILE',
+    },
+    { given: ['baseline'], without: ['compare'], error: '--baseline needs --compare' },
+    { given: ['csv'], with: ['record', 'join'], error: '--csv: cannot be combined with --record or --join' },
     { given: ['record'], with: ['compare'], error: '--record: cannot be combined with --compare' },
     { given: ['join'], with: ['compare', 'record'], error: '--join: cannot be combined with --compare or --record' },
     { given: ['junit'], without: ['record'], error: '--junit needs --record' },
@@ -107,6 +122,7 @@ export const report = command({
     },
   ],
   notes: [
+    'DIR is a result folder, whose report.html is written again. If DIR contains result folders instead, their runs are listed.',
     'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse. With --record, they are those of "paceline accept".',
   ],
 })

@@ -10,8 +10,6 @@ export interface Line {
 export interface Cell extends Line {
   /** The exact number, for CSV files. */
   readonly value?: number
-  /** Values over several runs, which the page draws as small bars. */
-  readonly trend?: readonly (number | null)[]
 }
 
 export interface Column {
@@ -24,6 +22,8 @@ export interface Column {
   readonly isText?: boolean
   /** Its words are Paceline's own, so Markdown needn't set them as code. */
   readonly isFixed?: boolean
+  /** Its title is a label or another name, so Markdown sets that as code. */
+  readonly isNamedByUser?: boolean
   /** A narrow terminal leaves out the column with the highest number first, and never one without a number. */
   readonly spare?: number | undefined
 }

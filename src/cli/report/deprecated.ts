@@ -2,7 +2,7 @@
 
 import { readingIn } from '../model/mod.ts'
 import type { ResultFolder, StageSummary } from '../results/mod.ts'
-import { type Curve, curvesOf } from './compare/compare.ts'
+import { type Curve, curvesOf } from './compare/released-curves.ts'
 import { reportOf as currentReport, type ReportOptions } from './data.ts'
 import { partsOf, shownAnswer } from './shown-answers.ts'
 import { isUsual } from './tables.ts'

@@ -46,7 +46,8 @@ export function tableInMarkdown({ columns, rows }: Table): string {
       return tone === 'bad' ? `**${shown}**` : shown
     }),
   )
-  const head = [columns.map(({ title }) => escaped(title)), columns.map(({ isText }) => (isText ? '---' : '---:'))]
+  const titles = columns.map(({ title, isNamedByUser }) => (isNamedByUser ? codeInCell(title) : escaped(title)))
+  const head = [titles, columns.map(({ isText }) => (isText ? '---' : '---:'))]
   return [...head, ...body].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }
 

@@ -2,16 +2,20 @@
 
 export { slowAgents, slowAgentsNow } from '../results/checks/hosts/rates.ts'
 export { describeEnd } from './causes/plan-end.ts'
-export { type ComparedMore, type Comparison, compareMany, compareRuns } from './compare/compare.ts'
+export { type ComparedMore, compareMany, compareRuns } from './compare/compare.ts'
+export { type Judgement, judge, verdictOfJudgement, withJudgement } from './compare/regressions.ts'
+export { type MeasuredRun, measuredRun, startOf } from './compare/table/runs.ts'
+export { identityOf, onePerRun, type RunIdentity } from './compare/table/same-run.ts'
+export type { Comparison } from './compare/types.ts'
 export {
   comparisonInMarkdown,
   comparisonInTerminal,
   judgementLines,
   renderComparison,
-  shownComparison,
-} from './compare/comparison-table.ts'
-export { type Judgement, judge, verdictOfJudgement } from './compare/regressions.ts'
-export { type Digest, digestOf, startOf } from './compare/subjects.ts'
+} from './compare/views/comparison-text.ts'
+export { measurementsInCsv } from './compare/views/measurements-csv.ts'
+export { answersOfRun, type ListedRun, runListLines } from './compare/views/run-list.ts'
+export { shownComparison } from './compare/views/shown-comparison.ts'
 export { reportOf } from './data.ts'
 export { isDiagnosed } from './diagnosis.ts'
 export { type PageOptions, renderPage } from './document.ts'

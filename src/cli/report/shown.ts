@@ -155,20 +155,62 @@ export interface Tested {
   readonly lines: readonly string[]
 }
 
+/** One figure of one group. Texts that don't apply are empty. */
+export interface ShownCell {
+  readonly value: string
+  readonly change: string
+  readonly interval: string
+  readonly answer: string
+  readonly tone?: Tone | undefined
+}
+
+export interface ShownGrid {
+  /** The baseline first. */
+  readonly columns: readonly string[]
+  readonly rows: readonly {
+    readonly stage: string
+    readonly op: string
+    readonly figure: string
+    readonly cells: readonly ShownCell[]
+  }[]
+}
+
+export interface BarChart {
+  readonly title: string
+  readonly note: string
+  readonly bars: readonly {
+    readonly label: string
+    readonly value: number
+    readonly interval: { readonly low: number; readonly high: number } | null
+    /** The value with its unit. */
+    readonly text: string
+    readonly difference: Line
+    readonly isBest: boolean
+    readonly isFailed: boolean
+  }[]
+}
+
 export interface ShownComparison {
-  /** What changed, and since which run. Null for a comparison that an older release saved. */
+  /** Which group is the best, or what has changed. Null for a comparison that an older release saved. */
   readonly sentence: Line | null
-  /** The change of each headline. It has no rows for two runs. */
+  /** The change of each headline over time. It has no rows for two runs, or for different tests. */
   readonly headlines: Table
   /** Null if nothing was to be judged. */
   readonly verdict: Badge | null
   /** The reasons for the verdict. */
   readonly judged: readonly { readonly title: string; readonly items: readonly string[] }[]
+  /** How to read the table, and what to run next. */
+  readonly notes: readonly string[]
+  /** A line for each column, and one for each run. */
+  readonly columns: readonly string[]
   readonly runs: readonly string[]
   /** Why the runs may not be comparable. */
   readonly warnings: readonly string[]
-  /** What changed in the plan. */
-  readonly changes: readonly string[]
-  readonly table: Table
+  /** A line for each setting that differs. */
+  readonly settings: readonly string[]
+  readonly grid: ShownGrid
+  /** The same for a spreadsheet, with a head. */
+  readonly numbers: readonly (readonly (string | number | null)[])[]
+  readonly bars: readonly BarChart[]
   readonly charts: readonly Chart[]
 }

@@ -51,7 +51,7 @@ export {
 export { reportsToJoin } from './folder/editions/join.ts'
 export { hasHeir, markOwner, OWN_FILES, type Owner, ownersIn, takeOverFormer, wasTakenOver } from './folder/former.ts'
 export { EarlyPosts, readHeard } from './folder/heard-log.ts'
-export { inspect } from './folder/inspect.ts'
+export { hasResultFiles, inspect } from './folder/inspect.ts'
 export {
   Journal,
   readAnyResults as readResults,

@@ -17,7 +17,7 @@ export interface Mount {
   /** The folder of the file system that the mount point shows: `/`, unless only a part of it is mounted. */
   readonly root: string
   /** The options of the mount point itself, such as `noatime`. */
-  readonly flags: readonly string[]
+  readonly flags?: readonly string[]
 }
 
 export function mountsIn(table: string): Mount[] {

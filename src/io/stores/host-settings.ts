@@ -36,7 +36,7 @@ export function hostSettingsOf(number: string | null, mount: Mount | null, sys =
   }
 }
 
-function tuningOptionsOf({ flags, options }: Mount): string[] {
+function tuningOptionsOf({ flags = [], options }: Mount): string[] {
   return [...new Set([...flags, ...options])].filter((option) => {
     const [name = '', value] = option.split('=')
     if (!PLAIN_OPTION.test(option)) return false

@@ -40,7 +40,7 @@ describe.each([
     shown: /accelerators busy\W+50/,
     limit: 'busy_above: 95%',
     expectation: { text: 'accelerators busy above 95 %', value: '50 %' },
-    change: /accelerators busy +100.* → 50/,
+    change: /accelerators busy +100.* 50/,
   },
   {
     name: 'reconnects',
@@ -53,7 +53,7 @@ describe.each([
     shown: /reconnects\W+42|42 reconnects/,
     limit: 'reconnects_below: 5',
     expectation: { text: 'reconnects below 5', value: '42' },
-    change: /reconnects +2 → 42/,
+    change: /reconnects +2 .* 42/,
   },
 ])('the metric $name, from $way', ({ name, title, better, worse, value, unit, shown, limit, expectation, change }) => {
   it('is in summary.json, joined over the agents', () => {

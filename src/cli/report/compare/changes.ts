@@ -10,6 +10,8 @@ export const RUNS_MIN = 5
 const OUTLIER_DEVIATIONS = 6
 /** Values that happen to be equal don't prove that there is no noise. */
 const DEVIATION_MIN = 0.002
+/** The plain thresholds are strict enough for this many series. */
+const SERIES_COVERED = 4
 
 export interface Change {
   /** `step`: to a new level; `drift`: little by little; `newest`: only the newest run differs, so it may be an outlier. */
@@ -42,8 +44,8 @@ interface Model {
   readonly end: number
 }
 
-/** `all`: in order of time, null for runs without a value. Null if there are too few values. */
-export function courseOf(all: readonly (number | null)[]): Course | null {
+/** `all`: in order of time, null for runs without a value. `series`: how many are searched. Null if there are too few values. */
+export function courseOf(all: readonly (number | null)[], series = 1): Course | null {
   const known = all.flatMap((value, at) => (value === null ? [] : { at, value }))
   if (known.length < RUNS_MIN) return null
   // 0 has no logarithm, so a series with it is shifted by its mean.
@@ -51,11 +53,11 @@ export function courseOf(all: readonly (number | null)[]): Course | null {
   const unscaled = (y: number): number => Number((Math.exp(y) - shift).toFixed(9))
   const points = known.map(({ at, value }) => ({ at, y: Math.log(value + shift) }))
   const usual = withoutOutliers(points)
-  const { changes, rest, end } = bestModel(usual)
+  const { changes, rest, end } = bestModel(usual, series)
   const freedom = Math.max(1, usual.length - 1 - changes.length)
   const deviation = Math.max(DEVIATION_MIN, Math.sqrt(rest / freedom))
   const newest = points.slice(-1).filter((point) => {
-    const chance = threshold(freedom, 3.3) * deviation * Math.sqrt(1 + 1 / usual.length)
+    const chance = threshold(freedom, 3.3, series) * deviation * Math.sqrt(1 + 1 / usual.length)
     return point !== usual.at(-1) && Math.abs(point.y - end) > Math.max(SAME_SHARE, chance)
   })
   const found = [...changes, ...newest.map(({ at, y }): Change => ({ kind: 'newest', since: at, from: end, to: y }))]
@@ -77,8 +79,8 @@ function withoutOutliers(points: readonly Point[]): readonly Point[] {
 }
 
 /** Steps, or a drift if that explains more with fewer changes (by the Bayesian information criterion). */
-function bestModel(points: readonly Point[]): Model {
-  const parts = levelsOf(points)
+function bestModel(points: readonly Point[], series: number): Model {
+  const parts = levelsOf(points, series)
   const steps: Model = {
     changes: parts.slice(1).map((part, at) => ({
       kind: 'step',
@@ -89,7 +91,7 @@ function bestModel(points: readonly Point[]): Model {
     rest: sum(parts, squaresOf),
     end: meanOf(parts.at(-1) ?? []),
   }
-  const fit = bestFit(points, 'drift')
+  const fit = bestFit(points, 'drift', series)
   if (fit === null) return steps
   const { index, from, to, rest } = fit
   const drift: Model = { changes: [{ kind: 'drift', since: points[index]?.at ?? 0, from, to }], rest, end: to }
@@ -99,16 +101,18 @@ function bestModel(points: readonly Point[]): Model {
 }
 
 /** Cuts the points at their clearest step, and then each side again. */
-function levelsOf(points: readonly Point[]): (readonly Point[])[] {
-  const fit = bestFit(points, 'step')
-  return fit === null ? [points] : [points.slice(0, fit.index), points.slice(fit.index)].flatMap(levelsOf)
+function levelsOf(points: readonly Point[], series: number): (readonly Point[])[] {
+  const fit = bestFit(points, 'step', series)
+  return fit === null
+    ? [points]
+    : [points.slice(0, fit.index), points.slice(fit.index)].flatMap((side) => levelsOf(side, series))
 }
 
 /**
  * The least squares fit of a level that changes from one point on; null if chance explains it. The shape u is 0 before that point,
  * and then 1, 1, 1 for a step or 1, 2, 3 for a drift. Its sums grow from the end, so that all points are tried in linear time.
  */
-function bestFit(points: readonly Point[], kind: 'step' | 'drift') {
+function bestFit(points: readonly Point[], kind: 'step' | 'drift', series: number) {
   const { length } = points
   if (length < RUNS_MIN - 1) return null
   const [mean, squares] = [meanOf(points), squaresOf(points)]
@@ -127,14 +131,19 @@ function bestFit(points: readonly Point[], kind: 'step' | 'drift') {
   }
   const t = Math.sqrt((squares - best.rest) / Math.max(DEVIATION_MIN ** 2, best.rest / (length - 2)))
   // The more points were tried, the better the best of them fits by chance.
-  const isReal = t > threshold(length - 2, 2.7 + 0.3 * Math.log(length))
+  const isReal = t > threshold(length - 2, 2.7 + 0.3 * Math.log(length), series)
   return isReal && Math.abs(best.to - best.from) >= SAME_SHARE ? best : null
 }
 
-/** The value of Student's t that is as rare as `z` standard deviations of a normal distribution; an approximation. */
-function threshold(freedom: number, z: number): number {
+/**
+ * The value of Student's t that is as rare as `z` standard deviations of a normal distribution; an approximation. Of many series, one
+ * reaches that by chance, so it becomes rarer with their number.
+ */
+function threshold(freedom: number, z: number, series: number): number {
   if (freedom < 2) return Number.POSITIVE_INFINITY
-  return Math.sqrt(freedom * Math.expm1((z ** 2 * (freedom - 1.5)) / (freedom - 1) ** 2))
+
+  const squared = z ** 2 + 2 * Math.log(Math.max(1, series / SERIES_COVERED))
+  return Math.sqrt(freedom * Math.expm1((squared * (freedom - 1.5)) / (freedom - 1) ** 2))
 }
 
 function meanOf(points: readonly Point[]): number {
@@ -146,23 +155,17 @@ function squaresOf(points: readonly Point[]): number {
   return sum(points, ({ y }) => (y - mean) ** 2)
 }
 
-/**
- * The change from the first to the last of a few runs, if it exceeds `noise`: how much the runs themselves say that equal runs vary.
- * It begins at the largest jump, and the runs on each side of that must agree.
- */
-export function changeOfFew(all: readonly (number | null)[], noise: number | null): Change[] {
+/** Where a known change from the first to the last of a few runs began: at the largest jump. None if the runs go up and down. */
+export function changeOfFew(all: readonly (number | null)[]): Change[] {
   const known = all.flatMap((value, at) => (value === null ? [] : { at, value }))
-  const [from = 0, to = 0] = [known[0]?.value, known.at(-1)?.value]
-  // Even runs that are too short for an estimate don't halve or double by chance.
-  const isReal =
-    noise === null
-      ? Math.max(from, to) >= 2 * Math.min(from, to)
-      : Math.abs(to / from - 1) >= Math.max(SAME_SHARE, noise)
-  if (from === to || !isReal) return []
+  const from = known[0]?.value ?? 0
+  const to = known.at(-1)?.value ?? 0
+  if (from === to) return []
+
   const jumps = known
     .slice(1)
     .map(({ at, value }, index) => ({ at, share: (value - (known[index]?.value ?? 0)) / (to - from) }))
-  if (jumps.some(({ share }) => share < -0.5)) return []
+  if (jumps.some(({ share }) => share < -1 / 3)) return []
   const largest = jumps.reduce((a, b) => (b.share > a.share ? b : a))
   return [
     largest.share > 0.6

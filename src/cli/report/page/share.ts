@@ -1,5 +1,6 @@
 /** Copies and downloads: what readers take along from a page. */
 
+import { csvOf } from './csv.ts'
 import { h } from './dom.ts'
 import { choice } from './view.ts'
 
@@ -48,16 +49,4 @@ export function fileName(title: string, extension: string): string {
 export function csvButton(title: string, rowsOf: () => Parameters<typeof csvOf>[0]): HTMLElement {
   const save = (): void => download(fileName(title, 'csv'), new Blob([csvOf(rowsOf())], { type: 'text/csv' }))
   return h('button', { type: 'button', class: 'save', 'aria-label': `Save as CSV: ${title}`, onclick: save }, 'CSV')
-}
-
-function csvOf(rows: readonly (readonly (string | number | null)[])[]): string {
-  return `${rows.map((row) => row.map(cell).join(',')).join('\r\n')}\r\n`
-}
-
-function cell(value: string | number | null): string {
-  if (value === null) return ''
-  if (typeof value === 'number') return String(value)
-  // Spreadsheets calculate text that begins like this; the apostrophe keeps it text.
-  const text = /^[=+\-@]/.test(value) ? `'${value}` : value
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -2,7 +2,7 @@
 
 import { plural } from '../../shared/format.ts'
 import type { Cell, Column, Line, Table } from '../shown.ts'
-import { type Child, h, percent } from './dom.ts'
+import { type Child, h } from './dom.ts'
 import { csvButton } from './share.ts'
 import { choice, firstOf } from './view.ts'
 
@@ -53,7 +53,7 @@ function drawn({ title, columns, rows }: Table, heads: readonly Child[], most: n
   const body = shown.map(({ cells, isPart = false }) => {
     const all = cells.map((one, at) => {
       const align = columns[at]?.isText ? one.text.length > LONG && 'long' : 'number'
-      return h('td', { class: align }, toned(one), one.trend && trend(one.trend))
+      return h('td', { class: align }, toned(one))
     })
     return h('tr', { class: isPart && 'part' }, all)
   })
@@ -68,11 +68,4 @@ function drawn({ title, columns, rows }: Table, heads: readonly Child[], most: n
 
 export function toned({ text, tone }: Line): Child {
   return tone === undefined ? text : h('strong', { class: tone }, text)
-}
-
-/** A small bar for each run. */
-function trend(values: readonly (number | null)[]): HTMLElement {
-  const highest = Math.max(1e-9, ...values.map((value) => value ?? 0))
-  const bars = values.map((value) => h('i', { style: { height: percent((value ?? 0) / highest) } }))
-  return h('span', { class: 'trend', 'aria-hidden': 'true' }, bars)
 }

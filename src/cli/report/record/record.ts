@@ -12,7 +12,7 @@ import {
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
 import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeEnd } from '../causes/plan-end.ts'
-import { startOf } from '../compare/subjects.ts'
+import { startOf } from '../compare/table/runs.ts'
 import { reasonsOf } from '../shown-checks.ts'
 import { warningText } from '../warnings.ts'
 import { describeDoubts, describeRequirement, describeResult, describeStep } from './rows.ts'

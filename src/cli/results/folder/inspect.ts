@@ -54,11 +54,18 @@ const OBSERVED = 'observed.jsonl'
 const HEARD = 'failover.json'
 /** All other files are made from these. */
 const SOURCE = /^(plan\.yaml|failover\.json|(decisions|observed|journal)\.jsonl)$|_(report|whole)\.json$/
+/** A folder with any of these is a result folder. */
+const TELLTALES = [SUMMARY, DECISIONS, JOURNAL, FILE_LIST, OUTLINE]
+
+/** `names`: what a folder contains. */
+export function hasResultFiles(names: readonly string[]): boolean {
+  return TELLTALES.some((name) => names.includes(name))
+}
 
 /** Throws ResultsError if `dir` isn't a result folder, or a newer version wrote it. */
 export async function inspect(dir: string, progress: Progress = () => {}): Promise<Inspected> {
   const files = await Files.of(dir, progress)
-  if (![SUMMARY, DECISIONS, JOURNAL, FILE_LIST, OUTLINE].some((name) => files.has(name))) {
+  if (!TELLTALES.some((name) => files.has(name))) {
     throw unreadable(path.join(dir, SUMMARY), new Error(`it has no ${SUMMARY}`))
   }
   const hasJournal = files.has(JOURNAL)

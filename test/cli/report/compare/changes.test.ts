@@ -72,10 +72,9 @@ describe('many runs', () => {
   })
 })
 
-it('a few runs need an estimate of their noise, or a large change', () => {
-  expect(changeOfFew([100, 101, 80], 0.05)).toEqual([{ kind: 'step', since: 2, from: 100, to: 80 }])
-  expect(changeOfFew([100, 101, 80], 0.3)).toEqual([])
-  expect(changeOfFew([100, 101, 80], null)).toEqual([])
-  expect(changeOfFew([100, 41, 40], null)).toMatchObject([{ since: 1 }])
-  expect(changeOfFew([100, 130, 80], 0.05)).toEqual([])
+it('the change of a few runs begins at its largest jump, unless they go up and down', () => {
+  expect(changeOfFew([100, 101, 80])).toEqual([{ kind: 'step', since: 2, from: 100, to: 80 }])
+  expect(changeOfFew([100, 41, 40])).toMatchObject([{ since: 1 }])
+  expect(changeOfFew([100, 130, 80])).toEqual([])
+  expect(changeOfFew([19, 36, 10, 74])).toEqual([])
 })

@@ -26,7 +26,7 @@ it('compares two runs, and says what keeps them from being comparable', () => {
     /mixed is only in A \(made-up plan 1\)\n.*other is only in B \(made-up plan 1\)/,
   )
   const text = renderComparison(comparison)
-  expect(text).toMatch(/^ +read +get +IOPS +500 → 250 +-50 % ▼$/m)
+  expect(text).toMatch(/^ +read +get +IOPS +500.* 250.* -50 % +worse$/m)
   // Rows of zeros are omitted.
   expect(text).not.toContain('Errors')
 })
@@ -41,7 +41,7 @@ it('shows the trend of several runs, and what changed in the plan', () => {
   expect(comparison.changes).toEqual(['stages[read].duration: 5s → 9s', 'stages[new].name: not set → new'])
   const [iops] = comparison.stages[0]?.measures ?? []
   expect(iops).toMatchObject({ name: 'IOPS', unit: 'ops/s', values: [500, 250, 1000], change: 1, verdict: 'better' })
-  expect(renderComparison(comparison)).toContain('500 → 250 → 1.00k')
+  expect(renderComparison(comparison)).toContain('stages[read].duration: 5s | 9s')
 })
 
 it('compares stages with the same name in their order', () => {
@@ -54,7 +54,7 @@ it('compares stages with the same name in their order', () => {
   expect(warnings).toEqual([])
 })
 
-it('says a doubt of several runs once, colours no set-up stage, and shows no absurd noise', () => {
+it('says a doubt of several runs once, and judges no set-up stage', () => {
   const plan = planOf('name: clean, type: cleanup', 'name: read, type: execute, repeat: 2')
   const limited = (count: number, percent: number) => {
     const { result, ...work } = gets(count)
@@ -69,9 +69,8 @@ it('says a doubt of several runs once, colours no set-up stage, and shows no abs
     summaryOfPlan(plan, [gets(10), limited(20, 50), limited(900, 50)]),
   )
   expect(comparison.warnings).toEqual([expect.stringMatching(/^A, B: a: Paceline was the limit.* 40 to 50 %/)])
-  const [setUp, read] = shownComparison(comparison).table.rows.filter(({ cells }) => cells[2]?.text === 'IOPS')
-  expect(setUp?.cells[4]).toEqual({ text: '-90 % ▼', tone: undefined })
-  expect(read?.cells[5]?.text).toBe('over 100 %')
+  const [setUp, read] = shownComparison(comparison).grid.rows.filter(({ figure }) => figure === 'IOPS')
+  expect([setUp?.cells[1]?.answer, read?.cells[1]?.answer]).toEqual(['not judged', "can't tell"])
 })
 
 it('names the steps of two settings as the run does', () => {

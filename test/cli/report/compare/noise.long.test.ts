@@ -7,11 +7,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openResults } from '../../../../src/cli/mod.ts'
-import { noiseOf, noiseOfIterations } from '../../../../src/cli/report/compare/noise.ts'
-import type { Samples } from '../../../../src/cli/report/timeline/stage-samples.ts'
-import type { PerfRow } from '../../../../src/cli/results/mod.ts'
 import type { PerfSample } from '../../../../src/io/mod.ts'
-import { Prng } from '../../../sim/prng.ts'
 import { madeUpRun, statsOf } from '../../samples.ts'
 
 const main = fileURLToPath(new URL('../../../../bin/paceline.js', import.meta.url))
@@ -72,7 +68,7 @@ const slower = (gets: readonly number[]) => gets.map((ops) => ops * 0.8)
 it('fails if a rate is worse by more than the limit and the noise', async () => {
   const [base, other] = [await resultsOf(STEADY), await resultsOf(slower(STEADY))]
   const { code, text } = await compare(base, other, '--fail-above', '10%')
-  expect(text).toMatch(/^ +read +get +IOPS +1.00k → 800 +-20 % ▼ +1 %$/m)
+  expect(text).toMatch(/^ +read +get +IOPS +1.00k.* 800.* -20 % +-20 to -20 % +worse$/m)
   expect(text).toMatch(/^Worse by more than 10 %, and by more than equal runs vary:\n {3}read, get: IOPS -20 % ▼$/m)
   expect(code).toBe(7)
   expect((await compare(base, other, '--fail-above', '25%')).code).toBe(0)
@@ -106,42 +102,8 @@ it('keeps names as text in Markdown', async () => {
   const { code, text } = await compare(base, other, '--fail-above', '10%', '--markdown')
   expect(code).toBe(0)
   const shown = '`` `a`\\|<img src=x>\\n@team ``'
-  expect(text).toContain(`| ${shown} | \`get\` | IOPS | 1.00k → 800 | **-20 % ▼** |  |\n`)
+  expect(text).toContain(`| ${shown} | \`get\` | IOPS | 1.00k | 800, -20 %, can't tell |\n`)
   // Everywhere else it is in a block of code.
   const outside = text.replace(/^```text\n[\s\S]*?^```$/gm, '').replaceAll(shown, '')
   expect(outside).not.toMatch(/img|team/)
-})
-
-/** Samples of a run of 30 seconds. Its rates vary by 5 %, and each second is like the one before. */
-function madeUpSamples(random: Prng, mean: number): Samples[] {
-  let drift = 0
-  const rows = Array.from({ length: 30 }, (_, index): PerfRow => {
-    drift = 0.6 * drift + 0.8 * Array.from({ length: 12 }, () => random.next()).reduce((sum, value) => sum + value, -6)
-    const ops = mean * (1 + 0.05 * drift)
-    const all = { ops, bytes: 0, opsPerSecond: ops, mibPerSecond: 0, meanUs: 0, p50Us: 0, p90Us: 0, p99Us: 0 }
-    const cpu = { user: 0, system: 0, iowait: 0 }
-    const place = { agent: 'alpha', at: 0, second: index + 1, stage: 'read' }
-    return { ...place, ...all, get: all, put: all, meta: all, cpu, errors: 0, warm: false }
-  })
-  return [{ sequence: 1, agent: 'alpha', rows }]
-}
-
-it('equal runs are rarely worse by more than the noise, although neighbouring seconds are alike', () => {
-  const random = new Prng(1)
-  const opsIn = (samples: readonly Samples[]) =>
-    samples.flatMap(({ rows }) => rows).reduce((sum, { ops }) => sum + ops, 0)
-  const isWorse = (factor: number) => {
-    const [base, other] = [madeUpSamples(random, 1000), madeUpSamples(random, 1000 * factor)]
-    const change = opsIn(other) / opsIn(base) - 1
-    return change < -(noiseOf([base, other], 'get', 'ops', change) ?? 1)
-  }
-  const worseOf = (factor: number) => Array.from({ length: 2000 }, () => isWorse(factor)).filter(Boolean).length
-  expect(worseOf(1)).toBeLessThanOrEqual(20)
-  expect(worseOf(0.8)).toBeGreaterThan(1980)
-})
-
-it('runs that vary have noise, also if their medians are equal', () => {
-  const noiseAt = (change: number) => noiseOfIterations([129, 86, 97], [129, 87, 97], change)
-  expect(noiseAt(0)).toBeGreaterThan(0.5)
-  expect(noiseAt(0)).toBe(noiseAt(0.01))
 })

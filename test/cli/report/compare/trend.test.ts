@@ -17,7 +17,7 @@ function trendOf(runs: readonly RunSummary[]) {
   if (base === undefined || other === undefined) throw new Error('There are no runs')
   const comparison = compareRuns(base, other, { between: runs.slice(1, -1) })
   const shown = shownComparison(comparison)
-  const cells = [shown.table, shown.headlines].flatMap(({ rows }) => rows.flatMap((row) => row.cells))
+  const cells = shown.headlines.rows.flatMap((row) => row.cells)
   const points = shown.charts.flatMap(({ lines }) => lines.flatMap((line) => line.points))
   const tones = [shown.sentence ?? {}, ...cells, ...points].flatMap(
     ({ tone }: { tone?: string | undefined }) => tone ?? [],
@@ -30,13 +30,13 @@ it('names a step and its first run, at the start and at the end of the terminal'
   const since = 'Slower since 2027-02-02 08:00 UTC (night-19 plan 1):'
   expect(sentence?.text).toMatch(/\): the rate of read fell by (19|20|21) %, from [\d.k]+ to \d+ ops\/s\.$/)
   expect(tones).toEqual(['bad'])
-  expect(charts.map(({ title, x }) => [title, x.labels?.[0], x.labels?.length])).toEqual([
+  expect(charts.slice(0, 1).map(({ title, x }) => [title, x.labels?.[0], x.labels?.length])).toEqual([
     ['read: rate', '2027-01-15', 30],
   ])
   const lines = comparisonInTerminal(comparison, null, { width: 80 }).split('\n')
   expect(lines[0]).toContain(since)
   expect(lines.slice(-13).join('\n')).toContain(since)
-  expect(lines.length).toBeLessThan(25)
+  expect(lines.length).toBeLessThan(30)
 })
 
 it('names a drift and a gain', () => {
@@ -47,14 +47,18 @@ it('names a drift and a gain', () => {
   })
 })
 
-it.each([
-  ['noise', () => 1],
-  ['an outlier', (at: number) => (at === 11 ? 0.5 : 1)],
-  ['an outlier in the first run', (at: number) => (at === 0 ? 2 : 1)],
-])('%s gets no colour', (_, level) => {
-  const { sentence, tones } = trendOf(nights(30, level))
-  expect(sentence?.text).toBe('No change in 30 runs since 2027-01-15 08:00 UTC: the differences are within the noise.')
+it('noise is no lasting change, and gets no colour', () => {
+  const { sentence, tones } = trendOf(nights(30, () => 1))
+  expect(sentence?.text).toMatch(
+    /^No lasting change in 30 runs since 2027-01-15 08:00 UTC: the later half is within 5 %/,
+  )
   expect(tones).toEqual([])
+})
+
+it.each([11, 0])('an outlier at %i is no lasting change, but the range names it', (outlier) => {
+  const { sentence } = trendOf(nights(30, (at) => (at === outlier ? 1.6 : 1)))
+  expect(sentence?.text).toContain('without a lasting change')
+  expect(sentence?.text).toContain(`(run ${outlier + 1})`)
 })
 
 it('warns if only the newest run is slow', () => {
@@ -64,7 +68,7 @@ it('warns if only the newest run is slow', () => {
 })
 
 it('neither colours nor denies a change of a few short runs', () => {
-  const { sentence, tones } = trendOf(nights(3, (at) => 1 - at / 10))
+  const { sentence, tones } = trendOf(nights(3, (at) => 1 - at / 25))
   expect(sentence?.text).toMatch(/^No clear change in 3 runs.*too few and too short/)
   expect(tones).toEqual([])
 })
@@ -75,7 +79,7 @@ it('says if the newest run has no result', () => {
     last: { aborted: 'by hand' },
   })
   expect(trendOf([...nights(9, () => 1), later(aborted, 9)]).sentence).toEqual({
-    text: expect.stringMatching(/^No change .*; the newest run has no result of read\.$/),
+    text: expect.stringMatching(/^No lasting change .*; the newest run has no result of read\.$/),
     tone: 'warning',
   })
 })
@@ -88,9 +92,9 @@ function optionsOf(...words: readonly string[]) {
 
 it('takes any number of folders, but only with --compare', () => {
   const names = Array.from({ length: 500 }, (_, at) => `night-${at}`)
-  const { compare, dir } = optionsOf('--compare', ...names)
-  expect([...compare, dir]).toEqual(names)
-  expect(optionsOf('a', 'b', '--compare', 'c')).toMatchObject({ compare: ['a', 'c'], dir: 'b' })
+  const { compare, dir, others } = optionsOf('--compare', ...names)
+  expect([...compare, dir, ...others]).toEqual(names)
+  expect(optionsOf('a', 'b', '--compare', 'c')).toMatchObject({ compare: ['c'], dir: 'a', others: ['b'] })
   expect(() => optionsOf('a', 'b')).toThrow('takes one DIR')
   expect(() => optionsOf('--compare', 'a')).toThrow('two or more')
 })

@@ -49,7 +49,10 @@ async function report(dir: string, more: Partial<Parameters<typeof rebuildReport
   const [stdout, stderr] = [process.stdout, process.stderr].map((one) => vi.spyOn(one, 'write').mockReturnValue(true))
   const exit = await rebuildReport({
     dir,
+    others: [],
     compare: [],
+    baseline: null,
+    csv: null,
     record: [],
     join: [],
     junit: null,

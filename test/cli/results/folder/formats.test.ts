@@ -4,7 +4,8 @@
  * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
  * Format 4: limits, failed operations and a failover test; a failover with a pause; promises; a curve with a limit.
  * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
- * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes. Each plan.yaml has the command that made it.
+ * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes.
+ * Format 8: a label, and the settings of a mount. Each plan.yaml has the command that made it.
  */
 
 import { execFile } from 'node:child_process'
@@ -150,7 +151,7 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes']
+const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label']
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
@@ -171,6 +172,21 @@ it.each(ALL)('the sample %s is whole, and keeps its format and its summary.json'
   const summary = await rebuildResults(path.join(folder, name))
   expect([summary.format, summary.damaged]).toEqual([Number(name[0]), undefined])
   expect(JSON.parse(await readFile(path.join(folder, name, 'summary.json'), 'utf8'))).toEqual(await original(name))
+})
+
+it('the sample of format 8 keeps its label and its settings when it is rebuilt', async () => {
+  await rm(path.join(folder, '8/label/summary.json'))
+  expect(await rebuildResults(path.join(folder, '8/label'))).toMatchObject({
+    format: 8,
+    label: 'no atime',
+    storage: [{ settings: { mountOptions: 'rw,noatime', readAhead: expect.stringMatching(/^\d+KiB$/) } }],
+  })
+})
+
+it('the samples of all formats are in one comparison', async () => {
+  const { runs, exit } = JSON.parse(await paceline('report', '--compare', ...ALL, '--json', '--csv', 'all.csv'))
+  expect([runs.length, exit]).toEqual([ALL.length, 0])
+  expect(await readFile(path.join(folder, 'all.csv'), 'utf8')).not.toMatch(/NaN|undefined|Infinity/)
 })
 
 it('the sample of format 4 has the same results and verdict when it is rebuilt', async () => {

@@ -139,7 +139,10 @@ it('if the folder cannot be written, the error says what to do', async () => {
   await mkdir(path.join(results.dir, 'report.html'))
   const command = {
     dir: results.dir,
+    others: [],
     compare: [],
+    baseline: null,
+    csv: null,
     record: [],
     join: [],
     junit: null,

@@ -1,11 +1,11 @@
 /** The table and the charts of a trend. Pure. */
 
-import { formatChange, formatDate, formatValue } from '../../shared/format.ts'
-import { medianOf } from '../../shared/numbers.ts'
-import type { Cell, Chart, Table } from '../shown.ts'
-import { textColumns } from '../tables.ts'
-import type { ComparedRun } from './subjects.ts'
-import { latestOf, type Series, shareOf, titleOf, toneOf, withUnit } from './trend.ts'
+import { formatChange, formatDate, formatValue } from '../../../shared/format.ts'
+import type { Cell, Chart, Table } from '../../shown.ts'
+import { textColumns } from '../../tables.ts'
+import { titleOf, withUnit } from '../sentence/words.ts'
+import { latestOf, shareOf, toneOf } from '../trend.ts'
+import type { ComparedRun, Series } from '../types.ts'
 
 const DAY_MS = 86_400_000
 
@@ -29,28 +29,30 @@ function datesOf(runs: readonly ComparedRun[]): string[] {
   )
 }
 
+function figureOf(series: Series): string {
+  return series.op === undefined ? titleOf(series) : `${series.op} ${titleOf(series)}`
+}
+
+/** Only what has changed. */
 export function trendTable(series: readonly Series[], runs: readonly ComparedRun[]): Table {
   const dates = datesOf(runs)
-  const rows = worthShowing(series).map((one) => {
+  const rows = series.flatMap((one) => {
     const change = latestOf(one)
-    const level = (value: number): string => withUnit(value, one.unit)
-    const cells: Cell[] =
-      change === undefined
-        ? [
-            { text: level(medianOf(one.values.filter((value) => value !== null))) },
-            { text: one.noise === null ? 'unknown' : 'none' },
-            { text: '' },
-          ]
-        : [
-            { text: `${formatValue(change.from, one.unit)} → ${level(change.to)}` },
-            { text: changeText(shareOf(change)), tone: toneOf(one.metric, change) },
-            { text: dates[change.since] ?? '' },
-          ]
-    return { cells: [{ text: one.stage }, { text: titleOf(one) }, ...cells] }
+    if (change === undefined) return []
+
+    const cells: Cell[] = [
+      { text: one.stage },
+      { text: figureOf(one) },
+      { text: `${formatValue(change.from, one.unit)} → ${withUnit(change.to, one.unit)}` },
+      { text: changeText(shareOf(change)), tone: toneOf(one.metric, change) },
+      { text: dates[change.since] ?? '' },
+    ]
+    return { cells }
   })
+
   const fixed = (title: string) => ({ title, isText: true, isFixed: true })
   return {
-    title: 'Headlines',
+    title: 'Changes over time',
     isExact: true,
     columns: [...textColumns('stage'), fixed('figure'), { title: 'level' }, { title: 'change' }, fixed('since')],
     rows,
@@ -69,7 +71,7 @@ export function trendCharts(series: readonly Series[], runs: readonly ComparedRu
       return { x, y, text, isStrong: true, tone: toneOf(one.metric, change) }
     })
     return {
-      title: `${one.stage}: ${titleOf(one)}`,
+      title: `${one.stage}: ${figureOf(one)}`,
       x: { title: 'date of the run (UTC)', labels },
       y: { unit: one.unit },
       lines: [{ label: one.unit === 'ops/s' ? one.unit : titleOf(one), points }],

@@ -1,0 +1,246 @@
+/** What to know before trusting a comparison: what failed, what can't be matched, and what the intervals can't see. Pure. */
+
+import { metricOf, rowOf } from '../../model/mod.ts'
+import { listed, plural } from '../../shared/format.ts'
+import { mergedSentence } from '../warnings.ts'
+import { recounted } from './across-formats.ts'
+import { countedRuns, sampleOf } from './difference.ts'
+import { type Group, letterOf, type Sides } from './groups.ts'
+import { type Grid, isMeasured, isTelling, nameOfMetric } from './rows.ts'
+import type { MatchedStep } from './table/matching.ts'
+import { failureOf, type MeasuredRun } from './table/runs.ts'
+import { differingSettings, inBrief } from './table/settings.ts'
+
+/** What sentences call each run: by its column alone, and with its own name. */
+export type RunNames = ReadonlyMap<MeasuredRun, { readonly column: string; readonly full: string }>
+
+export function runNamesOf(runs: readonly MeasuredRun[], columns: readonly Group[]): RunNames {
+  const columnOf = new Map(columns.flatMap(({ name, runs: own }) => own.map((run) => [run, name])))
+
+  return new Map(
+    runs.map((run, at) => {
+      // Plans are numbered from 1 again after a restart, so runs may have the same name.
+      const { name, folder = name } = run.about
+      const column = columnOf.get(run) ?? letterOf(at, runs.length)
+      return [run, { column, full: `${column} (${runs.length > 2 ? folder : name})` }]
+    }),
+  )
+}
+
+function calledIn(names: RunNames, { name, runs: [only, ...others] }: Group): string {
+  return only === undefined || others.length > 0 ? name : (names.get(only)?.full ?? name)
+}
+
+export function warningsOf(grid: Grid, groups: readonly Group[], names: RunNames): string[] {
+  return [
+    ...groups.flatMap(mixedSettings),
+    ...grid.columns.flatMap((column) => failuresIn(column, names)),
+    ...unmatched(grid, names),
+    ...differences([...names.keys()]),
+    ...recounts(grid, names),
+    ...[...names].flatMap(([{ troubled }, { full }]) =>
+      troubled.map(({ name, outcome }) => `${full}: stage ${name} is ${outcome}`),
+    ),
+    ...unknownSettings(groups),
+    ...doubts(names),
+  ]
+}
+
+function mixedSettings({ name, runs }: Group): string[] {
+  const differing = differingSettings(runs.map(({ settings }) => settings)).map(inBrief)
+  const texts = differing.map(
+    ({ key, values }) => `${key} (${listed([...new Set(values)].filter((value) => value !== null))})`,
+  )
+
+  return texts.length === 0 ? [] : [`the settings differ within the label ${name}: ${listed(texts)}`]
+}
+
+/** Such a run would fit into another group as well. */
+function unknownSettings(groups: readonly Group[]): string[] {
+  const unlabelled = groups.filter(({ label }) => label === null)
+  const keys = differingSettings(unlabelled.map(({ settings }) => settings)).map(({ key }) => key)
+
+  return unlabelled.flatMap(({ name, runs, settings }) =>
+    keys
+      .filter((key) => settings.found.has(key))
+      .flatMap((key) => {
+        const { length } = runs.filter((run) => !run.settings.found.has(key))
+        return length === 0 ? [] : `${name} includes ${plural(length, 'run')} with unknown ${key}`
+      }),
+  )
+}
+
+function failuresIn({ runs }: Group, names: RunNames): string[] {
+  const counted = new Set(countedRuns(runs))
+
+  return runs.flatMap((run) => {
+    const failure = failureOf(run, names.get(run)?.full ?? '')
+    if (failure === null) return []
+    return counted.has(run) ? failure : `${failure}, so the figures of its group leave it out`
+  })
+}
+
+/** Steps, and then single figures, that some columns lack. */
+function unmatched({ columns, rows }: Grid, names: RunNames): string[] {
+  const whose = (own: readonly Group[]): string => listed(own.map((column) => calledIn(names, column)))
+  const steps: { name: string; where: string }[] = []
+  const figures: { name: string; where: string }[] = []
+
+  for (const [step, own] of Map.groupBy(rows.filter(isMeasured), (row) => row.step)) {
+    const having = columns.filter((_, at) => own.some(({ cells }) => cells[at]))
+    if (having.length < columns.length) steps.push({ name: step.name, where: whose(having) || 'runs that failed' })
+
+    const inPart = having.filter(({ runs }) => countedRuns(runs).some((run) => !step.inRuns.has(run)))
+    if (inPart.length > 0) steps.push({ name: step.name, where: `some runs of ${whose(inPart)}` })
+
+    for (const { op, metric, cells } of own.filter(isTelling)) {
+      const known = columns.filter((_, at) => cells[at])
+      const name = `${op ?? 'total'} ${nameOfMetric(metric)} of ${step.name}`
+      if (known.length > 0 && known.length < having.length) figures.push({ name, where: whose(known) })
+    }
+  }
+
+  const sentences = (all: typeof steps, one: string, several: string): string[] =>
+    [...Map.groupBy(all, ({ where }) => where)].map(([where, own]) => {
+      const list = listed(
+        own.map(({ name }) => name),
+        20,
+      )
+      return own.length === 1 ? `${one} ${list} is only in ${where}` : `${several} ${list} are only in ${where}`
+    })
+  return [...sentences(steps, 'stage', 'stages'), ...sentences(figures, 'the', 'the')]
+}
+
+function differences(runs: readonly MeasuredRun[]): string[] {
+  const differing = (what: string, values: readonly string[]): string[] => {
+    const known = [...new Set(values)].filter((value) => value !== '')
+    return known.length > 1 ? [`the ${what} differ: ${listed(known, 8)}`] : []
+  }
+
+  const lacksPlan = runs.some(({ settings }) => settings.plan === null)
+  return [
+    ...(lacksPlan && new Set(runs.map(({ hash }) => hash)).size > 1 ? ['the plans differ'] : []),
+    ...differing(
+      'numbers of agents',
+      runs.map(({ agents }) => `${agents.length}`),
+    ),
+    ...differing(
+      'versions of Paceline',
+      runs.map(({ version }) => version),
+    ),
+  ]
+}
+
+/** One sentence for each way in which the oldest and the newest result format count figures differently. */
+function recounts({ rows }: Grid, names: RunNames): string[] {
+  const found = [...Map.groupBy(rows, (row) => row.step)].flatMap(([{ name, inRuns }, own]) => {
+    const [older, ...later] = [...inRuns].sort(([, a], [, b]) => a.counting.format - b.counting.format)
+    const newer = later.at(-1)
+    if (older === undefined || newer === undefined) return []
+
+    const metrics = new Set([...own.map(({ metric }) => metric), 'ops', 'p99', 'pause'])
+    const rules = [...metrics].flatMap((metric) => recounted(older[1], newer[1], metric, null))
+    return rules.map(({ how }) => ({ name, text: `only ${names.get(newer[0])?.full} ${how}` }))
+  })
+
+  return [...Map.groupBy(found, ({ text }) => text)].map(
+    ([text, own]) =>
+      `the result formats differ: ${text}, which may change ${listed([...new Set(own.map(({ name }) => name))])}`,
+  )
+}
+
+/** One sentence for each cause, which begins with the columns that have it. */
+function doubts(names: RunNames): string[] {
+  const all = [...names].flatMap(([run, called]) =>
+    [...run.causes].map(([key, topic]) => ({ key, topic, run, called })),
+  )
+
+  return [...Map.groupBy(all, ({ key }) => key).values()].flatMap((own) => {
+    const causes = own.flatMap(({ topic }) => [...topic.told, ...topic.explained])
+    const [first, ...others] = causes.filter(({ code }) => distortsComparison(code, own.length === names.size))
+    if (first === undefined) return []
+
+    const agents = [...new Set(own.flatMap(({ run }) => run.agents))]
+    const whose = new Set(own.map(({ called }) => (own.length === 1 ? called.full : called.column)))
+    const { text } = mergedSentence([first, ...others.filter(({ code }) => code === first.code)], agents)
+    return `${listed([...whose])}: ${text}`
+  })
+}
+
+function distortsComparison(code: string, isInAllRuns: boolean): boolean {
+  const { severity, effect, checks, shown } = rowOf(code) ?? {}
+  if (shown === 'in_comparisons') return !isInAllRuns
+
+  // Another warning names the stages whose outcome a cause has changed.
+  return severity === 'limit' || (effect === undefined && checks !== undefined)
+}
+
+/** Why `--fail-above` can't pass: a run failed, or the baseline has measured something that the other side hasn't. */
+export function unjudgedOf(steps: readonly MatchedStep[], sides: Sides, names: RunNames): string[] {
+  const runs = new Set([...sides.base.runs, ...sides.other.runs])
+  if (runs.size === 1 && names.size > 1)
+    return ['the newest run is the only run of the baseline: choose another --baseline']
+
+  // Older runs of its group must not stand in for what the newest run lacks.
+  const newest = { ...sides.other, runs: sides.other.runs.slice(-1) }
+  const failures = [...runs].flatMap((run) => failureOf(run, names.get(run)?.full ?? '') ?? [])
+  return [...failures, ...new Set(lacking(steps, sides.base, newest, calledIn(names, newest)))]
+}
+
+function lacking(steps: readonly MatchedStep[], base: Group, other: Group, called: string): string[] {
+  const pairs = steps.flatMap((step) => {
+    const [before, after] = [base, other].map(({ runs }) => runs.flatMap((run) => step.inRuns.get(run) ?? []).at(-1))
+    return before === undefined || before.main.length === 0 ? [] : { step, before, after }
+  })
+  if (pairs.length === 0) return ['the first run has no measured stage']
+
+  // A curve may end at another step than before, as long as the two have a step in common.
+  const common = pairs.filter(({ after }) => after !== undefined).map(({ before }) => before)
+  const curves = new Set(common.filter(({ name, part }) => name?.startsWith(`${part}-`)).map(({ part }) => part))
+  const stages = new Set(common.map(({ name }) => name))
+
+  return pairs.flatMap(({ step, before: { part, main }, after }) => {
+    if (after === undefined && curves.has(part)) return []
+    // A missing stage is named once, not with each of its steps and entries.
+    if (after === undefined) return `stage ${stages.has(part) ? step.name : part} is missing in ${called}`
+    if (after.main.length === 0) return `stage ${part} is not a measurement in ${called}`
+
+    return [null, ...step.ops].flatMap((op) => {
+      const judged = main.filter((metric) => op !== null || metricOf(metric)?.ofOp === undefined)
+      const gone = judged.filter(
+        (metric) => sampleOf({ step, op, metric }, base.runs) && !sampleOf({ step, op, metric }, other.runs),
+      )
+      const titles = gone.map((metric) => metricOf(metric)?.title ?? metric)
+      return gone.length === 0 ? [] : `${step.name}, ${op ?? 'all'}: ${called} has no ${titles.join(', ')}`
+    })
+  })
+}
+
+/** What the intervals can't see, and what to run for an answer. */
+export function notesOf({ rows, columns }: Grid, isOfGroups: boolean): string[] {
+  const compared = rows.filter(({ cells }) => cells.some((cell) => cell?.difference))
+  const cells = compared.flatMap((row) => row.cells).filter((cell) => cell !== null)
+  const notes: string[] = []
+
+  const sources = [
+    ...(cells.some(({ source }) => source === 'repeat') ? ['the repeats'] : []),
+    ...(cells.some(({ source }) => source === 'seconds') ? ['the seconds'] : []),
+  ]
+  if (sources.length > 0) {
+    const which = cells.some(({ source }) => source === 'runs') ? 'Some' : 'The'
+    notes.push(
+      `${which} intervals come from ${sources.join(' or ')} of single runs, so they can't see how much runs vary.`,
+    )
+  }
+
+  const open = cells.filter(
+    ({ difference }) =>
+      difference?.answer === 'unknown' || (difference?.answer !== 'same' && difference?.isSure === false),
+  )
+  if (open.length === 0 && sources.length === 0) return notes
+
+  const fewest = Math.min(...columns.map(({ runs }) => countedRuns(runs).length))
+  const what = isOfGroups ? 'each group' : 'each setting with its own --label'
+  const longer = open.some(({ difference }) => difference?.interval === null) ? ', with stages of 10 s or longer' : ''
+  return [...notes, `To tell more, run ${what} ${Math.max(3, 2 * fewest)} times, in turns${longer}.`]
+}

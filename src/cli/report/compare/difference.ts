@@ -1,0 +1,216 @@
+/** The one place that decides whether a figure is better, worse or the same in one set of runs as in another. Pure. */
+
+import { metricOf } from '../../model/mod.ts'
+import { factorOfFormats } from './across-formats.ts'
+import {
+  type Estimate,
+  estimateOf,
+  type Interval,
+  intervalOf,
+  pairedRatio,
+  pooledRatio,
+  scatterOf,
+  singleEstimate,
+  typicalOf,
+  unpooledRatio,
+} from './statistics.ts'
+import { type Figure, measurementIn } from './table/matching.ts'
+import { isSound, type MeasuredRun } from './table/runs.ts'
+import { isMeanOfSlices, LOGGED } from './table/slices.ts'
+import type { MeasuredStep, Measurement } from './table/steps.ts'
+import type { Difference, Finding, Source } from './types.ts'
+
+/** Figures are the same if the whole interval lies within this share. */
+export const SAME_WITHIN = 0.05
+/** Of a 95 % interval. */
+export const CHANCE = 0.05
+/** For `--fail-above`. Half of each is on the worse side: 1 false alarm in 100, or from the seconds of single runs 1 in 200. */
+const ALARM_CHANCES: Readonly<Record<Source, number>> = { runs: 0.02, repeat: 0.02, seconds: 0.01 }
+/** From the weakest. */
+const SOURCES = [undefined, 'seconds', 'repeat', 'runs'] as const
+
+interface Sourced extends Estimate {
+  readonly source: Source
+}
+
+/** One figure in a set of runs. */
+export interface Sample {
+  readonly value: number
+  /** Null if nothing shows how much it varies. */
+  readonly estimate: Sourced | null
+  /** One for each run. */
+  readonly measurements: readonly Measurement[]
+  /** In the run with the oldest result format. */
+  readonly step: MeasuredStep
+}
+
+export interface Decided extends Difference {
+  /** The change that equal runs only reach as often as `--fail-above` may raise a false alarm. */
+  readonly noise: number | null
+  /** `change` without what the result formats explain. */
+  readonly ownChange: number | null
+  readonly mayBeOfFormat: boolean
+}
+
+/** Runs that failed or were stopped only count if there are no others. */
+export function countedRuns(runs: readonly MeasuredRun[]): readonly MeasuredRun[] {
+  return runs.some(isSound) ? runs.filter(isSound) : runs
+}
+
+/** Null if none of the runs has the figure. */
+export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | null {
+  const runs = countedRuns(all)
+  const measurements = runs.flatMap((run) => measurementIn(run, figure) ?? [])
+  const [step] = runs
+    .flatMap((run) => figure.step.inRuns.get(run) ?? [])
+    .sort((a, b) => a.counting.format - b.counting.format)
+  if (step === undefined || measurements.length === 0) return null
+
+  const value = typicalOf(measurements.map((one) => one.value))
+  return { value, estimate: value > 0 ? bestEstimate(value, measurements) : null, measurements, step }
+}
+
+function bestEstimate(value: number, measurements: readonly Measurement[]): Sourced | null {
+  const [only] = measurements
+  if (only === undefined) return null
+  if (measurements.length > 1)
+    return {
+      ...estimateOf(
+        value,
+        measurements.map((one) => one.value),
+      ),
+      source: 'runs',
+    }
+  if (only.repeats.length > 1) return { ...estimateOf(value, only.repeats), source: 'repeat' }
+
+  // The log may have another column than the metric, so it only gives the error.
+  const slices = only.slices.at(-1)
+  return slices === undefined ? null : ofSeconds({ ...estimateOf(value, slices), mean: Math.log(value) }, only.name)
+}
+
+function ofSeconds(estimate: Estimate, metric: string): Sourced {
+  return { ...estimate, error: isMeanOfSlices(metric) ? estimate.error : scatterOf(estimate), source: 'seconds' }
+}
+
+function ratioOf(base: Sample, other: Sample, metric: string): Sourced | null {
+  if (base.value <= 0 || other.value <= 0) return null
+
+  const before = base.estimate
+  const after = other.estimate
+  if (before === null || after === null || before.source !== after.source) return ratioOfUnlike(base, other)
+  if (before.source === 'runs') return { ...unpooledRatio(before, after), source: 'runs' }
+  if (before.source === 'repeat') return { ...pooledRatio(before, after), source: 'repeat' }
+
+  // Each slice is compared with the same slice of the other run, because all runs may start slowly.
+  const cuts = [base, other].map(({ measurements }) => measurements[0]?.slices ?? [])
+  const finest = Math.min(...cuts.map(({ length }) => length)) - 1
+  return ofSeconds(pairedRatio(other.value / base.value, cuts[0]?.[finest] ?? [], cuts[1]?.[finest] ?? []), metric)
+}
+
+/** A single run varies at least as much as the runs of the other side do, however steady its seconds are. */
+function ratioOfUnlike(base: Sample, other: Sample): Sourced | null {
+  const isBaseStronger = SOURCES.indexOf(base.estimate?.source) > SOURCES.indexOf(other.estimate?.source)
+  const strong = isBaseStronger ? base.estimate : other.estimate
+  const weak = isBaseStronger ? other.estimate : base.estimate
+  if (strong === null || strong.source === 'seconds') return null
+  if (weak === null && strong.freedom < 2) return null
+
+  if (weak !== null && weak.error > scatterOf(strong)) {
+    return { ...(isBaseStronger ? unpooledRatio(strong, weak) : unpooledRatio(weak, strong)), source: weak.source }
+  }
+  const ratio = isBaseStronger
+    ? pooledRatio(strong, singleEstimate(other.value))
+    : pooledRatio(singleEstimate(base.value), strong)
+  return { ...ratio, source: strong.source }
+}
+
+/** However short or unsteady runs are, half the rate is worse. */
+export function isHalvedRate(metric: string, ratio: number): boolean {
+  return metricOf(metric)?.isRate === true && ratio <= 0.5 + 1e-9
+}
+
+/** `tests`: the number of differences in the comparison, of which some would look real by chance. */
+export function differenceOf({ metric, op }: Figure, base: Sample, other: Sample, tests: number): Decided {
+  const ratio = base.value === other.value ? 1 : other.value / base.value
+  const estimate = ratioOf(base, other, metric)
+  const factor = factorOfFormats(base.step, other.step, metric, op)
+  const own = withoutFactor(ratio, factor ?? 1, metric)
+
+  const scale = own === ratio ? 1 : own / ratio
+  const intervalAt = (chance: number): Interval | null => estimate && scaled(intervalOf(estimate, chance), scale)
+  const alarmChance = ALARM_CHANCES[estimate?.source ?? 'seconds']
+  const interval = intervalAt(CHANCE)
+
+  const isObvious = isBeyondDoubt(metric, own, interval)
+  let answer = isObvious ? directionOf(metric, own) : findingIn(metric, interval)
+  if (base.value === 0 && other.value === 0) answer = 'same'
+  // The formats may hide a change, or explain it.
+  if (factor === null || (factor > 1 && answer === 'same')) answer = 'unknown'
+
+  // What is sure also raises an alarm, so the first sentence never claims more than the exit code.
+  const strict = intervalAt(Math.min(CHANCE / tests, alarmChance))
+  const isProven = (strict !== null && excludesOne(strict)) || (isObvious && areApart(base, other))
+
+  return {
+    change: Number.isFinite(ratio) ? ratio - 1 : null,
+    interval: interval && { low: interval.low - 1, high: interval.high - 1 },
+    source: estimate?.source ?? null,
+    answer,
+    isSure: isChange(answer) && isProven,
+    noise: noiseOf(own, intervalAt(alarmChance)),
+    ownChange: Number.isFinite(own) ? own - 1 : null,
+    mayBeOfFormat: factor === null,
+  }
+}
+
+export function isChange(answer: Finding | undefined): answer is 'better' | 'worse' {
+  return answer === 'better' || answer === 'worse'
+}
+
+function isBeyondDoubt(metric: string, ratio: number, interval: Interval | null): boolean {
+  const smaller = Math.min(ratio, 1 / ratio)
+  if (smaller === 0 || isHalvedRate(metric, smaller)) return true
+
+  // A longer run would give no interval for a figure that a stage measures only once.
+  return interval === null && LOGGED[metric] === undefined && metricOf(metric)?.ofOp === undefined && smaller <= 0.5
+}
+
+function findingIn(metric: string, interval: Interval | null): Finding {
+  if (interval === null) return 'unknown'
+  if (interval.low >= 1 - SAME_WITHIN && interval.high <= 1 + SAME_WITHIN) return 'same'
+  return excludesOne(interval) ? directionOf(metric, interval.low) : 'unknown'
+}
+
+export function directionOf(metric: string, ratio: number): 'better' | 'worse' {
+  return ratio > 1 === (metricOf(metric)?.better === 'higher') ? 'better' : 'worse'
+}
+
+function excludesOne({ low, high }: Interval): boolean {
+  return low > 1 || high < 1
+}
+
+function scaled({ low, high }: Interval, factor: number): Interval {
+  return { low: low * factor, high: high * factor }
+}
+
+/** Every run of one side is above every run of the other, so no single outlier makes the difference. */
+function areApart(base: Sample, other: Sample): boolean {
+  const before = base.measurements.map(({ value }) => value)
+  const after = other.measurements.map(({ value }) => value)
+  return Math.min(...before) > Math.max(...after) || Math.min(...after) > Math.max(...before)
+}
+
+/** The change at which the interval would just reach 0. */
+function noiseOf(ratio: number, interval: Interval | null): number | null {
+  if (interval === null) return null
+  return ratio < 1 ? 1 - ratio / interval.high : ratio / interval.low - 1
+}
+
+/** What is left of a change for the worse if the first value looked better by `factor`. */
+function withoutFactor(ratio: number, factor: number, metric: string): number {
+  // Below 1, the first rate is known to be too low, which would hide a regression.
+  if (factor <= 1 || !Number.isFinite(ratio)) return ratio * factor
+
+  if (metricOf(metric)?.better === 'higher') return Math.max(ratio, Math.min(1, ratio * factor || 0))
+  return Math.min(ratio, Math.max(1, ratio / factor))
+}

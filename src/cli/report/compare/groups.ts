@@ -1,0 +1,145 @@
+/** Sorts runs into groups by their labels and settings, names the groups, and chooses what is compared with what. Pure. */
+
+import { PacelineError } from '../../shared/errors.ts'
+import { listed } from '../../shared/format.ts'
+import { isSound, type MeasuredRun } from './table/runs.ts'
+import {
+  areAlike,
+  type DifferingSetting,
+  differingSettings,
+  inBrief,
+  joinedSettings,
+  NOT_SET,
+  type Settings,
+} from './table/settings.ts'
+import type { TableColumn } from './types.ts'
+
+export interface Group {
+  readonly name: string
+  readonly label: string | null
+  /** In order of time. */
+  readonly runs: readonly MeasuredRun[]
+  readonly settings: Settings
+}
+
+/** What `--fail-above` judges. */
+export interface Sides {
+  readonly base: Group
+  readonly other: Group
+}
+
+interface Gathered {
+  readonly label: string | null
+  readonly runs: MeasuredRun[]
+  settings: Settings
+}
+
+/** If several settings tell groups apart equally well, these say most. */
+const TELLING = ['name', 'target', 'endpoint']
+
+/** The baseline first, then by their oldest runs. `baseline`: the name of a group. Throws a PacelineError if none has it. */
+export function groupsOf(runs: readonly MeasuredRun[], baseline: string | null): Group[] {
+  const groups = named(gathered(runs))
+  if (baseline === null) return groups
+
+  const chosen = groups.find(({ name }) => name === baseline)
+  if (chosen !== undefined) return [chosen, ...groups.filter((group) => group !== chosen)]
+
+  const names = listed(
+    groups.map(({ name }) => `"${name}"`),
+    12,
+  )
+  throw new PacelineError('USAGE', `--baseline: no run has the label "${baseline}". Choose one of ${names}`, {
+    exitCode: 2,
+  })
+}
+
+function gathered(runs: readonly MeasuredRun[]): Gathered[] {
+  const groups: Gathered[] = []
+
+  for (const run of runs) {
+    const { label = null } = run.about
+    const group = groups.find((one) => one.label === label && (label !== null || areAlike(one.settings, run.settings)))
+    if (group === undefined) {
+      groups.push({ label, runs: [run], settings: run.settings })
+      continue
+    }
+
+    group.runs.push(run)
+    group.settings = joinedSettings(group.settings, run.settings)
+  }
+  return groups
+}
+
+function named(groups: readonly Gathered[]): Group[] {
+  const unlabelled = groups.filter(({ label }) => label === null)
+  const rivals = unlabelled.length > 1 ? unlabelled : groups
+  const telling = tellingSettings(differingSettings(rivals.map(({ settings }) => settings)).map(inBrief))
+  const taken = new Set(groups.map(({ label }) => label))
+
+  return groups.map((group) => {
+    if (group.label !== null) return { ...group, name: group.label }
+
+    const at = rivals.indexOf(group)
+    const words = telling.flatMap(({ key, values }) => (values[at] == null ? [] : settingInName(key, values[at])))
+    const plain = words.join(' ') || 'no label'
+
+    let name = plain
+    for (let nth = 2; taken.has(name); nth += 1) name = `${plain} (${nth})`
+    taken.add(name)
+    return { ...group, name }
+  })
+}
+
+/** A few settings that are enough to tell the groups apart. A folder and a bucket differ in dozens. */
+function tellingSettings(all: readonly DifferingSetting[]): DifferingSetting[] {
+  const groupsBy = (settings: readonly DifferingSetting[]): number =>
+    new Set(all[0]?.values.map((_, at) => JSON.stringify(settings.map(({ values }) => values[at])))).size
+  const ranked = all
+    .map((setting) => ({ setting, rank: 2 * groupsBy([setting]) + Number(TELLING.includes(setting.key)) }))
+    .sort((a, b) => b.rank - a.rank)
+
+  const chosen: DifferingSetting[] = []
+  for (const { setting } of ranked) if (groupsBy([...chosen, setting]) > groupsBy(chosen)) chosen.push(setting)
+  return chosen
+}
+
+/** "concurrency=8" for stages[read].concurrency. Some values speak for themselves. */
+function settingInName(key: string, value: string): string {
+  const isPlain = [...TELLING, 'mount_options'].includes(key) && value !== NOT_SET
+  return isPlain ? value : `${key.slice(key.lastIndexOf('.') + 1)}=${value}`
+}
+
+/** Each run as a group of its own: "A" for the first, or "run 1" if the letters don't suffice. */
+export function singleRuns(runs: readonly MeasuredRun[]): Group[] {
+  return runs.map((run, at) => alone(run, letterOf(at, runs.length)))
+}
+
+export function letterOf(at: number, runs: number): string {
+  return runs <= 26 ? String.fromCharCode(65 + at) : `run ${at + 1}`
+}
+
+function alone(run: MeasuredRun, name: string): Group {
+  return { name, label: null, runs: [run], settings: run.settings }
+}
+
+/** A run that somebody stopped says nothing against its settings, so the other runs of its group still count. */
+export function stateOf({ runs }: Group): TableColumn['state'] {
+  const verdicts = runs.map(({ about }) => about.verdict)
+  if (!runs.some(isSound) || verdicts.includes('failed') || verdicts.includes('data_lost')) return 'failed'
+
+  return verdicts.every((verdict) => verdict === 'passed') ? 'passed' : 'doubtful'
+}
+
+/** `isChosen`: the user has named the baseline. */
+export function sidesOf(groups: readonly Group[], oldest: MeasuredRun, newest: MeasuredRun, isChosen: boolean): Sides {
+  const [base] = groups
+  const other = groups.find(({ runs }) => runs.includes(newest))
+  const isByGroup = groups.length > 1 && (isChosen || groups.some(({ label }) => label !== null))
+  if (!isByGroup || base === undefined || other === undefined) {
+    return { base: alone(oldest, 'the oldest'), other: alone(newest, 'the newest run') }
+  }
+  if (other !== base) return { base, other }
+
+  return { base: alone(base.runs[0] ?? oldest, 'its oldest'), other: alone(newest, `the newest run of ${base.name}`) }
+}

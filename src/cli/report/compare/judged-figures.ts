@@ -1,0 +1,123 @@
+/** The released fields `stages` and `rows`: every figure of the two sides that `--fail-above` judges. Pure. */
+
+import { LISTING_METRICS, metricOf } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { SAME_SHARE } from './changes.ts'
+import { type Decided, differenceOf, directionOf, sampleOf } from './difference.ts'
+import { type Sides, stateOf } from './groups.ts'
+import { nameOfMetric } from './rows.ts'
+import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
+import type { MeasuredRun } from './table/runs.ts'
+import type { ComparedMeasure, ComparedRow, ComparedStage } from './types.ts'
+
+/** Every stage has these beside its own metrics. The values are their names in `rows`. */
+const USUAL = { ops: 'ops/s', throughput: 'MiB/s', p50: 'p50 us', p99: 'p99 us', errors: 'errors' }
+
+/** Errors are released as a count. */
+function releasedValue(run: MeasuredRun, figure: Figure): number | null {
+  const own = figure.step.inRuns.get(run)
+  if (own !== undefined && figure.metric === 'errors')
+    return own.operations.get(ownOp(own, figure.op ?? ''))?.errors ?? null
+
+  return measurementIn(run, figure)?.value ?? null
+}
+
+function hasOperation(run: MeasuredRun, { step, op }: Omit<Figure, 'metric'>): boolean {
+  return releasedValue(run, { step, op, metric: 'errors' }) !== null
+}
+
+export function comparedRows(step: MatchedStep, oldest: MeasuredRun, newest: MeasuredRun): ComparedRow[] {
+  const common = step.ops.filter((op) => hasOperation(oldest, { step, op }) && hasOperation(newest, { step, op }))
+
+  return common.flatMap((op) =>
+    Object.entries(USUAL).map(([metric, measure]) => {
+      const base = releasedValue(oldest, { step, op, metric }) ?? 0
+      const other = releasedValue(newest, { step, op, metric }) ?? 0
+      return { stage: step.name, op, measure, base, other, ratio: base === 0 ? null : other / base }
+    }),
+  )
+}
+
+/** What at least two runs have, the headline first. */
+export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage[] {
+  const { main } = step.newest
+  const own = main.filter((name) => metricOf(name)?.ofOp === undefined)
+  const usual = new Set([...Object.keys(USUAL), ...main.filter((name) => !own.includes(name)), ...LISTING_METRICS])
+  // A kind's own headline comes before the usual rows.
+  const ofOps = own.includes(main[0] ?? '') ? [...own, ...usual] : [...usual, ...own]
+
+  return [null, ...step.ops].flatMap((op) => {
+    const measures = (op === null ? own : ofOps).flatMap((metric) => measureOf({ step, op, metric }, runs, sides) ?? [])
+    return measures.length === 0 ? [] : { stage: step.name, op: op ?? 'all', isMeasured: main.length > 0, measures }
+  })
+}
+
+function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): ComparedMeasure | null {
+  const { step, metric } = figure
+  const unit = metric === 'errors' ? 'count' : metricOf(metric)?.unit
+  const values = runs.map((run) => releasedValue(run, figure))
+  const having = runs.filter((_, at) => values[at] !== null)
+  if (unit === undefined) return null
+
+  // An older run has the listings, but not their names.
+  const plain = { name: nameOfMetric(metric), metric, unit, isJudged: false, values }
+  if (
+    LISTING_METRICS.includes(metric) &&
+    having.length === 1 &&
+    runs.filter((run) => hasOperation(run, figure)).length > 1
+  ) {
+    return { ...plain, change: null, verdict: 'same', answer: 'unknown' }
+  }
+  if (having.length < Math.min(2, runs.length) || values.every((value) => !value)) return null
+
+  // If a side lacks it, the first and the last run that have it are compared, but not judged.
+  const isInBoth = [sides.base, sides.other].every((side) => sampleOf(figure, side.runs) !== null)
+  const before = isInBoth ? sides.base.runs : having.slice(0, 1)
+  const after = isInBoth ? sides.other.runs : having.slice(-1)
+  if (metric === 'errors') return { ...plain, ...changeOfErrors(figure, before, after) }
+
+  const base = sampleOf(figure, before)
+  const other = sampleOf(figure, after)
+  if (base === null || other === null) return null
+
+  const decided = differenceOf(figure, base, other, 1)
+  const { change, ownChange, noise, mayBeOfFormat, answer } = decided
+  return {
+    ...plain,
+    isJudged: isInBoth && step.newest.main.includes(metric),
+    change,
+    ...(ownChange !== null && ownChange !== change && { ownChange }),
+    ...(mayBeOfFormat && { mayBeOfFormat }),
+    ...(noise !== null && { noise }),
+    verdict: releasedVerdict(metric, decided),
+    answer: stateOf(sides.other) === 'failed' && answer !== 'worse' ? 'unknown' : answer,
+  }
+}
+
+function changeOfErrors(
+  figure: Figure,
+  ...sides: readonly (readonly MeasuredRun[])[]
+): Pick<ComparedMeasure, 'change' | 'verdict'> {
+  const [before = 0, after = 0] = sides.map((runs) => sum(runs, (run) => releasedValue(run, figure) ?? 0) / runs.length)
+  const change = before === 0 ? null : after / before - 1
+
+  return {
+    change,
+    verdict: releasedVerdict('errors', {
+      answer: before === after ? 'same' : 'unknown',
+      ownChange: change,
+      noise: null,
+    }),
+  }
+}
+
+/** This field has no word for "can't tell". It then says what it always has: the direction, unless equal runs vary as much. */
+function releasedVerdict(
+  metric: string,
+  { answer, ownChange, noise }: Pick<Decided, 'answer' | 'ownChange' | 'noise'>,
+): ComparedMeasure['verdict'] {
+  if (answer !== 'unknown') return answer
+
+  const change = ownChange ?? Number.POSITIVE_INFINITY
+  return Math.abs(change) < Math.max(SAME_SHARE, noise ?? 0) ? 'same' : directionOf(metric, 1 + change)
+}

@@ -1,0 +1,143 @@
+/** Chooses the figures that a comparison shows, and gives each a cell for every column. Pure. */
+
+import { countsInTotals } from '../../../io/mod.ts'
+import { LISTING_METRICS, metricOf } from '../../model/mod.ts'
+import { CHANCE, differenceOf, type Sample, sampleOf } from './difference.ts'
+import { type Group, stateOf } from './groups.ts'
+import { intervalOf } from './statistics.ts'
+import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
+import { isMix } from './table/steps.ts'
+import type { Difference, TableCell, TableRow } from './types.ts'
+
+interface ChosenFigure extends Figure {
+  readonly role: TableRow['role']
+}
+
+export interface GridRow extends ChosenFigure {
+  /** One for each column. */
+  readonly samples: readonly (Sample | null)[]
+  readonly cells: TableRow['cells']
+}
+
+export interface Grid {
+  /** The baseline first. */
+  readonly columns: readonly Group[]
+  readonly rows: readonly GridRow[]
+  /** How many differences the first sentence can choose from. */
+  readonly tests: number
+}
+
+/** Released in `--json`. */
+const NAMES: Readonly<Record<string, string>> = { ops: 'IOPS', throughput: 'Throughput', errors: 'Errors' }
+/** Mean sizes that differ by a smaller factor are one size. */
+const SAME_SIZE = 1.002
+const OTHER_SIZE = 1.1
+
+export function nameOfMetric(metric: string): string {
+  return NAMES[metric] ?? metricOf(metric)?.title ?? metric
+}
+
+export function isMeasured({ role }: Pick<TableRow, 'role'>): boolean {
+  return role !== 'setup'
+}
+
+/** Whether it says something that no other row says. */
+export function isTelling({ role }: Pick<TableRow, 'role'>): boolean {
+  return role === 'headline' || role === 'further'
+}
+
+export function gridOf(steps: readonly MatchedStep[], columns: readonly Group[]): Grid {
+  const figures = steps.flatMap(figuresOf)
+  const pairs = (columns.length * (columns.length - 1)) / 2
+  const tests = Math.max(1, pairs * figures.filter(isTelling).length)
+  const hasFailed = columns.map((column) => stateOf(column) === 'failed')
+
+  const rows = figures.map((figure) => {
+    const samples = columns.map(({ runs }) => sampleOf(figure, runs))
+    const [base = null] = samples
+
+    const cells = samples.map((sample, at) => {
+      if (sample === null) return null
+      if (at === 0 || base === null || !isMeasured(figure)) return cellOf(sample, null)
+
+      // Storage that loses data or refuses requests is often fast.
+      const { change, interval, source, answer, isSure } = differenceOf(figure, base, sample, tests)
+      if (hasFailed[at] && answer !== 'worse')
+        return cellOf(sample, { change, interval, source, answer: 'unknown', isSure: false })
+      return cellOf(sample, { change, interval, source, answer, isSure })
+    })
+    return { ...figure, samples, cells }
+  })
+
+  // Later runs often find their objects prepared.
+  const shown = rows.filter((row) => isMeasured(row) || row.cells.filter((cell) => cell !== null).length > 1)
+  return { columns, rows: shown, tests }
+}
+
+function cellOf({ value, estimate }: Sample, difference: Difference | null): TableCell {
+  return { value, interval: estimate && intervalOf(estimate, CHANCE), source: estimate?.source ?? null, difference }
+}
+
+export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow {
+  const unit = metricOf(metric)?.unit ?? 'count'
+  return { stage: step.name, op: op ?? 'all', metric, name: nameOfMetric(metric), unit, role, cells }
+}
+
+/** The headline first. */
+function figuresOf(step: MatchedStep): ChosenFigure[] {
+  const inRuns = [...step.inRuns.values()]
+  const main = inRuns.flatMap((one) => one.main)
+  if (main.length === 0) return step.ops.map((op) => ({ step, op, metric: 'ops', role: 'setup' }))
+
+  const headline = commonHeadline(step)
+  const expected = inRuns.flatMap((one) => one.expected ?? [])
+  const metrics = [...new Set([headline, ...main, ...expected, ...LISTING_METRICS, 'errors'])].filter(
+    (metric) => metricOf(metric) !== undefined,
+  )
+  const ofStage = metrics.filter(
+    (metric) => metricOf(metric)?.ofOp === undefined || (metric === headline && inRuns.some(isMix)),
+  )
+
+  const ops = step.ops.toSorted((a, b) => Number(countsInTotals(b)) - Number(countsInTotals(a)))
+  const all: Figure[] = [
+    ...ofStage.map((metric) => ({ step, op: null, metric })),
+    ...ops.flatMap((op) => metrics.map((metric) => ({ step, op, metric }))),
+  ]
+
+  // A row of zeros only stays if it is all that the stage has to say, as with no broken promises.
+  const aboveZero = all.filter((figure) => valuesOf(figure).some((value) => value > 0))
+  const shown = aboveZero.length > 0 ? aboveZero : all.filter((figure) => valuesOf(figure).length > 0).slice(0, 1)
+  const first = shown.find(({ metric }) => metric === headline) ?? shown[0]
+
+  return shown
+    .toSorted((a, b) => Number(b === first) - Number(a === first))
+    .map((figure) => {
+      if (figure === first && step.newest.entry === null) return { ...figure, role: 'headline' }
+      return { ...figure, role: isTwin(figure, shown) ? 'twin' : 'further' }
+    })
+}
+
+function valuesOf(figure: Figure): number[] {
+  return [...figure.step.inRuns.keys()].flatMap((run) => measurementIn(run, figure)?.value ?? [])
+}
+
+/** Depth 1 asks for the latency and depth 32 for the rate, but they need one measure. Different sizes compete in throughput. */
+function commonHeadline(step: MatchedStep): string {
+  const [first = 'ops', ...others] = new Set([...step.inRuns.values()].flatMap(({ headline }) => headline ?? []))
+  if (metricOf(first)?.ofOp === undefined) return first
+  if (step.ops.some((op) => sizeFactorOf(step, op) > OTHER_SIZE)) return 'throughput'
+  if (others.length === 0) return first
+
+  return [first, ...others].includes('throughput') ? 'throughput' : 'ops'
+}
+
+/** The largest size of an operation in any run, divided by the smallest. */
+function sizeFactorOf({ inRuns }: MatchedStep, op: string): number {
+  const sizes = [...inRuns.values()].flatMap((own) => own.operations.get(ownOp(own, op))?.sizeBytes ?? [])
+  return sizes.length === 0 ? 1 : Math.max(...sizes) / Math.min(...sizes)
+}
+
+function isTwin(figure: Figure, all: readonly Figure[]): boolean {
+  const rates = all.filter(({ op, metric }) => op === figure.op && (metric === 'ops' || metric === 'throughput'))
+  return figure === rates[1] && figure.op !== null && sizeFactorOf(figure.step, figure.op) < SAME_SIZE
+}

@@ -1,0 +1,78 @@
+/** One run in the table of measurements. It has no results of single agents, so thousands of runs fit into memory. Pure. */
+
+import { describeDamage, type RunSummary, type StageSummary } from '../../../model/mod.ts'
+import type { PerfRow } from '../../../results/mod.ts'
+import { warningTopics } from '../../warnings.ts'
+import { type Curve, curvesOf } from '../released-curves.ts'
+import type { ComparedRun } from '../types.ts'
+import { type Settings, settingsOf } from './settings.ts'
+import { type MeasuredStep, measuredSteps } from './steps.ts'
+
+export interface MeasuredRun extends Pick<RunSummary, 'hash' | 'agents' | 'damaged'> {
+  readonly about: ComparedRun
+  readonly version: string
+  readonly settings: Settings
+  readonly steps: readonly MeasuredStep[]
+  readonly curves: readonly Curve[]
+  /** Iterations that weren't a plain success, except for steps that broke the limit of their curve. */
+  readonly troubled: readonly Pick<StageSummary, 'name' | 'outcome'>[]
+  readonly causes: ReturnType<typeof warningTopics>
+}
+
+/** What a result folder has beside its summary. */
+export interface BesideSummary {
+  readonly folder?: string
+  readonly log?: readonly PerfRow[] | undefined
+  readonly plan?: Settings['plan'] | undefined
+}
+
+export function measuredRun(summary: RunSummary, { folder, log = [], plan = null }: BesideSummary = {}): MeasuredRun {
+  const { label, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
+  const overloaded = answers.flatMap(({ points }) =>
+    points.flatMap((one) => (one.outside || one.wasBusy ? one.sequences : [])),
+  )
+
+  return {
+    about: {
+      name: `${summary.run} plan ${summary.plan}`,
+      ...(folder !== undefined && { folder }),
+      ...(label !== undefined && { label }),
+      status,
+      verdict,
+      agents: agents.length,
+      startedAt: startOf(summary),
+    },
+    hash,
+    agents,
+    damaged,
+    version: machines[0]?.version ?? '',
+    settings: settingsOf(summary, plan),
+    steps: measuredSteps(summary, log),
+    curves: curvesOf(summary),
+    troubled: stages.flatMap(({ name, sequence, outcome }) =>
+      outcome === 'complete' || overloaded.includes(sequence) ? [] : { name, outcome },
+    ),
+    causes: warningTopics(summary),
+  }
+}
+
+/** When a run began: UTC, ms; null if no agent has reported. */
+export function startOf({ stages }: RunSummary): number | null {
+  const starts = stages.flatMap(({ agents }) => agents.map(({ startedAt }) => startedAt))
+  return starts.length === 0 ? null : starts.reduce((earliest, one) => Math.min(earliest, one))
+}
+
+/** A sentence if the run failed or is incomplete, else null. `called`: its name there. */
+export function failureOf({ about: { status, verdict }, damaged }: MeasuredRun, called: string): string | null {
+  if (damaged !== undefined) return `the result folder of ${called} is incomplete: ${describeDamage(damaged)}`
+  if (verdict === 'data_lost') return `${called} lost data`
+  if (status === 'running') return `${called} didn't complete: unfinished`
+  if (status !== 'completed') return `${called} didn't complete: ${status.replace('_', ' ')}`
+  if (verdict === 'unfinished') return `the results of ${called} are incomplete`
+  return verdict === 'failed' ? `a stage of ${called} failed` : null
+}
+
+/** It ran to its end, and didn't fail. */
+export function isSound(run: MeasuredRun): boolean {
+  return failureOf(run, '') === null
+}

@@ -1,0 +1,96 @@
+/** The table of measurements as CSV: a row for each run, stage, step and operation, with plain numbers. Pure. */
+
+import { METRICS, metricOf, type Unit } from '../../../model/mod.ts'
+import { type CsvValue, csvOf } from '../../page/csv.ts'
+import { groupsOf } from '../groups.ts'
+import type { MeasuredRun } from '../table/runs.ts'
+import { differingSettings } from '../table/settings.ts'
+import type { MeasuredStep } from '../table/steps.ts'
+
+interface CsvRow {
+  readonly run: MeasuredRun
+  /** Index of the run. */
+  readonly at: number
+  readonly step: MeasuredStep
+  /** Null for a stage without operations. */
+  readonly op: string | null
+}
+
+type CsvColumn = readonly [title: string, cellOf: (row: CsvRow) => CsvValue | undefined]
+
+/** These have a column even if no run has them. */
+const USUAL = ['ops', 'throughput', 'mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max']
+const ENDINGS: Readonly<Record<Unit, string>> = {
+  'ops/s': '_per_second',
+  'MiB/s': '_bytes_per_second',
+  us: '_us',
+  s: '_seconds',
+  '%': '_percent',
+  count: '',
+}
+
+/** `runs`: in order of time. */
+export function measurementsInCsv(runs: readonly MeasuredRun[]): string {
+  const rows = runs.flatMap((run, at) =>
+    run.steps.flatMap((step) => {
+      const ops = step.operations.size === 0 ? [null] : [...step.operations.keys()]
+      return ops.map((op) => ({ run, at, step, op }))
+    }),
+  )
+
+  const own = [...placeColumns(runs), ...metricColumns(rows)]
+  const columns = [...own, ...settingColumns(runs, own)]
+  return csvOf([
+    columns.map(([title]) => title),
+    ...rows.map((row) => columns.map(([, cellOf]) => cellOf(row) ?? null)),
+  ])
+}
+
+function placeColumns(runs: readonly MeasuredRun[]): CsvColumn[] {
+  const groupOf = new Map(groupsOf(runs, null).flatMap((group) => group.runs.map((run) => [run, group.name])))
+
+  return [
+    ['run', ({ run }) => run.about.folder ?? run.about.name],
+    ['date', ({ run }) => (run.about.startedAt === null ? null : new Date(run.about.startedAt).toISOString())],
+    ['label', ({ run }) => run.about.label],
+    ['group', ({ run }) => groupOf.get(run)],
+    ['verdict', ({ run }) => run.about.verdict],
+    ['stage', ({ step }) => step.part],
+    ['step', ({ step }) => step.steps.map(({ setting, value }) => `${setting}=${value}`).join(' ')],
+    ['entry', ({ step }) => step.entry],
+    ['op', ({ op }) => op ?? 'all'],
+    ['measured', ({ step }) => Number(step.main.length > 0)],
+    ['size_bytes', ({ step, op }) => step.operations.get(op ?? '')?.sizeBytes],
+    ['concurrency', ({ step }) => step.concurrency],
+    ['agents', ({ run }) => run.about.agents],
+    ['errors', ({ step, op }) => step.operations.get(op ?? '')?.errors],
+  ]
+}
+
+function metricColumns(rows: readonly CsvRow[]): CsvColumn[] {
+  const known = new Set([...USUAL, ...rows.flatMap(({ step }) => step.measurements.map(({ name }) => name))])
+
+  return Object.entries(METRICS)
+    .filter(([metric]) => known.has(metric))
+    .map(([metric, { unit }]) => [
+      metric === 'throughput' ? 'bytes_per_second' : metric + ENDINGS[unit],
+      (row) => valueIn(row, metric),
+    ])
+}
+
+/** A metric of the whole stage, such as how busy its accelerators were, stands in the row of each operation. */
+function valueIn({ step, op }: CsvRow, metric: string): number | null {
+  const all = step.measurements.filter(({ name }) => name === metric)
+  const isOfStage = metricOf(metric)?.ofOp === undefined && all.every((one) => one.op === null)
+  const found = isOfStage ? all[0] : all.find((one) => one.op === op)
+  if (found === undefined) return metric === 'throughput' && op !== null ? 0 : null
+
+  return Number((found.unit === 'MiB/s' ? found.value * 2 ** 20 : found.value).toFixed(6))
+}
+
+/** A key of the plan that is called like another column becomes "plan.concurrency". */
+function settingColumns(runs: readonly MeasuredRun[], others: readonly CsvColumn[]): CsvColumn[] {
+  return differingSettings(runs.map(({ settings }) => settings))
+    .filter(({ key }) => key !== 'agents')
+    .map(({ key, values }) => [others.some(([title]) => title === key) ? `plan.${key}` : key, ({ at }) => values[at]])
+}

@@ -1,0 +1,76 @@
+/** Lists the runs of a folder: date, label, load, answer and verdict. Pure. */
+
+import { inCapitals, type RunSummary, VERDICTS } from '../../../model/mod.ts'
+import { formatDate } from '../../../shared/format.ts'
+import { columnsOf } from '../../../shared/width.ts'
+import { overviewOf } from '../../overview.ts'
+import type { Table } from '../../shown.ts'
+import { textColumns } from '../../tables.ts'
+import { type TableOptions, tableLines, textLines } from '../../terminal-text.ts'
+import type { ComparedRun } from '../types.ts'
+
+export interface ListedRun extends ComparedRun {
+  /** One for each measured stage, as the run itself has shown it. */
+  readonly answers: readonly { readonly stage: string; readonly load: string; readonly answer: string }[]
+}
+
+export function answersOfRun(summary: RunSummary): ListedRun['answers'] {
+  return overviewOf(summary).headlines.map(({ name, load, figure }) => ({
+    stage: name,
+    load,
+    answer: figure?.text ?? 'none',
+  }))
+}
+
+export function runListLines(runs: readonly ListedRun[], look: TableOptions): string[] {
+  const fits = (table: Table): boolean =>
+    tableLines(table, {}).every((line) => columnsOf(line) <= (look.width || Number.POSITIVE_INFINITY))
+
+  const whole = tableOf(runs)
+  if (fits(whole)) return tableLines(whole, look)
+
+  // Other commands need the name of the folder, and labels often differ only at their ends. So nothing is cut.
+  return runs.flatMap((run) => [
+    ...textLines(
+      {
+        text: [dateOf(run), run.label ?? 'no label', inCapitals(run.verdict)].join(' | '),
+        tone: VERDICTS[run.verdict].tone,
+      },
+      look,
+    ),
+    ...run.answers.flatMap((one) => textLines({ text: `${loadOf(one)}: ${one.answer}` }, look, '   ')),
+    ...textLines({ text: run.folder ?? run.name }, look, '   '),
+  ])
+}
+
+function dateOf({ startedAt }: ListedRun): string {
+  return startedAt === null ? 'not started' : formatDate(startedAt)
+}
+
+function loadOf({ stage, load }: ListedRun['answers'][number]): string {
+  return `${stage} ${load}`.trim()
+}
+
+function tableOf(runs: readonly ListedRun[]): Table {
+  const blank = { text: '' }
+
+  const rows = runs.flatMap((run) => {
+    const [first = [{ text: '-' }, { text: 'none' }], ...others] = run.answers.map((one) => [
+      { text: loadOf(one) },
+      { text: one.answer },
+    ])
+    const verdict = { text: inCapitals(run.verdict), tone: VERDICTS[run.verdict].tone }
+
+    return [
+      {
+        cells: [{ text: dateOf(run) }, { text: run.label ?? '-' }, ...first, verdict, { text: run.folder ?? run.name }],
+      },
+      ...others.map((cells) => ({ cells: [blank, blank, ...cells] })),
+    ]
+  })
+  return {
+    title: 'Runs',
+    columns: [...textColumns('date', 'label', 'load'), { title: 'answer' }, ...textColumns('verdict', 'folder')],
+    rows,
+  }
+}
