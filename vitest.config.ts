@@ -18,7 +18,7 @@ const alone = ['test/hosts/diagnose.test.ts', 'test/e2e/editions.test.ts', 'test
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
-  'test/cli/**/{bottlenecks,clusters,less-evidence,step-watch,noise}.long.test.ts',
+  'test/cli/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth}.long.test.ts',
   'test/e2e/{installs,documented-scripts}.test.ts',
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */

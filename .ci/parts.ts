@@ -22,7 +22,13 @@ export interface Part {
 
 /** Long suites of the gate: one of each kind, those that have found faults, and those that guard verdicts or data in a few seconds. */
 export const GATE_SUITES = {
-  compute: ['fuzz/decoders.long', 'sim/seeds.long', 'sim/editions.long', 'cli/results/folder/less-evidence.long'],
+  compute: [
+    'fuzz/decoders.long',
+    'sim/seeds.long',
+    'sim/editions.long',
+    'cli/results/folder/less-evidence.long',
+    'cli/report/compare/known-truth.long',
+  ],
   clusters: ['hosts/readme', 'hosts/untidy-site'],
   timed: [
     'e2e/failover',

@@ -27,4 +27,5 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'editions', file: 'editions/main.ts', measures: 'what the reports so far cost in a long stage' },
   { name: 'report', file: 'report/main.ts', measures: 'the time of a report on a long run' },
   { name: 'compare', file: 'compare/main.ts', measures: 'how often a comparison of runs is wrong' },
+  { name: 'groups', file: 'compare/groups.ts', measures: 'how often a comparison of groups is right, and its time' },
 ]
