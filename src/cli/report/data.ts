@@ -54,6 +54,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
 
   return {
     format: 1,
+    ...(summary.label !== undefined && { label: summary.label }),
     madeBy,
     files,
     run: summary.run,

@@ -12,6 +12,8 @@ type Summary = Pick<RunSummary, 'run' | 'plan' | 'hash' | 'status' | 'reason' | 
 
 export interface ReportData extends Readonly<Summary> {
   readonly format: 1
+  /** From `--label`. */
+  readonly label?: string
   /** Version of the program that made the report. */
   readonly madeBy: string
   /** The verdict, the answers, their tables and the warnings. */

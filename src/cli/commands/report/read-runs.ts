@@ -85,16 +85,17 @@ async function readRun(dir: string): Promise<ReadRun> {
 
   const [start] = await readDecisions(dir)
   const plan = comparedKeysOf(await readFile(path.join(dir, 'plan.yaml'), 'utf8'), summary.agents)
+  const log = await readPerf(dir, summary)
   const run = measuredRun(summary, {
     folder: path.basename(path.resolve(dir)),
-    log: await readPerf(dir, summary),
+    log,
     plan,
   })
 
   return {
     ...run,
     answers: answersOfRun(summary),
-    identity: identityOf(summary, start),
+    identity: identityOf(summary, start, log.length > 0),
     time: run.about.startedAt ?? start?.startAt ?? 0,
   }
 }

@@ -128,7 +128,10 @@ export function stateOf({ runs }: Group): TableColumn['state'] {
   const verdicts = runs.map(({ about }) => about.verdict)
   if (!runs.some(isSound) || verdicts.includes('failed') || verdicts.includes('data_lost')) return 'failed'
 
-  return verdicts.every((verdict) => verdict === 'passed') ? 'passed' : 'doubtful'
+  // A run passes if it loses an agent on purpose, but its figures still lack that work.
+  return runs.every(({ about, troubled }) => about.verdict === 'passed' && troubled.length === 0)
+    ? 'passed'
+    : 'doubtful'
 }
 
 /** `isChosen`: the user has named the baseline. */

@@ -126,7 +126,10 @@ function commonHeadline(step: MatchedStep): string {
   const [first = 'ops', ...others] = new Set([...step.inRuns.values()].flatMap(({ headline }) => headline ?? []))
   if (metricOf(first)?.ofOp === undefined) return first
   if (step.ops.some((op) => sizeFactorOf(step, op) > OTHER_SIZE)) return 'throughput'
-  if (others.length === 0) return first
+
+  // More agents are meant to raise the rate, also at depth 1.
+  const hasSameAgents = new Set([...step.inRuns.keys()].map(({ agents }) => agents.length)).size === 1
+  if (others.length === 0 && hasSameAgents) return first
 
   return [first, ...others].includes('throughput') ? 'throughput' : 'ops'
 }

@@ -34,6 +34,7 @@ export function verdictOf({ word, text, mark, tone }: Overview['verdict']): HTML
 function facts(data: ReportData): HTMLElement[] {
   const time = formatSeconds(data.seconds)
   return [
+    ...(data.label === undefined ? [] : [h('strong', {}, `label: ${data.label}`)]),
     h('time', { datetime: new Date(data.origin).toISOString() }, formatDate(data.origin)),
     h('span', {}, data.overview.verdict.tone === 'running' ? `${time} so far` : `took ${time}`),
     ...resumed(data),

@@ -159,6 +159,12 @@ describe('the first sentence', () => {
     )
   })
 
+  it('lets the p99 choose the winner only if the rates are known', () => {
+    const unsteady = [50, 80, 120].map((rate) => generatedRun({ label: 'b', rate, latency: 0.5 }))
+    expect(sentenceOf(thrice('a', 100), unsteady)).toMatch(/^b leads: .*p99/)
+    expect(sentenceOf(thrice('a', 100), thrice('b', 100, { latency: 0.5 }))).toMatch(/^b is the best: .*p99/)
+  })
+
   it('only says "the same" if every row is', () => {
     expect(sentenceOf(thrice('a', 100), thrice('b', 101))).toMatch(/^a and b are the same/)
     expect(

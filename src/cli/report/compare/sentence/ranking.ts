@@ -143,8 +143,10 @@ function standingOf(contest: Contest, sure: readonly Lead[]): Standing {
   const standing = { best, wins, losses, possibleWins, possibleLosses, rivals }
   if (losses.some(decides)) return { ...standing, result: 'split' }
 
-  // A gain in the p99 doesn't make a winner of a group whose rate the table calls worse.
-  const isContested = !isByHeadlines && possibleLosses.some(isOfHeadline)
+  // A gain in the p99 doesn't make a winner of a group whose rate may be worse.
+  const isOpen = ({ role, cells }: GridRow): boolean =>
+    role === 'headline' && contest.candidates.some((at) => cells[at]?.difference?.answer === 'unknown')
+  const isContested = !isByHeadlines && (possibleLosses.some(isOfHeadline) || contest.rows.some(isOpen))
   return { ...standing, result: rivals.length > 0 || isContested ? 'leads' : 'best' }
 }
 

@@ -1,6 +1,6 @@
 /** Finds folders of the same run: those of its agents, copies, and the attempts before a resume. Pure. */
 
-import type { RunSummary } from '../../../model/mod.ts'
+import { type RunSummary, verdictSchema } from '../../../model/mod.ts'
 import type { DecisionLine } from '../../../results/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 
@@ -12,8 +12,8 @@ export interface RunIdentity {
   readonly knowledge: readonly number[]
 }
 
-/** `start`: its first decision. */
-export function identityOf(summary: RunSummary, start: DecisionLine | undefined): RunIdentity {
+/** `start`: its first decision. `hasLog`: the folder of an agent may lack the seconds that intervals come from. */
+export function identityOf(summary: RunSummary, start: DecisionLine | undefined, hasLog: boolean): RunIdentity {
   const { run, label, hash, status, unilateral, stages, resumed = [] } = summary
   // Plans have a unique ID since format 7.
   const id = resumed[0]?.id ?? start?.id ?? start?.startAt
@@ -33,6 +33,8 @@ export function identityOf(summary: RunSummary, start: DecisionLine | undefined)
       Number(status === 'completed'),
       sum(stages, ({ agents }) => agents.length),
       Number(status !== 'running'),
+      verdictSchema.options.indexOf(summary.verdict),
+      Number(hasLog),
     ],
   }
 }

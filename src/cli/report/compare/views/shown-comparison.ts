@@ -85,7 +85,7 @@ function marksIn({ columns }: ComparedTable): string[] {
   const states = columns.map(({ state }) => state)
 
   return [
-    ...(states.includes('doubtful') ? ['! marks doubtful figures: not every run has passed.'] : []),
+    ...(states.includes('doubtful') ? ["! marks doubtful figures: a run didn't pass, or a stage was degraded."] : []),
     ...(states.includes('failed') ? ["✗ marks a run that failed or didn't finish, so its column never wins."] : []),
   ]
 }
