@@ -98,10 +98,10 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     }
     const checkout = [process.execPath, path.join(root, 'src/cli/main.ts')]
     for (const program of [[executable], checkout]) {
-      const { code, text } = await set.start(program, ['run', '--hosts', all.join(',')]).ended
+      const { code, text } = await set.start(program, ['run', '--hosts', all.join(','), '--label', "it's new"]).ended
       expect(code, text).toBe(0)
       expect(text.includes(`Copying the program to ${all.join(', ')}`), text).toBe(program !== checkout)
-      expect(summaryOf(text)).toMatchObject({ status: 'completed', agents: all })
+      expect(summaryOf(text)).toMatchObject({ status: 'completed', agents: all, label: "it's new" })
       for (const name of all) {
         expect(readFileSync(path.join(resultsOf(text), 'agents', name, 'events.jsonl'), 'utf8')).toContain(
           'run.finished',
