@@ -92,8 +92,9 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   comparison: {
     run: (demo) => compareRuns(demo, [100, 130], '--fail-above', '10%'),
     shows: /^Worse by more/m,
-    paragraphs: [/equal runs vary by/, /^Worse by more/m],
+    paragraphs: [/95 % interval/, /^Worse by more/m],
   },
+  groups: { run: compareGroups, shows: /^new is the best/m, paragraphs: [/95 % interval/, /^new is the best/m] },
   trend: {
     run: (demo) => compareRuns(demo, [100, 100, 130, 130]),
     shows: /^Slower since/m,
@@ -115,10 +116,26 @@ async function runOnReference(demo: Demo, name: string, behavior: Behavior, ...f
 /** `answersMs`: the time that the storage takes for a get, in each run. */
 async function compareRuns(demo: Demo, answersMs: readonly number[], ...flags: string[]): Promise<string> {
   for (const [at, ms] of answersMs.entries()) {
-    await runOnReference(demo, 'bench.yaml', { ms, putMs: 0 }, '--agents', '1', '--run-id', `night-${at + 1}`)
+    // Each run has a server with another port. The label makes them one group, as one server would.
+    const names = ['--run-id', `night-${at + 1}`, '--label', 'nightly']
+    await runOnReference(demo, 'bench.yaml', { ms, putMs: 0 }, '--agents', '1', ...names)
   }
 
   return await demo.paceline('report', '--compare', ...globSync('results/night-*', { cwd: demo.folder }), ...flags)
+}
+
+async function compareGroups(demo: Demo): Promise<string> {
+  const endpoints = {
+    old: await demo.referenceBucket({ ms: 130, putMs: 0 }),
+    new: await demo.referenceBucket({ ms: 100, putMs: 0 }),
+  }
+  const load = ['load', 's3://bucket', 'get', '--size', '64KiB', '--count', '100', '--duration', '5s']
+
+  for (let round = 0; round < 3; round += 1) {
+    for (const [label, endpoint] of Object.entries(endpoints))
+      await demo.paceline(...load, '--endpoint', endpoint, '--label', label)
+  }
+  return await demo.paceline('report', '--compare', ...globSync('results/*', { cwd: demo.folder }))
 }
 
 async function diagnoseSlowPath(): Promise<string> {
