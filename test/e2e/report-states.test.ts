@@ -67,7 +67,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     const cells = async (row: number) => await page.locator(`.results tbody tr:nth-child(${row}) > *`).allTextContents()
     // 3 hosts, each with 17,300 gets of 64 KiB per second, 820 µs median.
     expect((await cells(1)).join('|')).toMatch(
-      /^3 read\|20.0 s\|get\|[\d,]+\|0\|51.9k\|3.17 GiB\/s\|.*\|820 µs\|2.96 ms\|[^|]*$/,
+      /^3 read\|20.0 s\|get\|[\d,]+\|0\|51,900\|3.17 GiB\/s\|.*\|820 µs\|2.96 ms\|[^|]*$/,
     )
     expect([(await cells(2))[2], (await cells(3))[2], (await cells(4))[2]]).toEqual(['all', 'get', 'put'])
     expect(await page.locator('.set-up').textContent()).toMatch(
@@ -207,7 +207,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     expect(text).toContain(
       '**nightly-42 plan 1**: PASSED\n\nfile:///mnt/bench/ · 3 hosts · 2027-01-15 08:00 UTC · Paceline 0.1.0',
     )
-    expect(text).toMatch(/\| `3 read` \| 20.0 s \| `get` \| [\d,]+ \| 0 \| 51.9k \| 3.17 GiB\/s \|/)
+    expect(text).toMatch(/\| `3 read` \| 20.0 s \| `get` \| [\d,]+ \| 0 \| 51,900 \| 3.17 GiB\/s \|/)
 
     const saved = async (name: string) => {
       const [file] = await Promise.all([

@@ -138,7 +138,7 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
   report: {
     examples: [
       ['Show the results of a run again', 'results/monday'],
-      ['Which label or setting is faster?', '--compare results/*'],
+      ['Which of these runs or labels is faster?', '--compare results/monday results/tuesday'],
       [
         'Fail if the latest run is worse by more than 10 %',
         '--compare results/monday results/tuesday --fail-above 10%',

@@ -18,10 +18,11 @@ import { startScript } from './s3-servers.ts'
 
 /** What the system's own tool reports about a folder. */
 function findmnt(folder: string): object {
-  const args = ['--json', '--output', 'SOURCE,FSTYPE,TARGET', '--target', folder]
+  const args = ['--json', '--output', 'SOURCE,FSTYPE,TARGET,VFS-OPTIONS', '--target', folder]
   const { filesystems } = JSON.parse(execFileSync('findmnt', args, { encoding: 'utf8' }))
   const { source, fstype, target } = filesystems[0]
-  return { device: source, fileSystem: fstype, mountPoint: target }
+  const settings = expect.objectContaining({ mountOptions: expect.stringContaining(filesystems[0]['vfs-options']) })
+  return { device: source, fileSystem: fstype, mountPoint: target, settings }
 }
 
 describe('the storage of a target', () => {

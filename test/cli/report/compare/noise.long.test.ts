@@ -68,7 +68,7 @@ const slower = (gets: readonly number[]) => gets.map((ops) => ops * 0.8)
 it('fails if a rate is worse by more than the limit and the noise', async () => {
   const [base, other] = [await resultsOf(STEADY), await resultsOf(slower(STEADY))]
   const { code, text } = await compare(base, other, '--fail-above', '10%')
-  expect(text).toMatch(/^ +read +get +IOPS +1.00k.* 800.* -20 % +-20 to -20 % +worse$/m)
+  expect(text).toMatch(/^ +read +get +IOPS +1,000.* 800.* -20 % +-20 to -20 % +worse$/m)
   expect(text).toMatch(/^Worse by more than 10 %, and by more than equal runs vary:\n {3}read, get: IOPS -20 % ▼$/m)
   expect(code).toBe(7)
   expect((await compare(base, other, '--fail-above', '25%')).code).toBe(0)
@@ -102,7 +102,7 @@ it('keeps names as text in Markdown', async () => {
   const { code, text } = await compare(base, other, '--fail-above', '10%', '--markdown')
   expect(code).toBe(0)
   const shown = '`` `a`\\|<img src=x>\\n@team ``'
-  expect(text).toContain(`| ${shown} | \`get\` | IOPS | 1.00k | 800, -20 %, can't tell |\n`)
+  expect(text).toContain(`| ${shown} | \`get\` | IOPS | 1,000 | 800, -20 %, can't tell |\n`)
   // Everywhere else it is in a block of code.
   const outside = text.replace(/^```text\n[\s\S]*?^```$/gm, '').replaceAll(shown, '')
   expect(outside).not.toMatch(/img|team/)

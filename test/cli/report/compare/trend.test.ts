@@ -28,7 +28,7 @@ function trendOf(runs: readonly RunSummary[]) {
 it('names a step and its first run, at the start and at the end of the terminal', () => {
   const { sentence, charts, tones, comparison } = trendOf(nights(30, (at) => (at < 18 ? 1 : 0.8)))
   const since = 'Slower since 2027-02-02 08:00 UTC (night-19 plan 1):'
-  expect(sentence?.text).toMatch(/\): the rate of read fell by (19|20|21) %, from [\d.k]+ to \d+ ops\/s\.$/)
+  expect(sentence?.text).toMatch(/\): the rate of read fell by (19|20|21) %, from [\d,]+ to \d+ ops\/s\.$/)
   expect(tones).toEqual(['bad'])
   expect(charts.slice(0, 1).map(({ title, x }) => [title, x.labels?.[0], x.labels?.length])).toEqual([
     ['read: rate', '2027-01-15', 30],
