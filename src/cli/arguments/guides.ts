@@ -138,13 +138,13 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
   report: {
     examples: [
       ['Show the results of a run again', 'results/monday'],
-      ['Compare two runs', '--compare results/monday results/tuesday'],
+      ['Which of these runs or labels is faster?', '--compare results/monday results/tuesday'],
       [
         'Fail if the latest run is worse by more than 10 %',
         '--compare results/monday results/tuesday --fail-above 10%',
       ],
     ],
-    usual: ['compare', 'failAbove', 'record'],
+    usual: ['compare', 'baseline', 'csv', 'failAbove', 'record'],
   },
   verify: {
     examples: [
