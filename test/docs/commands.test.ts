@@ -23,7 +23,7 @@ describe.each(pages)('%s', (page) => {
   it('names commands and flags that exist', () => {
     for (const line of lines) {
       // The shell expands a pattern such as nightly/* to several names.
-      const args = pacelineArguments(line)?.flatMap((word) => (word.endsWith('/*') ? [word, word] : word))
+      const args = pacelineArguments(line)?.flatMap((word) => (word.endsWith('*') ? [word, word] : word))
       if (args !== undefined) expect(() => parseCommandLine(args, {}), line).not.toThrow()
     }
   })

@@ -112,3 +112,15 @@ it.skipIf(!isRoot || !existsSync('/dev/fuse')).each([
   expect(stdout).toContain('Verified 1 read')
   expect(service.log.map(({ bytes }) => bytes)).toEqual([...calls, ...calls])
 })
+
+it('a profile says that its space has ended a stage, and a plan shows each size', async () => {
+  await using cluster = await Cluster.create()
+  const profile = await finished(cluster, 'profile data --only small-files --block-size 64KiB --size 4MiB --time 8m')
+  expect(profile.stdout).toMatch(
+    /small-files .*\n +ended early, after [\d.]+ of 420 s: it had done all its 64 operations/,
+  )
+
+  const { stdout: plan } = await finished(cluster, 'load data get --size 4k,8k --count 16 --once --print-plan')
+  writeFileSync(path.join(cluster.folder, 'plan.yaml'), plan)
+  expect((await finished(cluster, 'run plan.yaml --agents 1')).stdout).toMatch(/ 4 KiB x 16 .* 8 KiB x 16 /s)
+})

@@ -18,7 +18,8 @@ const examples = read('docs/guide/other-tools.md')
   .map((section) => ({
     title: section.slice(0, section.indexOf('\n')),
     plan: /```yaml\n(.*?)```/s.exec(section)?.[1] ?? '',
-    command: /```sh\n(.*)\n```/.exec(section)?.[1] ?? '',
+    command: /^paceline run .*/m.exec(section)?.[0] ?? '',
+    lines: section.replaceAll('\\\n', '').match(/^paceline load .*/gm) ?? [],
   }))
 
 /** Each GiB becomes 4 MiB, and each phase has 40 files or folders. */
@@ -77,3 +78,36 @@ it.for(examples)('$title', { timeout: 180_000 }, async ({ title, plan, command }
   expect(await gateway.keysIn('bench')).toEqual([])
   expect(readdirSync(mount, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())).toEqual([])
 })
+
+function smallLine(line: string): string {
+  return line
+    .replace(/--size (\d)g/, (_, count) => `--size ${4 * count}m`)
+    .replace(/--duration \d+s/, '--duration 1s')
+    .replace(/--count \d{3,}/, '--count 40')
+    .replace('--size 1m', '--size 1k')
+    .replace('1m,16m', '8k,16k')
+    .replace('--endpoint', '--set create_bucket=true --endpoint')
+}
+
+it.for(examples.filter(({ title }) => title !== 'IOR with a deadline'))(
+  '$title, as a line',
+  async ({ title, lines }) => {
+    await using cluster = await Cluster.create()
+    await using gateway = await startGateway()
+    const mount = path.join(cluster.folder, 'data')
+
+    const loads: RunSummary['stages'] = []
+    for (const line of lines) {
+      const typed = smallLine(line).replace('http://127.0.0.1:9000', gateway.endpoint).replace('/mnt/bench', mount)
+      const program = cluster.command(pacelineArguments(`${typed} --json`) ?? [], { env: CREDENTIALS })
+      expect((await program.ended).code, program.stderr).toBe(0)
+
+      const summary: RunSummary = JSON.parse(program.stdout).summary
+      expectPassed(summary, ['reached_storage'])
+      loads.push(...summary.stages.filter(({ type }) => type === 'execute' || type === 'hybrid'))
+    }
+
+    expect(loads.map(({ ops }) => Object.fromEntries(ops.map(({ op, count }) => [op, count])))).toEqual(COUNTS[title])
+    expect([...(await gateway.keysIn('bench')), ...readdirSync(mount)]).toEqual([])
+  },
+)

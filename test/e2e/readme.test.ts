@@ -53,6 +53,7 @@ it.each([
     for (const command of commands) {
       const typed = command
         .replace(/^paceline profile \S+/, '$& --time 8s --size 256MiB')
+        .replace(/^paceline load .*/, '$& --duration 1s --size 16m')
         .replace('/mnt/bench', bench)
         .replace('OLDER', resultsOfPlan.at(0) ?? '')
         .replace('NEWER', resultsOfPlan.at(-1) ?? '')

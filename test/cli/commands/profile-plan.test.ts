@@ -70,3 +70,20 @@ it('refuses flags that do not fit together', () => {
   expect(() => planOfDevice({ ...DEVICE, only: ['peak-write'] })).toThrow('--allow')
   expect(() => planOfDevice({ ...DEVICE, only: ['small-files'] })).toThrow('has no small-files')
 })
+
+it('only the space bounds a chosen stage, and a block size keeps its new files', () => {
+  for (const target of [FOLDER, BUCKET]) {
+    expect(workIn(planWith({ target, only: ['small-files'] }), 'small-files')).toMatchObject({ opsMax: 2 ** 20 })
+  }
+  expect(workIn(planWith({ only: ['sequential-write'], blockSize: 8192 }), 'sequential-write')).toMatchObject({
+    ops: [{ op: 'put', callBytes: 8192, syncs: true }],
+  })
+})
+
+it('a profile that writes to a device only reads written blocks', () => {
+  const plan = parsePlan(planOfDevice({ ...DEVICE, writes: true, only: ['random-write', 'random-read'] }).text)
+
+  expect(rowsOf(plan)).toEqual(['random-write', 'random-read'])
+  expect(workIn(plan, 'fill')).toMatchObject({ ops: [{ op: 'write', order: 'sequential' }] })
+  expect(workIn(plan, 'random-read')).toMatchObject({ ops: [{ blocks: 'written' }] })
+})

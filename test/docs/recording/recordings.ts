@@ -37,6 +37,11 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     shows: PASSED,
     paragraphs: [HEADLINES, PASSED],
   },
+  load: {
+    run: (demo) => demo.paceline('load', demo.disk(), 'randread', '--block-size', '4k', '--concurrency', '1,8,64'),
+    shows: PASSED,
+    paragraphs: [HEADLINES, PASSED],
+  },
   curve: {
     run: (demo) => runOnReference(demo, 'load.yaml', { ms: 10, slots: 16 }, '--agents', '1'),
     shows: /at io_rate 1000 per agent[\s\S]*^PASSED /m,

@@ -264,4 +264,14 @@ export const CORRECTIONS: readonly Correction[] = [
     ),
     allows: isAdded,
   },
+  {
+    why: 'Sentences write a rate as 31,900, like all tables, and not as 31.9k',
+    samples: /\/diagnose$/,
+    isOfRebuild: true,
+    path: /^bottlenecks\[.*\.text$/,
+    allows: ({ released, today }) =>
+      String(released).replace(/([\d.]+)k(?= ops)/g, (_, amount) =>
+        Math.round(1000 * amount).toLocaleString('en-US'),
+      ) === today,
+  },
 ]

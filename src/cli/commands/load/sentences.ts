@@ -108,6 +108,7 @@ function readingAgain(line: Line, target: Target): Line {
     count: null,
     blockSize: isOnBlocks(read) ? line.blockSize : null,
     sync: false,
+    label: null,
     set: line.set.filter((word) => needed.includes(word.split(/[.=]/)[0] ?? '')),
   }
 }
