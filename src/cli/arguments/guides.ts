@@ -34,7 +34,7 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
       ],
       ["warp's mix", 's3://bench get:45,stat:30,put:15,delete:10 --size 4k --endpoint http://127.0.0.1:9000'],
       [
-        'Put with MD5 into a new bucket, and keep the data',
+        'Fill a new bucket with MD5, and keep the data',
         's3://new put --size 32m --duration 5m --no-cleanup --set create_bucket=true --set checksum=md5',
       ],
       [

@@ -2,6 +2,7 @@
 
 export { isNamedLikeTrace } from '../kinds/mod.ts'
 export { PlanError, type PlanErrorCode, type PlanProblem } from '../language/errors.ts'
+export { expandRanges, wordsOfList } from '../language/ranges.ts'
 export { rateMax } from '../language/schema-values.ts'
 export { planChanges } from './changes.ts'
 export { type CurveStep, type Expectation, isRepeat, type LoadCurve } from './deprecated.ts'

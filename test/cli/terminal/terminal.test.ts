@@ -74,8 +74,8 @@ describe('the live block', () => {
     expect(block(40)).toEqual([
       'stage 2 of 2  read',
       `  ${'█'.repeat(5)}${'░'.repeat(7)}  40%  4.00 s, 6.00 s left`,
-      '  370,368 ops   123,000 IOPS',
-      '  973 MiB/s   p99 1.23 ms',
+      '  370,368 ops   123,000 IOPS   973 MiB/s',
+      '  p99 1.23 ms',
       '  running 3: alpha, beta, gamma',
       '  leader: alpha',
     ])

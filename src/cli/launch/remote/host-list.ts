@@ -1,6 +1,6 @@
 /** Which hosts a run uses, and the names of their agents. Pure. */
 
-import { expandRanges, wordsOfList } from '../../language/ranges.ts'
+import { expandRanges, wordsOfList } from '../../plan/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { plainName } from '../../shared/names.ts'
 
