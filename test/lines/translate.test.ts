@@ -68,6 +68,8 @@ it.each([
   ['s3://bucket write --block-size 4k', 's3://bucket put --size 4KiB'],
   ['/mnt/x put --count 100', '/mnt/x put --count 100 --once'],
   ['/mnt/x put,get --once --hosts a,b', '/mnt/x put get --once --hosts a,b'],
+  ['/mnt/x get:9,delete:1', '/mnt/x get:9,delete:1 --io-rate 100'],
+  ['/mnt/x rename --count 4', '/mnt/x rename --count 100'],
   ['/mnt/x put --verify', '/mnt/x put get --verify'],
   ['/dev/none randwrite --block-size 4KB', '/dev/none randwrite --block-size 4KiB --allow /dev/none'],
   ['/mnt/x get --size 1g --count 100', '/mnt/x get --size 1GiB --count 4'],

@@ -3,7 +3,7 @@
 import { barrierLimits } from '../../../barrier/mod.ts'
 import { LANES_MAX, listsNames, supports } from '../../../io/mod.ts'
 import { flagName } from '../../arguments/flags.ts'
-import type { LoadOp } from '../../arguments/load-values.ts'
+import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { shortSizeText } from '../../language/quantities.ts'
 import { storageOfOp } from '../../language/schema-storage.ts'
 import { PacelineError } from '../../shared/errors.ts'
@@ -28,7 +28,7 @@ import {
   type Site,
   writesData,
 } from './line.ts'
-import { USUAL_DURATION_MS } from './stages.ts'
+import { USUAL_DEPTH, USUAL_DURATION_MS } from './stages.ts'
 import { stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
 /** What is known about a storage of this machine. */
@@ -62,7 +62,7 @@ const RULES: readonly Rule[] = [
   ofDevice,
   ofIdleFlags,
   ofBlocks,
-  ofDeletes,
+  ofSupply,
   ofSpace,
 ]
 
@@ -309,25 +309,42 @@ function* ofBlocks(
   }
 }
 
-/** The deletes and renames of a mix get half of the objects. How long those last is only known at a fixed rate. */
-function* ofDeletes(line: Line, site: Site): Iterable<Fault> {
-  const { count, ioRate, duration, warmup } = withDefaults(line, site)
+/** What each operation adds to the objects, and to the folders. */
+const GROWTH: readonly Partial<Record<LoadOp, number>>[] = [
+  { put: 1, delete: -1, multi_delete: -100 },
+  { mkdir: 1, rmdir: -1 },
+]
+
+/** How many objects or folders one operation of a mix takes away, on average. */
+function lossOf(phase: Phase): number {
+  const losses = GROWTH.map((growth) => -sum(phase, ({ op, weight }) => weight * (growth[op] ?? 0)))
+  return Math.max(0, ...losses) / sum(phase, ({ weight }) => weight)
+}
+
+/** Timed deletes and renames must not run out of objects. Without a fixed rate, only the user can know how many that takes. */
+function* ofSupply(line: Line, site: Site): Iterable<Fault> {
+  const { count, concurrency, ioRate, duration, warmup } = withDefaults(line, site)
   const rate = Math.max(0, ...(ioRate ?? []).filter((one) => typeof one === 'number'))
   const seconds = ((duration ?? USUAL_DURATION_MS) + (warmup ?? 0)) / 1000
 
-  for (const phase of line.phases) {
+  for (const phase of line.phases.filter((one) => !runsOnce(one, line))) {
     // Later phases use what this one creates.
     if (opsIn(phase).every(makes)) return
 
     const takers = opsIn(phase).filter((op): boolean => removes(op) || op === 'rename')
-    if (phase.length === 1 || takers.length === 0) continue
+    if (takers.length === 0) continue
 
-    const weightOf = (isOne: (op: LoadOp) => boolean): number =>
-      sum(phase, ({ op, weight }) => (isOne(op) ? weight : 0))
-    const lost = Math.ceil((rate * seconds * (weightOf(removes) - weightOf(makes))) / weightOf(() => true))
+    if (lossOf(phase) > 0 && rate === 0 && line.count === null) {
+      const why = `${phaseText(phase)} removes more than it creates, and would run out of objects. Give it a large --count, or an --io-rate`
+      yield { why, cure: { ioRate: [100] } }
+    }
+
+    // Each lane renames objects of its own. Beside other operations, the takers get half of the objects.
+    const lanes = takers.includes('rename') ? Math.max(...(concurrency ?? [USUAL_DEPTH])) : 1
     const isHalved = opsIn(phase).some((op) => !takers.includes(op) && !makes(op) && !listsNames(op))
+    const ofAgent = Math.max(takers.length * lanes, Math.ceil(rate * seconds * lossOf(phase)))
 
-    const needed = (isHalved ? 2 : 1) * site.agents * Math.max(takers.length, lost)
+    const needed = (isHalved ? 2 : 1) * site.agents * ofAgent
     if (count !== null && count < needed) {
       const why = `${phaseText(phase)} needs at least ${plural(needed, 'object')}, but --count is ${formatCount(count)}`
       yield { why, cure: { count: Math.max(100, 2 * needed) } }

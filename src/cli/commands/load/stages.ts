@@ -23,7 +23,7 @@ import {
 
 const MIB = 2 ** 20
 const USUAL_BLOCK_BYTES = { random: 4096, sequential: MIB }
-const USUAL_DEPTH = 16
+export const USUAL_DEPTH = 16
 export const USUAL_DURATION_MS = 10_000
 
 const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
