@@ -56,6 +56,14 @@ it('prints lines that read and delete what it has kept', async () => {
   expect(namesIn(cluster)).toEqual([])
 })
 
+it('also deletes the kept folders of agents that share nothing', async () => {
+  await using cluster = await Cluster.create()
+  const kept = await finished(cluster, 'load data get --size 4k --count 4 --once --no-cleanup --not-shared --agents 2')
+
+  await finished(cluster, offeredBy(kept).at(-1) ?? '')
+  expect(namesIn(cluster)).toEqual([])
+})
+
 it('says that the time limit has ended a pass, and leaves existing data alone', async () => {
   await using cluster = await Cluster.create()
   for (let at = 0; at < 100; at++) writeFileSync(path.join(cluster.folder, `data/${at}`), 'data')

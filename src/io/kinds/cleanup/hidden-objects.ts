@@ -28,6 +28,8 @@ const LAG_MS = 1000
 /** What the plan owns in one store, and this agent's part of it. Other agents may still be deleting theirs, and look after it themselves. */
 interface Place {
   readonly store: Store
+  /** The folder that the plan names. The store may be a subfolder, such as an agent's own. */
+  readonly named?: string | undefined
   readonly owned: Owned
   /** Unfinished uploads are few, so one agent aborts those of all. */
   readonly abortsUploads: boolean
@@ -72,7 +74,7 @@ function preparedPlaces(lane: LaneContext, work: CleanupWork): Place[] {
         const { start, hasObject } = rangeOf(collection, at, section, all)
         return { ...owned, start, hasObject }
       })
-      return { store, owned, abortsUploads, ranges, checked: ranges }
+      return { store, named: collection.logicalBases[at], owned, abortsUploads, ranges, checked: ranges }
     })
   })
 }
@@ -92,7 +94,7 @@ function putPlaces(lane: LaneContext, work: CleanupWork): Place[] {
 async function removeHidden(
   lane: LaneContext,
   work: CleanupWork,
-  { store, owned, abortsUploads, ranges }: Place,
+  { store, named, owned, abortsUploads, ranges }: Place,
 ): Promise<void> {
   const warned = new Set<string>()
   // A missing bucket has been reported, and some servers have no list of uploads.
@@ -109,9 +111,12 @@ async function removeHidden(
 
   // The user may have made the folders of a file system, so they only go if the plan says so.
   if (store.hasFolders === true && work.removesFolders !== true) return
+
+  // On a file system, the subfolders are gone by now.
+  const outer = store.hasFolders === true && named !== undefined ? lane.openStore(named) : store
   const { targets = [] } = lane.job.context
-  const hasTarget = work.removesFolders === true && targets.some((target) => store.base.startsWith(asFolder(target)))
-  await store.removeBase?.(levelsBelow(store.base, targets) + Number(hasTarget)).catch(warn('FOLDER_NOT_REMOVED'))
+  const hasTarget = work.removesFolders === true && targets.some((target) => outer.base.startsWith(asFolder(target)))
+  await outer.removeBase?.(levelsBelow(outer.base, targets) + Number(hasTarget)).catch(warn('FOLDER_NOT_REMOVED'))
 }
 
 /** Only on object storage: the answer of a file system to a delete can be trusted. */
