@@ -152,7 +152,9 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
   )
   if (missing === undefined) return values
   if (missing === operand && taker !== undefined) {
-    throw usageError(`${command} needs ${missing.value}: give two or more, as in --${taker.name} OLDER NEWER`)
+    throw usageError(
+      `${command} needs ${missing.value}: give two or more, as in --${taker.name} OLDER NEWER or --${taker.name} results/*`,
+    )
   }
   throw usageError(`${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
 }

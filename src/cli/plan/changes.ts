@@ -1,7 +1,7 @@
-/** Changes the text of a plan, and says what changed between two plans, key by key. Pure. */
+/** Changes the text of a plan, key by key. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { Document, parse, type ToStringOptions, visit } from 'yaml'
+import { Document, type ToStringOptions, visit } from 'yaml'
 import { valueAt, withValueAt } from '../language/plain-values.ts'
 import type { Path } from '../language/schema-walk.ts'
 import { YamlText } from '../language/yaml.ts'
@@ -11,9 +11,6 @@ export interface Change {
   /** Texts in lists and mappings. Undefined removes the key. */
   readonly value: unknown
 }
-
-const CHANGES_MAX = 20
-const TEXT_MAX = 80
 
 /**
  * The rest of the text stays as it was typed, and new keys come last. If an edit would change more than its path, as it does in an anchor,
@@ -62,37 +59,4 @@ function yamlOf(value: unknown, style: ToStringOptions = {}): string {
     },
   })
   return document.toString({ lineWidth: 0, ...style })
-}
-
-/** "concurrency: 4 → 16". Empty if the plans mean the same, or can't be read. */
-export function planChanges(before: string, after: string): string[] {
-  const [old, fresh] = [settingsOf(before), settingsOf(after)]
-  const keys = [...new Set([...old.keys(), ...fresh.keys()])].filter((key) => old.get(key) !== fresh.get(key))
-  const changes = keys.map((key) => `${key}: ${old.get(key) ?? 'not set'} → ${fresh.get(key) ?? 'not set'}`)
-  const more = changes.length - CHANGES_MAX
-  return more > 0 ? [...changes.slice(0, CHANGES_MAX), `and ${more} more changes`] : changes
-}
-
-function settingsOf(yaml: string): Map<string, string> {
-  const settings = new Map<string, string>()
-  try {
-    flatten(parse(yaml, { maxAliasCount: 100 }), '', settings)
-  } catch {
-    // A plan that can't be read has no settings to compare.
-  }
-  return settings
-}
-
-/** Items of lists are called by their name if they have one, so that a new stage doesn't change all after it. */
-function flatten(value: unknown, key: string, settings: Map<string, string>): void {
-  if (typeof value !== 'object' || value === null) {
-    const text = String(value)
-    settings.set(key, text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text)
-    return
-  }
-  for (const [name, item] of Object.entries(value)) {
-    const called = Array.isArray(value) && typeof item?.name === 'string' ? item.name : name
-    const part = Array.isArray(value) ? `[${called}]` : called
-    flatten(item, Array.isArray(value) || key === '' ? `${key}${part}` : `${key}.${part}`, settings)
-  }
 }

@@ -95,7 +95,7 @@ function unmatched({ columns, rows }: Grid, names: RunNames): string[] {
 
     for (const { op, metric, cells } of own.filter(isTelling)) {
       const known = columns.filter((_, at) => cells[at])
-      const name = `${op ?? 'total'} ${nameOfMetric(metric)} of ${step.name}`
+      const name = `${op === step.name ? '' : `${op ?? 'total'} `}${nameOfMetric(metric)} of ${step.name}`
       if (known.length > 0 && known.length < having.length) figures.push({ name, where: whose(known) })
     }
   }

@@ -81,7 +81,10 @@ function named(groups: readonly Gathered[]): Group[] {
     if (group.label !== null) return { ...group, name: group.label }
 
     const at = rivals.indexOf(group)
-    const words = telling.flatMap(({ key, values }) => (values[at] == null ? [] : settingInName(key, values[at])))
+    const known = telling.flatMap(({ key, values }) => (values[at] == null ? [] : { key, value: values[at] }))
+    // Runs of different loads lack most of each other's keys.
+    const given = known.filter(({ value }) => value !== NOT_SET)
+    const words = (given.length > 0 ? given : known.slice(0, 1)).map(({ key, value }) => settingInName(key, value))
     const plain = words.join(' ') || 'no label'
 
     let name = plain

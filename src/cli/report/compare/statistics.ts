@@ -71,9 +71,10 @@ export function unpooledRatio(base: Estimate, other: Estimate): Estimate {
 
 /** A ratio whose error comes from pairs of measurements, so that what both sides share is no noise. */
 export function pairedRatio(ratio: number, base: readonly number[], other: readonly number[]): Estimate {
-  // Like the logarithm of each ratio, but a value may be 0.
+  // Like the logarithm of each ratio, but a value may be 0. That only holds near a ratio of 1, so both sides get the same sum.
+  const scale = sum(base) > 0 && sum(other) > 0 ? sum(base) / sum(other) : 1
   const differences = base.map((before, at) => {
-    const after = other[at] ?? 0
+    const after = scale * (other[at] ?? 0)
     return before + after === 0 ? 0 : (2 * (after - before)) / (before + after)
   })
 

@@ -52,6 +52,21 @@ describe('groups', () => {
     ).toEqual(['relatime', 'noatime'])
   })
 
+  it('leave out of their names what only other groups set', () => {
+    const groups = ['concurrency: 4', 'verify: true', ''].map((key) =>
+      thrice(undefined, 100, { plan: ONE_STAGE + key }),
+    )
+    expect(namesOf(...groups)).toEqual(['concurrency=4', 'verify=true', 'concurrency=not set'])
+  })
+
+  it('have no winner if most of them ran different loads', () => {
+    const groups = ['a', 'a', 'b', 'c', 'd'].map((stage, at) =>
+      thrice(`group${at}`, 100 * (at + 1), { plan: ONE_STAGE.replace('name: read', `name: ${stage}`) }),
+    )
+    expect(sentenceOf(...groups)).toMatch(/^No group wins: most ran different loads/)
+    expect(sentenceOf(...groups.slice(0, 3))).toMatch(/^group1 leads/)
+  })
+
   it("aren't divided by unknown settings, generated folders or the names of clients", () => {
     const planFor = (id: string): string =>
       ONE_STAGE.replace('x/', `x/paceline-load-${id}/`).replace(

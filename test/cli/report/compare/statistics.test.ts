@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import {
   estimateOf,
   intervalOf,
+  pairedRatio,
   studentT,
   typicalOf,
   unpooledRatio,
@@ -42,3 +43,10 @@ it.each([
     expect(share).toBeLessThan(0.995)
   },
 )
+
+it('gives a large ratio of pairs the same error as a small one', () => {
+  const errorAt = (ratio: number): number =>
+    pairedRatio(ratio, [100, 100, 100], [80 * ratio, 100 * ratio, 120 * ratio]).error
+
+  expect(errorAt(0.03)).toBeCloseTo(errorAt(1))
+})

@@ -44,9 +44,16 @@ function answerOf({ runs, groups, grid, followed }: Compared): Sentence {
   if (runs.length === 1) return { text: 'Nothing to compare: there is only one run', tone: 'warning' }
   if (groups.length === 1) return sentenceOfRuns(grid, followed, runs)
 
-  const hasCommonRow = grid.rows.some((row) => isMeasured(row) && row.cells.filter((cell) => cell !== null).length > 1)
-  if (!hasCommonRow)
+  const sharing = grid.rows.filter(isMeasured).map(({ cells }) => cells.filter((cell) => cell !== null).length)
+  if (sharing.every((count) => count < 2)) {
     return { text: 'Nothing to compare: the groups have no measured figure in common', tone: 'warning' }
+  }
+  if (sharing.every((count) => 2 * count < groups.length)) {
+    return {
+      text: 'No group wins: most ran different loads, so name only the runs that belong together',
+      tone: 'warning',
+    }
+  }
 
   const ranking = rankingSentence(grid)
   if (!isOverTime(groups, runs)) return ranking
