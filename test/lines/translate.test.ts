@@ -31,6 +31,7 @@ it('the lines of the help and the manual work', async () => {
 it.each([
   ['/mnt/x put get --size 4k,1m', 'put-4KiB get-4KiB put-1MiB get-1MiB cleanup'],
   ['/mnt/x get --size 4k,1m --concurrency 1,8', 'prepare get cleanup'],
+  ['/mnt/x put --concurrency 1,8 --set expect.p99_below=1s', 'put-x1 put-x8 cleanup'],
   ['/mnt/x delete get get', 'prepare delete prepare2 get get2 cleanup'],
   ['/mnt/x delete --repeat 2', 'prepare-run1 delete-run1 prepare-run2 delete-run2 cleanup'],
   ['/mnt/x get --existing', 'get'],
@@ -93,6 +94,7 @@ it.each([
   ['/mnt/x get --existing --set workload.1.op=delete', 'would let this line write'],
   ['/dev/none read --allow /dev/none --set workload.1.op=write', 'would let this line write'],
   ['s3://bucket get --endpoint http://gw[1-999999999]:9000', 'more than 256'],
+  ['bench put --endpoint http://gw', 'load s3://bench put --endpoint http://gw'],
   ['s3://bucket get --endpoint http://a,https://b', 'all use http or all https'],
 ])('%s is refused with "%s"', async (line, words) => {
   await expect(planOf(line)).rejects.toMatchObject({ exitCode: 2, message: expect.stringContaining(words) })

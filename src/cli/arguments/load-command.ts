@@ -37,7 +37,7 @@ export const load = command({
     count: optional(
       'N',
       objectCount,
-      'objects or files of all agents together (default for each agent: 1000; 1 if all phases use blocks). Both defaults shrink to fit 2GiB for each agent',
+      'objects or files of all agents together; a put needs --once for it (default for each agent: 1000; 1 if all phases use blocks). Both defaults shrink to fit 2GiB for each agent',
     ),
     blockSize: optional(
       'SIZE,...',

@@ -62,9 +62,9 @@ export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
       steps.every((step, at) => isSize(step) || step.value === chosen.steps[at]?.value),
   )
   return sizes.map((point) => {
-    if (point === chosen) return headlineLine(part, notes)
-
     const own = [name, ...point.steps.filter(isSize).map(({ value }) => value)].join('-')
+    if (point === chosen) return { ...headlineLine(part, notes), name: own, answers: name }
+
     // Without points, it repeats none of the totals of the stage.
     return headlineLine(
       { ...part, name: own, points: [], chosen: point, headline: headlineOf(point, main, expect) },

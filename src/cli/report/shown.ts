@@ -67,6 +67,8 @@ export interface Badge {
 /** The one line of a measured stage, or of one of its parts. */
 export interface Headline {
   readonly name: string
+  /** The name of its stage, if this line has the stage's answer under the name of a size. */
+  readonly answers?: string
   /** Block size and depth of one agent: "4 KiB x 32". "~" marks a mean size. Empty if unknown. */
   readonly load: string
   /** Null if nothing was measured. */

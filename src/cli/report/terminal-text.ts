@@ -126,7 +126,7 @@ export function joinBlocks(blocks: readonly (readonly string[])[]): string {
 /** Without the sentences that the line of the stage has. */
 function answerLines(answer: ShownAnswer, headlines: readonly Headline[], look: TableOptions): string[] {
   const { name, figures, sentences, table } = answer
-  const notes = headlines.find((one) => one.name === name)?.notes ?? []
+  const notes = headlines.find((one) => (one.answers ?? one.name) === name)?.notes ?? []
   const untold = sentences.filter(({ text }) => !notes.some((note) => note.text === text))
   return [
     ...titleLines(`${name} | ${figures.map(({ text }) => text).join(', ') || 'no result'}`, look),

@@ -1,7 +1,7 @@
 /** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
 
 import { barrierLimits } from '../../../barrier/mod.ts'
-import { LANES_MAX, listsNames, supports } from '../../../io/mod.ts'
+import { isRemote, LANES_MAX, listsNames, supports } from '../../../io/mod.ts'
 import { flagName } from '../../arguments/flags.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { shortSizeText } from '../../language/quantities.ts'
@@ -86,7 +86,9 @@ export function refusal(message: string): PacelineError {
 function curedLine(given: Line, site: Site, room: Room): Line | null {
   let line = given
   for (let cures = 0; cures < CURES_MAX; cures++) {
-    const fault = faultOf(line, site, room)
+    // A cure may turn the name of a folder into a bucket.
+    const isNewBucket = site.kind !== 'objects' && isRemote(line.target)
+    const fault = faultOf(line, isNewBucket ? { ...site, kind: 'objects', uris: [`${line.target}/`] } : site, room)
     if (fault === null) return line
     line = { ...line, ...fault.cure }
   }
@@ -252,7 +254,8 @@ function* ofIdleFlags(line: Line, site: Site): Iterable<Fault> {
   const ops = opsIn(...phases)
 
   if (endpoint !== null && kind !== 'objects') {
-    yield { why: '--endpoint needs a target such as s3://bucket', cure: { endpoint: null } }
+    const cure = /^[a-z0-9][a-z0-9.-]{2,62}$/.test(line.target) ? { target: `s3://${line.target}` } : { endpoint: null }
+    yield { why: '--endpoint needs a target such as s3://bucket', cure }
   }
   if (sync && kind === 'objects') {
     yield { why: '--sync has no effect: object storage answers a put when the object is safe', cure: { sync: false } }

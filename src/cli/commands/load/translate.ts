@@ -96,7 +96,9 @@ function usualSize({ phases }: Line): number {
 function passesOf(line: Line, site: Site): Pass[] {
   const lists = listsOf(line)
   const isRepeatable = keepsItsData(line, site)
-  if (isRepeatable && (!lists.includes('size') || line.phases.every(takesStepsOverSize))) {
+  // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
+  const hasLimits = lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))
+  if (isRepeatable && !hasLimits && (!lists.includes('size') || line.phases.every(takesStepsOverSize))) {
     return [{ line, suffix: '', rowSuffix: () => '', hasEqualGaps: false }]
   }
 

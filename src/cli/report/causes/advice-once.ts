@@ -27,7 +27,7 @@ export function withAdviceOnce(overview: Overview): Overview {
 
   // Views leave out the sentences of an answer that its headline has, so both must stay equal.
   const answers = overview.answers.map((answer) => {
-    const at = headlines.findIndex(({ name }) => name === answer.name)
+    const at = headlines.findIndex(({ name, answers = name }) => answers === answer.name)
     const asNote = (line: Line): Line =>
       headlines[at]?.notes.find((_, index) => overview.headlines[at]?.notes[index]?.text === line.text) ?? line
     return { ...answer, sentences: answer.sentences.map(asNote) }

@@ -15,7 +15,7 @@ const LINES_SHOWN = 5
 export function resultsPart({ headlines, answers, stages, tables, incomplete, setUp }: Overview): HTMLElement {
   const [shown, more] = firstOf('answers', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
   const said = (name: string): string[] =>
-    headlines.find((one) => one.name === name)?.notes.map(({ text }) => text) ?? []
+    headlines.find((one) => (one.answers ?? one.name) === name)?.notes.map(({ text }) => text) ?? []
   const prepared = setUp.map(({ name, time, description }) => [
     h('b', {}, name),
     ` ${time}`,
