@@ -30,6 +30,26 @@ function untilClose(textFor: (url: string, count: number) => string): Answer {
   return ({ socket, url = '' }, _, count) => socket.end(`HTTP/1.1 200 OK\r\netag: "a"\r\n\r\n${textFor(url, count)}`)
 }
 
+describe('an answer of 10 MB', () => {
+  const keys = Array.from({ length: 12_000 }, (_, at) => `<Key>dir/${'a'.repeat(850)}${at}</Key>`).join('')
+
+  it('is read in pieces if it lists all objects at once', async () => {
+    const store = await storeAt(
+      S3,
+      untilClose(() => `<ListBucketResult>${keys}</ListBucketResult>`),
+    )
+    expect(await Array.fromAsync(store.walk(''), ({ length }) => length)).toEqual([5000, 5000, 2000])
+  })
+
+  it('is otherwise called too long', async () => {
+    const store = await storeAt(
+      S3,
+      untilClose(() => `<ListVersionsResult>${keys}</ListVersionsResult>`),
+    )
+    await expect(store.removeHidden(ALL)).rejects.toThrow('too long to be read')
+  })
+})
+
 describe('an answer that breaks off', () => {
   it('is noticed wherever its XML is cut', () => {
     const whole = '<?xml version="1.0"?>\n<!-- a > b --><List xmlns="http://a/"><ListItem>a</ListItem><Empty/></List>'

@@ -123,6 +123,8 @@ const RETRY_AFTER_MS_MAX = 60_000
 const UNSENT_PAUSE_MS = 100
 /** Longest text that is kept. A page of a listing has up to 1000 keys of up to 1024 bytes, encoded. */
 const TEXT_BYTES_MAX = 8 * 1024 * 1024
+/** A simple server may send all keys as one page. This holds a million or two. */
+const LISTING_BYTES_MAX = 256 * 1024 * 1024
 
 const LONG_CALLS: ReadonlySet<RequestKind> = new Set([
   'completeUpload',
@@ -262,7 +264,7 @@ export class Operation implements Receiver {
 
     if (answer.status >= 300 || this.request.kind !== 'get') {
       this.#text ??= []
-      if (answer.bytes <= TEXT_BYTES_MAX) this.#text.push(Buffer.from(bytes.subarray(from, to)))
+      if (answer.bytes <= this.#textBytesMax(answer)) this.#text.push(Buffer.from(bytes.subarray(from, to)))
     } else if (this.request.onData !== undefined && this.#wrong === null) {
       try {
         this.request.onData(bytes.subarray(from, to))
@@ -271,6 +273,10 @@ export class Operation implements Receiver {
         this.#wrong = error
       }
     }
+  }
+
+  #textBytesMax({ status }: HttpResponse): number {
+    return status < 300 && this.request.kind === 'list' ? LISTING_BYTES_MAX : TEXT_BYTES_MAX
   }
 
   onEnd(): void {
@@ -290,6 +296,8 @@ export class Operation implements Receiver {
       const error = answerError(answer, (words) => this.#host.redact(words))
       if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
       else this.#fail(error)
+    } else if (text !== '' && answer.bytes > this.#textBytesMax(answer)) {
+      this.#fail(new IoError('TRUNCATED', `the answer is too long to be read: it has ${answer.bytes} bytes`, NO_ANSWER))
     } else if (text !== '' && status < 300 && breaksOff(text)) {
       // As with a lost connection, only a POST is repeated.
       if (this.request.method === 'POST' && this.#repeat(false, false, 0)) return

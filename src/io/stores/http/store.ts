@@ -11,7 +11,7 @@ import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Store, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { removePersistently } from './bulk/busy-deletes.ts'
-import { type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
+import { inPieces, type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, checksumOfPart, type Header } from './checksum.ts'
 import { ChunkCheck } from './chunk-check.ts'
 import type { BodyStream } from './connection.ts'
@@ -456,7 +456,7 @@ export abstract class HttpStore implements Store {
     checkPath(`/${start.slice(0, start.lastIndexOf('/') + 1)}`)
 
     const listing = { ...rest, after: after && prefix + after, deadline: Number.POSITIVE_INFINITY }
-    for await (const page of this.#list(start, listing)) yield pageBelow(prefix, page)
+    for await (const page of this.#list(start, listing)) yield* inPieces(pageBelow(prefix, page))
   }
 
   async *walk(start: string): AsyncIterable<readonly string[]> {
