@@ -5,7 +5,7 @@ import type { PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { notesOf, runNamesOf, unjudgedOf, warningsOf } from './caveats.ts'
 import { type Group, groupsOf, sidesOf, singleRuns, stateOf } from './groups.ts'
-import { comparedRows, comparedStages } from './judged-figures.ts'
+import { comparedRows, comparedStages, comparedTotal } from './judged-figures.ts'
 import { gridOf, tableRowOf } from './rows.ts'
 import { firstSentence, isOverTime } from './sentence/first-sentence.ts'
 import { matchedSteps } from './table/matching.ts'
@@ -71,6 +71,7 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
     runs: runs.map(({ about }) => about),
     rows: steps.flatMap((step) => comparedRows(step, oldest, newest)),
     stages: steps.flatMap((step) => comparedStages(step, runs, sides)),
+    totals: steps.flatMap((step) => comparedTotal(step, runs, sides) ?? []),
     curves: commonCurves(oldest, newest),
     changes: changesOfPlan(oldest, newest),
     warnings: [...unread, ...warningsOf(grid, groups, names)],

@@ -8,6 +8,7 @@ import { type Sides, stateOf } from './groups.ts'
 import { nameOfMetric } from './rows.ts'
 import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
 import type { MeasuredRun } from './table/runs.ts'
+import { isMix } from './table/steps.ts'
 import type { ComparedMeasure, ComparedRow, ComparedStage } from './types.ts'
 
 /** Every stage has these beside its own metrics. The values are their names in `rows`. */
@@ -50,6 +51,14 @@ export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], 
     const measures = (op === null ? own : ofOps).flatMap((metric) => measureOf({ step, op, metric }, runs, sides) ?? [])
     return measures.length === 0 ? [] : { stage: step.name, op: op ?? 'all', isMeasured: main.length > 0, measures }
   })
+}
+
+/** Chance chooses the operations of a mix, so each one's rate varies more than their sum does. Null for other stages. */
+export function comparedTotal(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage | null {
+  if (!isMix(step.newest) || step.newest.main.length === 0) return null
+
+  const measures = ['ops', 'throughput'].flatMap((metric) => measureOf({ step, op: null, metric }, runs, sides) ?? [])
+  return { stage: step.name, op: 'all', isMeasured: true, measures }
 }
 
 function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): ComparedMeasure | null {

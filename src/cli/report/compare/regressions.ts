@@ -22,8 +22,8 @@ export interface JudgedChange extends Pick<ComparedMeasure, 'name' | 'change' | 
   readonly verdict: 'worse' | 'noise' | 'unknown'
 }
 
-export function judge({ stages, unjudged }: Comparison, limit: number): Judgement {
-  const changes = stages.flatMap(({ stage, op, measures }) =>
+export function judge({ stages, totals = [], unjudged }: Comparison, limit: number): Judgement {
+  const changes = [...stages, ...totals].flatMap(({ stage, op, measures }) =>
     measures.flatMap((measure): JudgedChange[] => {
       const { name, metric, isJudged, change, noise, ownChange = change } = measure
       const sign = metricOf(metric)?.better === 'lower' ? 1 : -1

@@ -104,6 +104,8 @@ export interface Comparison {
   readonly runs: readonly ComparedRun[]
   readonly rows: readonly ComparedRow[]
   readonly stages: readonly ComparedStage[]
+  /** For each mix, the rate of all its operations together. */
+  readonly totals?: readonly ComparedStage[]
   /** Load curves that the first and the last run have in common. */
   readonly curves: readonly ComparedCurve[]
   /** What changed in the plan from the first run to the last. */

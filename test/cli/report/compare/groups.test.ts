@@ -9,6 +9,7 @@ import {
   comparisonInTerminal,
   judge,
   type MeasuredRun,
+  measuredRun,
   measurementsInCsv,
   renderComparison,
   verdictOfJudgement,
@@ -291,4 +292,16 @@ describe('the views', () => {
     const { table: _, trend: __, ...saved } = compareMany([steady(100), steady(80)])
     expect(renderComparison(saved)).toMatch(/IOPS +100 +80 +-20 % +worse/)
   })
+})
+
+it('fails a mix whose total is worse, although each of its operations varies too much to tell', () => {
+  const runsOf = (label: string, total: number): MeasuredRun[] =>
+    [0.3, 0.5, 0.7].map((share, at) => {
+      const reads = Math.round(share * total)
+      const stats = [statsOf('get', Array(reads).fill(MS)), statsOf('put', Array(total + at - reads).fill(MS))]
+      return measuredRun({ ...summaryOf(ONE_STAGE, [gets(0, 1, { stats })]), label, verdict: 'passed' })
+    })
+
+  const { changes } = judge(compareMany([...runsOf('old', 100), ...runsOf('new', 70)]), 0.1)
+  expect(new Set(changes.filter(({ verdict }) => verdict === 'worse').map(({ op }) => op))).toEqual(new Set(['all']))
 })
