@@ -85,6 +85,10 @@ function inPlace(word: string): string | string[] {
   const copied = (to: string): string => {
     const from = path.join(cluster.folder, 'results', folders.find(isLogged) ?? 'none')
     cpSync(from, path.join(cluster.folder, to), { recursive: true })
+
+    // With the same run ID, the copies would count once.
+    const file = path.join(cluster.folder, to, 'summary.json')
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), run: path.basename(to) }))
     return to
   }
   if (/^results\/(OLDER|NEWER)$/.test(word)) return copied(word)
@@ -179,7 +183,7 @@ const PROMISES: Readonly<Record<string, Promised>> = {
   },
   'How far does a replica lag behind?': { held: [...NO_LOSS, 'stale_below'], bySpeed: RATE, says: NONE_LOST },
   'Did the upgrade slow us down?': { says: /^Nothing is worse by more than 10 %/m },
-  'Did it get slower this month?': { says: /^No change in 3 runs since /m },
+  'Did it get slower this month?': { says: /^No (clear )?change in 3 runs since /m },
 }
 
 function expectPromised(summary: RunSummary, { held = [], bySpeed = [], ops, summary: part = {} }: Promised): void {
