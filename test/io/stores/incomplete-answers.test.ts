@@ -38,7 +38,10 @@ describe('an answer of 10 MB', () => {
       S3,
       untilClose(() => `<ListBucketResult>${keys}</ListBucketResult>`),
     )
-    expect(await Array.fromAsync(store.walk(''), ({ length }) => length)).toEqual([5000, 5000, 2000])
+
+    const lengths: number[] = []
+    for await (const names of store.walk('')) lengths.push(names.length)
+    expect(lengths).toEqual([5000, 5000, 2000])
   })
 
   it('is otherwise called too long', async () => {
