@@ -10,12 +10,13 @@ import { onStageClock } from './engine/late-start.ts'
 import { withLease } from './engine/leased-stage.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
 import { untilCommonEnd } from './engine/missed-start.ts'
-import { checkNeeded, checkServers } from './engine/objects/needed-objects.ts'
+import { checkServers } from './engine/objects/needed-objects.ts'
 import { clashOfTwins, compareTwins, doubleRemoval, NO_TWINS } from './engine/objects/twin-check.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
 import { TargetLog } from './engine/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
+import { Restorer } from './restorer.ts'
 import { IoError, isIoErrorCode } from './shared/errors.ts'
 import { describeAgentCause, withCauses } from './shared/results/causes.ts'
 import { failResult, plainResult } from './shared/results/result.ts'
@@ -24,6 +25,7 @@ import type {
   ArmedStage,
   Containment,
   PastStage,
+  RestoreStep,
   Resumption,
   RunOptions,
   StageContext,
@@ -45,7 +47,9 @@ export function createEngine(containment: Containment, options: EngineOptions = 
 
 class PlanEngine implements AgentEngine {
   readonly #runtime: PlanRuntime
+  readonly #options: EngineOptions
   readonly #targets: TargetLog
+  #restorer: Restorer | undefined
   readonly #markResults: (result: StageResult) => StageResult
   #armed: Armed | null = null
   #past: PastStage[] = []
@@ -57,6 +61,7 @@ class PlanEngine implements AgentEngine {
 
   constructor(containment: Containment, options: EngineOptions) {
     this.#runtime = new PlanRuntime(containment, options, runnerOf, this.#closing.signal, HANDED_OVER)
+    this.#options = options
     this.#markResults = watchResultFolders(options.resultFolders)
     this.#targets = new TargetLog(this.#runtime)
     for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
@@ -73,21 +78,26 @@ class PlanEngine implements AgentEngine {
   }
 
   checkAllowed(stages: Resumption['later']): void {
-    this.#allowed = this.#arming.then(() => checkAllowedAhead(stages, this.#runtime))
-    this.#arming = this.#allowed.catch(() => {})
+    this.#allowed = this.#inTurn(() => checkAllowedAhead(stages, this.#runtime))
   }
 
-  checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void> {
-    const checked = this.#arming.then(() => this.#checkResumed(resumption, context, signal))
-    this.#arming = checked.catch(() => {})
-    return checked
+  async checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]> {
+    const steps = await this.#inTurn(() => this.#checkResumed(resumption, context, signal))
+    return steps.map((step) => (own) => this.#inTurn(() => step(own)))
   }
 
-  async #checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void> {
+  #inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    const done = this.#arming.then(task)
+    this.#arming = done.catch(() => {})
+    return done
+  }
+
+  async #checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]> {
     const runtime = this.#runtime
-    const { later, validation } = resumption
+    const { later, validation, mounts, isSameHost } = resumption
     await checkServers(resumption, runtime)
-    await untilAnswering(context.targets ?? [], MOUNT_WAIT_MS, signal)
+    await untilAnswering([...(context.targets ?? []), ...mounts.map(({ uri }) => uri)], MOUNT_WAIT_MS, signal)
+    runtime.knownMounts.checkSameAs(mounts, isSameHost)
     // It must see the targets before the validation creates their folders.
     await this.#targets.watch(context.targets ?? [], runtime.endpoint, validation?.store)
     for (const { work } of later.slice(0, 1)) await this.#recallBefore(work, true)
@@ -102,8 +112,8 @@ class PlanEngine implements AgentEngine {
       const { status, code, reason } = await armed.run({ startAt: now(), signal })
       if (status !== 'ok') throw new IoError(isIoErrorCode(code) ? code : 'FAILED', reason)
     }
-    const ofKinds = resumption.later.flatMap((one) => runnerOf(one.work).needs?.(one.work, one.context, runtime) ?? [])
-    await checkNeeded(resumption, ofKinds, context, runtime, { signal })
+    this.#restorer = new Restorer(runtime, this.#options, resumption, context)
+    return await this.#restorer.check(signal)
   }
 
   /** One failure doesn't keep the later stages from being recalled. Throws the first. */
@@ -136,9 +146,7 @@ class PlanEngine implements AgentEngine {
   }
 
   #armInTurn(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const armed = this.#arming.then(() => this.#arm(work, context))
-    this.#arming = armed.catch(() => {})
-    return armed
+    return this.#inTurn(() => this.#arm(work, context))
   }
 
   async loadAfterMs(work: StageWork, context: StageContext): Promise<number> {
@@ -205,6 +213,7 @@ class PlanEngine implements AgentEngine {
       if (left === null) return onClock(this.#sitOut(whole, context))
       const store = ('store' in work ? work.store : undefined) ?? {}
       describe = await this.#targets.watch(targets, runtime.endpoint, store)
+      runtime.knownMounts.noteFolders(uris)
       runtime.closing.throwIfAborted()
       if (context.agents[context.agentIndex] === undefined) {
         throw new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
@@ -248,7 +257,11 @@ class PlanEngine implements AgentEngine {
         runtime.devices.tell(context.agent)
         const timed = armed === idle ? idle : untilCommonEnd(armed, work, runner, armFor)
         const result = await onClock(withFirstDraft(withLease(timed, runtime.lease))).run(
-          amending(options, (soFar) => ({ ...this.#markResults(soFar), ...runtime.devices.forResult() })),
+          amending(options, (soFar) => ({
+            ...this.#markResults(soFar),
+            ...runtime.devices.forResult(),
+            ...runtime.knownMounts.forResult(false),
+          })),
         )
         runtime.devices.tell(context.agent)
         if (context.makeUp !== undefined) return result
@@ -260,7 +273,10 @@ class PlanEngine implements AgentEngine {
         const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
         const twins = prepares ? await compareTwins(effects, inventory, own, runtime, mayMeet) : NO_TWINS
         const { sameFolders, hasUnknownTwins } = twins
-        const warned = withCauses(result, [...beforeCleanup.warnings, ...twins.warnings])
+        const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, [
+          ...beforeCleanup.warnings,
+          ...twins.warnings,
+        ])
         const clash = prepares && clashOfTwins(prepares, inventory, sameFolders)
         const proof = {
           ...(seesLocks && { seesLocks }),
@@ -268,10 +284,12 @@ class PlanEngine implements AgentEngine {
           ...(sameFolders.length > 0 && { sameFolders }),
           ...(hasUnknownTwins && { hasUnknownTwins }),
         }
+        if (effects.isUnknown && !isMountDead) runtime.knownMounts.noteCommand()
         const complete = {
           ...this.#markResults(clash ? failResult(warned, clash) : warned),
           ...(Object.keys(proof).length > 0 && { forInventory: { ...result.forInventory, ...proof } }),
           ...runtime.devices.forResult(),
+          ...runtime.knownMounts.forResult(true),
           storage: isMountDead ? [] : await describe(),
         }
         runtime.inventory.noteEnd(whole, context, complete)

@@ -18,11 +18,19 @@ export { commandsTopic } from './engine/commands/topic.ts'
 export { amending, beforeLoad, withEditions } from './engine/editor.ts'
 export { after } from './engine/inventory/after.ts'
 export { hasOwnWays, marksOf } from './engine/inventory/common-folders.ts'
+export { type Damage, damageOf } from './engine/inventory/damage.ts'
 export { type Receipt, receiptOf, receiptSchema } from './engine/inventory/effects.ts'
 export { entryFaults, idealOutcome, prepareFault } from './engine/inventory/foresight.ts'
-export type { Interruption } from './engine/inventory/interruption.ts'
-export { EMPTY_INVENTORY, type Inventory } from './engine/inventory/inventory.ts'
-export { afterEarlierLoads, afterEarlierPrepare, distinctSets, hasObjectsOf } from './engine/inventory/preparing.ts'
+export type { Interruption, StageEffects } from './engine/inventory/interruption.ts'
+export { EMPTY_INVENTORY, type Inventory, isGone, type Lot } from './engine/inventory/inventory.ts'
+export { possibleSources } from './engine/inventory/outlook.ts'
+export {
+  afterEarlierLoads,
+  afterEarlierPrepare,
+  assuming,
+  distinctSets,
+  hasObjectsOf,
+} from './engine/inventory/preparing.ts'
 export type { ReleasedStage } from './engine/inventory-keeper.ts'
 export { onStageClock } from './engine/late-start.ts'
 export { memoryOf, type StageMemory } from './engine/memory.ts'
@@ -86,6 +94,7 @@ export {
 } from './shared/limits.ts'
 export { findOption } from './shared/mount-table.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
+export { setsIn } from './shared/objects/collections.ts'
 export { isWholeEpoch } from './shared/objects/epochs.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'
 export { isOnRawDevice, parsePattern, placesOf } from './shared/objects/glob.ts'
@@ -112,7 +121,7 @@ export { classOfOldText, failuresInOldSamples } from './shared/results/old-error
 export { outageSchema } from './shared/results/outages.ts'
 export { type Waiting, waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'
-export { FAILURES_MAX, hostSettingsSchema, resultSchema } from './shared/results/result-schema.ts'
+export { FAILURES_MAX, hostSettingsSchema, mountSchema, resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
 export type { Quota, SoFar, ToldSample } from './shared/results/so-far.ts'
 export { HUNG_MS_MIN, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'

@@ -27,6 +27,7 @@ import {
   type PastStage,
   patienceOf,
   type ReleasedStage,
+  type RestoreStep,
   type StageContext,
   type StageResult,
   type StageWork,
@@ -36,14 +37,16 @@ import {
   withCommands,
 } from '../../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
+import type { PlanObjects } from '../plan/types.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { PARENT_OUT_VARIABLE } from '../shared/parent.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { continuing } from './make-up.ts'
+import { ownAbout } from './own-about.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { Releases } from './releases.ts'
-import { attemptsOf, forRest, interruptionOf } from './resume/earlier-attempts.ts'
+import { attemptsOf, formerStorageOf, forRest, interruptionOf } from './resume/earlier-attempts.ts'
 import { checkVersionOfRun, withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
 import { withTimeLimit } from './time-limit.ts'
@@ -104,6 +107,7 @@ export class AgentRuntime {
   readonly isReturned: boolean
   /** The first stage that this attempt runs. It is 1 unless the plan was resumed. */
   readonly firstSequence: number
+  readonly isResumed: boolean
   readonly channelEnd: ChannelEnd
   readonly lease: Lease = new Lease()
   readonly #options: AgentRuntimeOptions
@@ -129,6 +133,9 @@ export class AgentRuntime {
   #makeUp: { readonly sequence: number; readonly stage: ArmedStage } | null = null
   /** None unless the plan was resumed. */
   #attempts: readonly Attempt[] = []
+  #restoreSteps: RestoreStep[] = []
+  /** The last call of `resumeIn`. */
+  #resumed: Promise<void> = Promise.resolve()
 
   constructor(options: AgentRuntimeOptions) {
     const { self, start } = options
@@ -138,7 +145,8 @@ export class AgentRuntime {
     this.channelEnd = new ChannelEnd(start, self.peer, options.wires)
     this.isReturned = options.wasMember === true || !start.members.some(({ peer }) => peer === self.peer)
     this.firstSequence = firstSequenceOf(start.spec)
-    this.#missed = this.isReturned || this.firstSequence > 1 ? [] : null
+    this.isResumed = attemptsBefore(start.spec).length > 0
+    this.#missed = this.isReturned || this.isResumed ? [] : null
     this.#releases = new Releases(start)
     this.#prepared = this.#prepare()
     // The engine starts later, and then needs the steps and members of the earlier attempts.
@@ -222,8 +230,24 @@ export class AgentRuntime {
     })
   }
 
-  /** Call it once when a resumed plan has started. Throws if the plan can't go on. */
-  async checkResumed(signal: AbortSignal): Promise<void> {
+  /**
+   * Call it when each stage of a resumed plan begins, up to the first one with work. Throws if the plan can't go on, and so does the
+   * next `arm`. As far as the barriers of earlier attempts go, each separates two steps: then all agents check before one deletes, and
+   * all have made room before one writes.
+   */
+  resumeIn(sequence: number, signal: AbortSignal): Promise<void> {
+    const perform = async (): Promise<void> => {
+      if (sequence === 1) this.#restoreSteps = await this.#checkResumed(signal)
+      else await this.#restoreSteps.shift()?.(signal)
+
+      if (sequence + 1 < this.firstSequence) return
+      for (const step of this.#restoreSteps.splice(0)) await step(signal)
+    }
+    this.#resumed = perform()
+    return this.#resumed
+  }
+
+  async #checkResumed(signal: AbortSignal): Promise<RestoreStep[]> {
     const { spec, members } = this.start
     checkVersionOfRun(noteOf(spec)?.origin.version)
     this.enter(true)
@@ -236,8 +260,10 @@ export class AgentRuntime {
     const works = later.map(({ work }) => work)
     const validation = validated === undefined ? null : forRest(partOf(validated).work as ValidationWork, works)
 
-    const servers = pastOf(spec).servers.filter(({ agents }) => agents.includes(this.agent))
-    await engine.checkResumed({ later, validation, servers }, (later[0] as Part).context, signal)
+    const { context } = later[0] as Part
+    const cleanup = (plan.objects as PlanObjects).cleanupFor(this.agent, context.agents)
+    const former = formerStorageOf(this.agent, ownAbout().host, pastOf(spec))
+    return await engine.checkResumed({ later, validation, cleanup, ...former }, context, signal)
   }
 
   /**
@@ -246,7 +272,7 @@ export class AgentRuntime {
    */
   async ready(openSequence = 0): Promise<void> {
     if (this.isReturned) await Promise.allSettled([this.#rehearse(Math.max(this.firstSequence, openSequence))])
-    else await Promise.allSettled([this.firstSequence > 1 ? this.#prepared : this.arm(1, this.start.members)])
+    else await Promise.allSettled([this.isResumed ? this.#prepared : this.arm(1, this.start.members)])
   }
 
   /** The first arming starts threads, loads code and probes the storage. The one after the admission is then as quick as on other agents. */
@@ -337,6 +363,9 @@ export class AgentRuntime {
 
   /** Whether the agents wait for each other between the arming and the load. All of them get the same answer. */
   async waitsUntilArmed(sequence: number): Promise<boolean> {
+    // No barrier follows the restoring then.
+    if (sequence === 1 && this.isResumed) return true
+
     const prepared = await this.#prepared.catch(() => null)
     return prepared?.plan.stages[sequence - 1]?.waitsUntilArmed === true && this.reasonToSkip(sequence) === undefined
   }
@@ -378,6 +407,7 @@ export class AgentRuntime {
     const key = JSON.stringify([this.#inOrder(members).map(({ name }) => name), unfinished, incarnations, lateByMs])
     if (this.#armed?.sequence === sequence && this.#armed.members === key) return this.#armed.stage
     const stage = this.#prepared.then(async ({ plan, noDirect, engine, containment }) => {
+      await this.#resumed
       await this.#recalled
       const { agent, start } = this
       const { planned, work, context: whole } = this.#partIn(plan, sequence, members, incarnations)

@@ -111,6 +111,9 @@ export class OwnStages {
     if (event.makeUp !== undefined) return await this.#help(event, event.makeUp, signal)
     if (sequence < this.#runtime.firstSequence)
       return await passBarrier({ event, runtime: this.#runtime, mesh, signal })
+    // The stage reports why the plan can't go on.
+    if (sequence === 1 && this.#runtime.isResumed && late === undefined)
+      this.#runtime.resumeIn(1, signal).catch(() => {})
     if (late !== undefined) this.#runtime.enter(late.mayWork)
     if (late?.mayWork === false) return this.#onlyWait(event)
     if (late !== undefined) this.#tell(sequence, NOT_BEGUN)

@@ -1,6 +1,6 @@
 /** The kinds of stages: their keys, the work of an agent, what they write and delete, and their metrics. */
 
-export { claimOf, placesLeftBehind } from './cleanup/stage.ts'
+export { claimOf, cleanupOf, placesLeftBehind } from './cleanup/stage.ts'
 export { planOfCheck, timeOfCheck } from './consistency/check-plan.ts'
 export { promiseFault } from './consistency/stage.ts'
 export { commandKeys } from './custom/stage.ts'

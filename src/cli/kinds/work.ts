@@ -31,7 +31,10 @@ import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
 import { ownersOf } from './owners.ts'
 
 /** `own`: the stage's `concurrency`. */
-export function lanesOf({ steps, place, plan }: Scene, own: number | null | undefined): number {
+export function lanesOf(
+  { steps, place, plan }: Pick<Scene, 'steps' | 'place' | 'plan'>,
+  own: number | null | undefined,
+): number {
   return steps.concurrency === undefined ? (place.concurrency ?? own ?? plan.concurrency) : Number(steps.concurrency)
 }
 

@@ -61,12 +61,17 @@ export function checkFlags(command: Options<'run'>): void {
   }
 }
 
+export function agentsOn(command: Options<'run'>): Origin['agentsOn'] {
+  return hasLauncher(command) || isSlurmTask(command) ? 'hosts' : 'this machine'
+}
+
 function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly string[], isResumable: boolean): Origin {
   const usesFio = stages.some(({ type }) => kinds[type].programs?.includes('fio'))
-  const worksHere = usesFio && command.allow.length === 0 && !hasLauncher(command) && !isSlurmTask(command)
+  const worksHere = usesFio && command.allow.length === 0 && agentsOn(command) === 'this machine'
 
   return {
     version: ownVersion(),
+    agentsOn: agentsOn(command),
     ...(command.label !== null && { label: command.label }),
     ...(command.endpoint !== null && { endpoint: command.endpoint }),
     ...(worksHere && { workingFolder: process.cwd() }),

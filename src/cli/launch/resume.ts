@@ -4,22 +4,18 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { someOf } from '../../barrier/mod.ts'
 import { serversOf } from '../../io/mod.ts'
+import { ownAbout } from '../agent/own-about.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { hasEndedCleanly } from '../results/mod.ts'
 import { tellEnd } from '../session/ending.ts'
 import { checkFolderIsQuiet, tellUnknown } from '../session/resume/former-agents.ts'
 import { cannotResume } from '../session/resume/refusals.ts'
-import {
-  checkAgents,
-  hasEndedCleanly,
-  nextAttempt,
-  readUnfinished,
-  type Unfinished,
-  withNewsOf,
-} from '../session/resume/resumed-run.ts'
+import { checkAgents, nextAttempt, readUnfinished, type Unfinished, withNewsOf } from '../session/resume/resumed-run.ts'
 import { type FormerPeers, formerHere, formerOnHosts } from './former-peers.ts'
-import { checkFlags, launchPlan } from './launch.ts'
+import { agentsOn, checkFlags, launchPlan } from './launch.ts'
 import { loadRun } from './remote/run-state.ts'
 import { listedHosts } from './ssh/maker.ts'
 
@@ -32,7 +28,7 @@ export async function resumeRun(given: Options<'run'>, dir: string): Promise<num
 
   const { former, unfinished } = await lookBack(read, command)
   tellUnknown(unfinished, former.stopped)
-  const { plan, note, past } = nextAttempt(unfinished)
+  const { plan, note, past } = nextAttempt(unfinished, agentsOn(command))
   // As in a first run, a file that isn't here must be where the agents are.
   const inputs = (note.origin.inputs ?? []).filter((file) => existsSync(file))
 
@@ -50,6 +46,7 @@ export async function resumeRun(given: Options<'run'>, dir: string): Promise<num
 /** Adds what the run keeps. Throws if a flag contradicts it. */
 async function flagsFor(unfinished: Unfinished, given: Options<'run'>): Promise<Options<'run'>> {
   const { dir, origin, summary } = unfinished
+  if (agentsOn(given) === 'this machine') checkWasHere(unfinished)
 
   // A file of hosts may be a pipe, which can only be read once.
   const hosts = await listedHosts(given)
@@ -65,6 +62,18 @@ async function flagsFor(unfinished: Unfinished, given: Options<'run'>): Promise<
 
   const endpoint = given.endpoint ?? origin.endpoint ?? (await formerServer(unfinished))
   return { ...given, runId: summary.run, endpoint, hosts: hosts?.join(',') ?? null, hostsFile: null }
+}
+
+/** The rest of the run would measure this machine's disks and network, and the results would mix them with those of the hosts. */
+function checkWasHere({ dir, origin, summary }: Unfinished): void {
+  const hosts = [...new Set(summary.machines.map(({ host }) => host))]
+  const wasOnHosts =
+    origin.agentsOn === undefined ? hosts.some((host) => host !== ownAbout().host) : origin.agentsOn === 'hosts'
+  if (!wasOnHosts) return
+
+  const advice =
+    'Add --hosts, --slurm or --kubernetes, or use "paceline submit --resume" for nodes that you have started'
+  throw cannotResume(dir, `its agents ran on ${someOf(hosts) || 'hosts'}, and would now run on this machine. ${advice}`)
 }
 
 /** The one S3 server that the environment had named, unless it still does. The agents refuse any other change of servers. */

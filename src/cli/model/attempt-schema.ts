@@ -1,6 +1,7 @@
 /** What the results of a resumed run keep of each attempt that ended early. */
 
 import { z } from 'zod'
+import { aboutSchema } from '../shared/about.ts'
 import { causeSchema, checkSchema } from './check-schema.ts'
 import { figuresSchema } from './stage-schema.ts'
 
@@ -28,6 +29,10 @@ export const attemptSchema = z.object({
   interrupted: z
     .array(interruptedSchema)
     .describe('the iterations that it had begun, with `sequence`, `name`, `seconds` and `ops`; they are in no answer'),
+  machines: z
+    .array(z.object({ name: text, ...aboutSchema.shape }))
+    .optional()
+    .describe('as `machines` of the run, which has those of the last attempt; since format 8'),
   causes: z.array(standingSchema).describe('its causes that still count, each with its `check` and `sequence`'),
 })
 

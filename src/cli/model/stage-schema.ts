@@ -137,6 +137,7 @@ export const agentSchema = z.object({
     .describe(
       'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`. With `mayHaveReadHoles`, it was lost before it could search its files for holes',
     ),
+  kept: z.array(number).optional().describe('if a prepare has found objects and kept them: how many of each set'),
   retries: number.optional().describe('attempts that failed and were repeated, with those of the warm-up'),
   exitCode: number.nullable().describe('of a custom command'),
   cpu: z

@@ -13,7 +13,7 @@ import {
   type RetrySpec,
   type SharingMode,
 } from '../../io/mod.ts'
-import { checkDevices, claimOf, kinds, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
+import { checkDevices, claimOf, cleanupOf, kinds, type PlanContext, type StageType, usedPlaces } from '../kinds/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import { storeOptionsOf } from '../language/object-storage.ts'
 import { alikeAmong } from '../language/places.ts'
@@ -101,6 +101,8 @@ export function parsePlan(
     claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),
     objects: {
       beforeRun: (agentName, members) => schedule.preparedSets.beforeRun(schedule.placeOf(agentName, members)),
+      cleanupFor: (agentName, members) =>
+        cleanupOf({ plan: context, whole: schedule.whole, place: schedule.placeOf(agentName, members), steps: {} }),
       faultsWith: (members) => objectFaults(plan, schedule, source, members),
       report: (faults) => reportFaults(faults, text, file),
     },

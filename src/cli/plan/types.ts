@@ -1,7 +1,15 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../../barrier/mod.ts'
-import type { Claim, Inventory, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../../io/mod.ts'
+import type {
+  Claim,
+  CleanupWork,
+  Inventory,
+  StageWork,
+  StoreOptions,
+  TimedCommand,
+  ValidationWork,
+} from '../../io/mod.ts'
 import type { StageType } from '../kinds/mod.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { Notice } from '../language/source.ts'
@@ -74,6 +82,8 @@ export interface ObjectFault {
 export interface PlanObjects {
   /** The inventory of an agent before the first stage. */
   beforeRun(agentName: string, members: readonly string[]): Inventory
+  /** What a cleanup stage without keys would do. */
+  cleanupFor(agentName: string, members: readonly string[]): CleanupWork
   faultsWith(members: readonly string[]): readonly ObjectFault[]
   /** Throws PlanError for certain faults, with the lines of the text that the user has written. */
   report(faults: readonly ObjectFault[]): readonly Notice[]
@@ -114,6 +124,8 @@ export interface Plan {
   readonly onlyPrepares?: boolean
   /** For `--resume`: the position of the first iteration that is left. */
   readonly resumesAt?: number
+  /** For `--resume`: sentences about what it restores first, and about the best verdict that is still possible. */
+  readonly aboutResume?: readonly string[]
   /** Hosts of the agents, for `run --ssh`. */
   readonly hosts: readonly string[]
   /** How to reach them; null: as the user's own SSH configuration says. */

@@ -1,18 +1,28 @@
 /** Says that a run was resumed, and shows the iterations that were interrupted. Pure. */
 
+import { someOf } from '../../barrier/mod.ts'
 import type { RunSummary } from '../model/mod.ts'
 import { formatCount, formatMeasured, formatRate, formatSeconds } from '../shared/format.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
 
-export function resumedLines({ resumed = [], outline }: RunSummary): string[] {
+export function resumedLines({ resumed = [], outline, machines }: RunSummary): string[] {
   const iterations = outline.stages.flatMap((stage) => stage.iterations)
 
-  return resumed.map(({ sequence, folder, reason }) => {
+  return resumed.map(({ sequence, folder, reason, machines: before = [] }, at) => {
     const name = iterations.find((one) => one.sequence === sequence)?.name ?? ''
     const why = reason === '' ? 'was killed' : `ended early: ${reason}`
-    return `The run was resumed at stage ${sequence} (${name}) from ${folder}, which ${why}`
+    return `The run was resumed at stage ${sequence} (${name}) from ${folder}, which ${why}${movesOf(before, resumed[at + 1]?.machines ?? machines)}`
   })
+}
+
+/** Empty if each agent has stayed on its host. */
+function movesOf(before: RunSummary['machines'], after: RunSummary['machines']): string {
+  const moves = before.flatMap(({ name, host }) => {
+    const next = after.find((one) => one.name === name)?.host ?? host
+    return next === host ? [] : `${name} from ${host} to ${next}`
+  })
+  return moves.length === 0 ? '' : `. These agents moved to other hosts: ${someOf(moves)}`
 }
 
 export function interruptedTable({ resumed = [] }: RunSummary): Table {

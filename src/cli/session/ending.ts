@@ -65,8 +65,9 @@ export function tellEnd(
     return
   }
   const why = whyLines(end, lookOf(process.stderr))
-  for (const line of [...why, ...advice, ...describeLeftovers(end, runId, command, savePlan)]) say(line)
-  for (const line of describeResuming(end, runId, command)) say(line)
+  // The resume comes first, because the cleanup deletes what it needs.
+  for (const line of [...why, ...advice, ...describeResuming(end, runId, command)]) say(line)
+  for (const line of describeLeftovers(end, runId, command, savePlan)) say(line)
   if (!json && (end.summary !== null || why.length > 0)) process.stdout.write('\n')
   // The causes of a diagnosis are its answer. A verdict below them would contradict its exit code.
   if (view === 'brief' && exit === 0 && end.summary?.bottlenecks !== undefined) {

@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { someOf } from '../../barrier/mod.ts'
-import { effectsOf, foldersOf, isRemote, kindOf, treeFiles } from '../../io/mod.ts'
+import { effectsOf, foldersOf, isRemote, kindOf, possibleSources } from '../../io/mod.ts'
 import { type Options, PORT_DEFAULT, run, verify } from '../arguments/command-table.ts'
 import { hosts } from '../arguments/common-flags.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
@@ -13,6 +13,7 @@ import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatBytes, plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { printable, shellWord } from '../shared/width.ts'
+import { preparedByOthers } from './objects-so-far.ts'
 import { type Left, leavesOf, ownDataLeft, withOwnFolders } from './own-data.ts'
 import type { SessionEnd } from './session.ts'
 import { hasCleaned, isReached, lacksReports, unreachedAgents } from './unreached.ts'
@@ -27,7 +28,9 @@ type SavePlan = (yaml: string) => string | null
 export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
   const { source: plan, summary } = end
   const hasStarted = end.results !== null || summary !== null || end.lacksObjects === true
-  if (plan === undefined || !hasStarted || end.mayGoOn) return []
+  // A cleanup would find nothing of the run there.
+  const isOtherStorage = summary?.stages[0]?.agents.some(({ code }) => code === 'OTHER_STORAGE')
+  if (plan === undefined || !hasStarted || end.mayGoOn || isOtherStorage) return []
   // These volumes are deleted with their pods.
   const hasOwnVolumes = 'storageClass' in command && command.storageClass !== null
   const outlives = (place: string): boolean => !hasOwnVolumes || isRemote(place)
@@ -40,7 +43,7 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   const how = away.length === 0 ? 'To delete them:' : `To delete them, start ${someOf(away)} again, and run:`
   const mayMove = 'slurm' in command && command.slurm && !all.every(({ places }) => places.every(isRemote))
   const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
-  const also = alsoDeleted(plan, agentsIn(end) ?? [''])
+  const also = alsoDeleted(plan, end)
   const what = `${all.map(({ sentence }) => sentence).join(' ')}${also}${nodes}`
 
   // The command names a copy of the plan, because the original may be generated, a pipe, or edited by then.
@@ -98,18 +101,24 @@ function agentsIn({ summary, source }: SessionEnd): readonly string[] | undefine
   return source?.resumesAt !== undefined && source.wanted.kind === 'names' ? source.wanted.names : undefined
 }
 
-/** `--cleanup-run` deletes the plan's prepared objects even if this run has no prepare. Empty if it has one, or there are none. */
-function alsoDeleted(plan: Plan, agents: readonly string[]): string {
-  const prepares = plan.stages.some(({ workFor }) => effectsOf(workFor(agents[0] ?? '', agents)).prepares !== undefined)
-  if (prepares || plan.cleanupRun !== undefined) return ''
+/** `--cleanup-run` deletes all objects that the plan's prepares name. Empty if this run has created them all. */
+function alsoDeleted(plan: Plan, end: SessionEnd): string {
+  if (plan.cleanupRun !== undefined) return ''
 
-  const claims = agents.map((agent) => plan.claimFor(agent))
-  const counts = claims.map(({ objects, trees }) => sum(objects, ({ count }) => count) + sum(trees, treeFiles))
-  const count = hasOwnFiles(plan, agents) ? sum(counts, (own) => own) : Math.max(0, ...counts)
-  if (count === 0) return ''
+  const stages = end.summary?.stages ?? []
+  const lots = preparedByOthers(plan, stages, agentsIn(end) ?? [''])
+  if (lots.length === 0) return ''
 
-  const places = [...new Set(claims.flatMap((claim) => foldersOf({ ...claim, putUris: [] })))]
-  return ` The command below also deletes the ${plural(count, 'object')} that an earlier run has prepared in ${someOf(places)}.`
+  const objects = plural(
+    sum(lots, ({ numbers }) => numbers.count),
+    'object',
+  )
+  const places = someOf([...new Set(lots.flatMap(({ set }) => set.baseUris))])
+  const hasDeleted = stages.some(({ ops }) => ops.some(({ op }) => op === 'delete'))
+  if (!hasDeleted && lots.every(({ state, author }) => state === 'there' && author === 'another')) {
+    return ` The command below also deletes the ${objects} that an earlier run has prepared in ${places}.`
+  }
+  return ` The command below also deletes up to ${objects} of the plan's prepare in ${places}, even if they were there before.`
 }
 
 /** The folders that `--cleanup-run` empties, except those that this run has only read. */
@@ -151,7 +160,7 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   if (unreached.length === 0) return null
   // Where agents may have one storage, the others may have deleted everything.
   const isKnown = hasOwnFiles(plan, summary.agents) && !lacksReports(summary.stages[cleanupAt])
-  return `${isKnown ? amountOf(summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
+  return `${isKnown ? amountOf(plan, summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
 }
 
 /** The objects there are another run's, and a cleanup would delete them. */
@@ -172,24 +181,38 @@ function amountOfAttempts(plan: Plan, summary: RunSummary, stages: readonly Stag
   const unclean = interrupted.filter(({ isClean }) => !isClean)
   if (unclean.some(({ sequence }) => plan.stages[sequence - 1]?.cleans)) return 'may have left objects'
 
-  // A prepare that overwrites creates the same objects again.
+  // A resume undoes a workload, and a prepare that overwrites creates the same objects again.
   const earlier = interrupted.flatMap(({ sequence, ops }) => {
-    const work = plan.stages[sequence - 1]?.workFor(agents[0] ?? '', agents)
-    return work !== undefined && effectsOf(work).prepares?.forceOverwrite ? [] : ops
+    const { prepares, cleans } = effectsAt(plan, sequence, agents)
+    return cleans !== undefined || prepares?.forceOverwrite === false ? ops : []
   })
-  return amountOf(stages, agents, status === 'quorum_lost' || unclean.length > 0, earlier)
+  return amountOf(plan, stages, agents, status === 'quorum_lost' || unclean.length > 0, earlier)
+}
+
+function effectsAt({ stages }: Plan, sequence: number, agents: readonly string[]): ReturnType<typeof effectsOf> {
+  const work = stages[sequence - 1]?.workFor(agents[0] ?? '', agents)
+  return work === undefined ? {} : effectsOf(work)
+}
+
+/** Puts into a prepared tree replace its files, and add none. */
+function onlyReplaces(plan: Plan, { sequence, members }: StageSummary): boolean {
+  const { loads } = effectsAt(plan, sequence, members)
+  if (loads === undefined || loads.replay != null) return false
+  return loads.ops.every((op) => op.op !== 'put' || possibleSources(op, loads).sets.length > 0)
 }
 
 /** What these agents created and didn't delete. `hasGaps`: some of their work is in no result. `earlier`: that of earlier attempts. */
 function amountOf(
+  plan: Plan,
   stages: readonly StageSummary[],
   names: readonly string[],
   hasGaps: boolean,
   earlier: StageSummary['ops'] = [],
 ): string {
-  const figures = stages.flatMap(({ agents }) =>
-    agents.filter(({ name }) => names.includes(name)).flatMap(({ ops }) => ops),
-  )
+  const figures = stages.flatMap((stage) => {
+    const all = stage.agents.filter(({ name }) => names.includes(name)).flatMap(({ ops }) => ops)
+    return onlyReplaces(plan, stage) ? all.filter(({ op }) => op !== 'put') : all
+  })
   const total = (kinds: readonly string[], field: 'count' | 'bytes'): number =>
     sum([...earlier, ...figures], (one) => (kinds.includes(one.op) ? one[field] : 0))
   const created = total(['put', 'copy'], 'count')

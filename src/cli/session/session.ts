@@ -475,8 +475,8 @@ class Session {
     const plan = this.#accepted
     const { unilateral } = this.#view
     const nothing = { plan, unilateral, results: this.#results, isWhole: false, summary: null }
-    const { refusal, lacksObjects } = this.#resumeCheck
-    if (refusal !== null) return { ...nothing, status: 'rejected', reason: refusal, exit: 1, lacksObjects }
+    const { refusal, lacksObjects, exit: ofRefusal } = this.#resumeCheck
+    if (refusal !== null) return { ...nothing, status: 'rejected', reason: refusal, exit: ofRefusal ?? 1, lacksObjects }
 
     switch (end.kind) {
       case 'accepted':
@@ -505,7 +505,7 @@ class Session {
         const { status, reason, unilateral } = end
         this.#show(withEnd(this.#view, status, reason, unilateral))
         const summary = await this.#finish(status, reason, unilateral)
-        const exit = exitOf(status, summary?.verdict ?? 'unfinished')
+        const exit = ofRefusal ?? exitOf(status, summary?.verdict ?? 'unfinished')
         const isWhole = this.#results !== null && this.#whyUnwritten === null
         const isLostForAll = this.#lostQuorum.isFinal
         return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, isLostForAll, summary }

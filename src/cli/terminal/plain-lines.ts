@@ -84,7 +84,7 @@ export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: T
 }
 
 export function beforeStart({ isResuming }: PlanView): string {
-  return isResuming ? 'checking the storage, and the objects that the plan still needs' : 'waiting for agents'
+  return isResuming ? 'checking the storage, and restoring the objects that the plan still needs' : 'waiting for agents'
 }
 
 /** One line about the running stage. */

@@ -8,6 +8,7 @@ import { hashNumbers, hashText } from '../shared/random.ts'
 import type { StageContext, StageResult, StageWork } from '../shared/types.ts'
 import { crewOf } from './attendance.ts'
 import { after } from './inventory/after.ts'
+import type { Break } from './inventory/damage.ts'
 import { type Effects, type Receipt, receiptOf } from './inventory/effects.ts'
 import type { Interruption, StageEffects } from './inventory/interruption.ts'
 import { EMPTY_INVENTORY, type Inventory } from './inventory/inventory.ts'
@@ -65,6 +66,8 @@ interface Host extends Threads {
 }
 
 export class InventoryKeeper {
+  /** Only in a resumed plan, once `before` has been called for its first stage. */
+  lastBreak: Break | undefined
   readonly #host: Host
   readonly #options: InventoryOptions
   readonly #commandsIn: readonly number[]
@@ -169,7 +172,9 @@ export class InventoryKeeper {
 
     for (const one of this.#interruptions.filter((each) => each.sequence <= sequence)) {
       const interruption = { ...one, begun: one.begun.map(withEffects), next: one.next && withEffects(one.next) }
-      this.#inventory = await compute(this.#host, 'afterInterruption', this.#inventory, interruption)
+      const before = this.#inventory
+      this.#inventory = await compute(this.#host, 'afterInterruption', before, interruption)
+      this.lastBreak = { before, interruption, inventory: this.#inventory }
       this.#interruptions.shift()
     }
   }

@@ -1,12 +1,16 @@
 /**
  * Remembers the mount that each target is on, so that no stage writes into an empty mount point. The next agents keep a copy for a
- * process that comes back.
+ * process that comes back, and results keep one for `--resume`.
  */
 
 import { z } from 'zod'
-import { IoError } from '../shared/errors.ts'
+import { resolvePath } from '../shared/containment.ts'
+import { IoError, orElse } from '../shared/errors.ts'
+import { mountSchema } from '../shared/results/result-schema.ts'
 import type { Data } from '../shared/results/result-values.ts'
-import type { StageContext } from '../shared/types.ts'
+import { kindOf } from '../shared/schemes.ts'
+import type { StageContext, StageResult } from '../shared/types.ts'
+import { parseUri } from '../shared/uri.ts'
 import { mountOf } from '../stores/mounts.ts'
 import { sleep } from '../system/clock.ts'
 import type { Channel, Topic } from './channel.ts'
@@ -17,20 +21,11 @@ const TARGETS_MAX = 64
 /** The first stage may start before another agent listens, so news is sent again after this time, ms. */
 const AGAIN_MS = 1000
 
-const place = z.string().max(5000)
-/** `folder`: the target without links. */
-const knownSchema = z.object({
-  uri: place,
-  folder: place,
-  mountPoint: place,
-  fileSystem: place,
-  marks: z.record(place, place),
-})
-type Known = Data<typeof knownSchema>
+type Known = Data<typeof mountSchema>
 const stateSchema = z.object({
   agent: z.string().max(256),
   sequence: z.int(),
-  all: z.array(knownSchema).max(TARGETS_MAX),
+  all: z.array(mountSchema).max(TARGETS_MAX),
 })
 
 export const mountsTopic: Topic<Data<typeof stateSchema>> = {
@@ -48,8 +43,9 @@ export class KnownMounts {
   /** What a former process has found, until this one finds the same. */
   #inherited: readonly Known[] = []
   #isTold = true
+  #isReported = true
 
-  /** `takesMarks`: marks are read from the device, and only matter after a restart. */
+  /** `takesMarks`: each look compares the marks. They are read from the device, so other plans only do that after a command. */
   constructor(channel: Channel, find = mountOf, takesMarks = true) {
     this.#takesMarks = takesMarks
     this.#channel = channel
@@ -61,14 +57,54 @@ export class KnownMounts {
     if (!this.#known.has(uri) && this.#known.size < TARGETS_MAX) this.#learn(this.#look(uri, folder))
   }
 
-  #look(uri: string, folder: string): Known {
+  /** For the folders of a stage, which may be outside the targets, or on a mount below one. Call it when they have answered. */
+  noteFolders(uris: readonly string[]): void {
+    for (const uri of uris) {
+      if (this.#known.size >= TARGETS_MAX / 2) return
+      if (this.#known.has(uri)) continue
+
+      const folder = folderOf(uri)
+      const mountPoint = folder === null ? undefined : this.#mountOf(folder)?.mountPoint
+      const isCovered = this.#known.values().some((one) => one.mountPoint === mountPoint && uri.startsWith(one.uri))
+      if (folder !== null && !isCovered) this.note(uri, folder)
+    }
+  }
+
+  /** A command of the plan may have mounted other volumes. */
+  noteCommand(): void {
+    this.fault([...this.#known.keys()], true)
+  }
+
+  /** Nothing once a final result has all that is known. */
+  forResult(isFinal: boolean): Pick<StageResult, 'mounts'> {
+    if (this.#isReported) return {}
+    this.#isReported = isFinal
+    return { mounts: [...this.#known.values()] }
+  }
+
+  /** For a resumed plan. Call it when the folders have answered. Throws IoError OTHER_STORAGE. */
+  checkSameAs(former: readonly Known[], isSameHost: boolean): void {
+    for (const known of former.filter(({ mountPoint }) => mountPoint !== '')) {
+      const found = this.#look(known.uri, folderOf(known.uri) ?? known.folder)
+      // A spare host has disks of its own, but must mount the same servers.
+      const marks = isSameHost ? known.marks : { source: known.marks.source ?? '' }
+      const change = found.mountPoint === '' ? "this agent can't read its mounts" : changeOf({ ...known, marks }, found)
+      if (change === undefined) continue
+
+      const advice = 'Mount the former volume, and resume again. To test another one, run the plan from its start'
+      throw new IoError('OTHER_STORAGE', `${known.folder} is not on its former storage: ${change}. ${advice}`)
+    }
+  }
+
+  #look(uri: string, folder: string, takesMarks = true): Known {
     const mount = this.#mountOf(folder)
     const { mountPoint = '', fileSystem = '' } = mount ?? {}
-    return { uri, folder, mountPoint, fileSystem, marks: mount && this.#takesMarks ? volumeMarks(mount) : {} }
+    return { uri, folder, mountPoint, fileSystem, marks: mount && takesMarks ? volumeMarks(mount) : {} }
   }
 
   #learn(found: Known): void {
     this.#known.set(found.uri, found)
+    this.#isReported = false
     this.#isTold = false
   }
 
@@ -80,16 +116,16 @@ export class KnownMounts {
   }
 
   /** Null if these targets are still on their mounts. It doesn't wait for the storage. */
-  fault(uris: readonly string[]): IoError | null {
+  fault(uris: readonly string[], takesMarks = this.#takesMarks): IoError | null {
     for (const known of uris.flatMap((uri) => this.#known.get(uri) ?? [])) {
       const { uri, folder, mountPoint } = known
-      const found = this.#look(uri, folder)
+      const found = this.#look(uri, folder, takesMarks)
       if (found.mountPoint === '') continue
       const change = changeOf(known, found)
       // A command of the plan may mount a volume, or another one in its place. After a restart, nobody has asked for that.
       const isReplaced = found.mountPoint === mountPoint && !this.#inherited.includes(known)
       if (change === undefined) this.#inherited = this.#inherited.filter((one) => one !== known)
-      else if (isReplaced || found.mountPoint.length > mountPoint.length) this.#learn(found)
+      else if (isReplaced || found.mountPoint.length > mountPoint.length) this.#learn(this.#look(uri, folder))
       else {
         const advice =
           'The stage has written nothing. Mount the volume; after a restart, do that before the agent starts'
@@ -108,6 +144,11 @@ export class KnownMounts {
     send()
     sleep(AGAIN_MS, closing).then(send, () => {})
   }
+}
+
+/** Without links. Null for object storage, and for a place about which the stage itself will complain. */
+function folderOf(uri: string): string | null {
+  return orElse(() => (kindOf(uri) === 'files' ? resolvePath(parseUri(uri).path) : null), null)
 }
 
 /** Undefined if nothing shows that these are two file systems. */

@@ -35,6 +35,8 @@ export interface Expected {
   readonly forms: readonly DataSpec[]
   /** See shared/contents/variants.ts. */
   readonly variant: number
+  /** They are prepared objects, and this run has written all of them. Default: no. */
+  readonly isOwn?: boolean
   /** For objects whose exact size is unknown: it is within one of these. Default: any. */
   readonly possibleSizes?: readonly SizeSpec[] | undefined
   /** With `blocks: written`: the only blocks that this agent reads. */
@@ -224,6 +226,8 @@ export interface Job {
   readonly gateways?: GatewayLoads | undefined
   /** What a prepare creates. */
   readonly shares?: readonly SetShare[]
+  /** In shared memory, for each set of a prepare: see counters/kept-objects.ts. */
+  readonly keptCounts?: BigInt64Array
   readonly sources: readonly Source[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean

@@ -410,6 +410,12 @@ __attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
   if (l->schedule) tell(l, r);
 }
 
+static void count_kept(Lane *l, const Row *r) {
+  Part *p = AT(Part, l->load, l->load->parts) + r->part;
+  atomic_fetch_add(&p->kept, 1);
+  SET(l->marks->kept, GET_NOW(l->marks->kept) + 1);
+}
+
 void end_row(Lane *l, Row *r) {
   Marks *m = l->marks;
   if (RARELY(l->schedule)) {
@@ -424,7 +430,7 @@ void end_row(Lane *l, Row *r) {
     if (failed || is_again) atomic_store(&m->halt, HALTED);
     if (!is_again) atomic_fetch_add(&m->tail, 1);
     if (failed || is_again) ring_bell();
-  } else if (r->result == KEPT) SET(m->kept, GET_NOW(m->kept) + 1);
+  } else if (r->result == KEPT) count_kept(l, r);
   else if (r->result != NOT_DONE) tell(l, r);
   else drop_row(l, r);
 }

@@ -50,6 +50,8 @@ typedef struct {
   At page_before, page_stored, page_words;
   /** Only some blocks are turns: see lanes/load/block-runs.ts. `starts` then belongs to the runs. */
   At runs; Int run_count, run_first, run_step;
+  /** Objects that a prepare has found with the right size, and hasn't written. */
+  _Atomic Int kept;
 } Part;
 
 /** See shared/objects/skew.ts. */

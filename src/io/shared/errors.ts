@@ -12,6 +12,8 @@ export const IO_ERROR_CODES = {
   NO_OBJECTS: 'a pattern matched no object',
   OBJECTS_GONE: 'a resumed plan needs objects that are gone, although it has not removed them',
   OTHER_ENDPOINT: 'a resumed plan would use another server than before',
+  OTHER_STORAGE: 'a resumed plan would use another file system than before',
+  NOT_RESTORABLE: 'a resumed plan cannot get back the objects with which its interrupted stage began',
   NOT_REACHABLE: 'a target does not exist or does not answer',
   NOT_WRITABLE: 'a target refuses to be written',
   NOT_DELETABLE: 'a bucket keeps what is written, but the plan promises a cleanup or deletes objects',

@@ -306,6 +306,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly putShards?: number
   /** The plan puts into no other subfolders than these shards, so the others needn't be listed. Default: they are listed. */
   readonly putsAreShallow?: boolean
+  /** Only the puts of these stages are deleted, each named by `stageMark`. The folders of other puts stay. Default: all. */
+  readonly onlyStages?: readonly string[]
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
   /** The plan says that all agents reach the same storage. Default: unknown. */
@@ -532,6 +534,14 @@ export interface PastStage<Work extends StageWork = StageWork> {
   ownResult(): StageResult | null
 }
 
+/** What the reports of an interrupted workload say about its deletes. */
+export interface Removals {
+  /** `unknown`: no report shows any, but some work is in no report. */
+  readonly seen: 'some' | 'none' | 'unknown'
+  /** `taken` of the agents with a final report. Null if the stage lacked agents, and so divided its objects in another way. */
+  readonly taken: readonly { readonly agent: string; readonly counts: readonly number[] }[] | null
+}
+
 /** What a new attempt checks before its first stage. */
 export interface Resumption {
   /** The stages that are left, in order. */
@@ -540,6 +550,12 @@ export interface Resumption {
   readonly validation: ValidationWork | null
   /** Where this agent's targets on object storage were. */
   readonly servers: readonly { readonly uri: string; readonly device: string }[]
+  /** The same for its folders, and whether it was on this host then. */
+  readonly mounts: NonNullable<StageResult['mounts']>
+  readonly isSameHost: boolean
+  readonly removals: Removals
+  /** What a cleanup of the whole plan would do, even if it has none. */
+  readonly cleanup: CleanupWork
 }
 
 /** Runs the stages of one plan. Its lanes are kept from stage to stage. */
@@ -548,13 +564,18 @@ export interface Engine {
   close(): Promise<void>
 }
 
+export type RestoreStep = (signal: AbortSignal) => Promise<void>
+
 export interface AgentEngine extends Engine {
   /** For an agent that comes back: the next `arm` first learns what these stages have left. */
   recall(stages: readonly PastStage[]): void
   /** Call it before the first `arm`. If one of these stages lacks an `--allow`, every stage fails with NOT_ALLOWED. */
   checkAllowed(stages: Resumption['later']): void
-  /** Call it after `recall`, with the context of the first stage that is left. Throws IoError if the plan can't go on. */
-  checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<void>
+  /**
+   * Call it after `recall`, with the context of the first stage that is left. Resolves to the steps that restore its objects, which must
+   * run in order before it is armed. It and they throw IoError if the plan can't go on.
+   */
+  checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]>
   /**
    * For an agent that comes back: how long after the start of the running stage its load began, ms. Infinite if it hasn't yet. That
    * time doesn't count for `lateByMs`. Only ask once the other agents hear this process.

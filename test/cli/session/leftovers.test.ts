@@ -130,6 +130,14 @@ it('says that the command also deletes what an earlier run has prepared', () => 
 })
 
 it.each([
+  [100, 'the 200 objects that an earlier run'],
+  [40, 'up to 200 objects'],
+])('says so too if the prepare of each agent has kept %i objects', (kept, words) => {
+  const summary = summaryOf(FILLS, [{ seconds: 1, result: { forInventory: { kept: [kept] } } }], STOPPED)
+  expect(linesOf(FILLS, summary)[0]).toContain(`also deletes ${words}`)
+})
+
+it.each([
   [true, 'about'],
   [false, 'at least'],
 ])('counts the objects of an interrupted iteration, whose end was clean: %s', (isClean, word) => {

@@ -17,7 +17,9 @@ export const KEYS = {
 /** A request, with the number of objects after it. */
 export type Served = Pick<LoggedRequest, 'op' | 'name' | 'size'> & { readonly stored: number }
 
-export type Fault = 'corrupt' | 'error' | { readonly delayMs: number } | null
+export type Fault = 'corrupt' | 'error' | 'expired' | 'denied' | { readonly delayMs: number } | null
+
+const REFUSALS = { expired: [400, 'ExpiredToken'], denied: [403, 'AccessDenied'] } as const
 
 export class Bucket implements AsyncDisposable {
   readonly log: Served[] = []
@@ -31,6 +33,10 @@ export class Bucket implements AsyncDisposable {
     request.on('end', () => {
       const fault = this.faultOf(request.method ?? '', request.url ?? '')
       if (fault === 'error') return void response.writeHead(500, { 'content-length': 0 }).end()
+      if (fault === 'expired' || fault === 'denied') {
+        const [status, code] = REFUSALS[fault]
+        return void response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`)
+      }
 
       const { status, body = '', headers } = this.#s3.answer(request, Buffer.concat(chunks), { place: '' })
       this.#noteServed()

@@ -5,11 +5,11 @@ import path from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { startAgent } from '../../../src/cli/agent/agent.ts'
 import { Observers } from '../../../src/cli/agent/observer.ts'
-import { type Plan, toPlanSpec } from '../../../src/cli/plan/mod.ts'
+import { type Plan, type PlanStage, toPlanSpec } from '../../../src/cli/plan/mod.ts'
 import { type PlanNote, type RunSummary, readSummary, withNote } from '../../../src/cli/results/mod.ts'
 import { nextAttempt, readUnfinished, withNewsOf } from '../../../src/cli/session/resume/resumed-run.ts'
 import { ownVersion } from '../../../src/cli/shared/version.ts'
-import { resolveContainment } from '../../../src/io/mod.ts'
+import { effectsOf, resolveContainment } from '../../../src/io/mod.ts'
 import { putNames } from '../../../src/io/shared/objects/collections.ts'
 import { led, met, World } from '../../mesh/helpers.ts'
 import { agentsOf, type Case, isBucket, LISTED_FOLDER, yamlOf } from '../../plans/case.ts'
@@ -22,7 +22,7 @@ import { useProfiles } from '../../plans/nodes/profiles.ts'
 import type { ResultFolder, Site } from '../../plans/nodes/site.ts'
 import type { Run } from '../../plans/oracle/evidence.ts'
 import { judge } from '../../plans/oracle/judge.ts'
-import type { StoredObject } from '../../plans/storage.ts'
+import { keyOf, type StoredObject } from '../../plans/storage.ts'
 import { iterationsOf, validate } from '../../plans/validate.ts'
 import { objections } from './runs.ts'
 
@@ -149,7 +149,12 @@ it.for(cases)('seed $seed', async ({ loss: _, ...given }, { onTestFinished }) =>
   const sequence = names.length - (given.seed % names.length)
   const interruption = { sequence, isCrash: given.seed % 3 !== 0 }
   const note = { origin: { version: ownVersion() } }
-  const ended = await attempt({ given, plan, site, world: before, note, interruption, onIteration: site.begin })
+  let atFirst: StoredObject[] = []
+  const begin = (one: number): void => {
+    site.begin(one)
+    if (one === sequence) atFirst = site.snapshot()
+  }
+  const ended = await attempt({ given, plan, site, world: before, note, interruption, onIteration: begin })
   const earlier = site
     .readLog(ended, names)
     .splice(0)
@@ -157,7 +162,22 @@ it.for(cases)('seed $seed', async ({ loss: _, ...given }, { onTestFinished }) =>
   if (interruption.isCrash) ended.forEach(asIfKilled)
 
   const [dir = '', ...others] = ended.map(({ folder }) => folder)
-  const next = nextAttempt(await withNewsOf(await readUnfinished(dir, { runId: null, agents: null }), others))
+  const about = `${describeCase(given)}\n${JSON.stringify(interruption)} ${names[sequence - 1]}`
+  const { loads } = effectsOf((plan.stages[sequence - 1] as PlanStage).workFor(agentsOf(given)[0] ?? ''))
+  const unfinished = await readUnfinished(dir, { runId: null, agents: null })
+    .then((read) => withNewsOf(read, others))
+    .catch((error: Error) => error)
+  if (unfinished instanceof Error) {
+    // Only a stage that takes objects away, or a crash while it replaces files, may be beyond repair.
+    const harmful = ['delete', 'rmdir', ...(interruption.isCrash ? ['rename', 'put'] : [])]
+    expect(unfinished.message, about).toContain('Nothing can restore those')
+    return expect(
+      loads?.ops.some(({ op }) => harmful.includes(op)),
+      about,
+    ).toBe(true)
+  }
+
+  const next = nextAttempt(unfinished)
   const states = new Map<number, StoredObject[]>()
   const onIteration = (one: number): void => {
     site.begin(one)
@@ -166,9 +186,15 @@ it.for(cases)('seed $seed', async ({ loss: _, ...given }, { onTestFinished }) =>
   const results = await attempt({ given, plan, site, world: after, note: next.note, onIteration })
 
   const run = await readSummary(results[0]?.folder ?? '')
-  const about = `${describeCase(given)}\n${JSON.stringify(interruption)} ${names[sequence - 1]}`
   const failures = run.stages.flatMap(({ agents }) => agents.flatMap(({ reason }) => reason || []))
   expect([run.status, run.reason, failures, next.plan.resumesAt], about).toEqual(['completed', '', [], sequence])
+
+  const keysOf = (all: readonly StoredObject[] = []) =>
+    all
+      .map(keyOf)
+      .filter((key) => !/\.paceline|\/$/.test(key))
+      .sort()
+  if (loads !== undefined) expect(keysOf(states.get(sequence)), about).toEqual(keysOf(atFirst))
 
   const log = [...earlier, ...site.readLog(results, names)]
   const findings = judge(given, { iterations: iterationsIn(plan, run, states), log, final: site.snapshot() })
@@ -177,8 +203,8 @@ it.for(cases)('seed $seed', async ({ loss: _, ...given }, { onTestFinished }) =>
     about,
   ).toEqual([])
 
-  // Some generated plans have these doubts, and a repeated delete may use up the objects.
-  const fair = ['HOLLOW_NOT_VERIFIED', 'NOTHING_VERIFIED', 'ENTRY_WITHOUT_AGENTS', 'OBJECTS_RAN_OUT']
+  // Some generated plans have these doubts.
+  const fair = ['HOLLOW_NOT_VERIFIED', 'NOTHING_VERIFIED', 'ENTRY_WITHOUT_AGENTS']
   expect(
     objections(run).filter((code) => !fair.includes(code)),
     about,

@@ -74,6 +74,11 @@ export function offeredIn(text: string): string[] {
   return words?.split(' ') ?? []
 }
 
+export async function expectRefusal(command: Program, exit: number, words: string): Promise<void> {
+  expect((await command.ended).code, command.stderr).toBe(exit)
+  expect(command.stderr.replace(/\s+/g, ' ')).toContain(words)
+}
+
 export async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
   await vi.waitUntil(holds, { timeout: 60_000, interval: 20 })
 }

@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { readSummary } from '../../../src/cli/results/mod.ts'
-import { hasDeno, type Program } from '../cluster.ts'
-import { CLEAN, FILL, filesIn, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
+import { hasDeno } from '../cluster.ts'
+import { CLEAN, expectRefusal, FILL, filesIn, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
 
 const BACK = '{ name: back, type: execute, epochs: 1, workload: [{ op: get, path: "data/*" }] }'
 /** It fails until the test makes the file. */
@@ -14,12 +14,7 @@ const gate = ({ cluster }: Runs): string =>
   `{ name: gate, type: custom, command: test, args: [-e, ${cluster.folder}/open] }`
 const open = ({ cluster }: Runs): void => writeFileSync(path.join(cluster.folder, 'open'), '')
 
-async function expectRefusal(command: Program, exit: number, words: string): Promise<void> {
-  expect((await command.ended).code, command.stderr).toBe(exit)
-  expect(command.stderr.replace(/\s+/g, ' ')).toContain(words)
-}
-
-it('a prepare, deletes and a strict cleanup do what is left', async () => {
+it('a prepare and a strict cleanup do what is left, and deletes start again', async () => {
   await using runs = await Runs.create()
   const { bucket } = runs
   const fill =
@@ -36,7 +31,10 @@ it('a prepare, deletes and a strict cleanup do what is left', async () => {
   )
 
   expect(objections(await runs.end(runs.resume(), 0))).toEqual([])
-  expect([bucket.served('put', 'data/').length, bucket.served('delete', 'data/').length]).toEqual([200, 200])
+  // Each of the three other lanes may have had a delete under way at the kill.
+  const [puts, gets, deletes] = ['put', 'get', 'delete'].map((op) => bucket.served(op, 'data/').length)
+  expect(puts).toBeOneOf([220, 221, 222, 223])
+  expect([gets, deletes]).toEqual([160, puts])
   expect(bucket.names()).toEqual([])
 })
 

@@ -105,12 +105,30 @@ it('a failure of the storage stays', async () => {
   await runs.end(runs.start(planOf([FILL, back('data'), CLEAN])), 1)
 
   runs.bucket.faultOf = () => null
-  const run = await runs.end(runs.resume(), 1)
+  const second = runs.resume()
+  const run = await runs.end(second, 1)
+  expect(second.stderr).toContain('The best verdict that is still possible is FAILED')
   expect(run).toMatchObject({ status: 'completed', verdict: 'failed' })
   expect(objections(run)).toContain('STORAGE_HAD_FAILED')
 })
 
-it('finds lost and changed puts of the first attempt, although the interrupted stage has left more', async () => {
+it.each([
+  ['expired', 0],
+  ['denied', 1],
+] as const)('after requests that were %s, a resume ends with %i', async (fault, exit) => {
+  await using runs = await Runs.create()
+  const mix = read('expect: { errors_below: 1%, pause_below: 2s }').replace('}]', '}, { op: stat, path: "data/*" }]')
+  runs.bucket.faultOf = () => (runs.bucket.served('get', 'data/').length > 5 ? fault : null)
+  const first = runs.start(planOf([FILL, mix, CLEAN]))
+  await runs.end(first, 1)
+  expect(first.stderr.replace(/\s+/g, ' ').includes('the run stays FAILED')).toBe(fault === 'denied')
+
+  runs.bucket.faultOf = () => null
+  const run = await runs.end(runs.resume(), exit)
+  expect(run.resumed?.[0]?.causes.length === 0).toBe(fault === 'expired')
+})
+
+it('finds lost and changed puts of the first attempt', async () => {
   await using runs = await Runs.create()
   const first = runs.start(planOf([put('early'), put('late'), back('new'), CLEAN]))
   await runs.killAt(first, () => runs.bucket.served('put', 'new/').length === 60)

@@ -7,11 +7,12 @@ import {
   effectsOf,
   type Interruption,
   isRemote,
+  type Resumption,
   type StageWork,
   type ValidationWork,
 } from '../../../io/mod.ts'
 import type { EndedAttempt } from '../../model/mod.ts'
-import { attemptsBefore } from '../../results/mod.ts'
+import { attemptsBefore, type Past } from '../../results/mod.ts'
 
 /** A folder may be resumed twice, so counting attempts wouldn't give new names. No run has a million plans. */
 function tagOf(id: string): number {
@@ -62,6 +63,21 @@ export function interruptionOf<Stage>(
     next: ended.mayHaveGoneOn ? stageOf(ended.sequence + begun.length) : null,
     isClean: ended.isClean,
     unsynced,
+  }
+}
+
+/** What the earlier attempts know about an agent's storage. `host`: where it is now. */
+export function formerStorageOf(
+  agent: string,
+  host: string,
+  { servers, mounts, removals }: Past,
+): Pick<Resumption, 'servers' | 'mounts' | 'isSameHost' | 'removals'> {
+  const own = mounts.find((one) => one.agent === agent)
+  return {
+    servers: servers.filter(({ agents }) => agents.includes(agent)),
+    mounts: own?.all ?? [],
+    isSameHost: own?.host === host,
+    removals,
   }
 }
 

@@ -1,4 +1,4 @@
-/** Takes an agent through a barrier whose stage an earlier attempt has finished. Before the first one, it checks the storage. */
+/** Takes an agent through a barrier whose stage an earlier attempt has finished. Meanwhile, it checks the storage and restores objects. */
 
 import type { Output } from '../../../barrier/mod.ts'
 import { now } from '../../../io/mod.ts'
@@ -24,7 +24,7 @@ export async function passBarrier({
   signal,
 }: Passing): Promise<void> {
   try {
-    if (sequence === 1) await unlessAborted(signal, runtime.checkResumed(signal))
+    await unlessAborted(signal, runtime.resumeIn(sequence, signal))
 
     // The stage itself reports why it can't be armed.
     const isLast = sequence + 1 === runtime.firstSequence

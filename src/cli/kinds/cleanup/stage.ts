@@ -37,7 +37,9 @@ export const cleanup = stageKind({
   ends: 'when all objects are deleted, however long that takes',
   read(written) {
     const work = (on: Scene): CleanupWork => ({
-      ...workOf(on, written.concurrency),
+      ...cleanupOf(on, written.concurrency),
+      ...markedSetsOf(on, on.whole.prepared),
+      ...leftBehindOf(on),
       ...threadsOf(on, written.threads),
       ...(written.remove_folders ? { removesFolders: true } : {}),
     })
@@ -102,7 +104,8 @@ function allPutUris(whole: Whole, place: Place): string[] {
   return [...putUrisOf(whole, place), ...urisOf(whole.mayPut, place)]
 }
 
-function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
+/** A resumed plan uses it to delete what its interrupted stage has put, even if it has no cleanup stage. */
+export function cleanupOf(on: Pick<Scene, 'plan' | 'whole' | 'place' | 'steps'>, ownLanes?: number): CleanupWork {
   const { plan, whole, place } = on
   const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.written.cleanup_mode ?? 'tolerant')
   const putSharers = place.members.sharersOf(place, 'puts', (at) => allPutUris(whole, at))
@@ -110,8 +113,6 @@ function workOf(on: Scene, ownLanes: number | undefined): CleanupWork {
     type: 'cleanup',
     ...ownedStoreOf(on),
     ...claimOf(plan, whole, place),
-    ...markedSetsOf(on, whole.prepared),
-    ...leftBehindOf(on),
     ...(plan.endpointsShared && { isShared: true }),
     ...(putSharers === undefined ? {} : { putSharers }),
     ...(whole.puts.length > 0 && whole.mayPut.length === 0 && { putsAreShallow: true }),

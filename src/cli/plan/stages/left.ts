@@ -17,7 +17,7 @@ export function stagesLeft({ outline, resumesAt = 1 }: Plan): StageOutline[] {
 }
 
 /** Nothing unless the plan is resumed. `shares`: for each iteration. */
-export function describeRepeated({ stages, resumesAt }: Plan, shares: readonly Shares[]): string[] {
+export function describeRepeated({ stages, resumesAt, aboutResume = [] }: Plan, shares: readonly Shares[]): string[] {
   const first = resumesAt === undefined ? undefined : stages[resumesAt - 1]
   if (first === undefined) return []
 
@@ -36,6 +36,7 @@ export function describeRepeated({ stages, resumesAt }: Plan, shares: readonly S
   })
   return [
     `This resumes the run at stage ${position} of ${stages.length} (${name}), which ${how}.${kept}`,
+    ...aboutResume,
     ...new Set(commands),
   ]
 }

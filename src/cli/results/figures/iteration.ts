@@ -258,6 +258,7 @@ function agentOf(
     startedAt: result.startedAt,
     endedAt: result.endedAt,
     ...(result.lateByMs === undefined ? {} : { lateByMs: result.lateByMs }),
+    ...(result.forInventory?.kept && { kept: [...result.forInventory.kept] }),
     offsetMs,
     ...(isOffsetUnknown === true ? { isOffsetUnknown } : {}),
     seconds: result.seconds,

@@ -8,28 +8,18 @@ import { attemptsBefore } from '../reports/plan-note.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
 /** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
-export function wrongDataIn(stage: StageRecord, { stages, start }: PlanRecord): Cause[] {
+export function wrongDataIn(stage: StageRecord, { stages, start, format }: PlanRecord): Cause[] {
   const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
     result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
   )
   if (reads.length === 0) return []
   const earlier = stages.filter(({ sequence }) => sequence < stage.sequence)
-  const before = earlier.flatMap(newestProcesses).map(({ result }) => result)
-  // A prepare keeps any object of the right size, and fio writes contents of its own.
-  const hasPreparedAll =
-    before.some(({ objects }) => objects.created > 0) &&
-    before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
   const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
-  // A prepare syncs nothing, so a power cut may have damaged its files.
-  const preparedIn = earlier.find((one) => newestProcesses(one).some(({ result }) => result.objects.created > 0))
-  const hasCrashedSince = attemptsBefore(start.spec).some(
-    ({ isClean, sequence }) => !isClean && sequence > (preparedIn?.sequence ?? 0) && sequence <= stage.sequence,
-  )
 
   const isProof = ({ origin, code, object = '' }: Failure): boolean => {
-    if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll
-    if (origin === 'prepared' && hasCrashedSince && !isRemote(object)) return false
-    return origin === 'recognized' || (origin === 'prepared' && hasPreparedAll)
+    if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll || (format >= 8 && isRemote(object))
+    if (origin === 'prepared') return format >= 8 || seemsPrepared(object, stage, earlier, start)
+    return origin === 'recognized'
   }
   const unexplained = sum(newestProcesses(stage), ({ result }) => unexplainedIn(result))
 
@@ -44,6 +34,27 @@ export function wrongDataIn(stage: StageRecord, { stages, start }: PlanRecord): 
       agents: [...new Set(own.map(({ agent }) => agent))],
     })
   })
+}
+
+/** Up to format 7, agents didn't say whether the run had written a prepared object. Only the counts of all earlier stages can. */
+function seemsPrepared(
+  object: string,
+  stage: StageRecord,
+  earlier: readonly StageRecord[],
+  { spec }: PlanRecord['start'],
+): boolean {
+  const preparedIn = earlier.find((one) => newestProcesses(one).some(({ result }) => result.objects.created > 0))
+  if (preparedIn === undefined) return false
+
+  // A prepare syncs nothing, so a power cut may have damaged its files.
+  const hasCrashedSince = attemptsBefore(spec).some(
+    ({ isClean, sequence }) => !isClean && sequence > preparedIn.sequence && sequence <= stage.sequence,
+  )
+  if (hasCrashedSince && !isRemote(object)) return false
+
+  // A prepare keeps any object of the right size, and fio writes contents of its own.
+  const before = earlier.flatMap(newestProcesses).map(({ result }) => result)
+  return before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
 }
 
 /** An edition reads the counters of its lanes directly, but their reasons come in messages, a moment later. */

@@ -14,6 +14,8 @@ const originSchema = z.object({
   label: text.optional(),
   /** From `--endpoint`. */
   endpoint: text.optional(),
+  /** Where `paceline run` has started the agents of the newest attempt. Missing if the user has started them. */
+  agentsOn: z.enum(['this machine', 'hosts']).optional(),
   /** Where fio works, for agents on the user's machine. */
   workingFolder: text.optional(),
   /** Files of the user's machine that pods get a copy of. */

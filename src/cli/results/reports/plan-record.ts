@@ -17,7 +17,7 @@ import type { Outline } from '../../model/mod.ts'
 import { FORMAT, KIND_FILES } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
-import { beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'
+import { attemptsBefore, beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'
 import { type AgentStage, joinProcesses, processesOf } from './processes.ts'
 import { decodeReport, ifReadable, type ReportContent } from './stage-report.ts'
 import { isPartial } from './stage-result.ts'
@@ -102,6 +102,7 @@ export class PlanRecord {
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
+  readonly #attemptOfMachine = new Map<string, number>()
   /** By agent: the flag `--kill` of its node. */
   readonly kills = new Map<string, string>()
   /** By sequence: the submitter's commands in a folder of format 4 or older. Later, the reports contain them. */
@@ -194,6 +195,16 @@ export class PlanRecord {
     stage.isForgotten = false
   }
 
+  /** An agent's first machine in its newest attempt counts. `resumed` has those of the earlier attempts. */
+  #noteMachine(agent: string, about: About, sequence: number): void {
+    const attempt =
+      this.format < 8 ? 0 : attemptsBefore(this.start.spec).filter((one) => one.sequence <= sequence).length
+    if (attempt <= (this.#attemptOfMachine.get(agent) ?? -1)) return
+
+    this.#attemptOfMachine.set(agent, attempt)
+    this.machines.set(agent, about)
+  }
+
   /** False if it adds nothing to the reports that the stage has of this process. */
   #addReport(
     { sequence, peer: process, payload }: StageReport,
@@ -209,7 +220,7 @@ export class PlanRecord {
       if (report.format === undefined) this.format = 5
       if (report.format === 6 || report.format === 7) this.format = report.format
       stage.isBeforeEditions = this.format < 6
-      if (!this.machines.has(agent)) this.machines.set(agent, report.about)
+      this.#noteMachine(agent, report.about, sequence)
       if (report.kill !== undefined) this.kills.set(agent, report.kill)
 
       const partial = isPartial(result)

@@ -19,7 +19,7 @@ export interface Decided {
   readonly waitedMs: number
 }
 
-const NO_PAST: Past = { releases: [], states: [], servers: [] }
+const NO_PAST: Past = { releases: [], states: [], servers: [], mounts: [], removals: { seen: 'unknown', taken: null } }
 const unpacked = new WeakMap<PlanSpec, Past>()
 
 export function pastOf(spec: PlanSpec): Past {
@@ -85,10 +85,9 @@ function restored({ line, ready, reports }: Past['releases'][number], start: Sta
   return { decision, unilateral: line.unilateral === true, waitedMs: decision.waitedMs }
 }
 
-/** Whether an agent refuses to resume because needed objects are gone. */
-export function lacksObjects({ reports }: AbortDecision): boolean {
-  const results = reports.map(({ payload }) => ifReadable(decodeReport, payload)?.result)
-  return results.some((result) => result?.code === 'OBJECTS_GONE')
+/** The codes with which agents have failed. */
+export function codesIn({ reports }: AbortDecision): string[] {
+  return reports.flatMap(({ payload }) => ifReadable(decodeReport, payload)?.result.code || [])
 }
 
 function whyRefused({ reason, reports }: AbortDecision): string {

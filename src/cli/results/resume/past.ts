@@ -2,7 +2,7 @@
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { z } from 'zod'
-import { causeOf, decodeResult, encodeResult, postSchema, withCauses } from '../../../io/mod.ts'
+import { causeOf, decodeResult, encodeResult, mountSchema, postSchema, withCauses } from '../../../io/mod.ts'
 import { KIND_FILES, summarySchema } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { decisionLineSchema } from '../reports/plan-record.ts'
@@ -29,6 +29,13 @@ const pastSchema = z.object({
   states: z.array(postSchema),
   /** Where the targets on object storage were. */
   servers: summarySchema.shape.storage,
+  /** Where each agent's folders were, when it last said so. */
+  mounts: z.array(z.object({ agent: z.string(), host: z.string(), all: z.array(mountSchema).readonly() })),
+  /** See `Removals`. */
+  removals: z.object({
+    seen: z.enum(['some', 'none', 'unknown']),
+    taken: z.array(z.object({ agent: z.string(), counts: z.array(z.number()).readonly() })).nullable(),
+  }),
 })
 
 export type Past = z.infer<typeof pastSchema>

@@ -10,8 +10,9 @@ import { inspect } from '../folder/inspect.ts'
 import { initOf } from '../folder/journal.ts'
 import { restoredFrom, restoreInMemory } from '../folder/rebuild.ts'
 import { ResultsSoFar } from '../folder/so-far.ts'
-import type { DecisionLine } from '../reports/plan-record.ts'
+import { type DecisionLine, newestProcesses, type PlanRecord } from '../reports/plan-record.ts'
 import { decodeReport, ifReadable } from '../reports/stage-report.ts'
+import { firstUnreleased, hasEndedCleanly, removalsSeen } from './interrupted.ts'
 import type { Past } from './past.ts'
 
 export interface ReadAttempt {
@@ -38,8 +39,27 @@ export async function readAttempt(dir: string, others: readonly string[] = []): 
   )
   const releases = results.releases.map((release) => keptOf(release, found.lines[release.sequence] as DecisionLine))
   const servers = summary.storage.filter(({ uri }) => isRemote(uri))
+  const removals = { seen: removalsSeen(summary), taken: takenIn(results, summary) }
+  const past = { releases, states, servers, mounts: mountsIn(results), removals }
 
-  return { summary, yaml: found.yaml, start: found.lines[0] as DecisionLine, past: { releases, states, servers } }
+  return { summary, yaml: found.yaml, start: found.lines[0] as DecisionLine, past }
+}
+
+function mountsIn({ stages }: PlanRecord): Past['mounts'] {
+  const told = stages
+    .flatMap(newestProcesses)
+    .flatMap(({ agent, about, result: { mounts } }) => (mounts ? { agent, host: about.host, all: mounts } : []))
+  return [...new Map(told.map((one) => [one.agent, one])).values()]
+}
+
+/** Only the final reports of a clean end say how far the deletes have come. */
+function takenIn({ stages }: PlanRecord, summary: RunSummary): Past['removals']['taken'] {
+  const first = firstUnreleased(summary)
+  const [stage, next] = stages.filter(({ sequence }) => sequence >= first)
+  if (stage?.sequence !== first || next !== undefined || stage.members.length < summary.agents.length) return null
+
+  const finals = hasEndedCleanly(summary) ? newestProcesses(stage).filter(({ result }) => !result.soFar) : []
+  return finals.flatMap(({ agent, result: { taken } }) => (taken === undefined ? [] : { agent, counts: taken }))
 }
 
 class KeptReleases extends ResultsSoFar {

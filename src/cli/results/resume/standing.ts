@@ -5,8 +5,11 @@ import {
   type Cause,
   causeOf,
   causesOfCheck,
+  type EndedAttempt,
   type IterationOutline,
   interruptedName,
+  isCurve,
+  isExpectation,
   isNarrow,
   type MetricExpectation,
   metricOf,
@@ -15,10 +18,13 @@ import {
   type StageOutline,
   type StageSummary,
   type StandingCause,
+  type Verdict,
   weightOf,
+  worstOf,
 } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { judgeLimitAtStep } from '../checks/expectations.ts'
+import { excusesLimit, hasOnlyExpired, isOfExpiry } from './expiry.ts'
 
 /** What the plan says about an interrupted iteration. */
 export interface PlannedWork {
@@ -67,14 +73,38 @@ export function standingCauses(
 
       const work = workIn(sequence)
       const ofStage = counted.filter(({ iterations = [] }) => iterations.length === 0)
+      const hasExpired = hasOnlyExpired(result)
       const causes = [
-        ...[...own, ...ofStage].filter((cause) => isAboutStorage(cause, stage)),
-        ...(work.testsStorage ? storageFailures(result, planned) : []),
+        ...[...own, ...ofStage].filter((cause) => isAboutStorage(cause, stage) && !(hasExpired && isOfExpiry(cause))),
+        ...(work.testsStorage && !hasExpired ? storageFailures(result, planned) : []),
         ...brokenLimits(stage, planned, result, work),
       ]
       return causes.map((cause) => standing(cause, sequence, interruptedName(name)))
     })
   })
+}
+
+/** The best verdict that a resume can give, and a cause that prevents a better one. `ended`: the run itself, as an attempt. */
+export function bestVerdictOf(run: RunSummary, ended: EndedAttempt): { verdict: Verdict; cause: Cause | undefined } {
+  const standing = [...(run.resumed ?? []), ended].flatMap(({ causes }) => causes)
+
+  const causes = run.outline.stages.flatMap(({ name, iterations, limit }): Cause[] => {
+    const counted = run.checks.filter(({ stage }) => stage === name).flatMap(causesOfCheck)
+    const done = iterations.filter(({ sequence }) => sequence < ended.sequence).map((one) => one.name)
+    if (done.length === iterations.length) return counted
+
+    // The answer of a stage is still open, and so is which of its steps are overloads.
+    const ofDone = counted.filter((one) => one.iterations?.some((own) => done.includes(own)))
+    const own = standing.filter(({ sequence }) => iterations.some((one) => one.sequence === sequence))
+    const isOpen = ({ check = '' }: Cause): boolean => {
+      if (isExpectation({ name: check })) return iterations.some(({ steps }) => isCurve(steps))
+      return limit != null && (check === 'no_errors' || check === 'no_pause')
+    }
+    return [...ofDone.filter((one) => isAboutStorage(one, {})), ...own].filter((one) => !isOpen(one))
+  })
+
+  const verdict = worstOf(['passed', ...causes.map(weightOf)])
+  return { verdict, cause: verdict === 'passed' ? undefined : causes.find((one) => weightOf(one) === verdict) }
 }
 
 function standing(cause: Cause, sequence: number, iteration: string): StandingCause {
@@ -86,7 +116,7 @@ function isLoss(cause: Cause): boolean {
   return weightOf(cause) === 'data_lost'
 }
 
-function isAboutStorage(cause: Cause, { promises = [] }: StageOutline): boolean {
+function isAboutStorage(cause: Cause, { promises = [] }: Pick<StageOutline, 'promises'>): boolean {
   if (isLoss(cause) || cause.code === 'WRONG_DATA_UNSURE' || cause.code === 'OBJECTS_MISSING') return true
   return resultOf(cause) === 'broken' && ['no_errors', 'no_pause', ...promises].includes(cause.check ?? '')
 }
@@ -120,13 +150,15 @@ function brokenLimits(
   const runs = stage.iterations.filter(
     (one) => one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps),
   )
-  const isFinished = result.counted.length === result.members.length
+  const hasExpired = hasOnlyExpired(result)
+  const isFinished = result.counted.length === result.members.length && !hasExpired
 
   const isForGood = (limit: MetricExpectation): boolean => {
     const { takesWorst, atLeast, tail } = metricOf(limit.metric) ?? {}
     // Pauses count in every round. Other figures only count in the answer, and there the median may outvote one run.
     if (atLeast === undefined && planned.role !== 'answer') return false
     if (!takesWorst && runs.length > 1) return false
+    if (hasExpired && excusesLimit(limit.metric, limit.limit, result)) return false
     if (isFinished) return true
     if (limit.side === 'above') return false
     if (takesWorst && (limit.metric !== 'errors' || limit.limit === 0)) return true

@@ -1,13 +1,14 @@
 /** Holds back the decisions of a resumed plan until its agents have checked the storage, so that a refusal leaves no folder. Pure. */
 
 import type { StartDecision } from '../../../barrier/mod.ts'
-import { type Decided, firstSequenceOf, inWholeRun, lacksObjects, type Past } from '../../results/mod.ts'
+import { codesIn, type Decided, firstSequenceOf, inWholeRun, type Past } from '../../results/mod.ts'
+import { REFUSALS } from './refusals.ts'
 
 export class ResumeCheck {
   /** Why the plan was aborted before it could go on; null if it wasn't. */
   refusal: string | null = null
-  /** The refusal is about objects that are gone. */
-  lacksObjects = false
+  /** With which the agents of an aborted plan have failed. */
+  #codes: readonly string[] = []
   readonly #past: Past | undefined
   readonly #held: Decided[] = []
   #start: StartDecision | undefined
@@ -15,6 +16,17 @@ export class ResumeCheck {
   /** `past`: in the place of the one that the plan's note has. */
   constructor(past: Past | undefined) {
     this.#past = past
+  }
+
+  /** The refusal is about objects that are gone. On other storage, a cleanup would find nothing of the run. */
+  get lacksObjects(): boolean {
+    const isGone = this.#codes.includes('OBJECTS_GONE') || this.#codes.includes('NOT_RESTORABLE')
+    return isGone && !this.#codes.includes('OTHER_STORAGE')
+  }
+
+  /** Undefined unless the agents' reason has an exit code of its own. A plan that goes on at stage 1 is refused in that stage. */
+  get exit(): number | undefined {
+    return this.#codes.some((code) => REFUSALS.includes(code)) ? 2 : undefined
   }
 
   /** Returns the decisions to record now. Unless the plan was resumed, that is the same one. */
@@ -28,7 +40,7 @@ export class ResumeCheck {
 
     const last = this.#held.at(-1)?.decision
     if (last?.kind === 'abort' && decision.sequence < first) this.refusal = last.reason
-    if (this.refusal !== null && decision.kind === 'abort') this.lacksObjects = lacksObjects(decision)
+    if (decision.kind === 'abort' && decision.sequence <= first) this.#codes = codesIn(decision)
 
     return this.refusal === null && decision.sequence + 1 >= first ? this.#held.splice(0) : []
   }

@@ -5,11 +5,12 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { someOf } from '../../../barrier/mod.ts'
 import { type AskedMesh, askPeers } from '../../control/ask-peers.ts'
+import { hasEndedCleanly } from '../../results/mod.ts'
 import { shellWord } from '../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { findPlan } from '../find-plan.ts'
 import { cannotResume, stillRunning } from './refusals.ts'
-import { hasEndedCleanly, type Unfinished } from './resumed-run.ts'
+import type { Unfinished } from './resumed-run.ts'
 
 /** A folder gets editions each second while its plan runs. */
 const QUIET_MS = 2500

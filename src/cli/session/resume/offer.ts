@@ -4,12 +4,18 @@ import path from 'node:path'
 import { OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { isSlurmTask } from '../../arguments/where.ts'
+import { inCapitals, type StageSummary, VERDICTS } from '../../model/mod.ts'
+import { bestVerdictOf } from '../../results/mod.ts'
 import { printable, shellWord } from '../../shared/width.ts'
 import { placeFlags, type Started } from '../leftovers.ts'
 import type { SessionEnd } from '../session.ts'
-import { firstUnreleased, whyNotRepeatable } from './refusals.ts'
+import { REFUSALS, whyNotResumable } from './refusals.ts'
+import { endedAttempt, hasWorked } from './resumed-run.ts'
 
-/** None if the plan has finished, may still be running, or would be refused. */
+/** After a refusal in the first stage, the former folder is the one to resume. */
+const LASTING = ['BAD_WORK', 'BAD_URI', 'SAME_OBJECTS', ...REFUSALS]
+
+/** None if the plan has finished, may still be running, or if a resume would be refused or fail in the same way. */
 export function describeResuming(end: SessionEnd, runId: string, command: Started): string[] {
   const { source: plan, results, summary } = end
   if (plan === undefined || results === null || end.status === 'completed' || end.mayGoOn || end.isGenerated) return []
@@ -20,10 +26,24 @@ export function describeResuming(end: SessionEnd, runId: string, command: Starte
   // After a second Ctrl-C, the command doesn't know how far the plan has come.
   if (summary === null) return 'peer' in command && command.attach ? [] : ['To go on with the plan:', line]
 
-  const sequence = firstUnreleased(summary)
-  const hasWorked = plan.stages.slice(0, sequence).some(({ validates }) => validates !== true)
-  if (!hasWorked || whyNotRepeatable(plan, sequence, results.dir) !== null) return []
-  return [printable(`To go on with the plan at stage ${sequence} (${plan.stages[sequence - 1]?.name}):`), line]
+  if (!hasWorked(plan, summary) || whyNotResumable(plan, summary, results.dir) !== null) return []
+
+  const ended = endedAttempt({ dir: results.dir, id: '', summary, plan })
+  const { sequence } = ended
+  if (summary.stages.some((stage) => stage.sequence === sequence && wouldFailAgain(stage))) return []
+
+  const { verdict } = bestVerdictOf(summary, ended)
+  const atBest = VERDICTS[verdict].tone === 'bad' ? `, although the run stays ${inCapitals(verdict)}` : ''
+  return [printable(`To go on with the plan at stage ${sequence} (${plan.stages[sequence - 1]?.name})${atBest}:`), line]
+}
+
+/** A resume runs the same plan on the same objects. So it mends neither a wrong plan nor objects that are damaged or missing. */
+function wouldFailAgain({ agents, failures }: StageSummary): boolean {
+  const failed = agents.filter(({ status, partial }) => status === 'failed' && !partial)
+  if (failed.some(({ code = '' }) => LASTING.includes(code))) return true
+
+  const isAboutObjects = failures.some(({ classes: [most] }) => most === 'missing' || most === 'wrong_data')
+  return failed.length > 0 && (isAboutObjects || failed.some(({ cause }) => cause === 'TRUNCATED'))
 }
 
 function resumeWords(resume: string, runId: string, command: Started): string[] {

@@ -1,10 +1,12 @@
 /** Says why a run can't be resumed, and what to do instead. Pure. */
 
+import type { IoErrorCode } from '../../../io/mod.ts'
 import { kinds } from '../../kinds/mod.ts'
-import { isReleased, type RunSummary } from '../../model/mod.ts'
+import type { RunSummary } from '../../model/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { shellWord } from '../../shared/width.ts'
+import { damagesOf, interruptedIn } from './restoring.ts'
 
 export function cannotResume(dir: string, why: string): PacelineError {
   return new PacelineError('NOT_RESUMABLE', `Cannot resume ${dir}: ${why}`, { exitCode: 2 })
@@ -18,13 +20,25 @@ export function stillRunning(dir: string, runId: string, sign: string): Paceline
   })
 }
 
-/** The sequence of the first iteration without a release. */
-export function firstUnreleased({ stages }: RunSummary): number {
-  return 1 + (stages.findLast(isReleased)?.sequence ?? 0)
+/** With these codes, agents refuse a resume as the command itself does: with exit code 2. */
+export const REFUSALS: readonly string[] = ['OTHER_STORAGE', 'NOT_RESTORABLE'] satisfies IoErrorCode[]
+
+/** Null if the interrupted iterations can run again as they did at first. */
+export function whyNotResumable(plan: Plan, run: RunSummary, dir: string): string | null {
+  for (const sequence of interruptedIn(run)) {
+    const why = whyNotRepeatable(plan, sequence, dir)
+    if (why !== null) return why
+  }
+
+  const [loss] = damagesOf(plan, run).flatMap(({ losses }) => losses)
+  if (loss === undefined) return null
+
+  const cleanup = `--cleanup-run ${shellWord(run.run)}`
+  const advice = `Run the plan from its start. With "${cleanup}", it deletes its prepared objects and what this run has put`
+  return `the interrupted stage ${loss}. Nothing can restore those, so the results would differ. ${advice}`
 }
 
-/** Null if the plan allows going on with this iteration. */
-export function whyNotRepeatable({ stages }: Plan, sequence: number, dir: string): string | null {
+function whyNotRepeatable({ stages }: Plan, sequence: number, dir: string): string | null {
   const stage = stages[sequence - 1]
   if (stage === undefined) {
     return `its plan has finished, so nothing is left to do. "paceline report ${shellWord(dir)}" shows the results`

@@ -6,10 +6,13 @@ import path from 'node:path'
 import { barrierLimits } from '../../../barrier/mod.ts'
 import { effectsOf } from '../../../io/mod.ts'
 import { kinds } from '../../kinds/mod.ts'
-import type { EndedAttempt, RunSummary } from '../../model/mod.ts'
+import { type EndedAttempt, inCapitals, type RunSummary, sentenceOf } from '../../model/mod.ts'
 import { type Plan, type PlanStage, parsePlan } from '../../plan/mod.ts'
 import {
   agentFolder,
+  bestVerdictOf,
+  firstUnreleased,
+  hasEndedCleanly,
   type Origin,
   type Past,
   type PlanNote,
@@ -29,7 +32,8 @@ import { ownVersion } from '../../shared/version.ts'
 import { shellWord } from '../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { checkAnswering } from '../mounts.ts'
-import { cannotResume, firstUnreleased, whyNotRepeatable } from './refusals.ts'
+import { cannotResume, whyNotResumable } from './refusals.ts'
+import { describeRestoring } from './restoring.ts'
 
 /** The leader sends the note to each agent itself, and keeps all copies in memory meanwhile. */
 const COPIES_CHARS_MAX = 128 * 1024 * 1024
@@ -70,7 +74,7 @@ export async function readUnfinished(dir: string, { runId, agents }: Flags): Pro
     throw cannotResume(dir, `${writer} has written it, and only the same release can go on. ${anew}`)
   }
   if (origin.isGenerated) {
-    throw cannotResume(dir, 'it is a run of profile, check, diagnose or accept. Run that command again')
+    throw cannotResume(dir, 'it is a run of load, profile, check, diagnose or accept. Run that command again')
   }
   if (isOfExcludedAgent(dir, summary)) {
     const advice = 'Use the folder of the submitter, or of an agent that stayed to the end'
@@ -120,12 +124,8 @@ function checkRepeatable({ dir, plan, summary }: Unfinished): void {
     throw cannotResume(dir, `it ended before it had copied the earlier results. Resume ${before.folder} again`)
   }
 
-  const begun = summary.stages.map(({ sequence }) => sequence).filter((sequence) => sequence > first)
-
-  for (const sequence of [first, ...begun]) {
-    const why = whyNotRepeatable(plan, sequence, dir)
-    if (why !== null) throw cannotResume(dir, why)
-  }
+  const why = whyNotResumable(plan, summary, dir)
+  if (why !== null) throw cannotResume(dir, why)
 }
 
 /** All agents leave if their command is killed. `run --attach` then takes the folder that knows most, and adds the agents' logs. */
@@ -197,16 +197,12 @@ async function readTogether(named: string, all: readonly string[]): Promise<{ fu
   return { furthest, read: await readAttempt(furthest, others) }
 }
 
-/** Whether all agents of the last iteration have stopped in good order. */
-export function hasEndedCleanly({ status, unilateral, stages }: RunSummary): boolean {
-  const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'left') ?? []
-  const isCutOff = stages.at(-1)?.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
-  return status === 'aborted' && !unilateral && losses.length === 0 && !isCutOff
-}
-
 /** Throws a PacelineError if the results so far are too large. */
-export function nextAttempt(unfinished: Unfinished): ResumedRun {
-  const { dir, summary, origin, past } = unfinished
+export function nextAttempt(unfinished: Unfinished, agentsOn?: Origin['agentsOn']): ResumedRun {
+  const { dir, summary } = unfinished
+  const origin = { ...unfinished.origin, agentsOn }
+  // A validation may have failed because a mount was missing.
+  const past = hasWorked(unfinished.plan, summary) ? unfinished.past : { ...unfinished.past, mounts: [] }
   const { agents, resumed = [] } = summary
   const ended = endedAttempt(unfinished)
   tellUnrepeatableNext(unfinished.plan, ended)
@@ -222,8 +218,20 @@ export function nextAttempt(unfinished: Unfinished): ResumedRun {
   if (whole === null) say("note: the figures so far are too large to be sent. The agents' folders will lack them")
 
   const wanted = { kind: 'names', names: agents } as const
-  const plan = { ...unfinished.plan, wanted, needsNames: false, resumesAt: ended.sequence }
+  const aboutResume = [...describeRestoring(unfinished.plan, summary, ended), describeBest(summary, ended)]
+  const plan = { ...unfinished.plan, wanted, needsNames: false, resumesAt: ended.sequence, aboutResume }
   return { plan, note: { ...note, past: packed }, past }
+}
+
+/** Whether the run has begun more than its validation. */
+export function hasWorked({ stages }: Plan, summary: RunSummary): boolean {
+  return stages.slice(0, firstUnreleased(summary)).some(({ validates }) => validates !== true)
+}
+
+function describeBest(summary: RunSummary, ended: EndedAttempt): string {
+  const { verdict, cause } = bestVerdictOf(summary, ended)
+  const why = cause === undefined ? '' : ` ${sentenceOf(cause).text.replace(/\.?$/, '.')}`
+  return `The best verdict that is still possible is ${inCapitals(verdict)}.${why}`
 }
 
 /** It is refused if a folder or a node shows that such a stage has begun. But not all of them may be in reach. */
@@ -235,7 +243,12 @@ function tellUnrepeatableNext({ stages }: Plan, { sequence, interrupted, mayHave
   say(`warning: former agents may have begun the ${next.type} stage "${next.name}" unnoticed. ${advice}`)
 }
 
-function endedAttempt({ dir, id, summary, plan }: Unfinished): EndedAttempt {
+export function endedAttempt({
+  dir,
+  id,
+  summary,
+  plan,
+}: Pick<Unfinished, 'dir' | 'id' | 'summary' | 'plan'>): EndedAttempt {
   const sequence = firstUnreleased(summary)
   const interrupted = summary.stages.filter((stage) => stage.sequence >= sequence)
 
@@ -254,6 +267,7 @@ function endedAttempt({ dir, id, summary, plan }: Unfinished): EndedAttempt {
     sequence,
     mayHaveGoneOn: last?.outcome !== 'aborted' && workedSeconds + UNSEEN_SECONDS >= plannedSeconds,
     interrupted: interrupted.map(({ sequence, name, seconds, ops }) => ({ sequence, name, seconds, ops })),
+    machines: summary.machines,
     causes: standingCauses(summary, sequence, workIn),
   }
 }

@@ -1,6 +1,7 @@
 /** Makes the next inventory. Planning gives it ideal outcomes, and agents those of each decision. Pure. */
 
 import { placeOf } from '../../shared/uri.ts'
+import { withoutOwnFiles } from './authors.ts'
 import { afterMarkers, withCommonFolders } from './common-folders.ts'
 import type { Effects, Outcome } from './effects.ts'
 import { type Inventory, isGone, joined } from './inventory.ts'
@@ -33,7 +34,9 @@ function afterCommand(inventory: Inventory): Inventory {
   return withTallies({ ...inventory, lots }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
 }
 
-function afterWork(inventory: Inventory, { prepares, loads, scripts, cleans }: Effects, outcome: Outcome): Inventory {
+function afterWork(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
+  const { prepares, loads, scripts, cleans, hasOwnContents } = effects
+  if (hasOwnContents) return withoutOwnFiles(inventory)
   if (prepares !== undefined) return afterPrepare(inventory, withCommonFolders(prepares, inventory), outcome)
   if (loads !== undefined) return afterLoad(inventory, withCommonFolders(loads, inventory), outcome)
   if (cleans !== undefined) return afterCleanup(inventory, cleans, outcome)

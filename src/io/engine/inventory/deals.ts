@@ -86,6 +86,17 @@ export function dealtTo(agent: string, { by, set, numbers, performers, rotation 
   return atPositions(numbers, shareOf({ agentIndex, agents: performers.length }, rotation, 0, numbers.count))
 }
 
+/** How many objects of a deal each performer has taken. `left`: its count for this deal and the later ones, which is lowered. Default: all. */
+export function takeFrom(deal: Deal, left: Map<string, number | undefined>): number[] {
+  const counts = countsOf(deal)
+  return deal.performers.map((agent, seat) => {
+    const untold = left.get(agent) ?? Number.POSITIVE_INFINITY
+    const count = Math.min(untold, counts[seat] ?? 0)
+    left.set(agent, untold - count)
+    return count
+  })
+}
+
 /** The first objects of each performer, as many as `taken` says. It must not be more than they were dealt. */
 export function firstOf(deal: Deal, taken: readonly number[]): Selection {
   const { numbers, performers } = deal

@@ -32,6 +32,8 @@ export interface Effects {
   readonly marks?: readonly Mark[]
   /** A program that Paceline doesn't control may do anything. */
   readonly isUnknown?: true
+  /** That program writes contents of its own, and may do so in any file. */
+  readonly hasOwnContents?: true
 }
 
 export const receiptSchema = resultSchema.pick({ taken: true, forInventory: true, madeUp: true }).extend({

@@ -8,6 +8,7 @@ import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { after } from './after.ts'
+import { withoutOwnFiles } from './authors.ts'
 import { afterCrash } from './blocks/trails.ts'
 import { type Choice, choicesOf, takesAway } from './choices.ts'
 import type { Effects } from './effects.ts'
@@ -36,22 +37,36 @@ export interface Interruption<Stage> {
   readonly unsynced: readonly number[]
 }
 
+/** The inventory from which the next attempt goes on, once it has restored what damage.ts names. */
 export function afterInterruption(before: Inventory, interruption: Interruption<StageEffects>): Inventory {
   const { begun, next, isClean, unsynced } = interruption
   // The repeated stage must not see the objects of a later prepare, nor miss those of a later cleanup.
   const changing = begun.filter(({ effects }, at) => at === 0 || (effects.prepares ?? effects.cleans) === undefined)
 
-  let inventory = changing.reduce<Inventory>(afterUnreported, { ...before, late: [] })
+  let inventory = changing.reduce<Inventory>(afterRestored, { ...before, late: [] })
   if (next !== null) inventory = afterPossibleWrites(inventory, next)
-  return isClean ? inventory : afterPowerCut(inventory, unsynced)
+  return isClean ? inventory : afterPowerCut(withoutOwnFiles(inventory), unsynced)
 }
 
-/** As if all agents had been lost. The sizes of its puts stay apart from those of its repetition, which has the same sequence. */
-function afterUnreported(inventory: Inventory, { effects, crew }: StageEffects): Inventory {
-  const outcome = { crew: { ...crew, sequence: 0 }, receipts: new Map(), late: [], variant: UNKNOWN_VARIANT }
+/** A prepare or a cleanup goes on as if all agents had been lost. Of a workload, only what it has changed in place stays. */
+function afterRestored(inventory: Inventory, { effects, crew }: StageEffects): Inventory {
+  const { loads, scripts } = effects
+  const outcome = { crew, receipts: new Map(), late: [], variant: UNKNOWN_VARIANT }
+  if (scripts !== undefined) return inventory
+  if (loads === undefined || loads.replay != null) return after(inventory, effects, outcome)
+
   // Reads of written blocks follow the repetition, as its figures do.
-  const untracked = effects.loads && { loads: { ...effects.loads, tracksWrites: false } }
-  return after(inventory, { ...effects, ...untracked }, outcome)
+  const partly = { ...effects, loads: { ...loads, isEpoch: false, tracksWrites: false } }
+  const none = loads.ops.map(() => 0)
+  const receipt = { isFinished: true, taken: none, forInventory: { totals: none } }
+  const next = after(inventory, partly, { ...outcome, receipts: new Map(crew.agents.map((one) => [one, receipt])) })
+
+  const written = next.written.flatMap((one, at) => {
+    const known = inventory.written[at]
+    if (known === undefined) return one.agents.length === 0 ? one : []
+    return { ...known, mayMix: one.mayMix, tally: one.tally }
+  })
+  return { ...next, written, removals: inventory.removals }
 }
 
 /** A stage that has probably not begun excuses other contents, but no missing object. */
@@ -59,7 +74,7 @@ function afterPossibleWrites(inventory: Inventory, { effects: { loads }, crew }:
   if (loads === undefined || loads.replay != null) return inventory
 
   const effects = { loads: { ...loads, ops: loads.ops.filter((op) => !takesAway(op)) } }
-  const { lots, putsVariant } = afterUnreported(inventory, { effects, crew })
+  const { lots, putsVariant } = afterRestored(inventory, { effects, crew })
   return { ...inventory, lots, putsVariant }
 }
 
@@ -85,6 +100,8 @@ export interface Need<Wanted extends ToList = ToList> {
   readonly wanted: Wanted
   /** How many it must find. Default: what the inventory says. */
   readonly count?: number
+  /** Only for prepared objects. */
+  readonly lot?: Lot
 }
 
 /** The objects that these stages use and don't make themselves. Each agent looks for the prepared ones that it has made. */
@@ -98,7 +115,7 @@ export function needsOf(inventory: Inventory, later: readonly StageEffects[]): N
     const needed = remade.reduce((left, one) => without(left, alsoIn(one, lot)), own)
     const all = union(ofLots.get(lot)?.wanted.all ?? NO_NUMBERS, needed)
     const wanted = { op, set, all, numbers: NO_NUMBERS, missingMax: 0, otherSizes: null }
-    if (lot.state === 'there' && all.count > 0) ofLots.set(lot, { work, wanted })
+    if (lot.state === 'there' && all.count > 0) ofLots.set(lot, { work, wanted, lot })
   }
 
   for (const { effects, crew } of distinct(later.map((one) => ({ ...one, crew: crewOnly(one.crew) })))) {

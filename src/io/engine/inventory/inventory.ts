@@ -34,6 +34,8 @@ export interface Lot {
   readonly filling: 'whole' | 'patchy' | 'hollow'
   /** See shared/contents/variants.ts. It is only known for data that was written once, completely. */
   readonly variant: number
+  /** Who has written their contents. Only wrong data in those of `this run` proves that the storage has changed it. */
+  readonly author: 'this run' | 'another' | 'unknown'
   /** They were missing before their prepare, so they aren't those of another set, seen through another mount. */
   readonly wereMissing: boolean
   /** The oldest first. They may also be about other files of the set. */

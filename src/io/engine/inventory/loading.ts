@@ -13,7 +13,7 @@ import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
 import { trailsInFiles, trailsOnDevices } from './blocks/trails.ts'
 import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choices.ts'
-import { countsOf, dealsOf, firstOf } from './deals.ts'
+import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
 import { changed, distinct, type Inventory, isGone, joined, type Lot, NO_TALLY } from './inventory.ts'
 import { alsoIn, areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
@@ -101,14 +101,7 @@ function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Ch
       continue
     }
 
-    const counts = countsOf(deal)
-    const taken = performers.map((agent, seat) => {
-      const untold = left.get(agent) ?? Number.POSITIVE_INFINITY
-      const count = Math.min(untold, counts[seat] ?? 0)
-      left.set(agent, untold - count)
-      return { count, isSure: isSure(agent) }
-    })
-
+    const taken = takeFrom(deal, left).map((count, seat) => ({ count, isSure: isSure(performers[seat] as string) }))
     const deleted = taken.map(({ count, isSure }) => (isSure ? count : 0))
     const tried = taken.map(({ count, isSure }) => (isSure ? 0 : count))
     yield { lot, numbers: firstOf(deal, deleted), to: toDeleted }
@@ -140,7 +133,8 @@ function ofWrite({ op, work, outcome }: Ended, { lot, numbers, performers }: Cho
   // Agents may see a file under different paths, which give it different contents. A page must then have one writer.
   const sharesPages = performers.length > 1 && block % PAGE_BYTES !== 0
   const isExact = lot.filling === 'hollow' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
-  return { lot, numbers, to: () => ({ filling: 'whole', variant: isExact ? outcome.variant : UNKNOWN_VARIANT }) }
+  const variant = isExact ? outcome.variant : UNKNOWN_VARIANT
+  return { lot, numbers, to: () => ({ filling: 'whole', variant, author: 'this run' }) }
 }
 
 /** The whole lot gets them, because its pieces would be dealt to the agents in another way. */

@@ -7,6 +7,7 @@ import { allBelow, intersection, NO_NUMBERS, type Selection, without } from '../
 import { modulo, type SetShare, type Share, shareOf, stretchOf } from '../../shared/objects/shares.ts'
 import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../../shared/types.ts'
+import { authorOfNew, keptOf } from './authors.ts'
 import { takesAway } from './choices.ts'
 import { haveWrittenAll, madeUpAmong, type Outcome, troubledAmong } from './effects.ts'
 import {
@@ -43,6 +44,7 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
     otherSizes: [],
     filling: set.isHollow === true ? 'hollow' : 'whole',
     variant: UNKNOWN_VARIANT,
+    author: 'another',
     wereMissing: false,
     trails: [],
   }
@@ -109,7 +111,12 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   const withWays = (all: readonly Lot[]): Lot[] => all.map((lot) => withProvenWays(lot, inventory))
   for (const [at, set] of setsIn(work).entries()) {
     const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
-    lots = withMade(withWays(lots), newLot(set, makers[at] as Makers), overwrites, outcome, madeUp)
+    const made = newLot(set, makers[at] as Makers)
+    const before = withWays(lots)
+    const known = before.reduce((sum, lot) => sum + (isKeptForSure(lot, set) ? alsoIn(set, lot).count : 0), 0)
+    const kept = keptOf(made, at, makers.length, outcome)
+    const author = overwrites ? 'this run' : authorOfNew(kept, known, made.numbers.count)
+    lots = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
   }
   const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withWays(lots))
   return { ...inventory, lots: joined(replaced) }
@@ -241,11 +248,14 @@ function afterKeeping(former: Lot, fresh: Lot): Lot {
     (size) => smallestOf(size) <= largestOf(set.size) && smallestOf(set.size) <= largestOf(size),
   )
   if (!mayKeep || fresh.wereMissing) return fresh
-  return { ...fresh, forms: distinct([...fresh.forms, ...former.forms]) }
+
+  // Each object is the former one, or a new one.
+  const author = fresh.author === 'this run' || former.author === 'this run' ? 'this run' : 'unknown'
+  return { ...fresh, author, forms: distinct([...fresh.forms, ...former.forms]) }
 }
 
 function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
-  const unsure = { state: 'unsure', unfinished: [agent] } as const
+  const unsure = { state: 'unsure', unfinished: [agent], author: 'unknown' } as const
   if (former === null) return unsure
 
   return {
@@ -260,7 +270,8 @@ function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
   const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, ONLY_FINISHED]))
   const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
-  return { ...inventory, lots: lots.map((lot) => ({ ...lot, makers: { ...lot.makers, arePresumed: true } })) }
+  const presumed = (lot: Lot): Lot => ({ ...lot, author: 'another', makers: { ...lot.makers, arePresumed: true } })
+  return { ...inventory, lots: lots.map(presumed) }
 }
 
 /** A run that only cleans up doesn't know how far the entries of the earlier run have come. */

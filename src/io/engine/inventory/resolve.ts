@@ -189,6 +189,7 @@ class Resolver {
       forms: distinctForms([...lot.forms, ...puts.map((put) => put.data)]),
       variant,
       ...(knowsSizes && { possibleSizes: sizes }),
+      ...(this.#work.verify && lot.author === 'this run' && { isOwn: true }),
     }
   }
 

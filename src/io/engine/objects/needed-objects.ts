@@ -3,14 +3,11 @@
 import { classOf, IoError } from '../../shared/errors.ts'
 import type { ArmingOptions, Resumption, StageContext } from '../../shared/types.ts'
 import { LaneStage } from '../arming/lane-stage.ts'
-import { crewOf } from '../attendance.ts'
-import { withCommonFolders } from '../inventory/common-folders.ts'
 import type { Need } from '../inventory/interruption.ts'
 import type { Inventory } from '../inventory/inventory.ts'
 import { knownPutsOf } from '../inventory/tallies.ts'
 import type { PlanRuntime } from '../runtime.ts'
 import { onServer } from '../target-log.ts'
-import { compute } from '../tasks/run-task.ts'
 import { KeptListings } from './kept-listings.ts'
 import { listingKey } from './op-listing.ts'
 
@@ -30,19 +27,14 @@ export async function checkServers({ servers, later }: Resumption, { endpoint }:
 
 /** `context`: of the first stage that will run. Throws IoError, such as OBJECTS_GONE. */
 export async function checkNeeded(
-  { later }: Resumption,
-  ofKinds: readonly Need[],
+  needs: readonly Need[],
   context: StageContext,
   runtime: PlanRuntime,
   options: ArmingOptions,
 ): Promise<void> {
   const inventory = await runtime.inventory.before(context)
-  const stages = later.map((one) => ({
-    effects: runtime.effectsOf(withCommonFolders(one.work, inventory)),
-    crew: crewOf(one.context),
-  }))
 
-  for (const need of [...(await compute(runtime, 'needsOf', inventory, stages)), ...ofKinds]) {
+  for (const need of needs) {
     const count = await countMissing(need, inventory, new LaneStage(context, runtime), options)
     if (count === 0) continue
 

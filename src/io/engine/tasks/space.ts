@@ -1,8 +1,9 @@
 /** What a plan will write to each file system. */
 
 import { mayMatch, meanBytes } from '../../shared/objects/amounts.ts'
-import { type Collection, collectionsOf, type PreparedSet } from '../../shared/objects/collections.ts'
+import { type Collection, collectionOf, collectionsOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
+import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import { kindOf } from '../../shared/schemes.ts'
@@ -10,6 +11,7 @@ import type { StageContext, StageWork, ValidationWork, WorkloadOp } from '../../
 import { parseUri } from '../../shared/uri.ts'
 import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../../system/free-space.ts'
 import { canUse } from '../inventory/choices.ts'
+import type { Repair } from '../inventory/damage.ts'
 
 /** In larger sets, this many objects stand for all when we look for those that exist. */
 const SAMPLES = 2000
@@ -51,6 +53,16 @@ export function checkSpace(
   return check([...[...prepared.values()].flat(), ...others.flatMap(({ uris, bytes }) => spread(uris, bytes))])
 }
 
+/** For the objects that a resumed plan prepares again. `folder`: see `agentFolder`. Throws IoError NO_SPACE. */
+export function checkSpaceForRepairs(repairs: readonly Repair[], folder: string): void {
+  const needs = repairs.flatMap(({ set, all }) => {
+    const collection = collectionOf(set, folder)
+    const bytes = set.isHollow === true ? 0 : all.count * meanBytes(set)
+    return spread(collection.bases, bytes, (base) => existingShare(collection, base, all))
+  })
+  checkFreeSpace(needs, 'free some space')
+}
+
 /** Whether its files are hollow, and all stages that write to them have a duration. */
 function isFilledForATime(set: PreparedSet, works: readonly StageWork[]): boolean {
   if (set.isHollow !== true) return false
@@ -69,12 +81,12 @@ function spread(uris: readonly string[], total: number, shareIn?: (base: number)
 }
 
 /** The share of the bytes below one of the collection's bases that are there already, 0..1. */
-function existingShare(collection: Collection, base: number): number {
+function existingShare(collection: Collection, base: number, numbers: Selection = allBelow(collection.count)): number {
   const folder = parseUri(collection.bases[base] ?? '').path
-  const order = new Permutation(collection.count, 0)
+  const order = new Permutation(numbers.count, 0)
   let [wanted, found] = [0, 0]
-  for (let at = 0; at < Math.min(collection.count, SAMPLES * collection.bases.length); at++) {
-    const number = order.at(at)
+  for (let at = 0; at < Math.min(numbers.count, SAMPLES * collection.bases.length); at++) {
+    const number = numberAt(numbers, order.at(at))
     if (collection.baseOf(number) !== base) continue
     const size = collection.sizeOf(number)
     wanted += size

@@ -5,7 +5,8 @@ import { renewAccess } from '../../stores/remote.ts'
 import { after } from '../inventory/after.ts'
 import { writeLayouts } from '../inventory/blocks/receipt.ts'
 import { writtenShare } from '../inventory/blocks/written-share.ts'
-import { afterInterruption, needsOf } from '../inventory/interruption.ts'
+import { restorationOf } from '../inventory/damage.ts'
+import { afterInterruption } from '../inventory/interruption.ts'
 import { leftoversOf } from '../inventory/leftovers.ts'
 import { listingOps } from '../inventory/outlook.ts'
 import { resolve } from '../inventory/resolve.ts'
@@ -14,12 +15,13 @@ import { makeLaneFolders } from '../objects/lane-folders.ts'
 import { listAll } from '../objects/op-listing.ts'
 import { fileGroups } from '../touches/load-groups.ts'
 import { checkFolder } from './folder-check.ts'
-import { checkSpace } from './space.ts'
+import { checkSpace, checkSpaceForRepairs } from './space.ts'
 
 /** A task is cancelled by ending its thread. */
 export const TASKS = {
   checkFolder,
   checkSpace,
+  checkSpaceForRepairs,
   foreignBases,
   hasForeignMatch,
   hasForeignObject,
@@ -29,7 +31,7 @@ export const TASKS = {
   renewAccess,
   after,
   afterInterruption,
-  needsOf,
+  restorationOf,
   leftoversOf,
   listingOps,
   resolve,

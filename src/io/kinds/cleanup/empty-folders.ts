@@ -16,7 +16,7 @@ import { preparedShareOf } from './prepared-share.ts'
  * already removed subtrees with their files. The folders that the plan itself names stay.
  */
 export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Ownership): void {
-  for (const { folder } of owned.puts) {
+  for (const { folder } of work.onlyStages === undefined ? owned.puts : []) {
     for (const dir of shardFolders(work.putShards)) removeFolder(lane, lane.openStore(folder), dir)
   }
   const all = storesOf(lane)
@@ -36,11 +36,13 @@ export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Owner
 
 /** Folders of mkdir and of single lanes have names like the run's puts. Each agent tries all, and the last one succeeds. */
 function removeNewFolders(lane: LaneContext, owned: Ownership): void {
-  for (const { folder, prefix, nameStart } of owned.puts) {
+  for (const { folder, prefix, nameStart, hasObject } of owned.puts) {
     const store = lane.openStore(folder)
     if (!(store instanceof FileStore)) continue
     try {
-      for (const dir of store.foldersCalled(nameStart)) removeFolder(lane, store, dir)
+      for (const dir of store.foldersCalled(nameStart)) {
+        if (hasObject(dir.slice(0, -1)) || isRenamed(dir.slice(0, -1))) removeFolder(lane, store, dir)
+      }
       if (prefix === '') continue
 
       // An agent that is killed in a rename leaves names without the prefix.

@@ -110,7 +110,7 @@ async function removeHidden(
   })
 
   // The user may have made the folders of a file system, so they only go if the plan says so.
-  if (store.hasFolders === true && work.removesFolders !== true) return
+  if ((store.hasFolders === true && work.removesFolders !== true) || work.onlyStages !== undefined) return
 
   // On a file system, the subfolders are gone by now.
   const outer = store.hasFolders === true && named !== undefined ? lane.openStore(named) : store

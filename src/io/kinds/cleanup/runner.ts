@@ -37,7 +37,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   locks: (work, context) => locksOfObjects(work, context, false),
   async arm(work, context, runtime, inventory) {
     const stage = new LaneStage(context, runtime)
-    const { disarm, run } = await stage.arm(() => setUp(stage, work, inventory))
+    const { disarm, run } = await stage.arm(() => setUpLanes(stage, work, inventory))
     const untilFree = await runtime.locks.guard(work, context, runtime)
     return {
       disarm,
@@ -66,7 +66,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   },
 })
 
-async function setUp(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
+export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
   const { context, runtime } = stage
   await stage.connect(work, { createsBuckets: false })
   if (work.removesFolders === true) for (const uri of context.targets ?? []) checkAllowed(uri, stage.containment)

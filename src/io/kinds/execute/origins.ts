@@ -1,7 +1,7 @@
 /** What Paceline knows about an object in which `verify` has found wrong data. Only some answers prove that the storage has changed it. */
 
 import { WrongByte } from '../../lanes/compare-contents.ts'
-import type { Job } from '../../lanes/jobs.ts'
+import type { Job, Source } from '../../lanes/jobs.ts'
 import { isTrustedPut } from '../../shared/attempts.ts'
 import { contentKey, copySuffix } from '../../shared/contents/content-key.ts'
 import { classOf } from '../../shared/errors.ts'
@@ -13,13 +13,22 @@ export function hasWrongData({ verifies, error }: Operation): boolean {
   return verifies && classOf(error) === 'wrong_data'
 }
 
-export function originOf({ ref, region, error }: Operation, job: Job): Failure['origin'] {
+export function originOf({ ref, region, error, action }: Operation, job: Job): Failure['origin'] {
   if (job.readsMixedFiles === true) return 'unknown'
   if (job.replay !== null || region !== null) return 'written'
   if (error instanceof WrongByte && error.followsRightOnes) return 'recognized'
-  if (ref.collection !== null) return 'prepared'
+  if (isOwnPrepared(ref, job.sources[action?.position ?? -1])) return 'prepared'
+
   const [, plan, sequence] = /^\w+?_(\d+)_(\d*)/.exec(ref.file.split(putNames(job.context, '').runTag)[1] ?? '') ?? []
   // A copy or a renamed file may be of any object.
   const isCopy = ref.file.endsWith(copySuffix(contentKey('', ref.file))) || isRenamed(ref.file)
   return isTrustedPut(job.context, Number(plan), Number(sequence)) && !isCopy ? 'written' : 'unknown'
+}
+
+/** A listed name doesn't say from which listing it is, so all of them must be the run's own. The puts of the lane have no number. */
+function isOwnPrepared({ collection, collectionIndex, number }: Operation['ref'], source: Source | undefined): boolean {
+  if (source?.kind !== 'objects' || number < 0) return false
+
+  const parts = collection === null ? source.listed : source.prepared.filter(({ index }) => index === collectionIndex)
+  return parts.length > 0 && parts.every(({ isOwn }) => isOwn === true)
 }

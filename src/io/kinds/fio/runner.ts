@@ -22,7 +22,7 @@ import { namesDevice } from './paths.ts'
 import { whileWorking } from './silence.ts'
 
 export const fio: Runner<FioWork> = {
-  effects: () => ({ isUnknown: true }),
+  effects: () => ({ isUnknown: true, hasOwnContents: true }),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
     for (const file of runtime.stateOf(FioStages).madeBy(context.agent)) runtime.harmless.add(file)

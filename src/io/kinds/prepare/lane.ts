@@ -1,6 +1,7 @@
 /** One lane of a prepare. It takes objects from the agent's share and creates those that don't exist. */
 
 import { HEAD } from '../../lanes/counters/board.ts'
+import { addKept } from '../../lanes/counters/kept-objects.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import {
   beat,
@@ -225,6 +226,7 @@ export class PrepareLane implements Script {
     const { recorder } = this.#lane
     if (op.isKept) {
       recorder.add(HEAD.EXISTED, 1)
+      addKept(this.#lane.job, op.ref.collectionIndex)
       return
     }
     if (op.error === undefined) {

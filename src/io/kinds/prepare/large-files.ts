@@ -13,7 +13,7 @@ const PIECE_BYTES = 8 * 1024 * 1024
 const LARGE_BYTES = 64 * 1024 * 1024
 
 /** Whether lanes would be idle if each file were written by one of them. */
-export function isLarge({ collection, count }: Omit<OwnPart, 'stores'>, lanes: number): boolean {
+export function isLarge({ collection, count }: Pick<OwnPart, 'collection' | 'count'>, lanes: number): boolean {
   const { size, bases, isHollow } = collection
   const areFiles = bases.every((base) => kindOf(base) === 'files')
   return areFiles && !isHollow && size.kind === 'fixed' && size.bytes >= LARGE_BYTES && count < lanes

@@ -6,9 +6,10 @@ import { mustOverwrite, sharesToCreate } from '../../engine/inventory/preparing.
 import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import type { Runner } from '../../engine/runtime.ts'
+import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
 import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
+import { collectionsIn, setsIn } from '../../shared/objects/collections.ts'
 import { objectsIn } from '../../shared/objects/shares.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { asMadeUp, failResult } from '../../shared/results/result.ts'
@@ -50,7 +51,8 @@ export const prepare: Runner<PrepareWork> = {
 
       const addTouches = watchPrepared(work, collectionsIn(work, context), shares)
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
-      const launched = await stage.launch(work, () => ({ variant, cursors, shares }))
+      const keptCounts = newKeptCounts(setsIn(work).length)
+      const launched = await stage.launch(work, () => ({ variant, cursors, shares, keptCounts }))
       const complete = (result: StageResult): StageResult => {
         const { created, existed } = result.objects
         return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
@@ -61,10 +63,17 @@ export const prepare: Runner<PrepareWork> = {
         // This gives the storage time to show new objects, and isn't included in the results.
         if (result.status === 'ok' && result.objects.created > 0)
           await sleep(work.postDelayMs, options.signal).catch(() => {})
-        return makeUp === undefined ? result : asMadeUp(result, makeUp, reachedBy(work, makeUp))
+        return makeUp === undefined ? withKept(result, keptCounts) : asMadeUp(result, makeUp, reachedBy(work, makeUp))
       }
     })
   },
+}
+
+/** The counts of a lane that hangs are missing, and then nobody knows in which sets it has kept objects. */
+function withKept(result: StageResult, counts: BigInt64Array): StageResult {
+  const kept = Array.from(counts, Number)
+  const inAll = kept.reduce((sum, count) => sum + count, 0)
+  return inAll > 0 && inAll === result.objects.existed ? { ...result, forInventory: { kept } } : result
 }
 
 function judged({ skipVerification, forceOverwrite }: PrepareWork, result: StageResult): StageResult {

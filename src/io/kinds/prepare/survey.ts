@@ -7,11 +7,13 @@
 
 import { atOnce, countListed } from '../../lanes/bulk-work.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
+import { addKept } from '../../lanes/counters/kept-objects.ts'
 import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import type { OwnPart } from '../../lanes/load/parts.ts'
 import { causeCodeOf } from '../../shared/errors.ts'
 import { numbersByPath, type Section, sectionsOf } from '../../shared/objects/sections.ts'
-import { isIn, objectsIn } from '../../shared/objects/shares.ts'
+import { has, positionOf as positionAmong } from '../../shared/objects/selection.ts'
+import { objectsIn } from '../../shared/objects/shares.ts'
 import { OPS } from '../../shared/operations.ts'
 import { isRemote } from '../../shared/uri.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
@@ -97,14 +99,15 @@ export class Survey {
   *#areas(): Iterable<Area> {
     let offset = 0
     for (const part of this.#parts) {
-      const { collection, stores, first, step, count } = part
+      const { collection, stores, first, step, count, table } = part
       // Objects take turns at the endpoints, so the first few show which of them the agent uses.
       const length = Math.min(count, stores.length)
       const bases = new Set(Array.from({ length }, (_, at) => collection.baseOf(first + at * step)))
 
       for (const section of sectionsOf(collection)) {
         for (const [base, store] of stores.entries()) {
-          if (bases.has(base) && isRemote(store.base)) yield { part, offset, section, base, store: store as HttpStore }
+          if ((table !== null || bases.has(base)) && isRemote(store.base))
+            yield { part, offset, section, base, store: store as HttpStore }
         }
       }
       offset += count
@@ -184,14 +187,17 @@ export class Survey {
     const position = positionOf(area, number)
     const bit = 1 << (position & 31)
     const before = Atomics.or(this.#lane.cursors, BITS + (position >>> 5), bit)
-    if ((before & bit) === 0) this.#lane.recorder.add(HEAD.EXISTED, 1)
+    if ((before & bit) !== 0) return
+
+    this.#lane.recorder.add(HEAD.EXISTED, 1)
+    addKept(this.#lane.job, area.part.index)
   }
 }
 
 function isOwn({ part, base }: Area, number: number): boolean {
-  return isIn(part, number) && part.collection.baseOf(number) === base
+  return has(part, number) && part.collection.baseOf(number) === base
 }
 
 function positionOf({ part, offset }: Area, number: number): number {
-  return offset + (number - part.first) / part.step
+  return offset + positionAmong(part, number)
 }

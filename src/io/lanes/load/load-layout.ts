@@ -11,7 +11,7 @@ export const LAYOUT = {
     ...words('forms form_count flags variant origin key'),
     ...words('turns first step count low end run foreign shuffle all has_piles blocks starts'),
     ...words('number_first number_step pages page_before page_stored page_words'),
-    ...words('runs run_count run_first run_step'),
+    ...words('runs run_count run_first run_step kept'),
   ],
   Skew: words('count stride hot_ranks hot_share exponent low_area high_area sure_distance'),
   Entry: [

@@ -47,6 +47,7 @@ export class LoadMemory {
   readonly #job: Job
   readonly #writer = new LoadWriter()
   readonly #entriesAt: number
+  readonly #partsAt: number
   /** By lane. */
   readonly #progressAt: readonly number[]
   /** Where the C module has each schedule. */
@@ -69,7 +70,7 @@ export class LoadMemory {
       entries.map((entry) => this.#entry(entry)),
     )
     this.#progressAt = seats.map((seat) => this.#progress(seat))
-    const partsAt = writer.records(
+    this.#partsAt = writer.records(
       'Part',
       this.parts.map((part) => this.#part(part)),
     )
@@ -80,7 +81,7 @@ export class LoadMemory {
       owners: 1,
       entries: this.#entriesAt,
       entry_count: entries.length,
-      parts: partsAt,
+      parts: this.#partsAt,
       seats: writer.records(
         'Seat',
         seats.map((seat) => this.#seat(seat)),
@@ -130,6 +131,12 @@ export class LoadMemory {
   progressOf(lane: number, field: 'made' | 'ran_out'): number[] {
     const at = (this.#progressAt[lane] ?? 0) + offsetOf('Progress', field)
     return this.entries.map((_, entry) => this.#read(at + 8 * entry * LAYOUT.Progress.length))
+  }
+
+  /** The objects of one of `parts` that the lanes of a prepare have kept since the last call. */
+  takeKept(part: number): number {
+    const at = this.#partsAt + 8 * part * LAYOUT.Part.length + offsetOf('Part', 'kept')
+    return Number(Atomics.exchange(this.#words, at / 8, 0n))
   }
 
   #read(at: number): number {

@@ -1,7 +1,8 @@
 /** The objects that an agent works on: its shares of collections, and the names of listings. */
 
 import type { Collection, ObjectPath } from '../../shared/objects/collections.ts'
-import type { SetShare, Share } from '../../shared/objects/shares.ts'
+import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
+import type { SetShare } from '../../shared/objects/shares.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Names, ObjectRef, Store } from '../../stores/types.ts'
@@ -17,19 +18,20 @@ export interface CollectionStores {
 }
 
 /** The objects of a collection that an agent creates or deletes. */
-export type OwnPart = CollectionStores & Share
+export type OwnPart = CollectionStores & Selection
 
 /** Combines the agent's shares with their stores. */
 export function ownParts(stores: readonly CollectionStores[], shares: readonly SetShare[]): OwnPart[] {
-  return shares.map((share) => ({ ...(stores[share.index] as CollectionStores), ...share }))
+  return shares.map((share) => ({ ...(stores[share.index] as CollectionStores), table: null, ...share }))
 }
 
 /** Points to an object of the agent's share, and returns its store. */
 export function pointIn(parts: readonly OwnPart[], turn: number, ref: ObjectRef): Store | null {
   let left = turn
-  for (const { collection, index, stores, first, step, count } of parts) {
+  for (const part of parts) {
+    const { collection, index, stores, count } = part
     if (left < count) {
-      const number = first + left * step
+      const number = numberAt(part, left)
       ref.point(collection, index, number)
       ref.size = collection.sizeOf(number)
       return stores[collection.baseOf(number)] ?? null
@@ -44,10 +46,12 @@ export const TAKEN_AT_ONCE = 1024
 
 /** The agent's shares of the collections as parts of a load. */
 export function loadParts(collections: readonly Collection[], shares: readonly SetShare[]): LoadPart[] {
-  return shares.map(({ index, ...share }) => {
+  return shares.map(({ index, table = null, ...share }) => {
     const collection = collections[index] as Collection
     const naming = { kind: 'numbered', collection, index, isSized: true } as const
-    return newPart(naming, [collection.data], share, { isHollow: collection.isHollow })
+    const { data, isHollow } = collection
+    if (table === null) return newPart(naming, [data], share, { isHollow })
+    return newPart(naming, [data], allBelow(share.count), { isHollow, numbers: { ...share, table } })
   })
 }
 

@@ -10,6 +10,7 @@ import type { RowQueue } from '../../system/queue.ts'
 import { FLAG, MARK_TIME, ROW, ROW_WORD, UPPER_HALF } from '../../system/rows.ts'
 import { HEAD } from '../counters/board.ts'
 import { addToEntry } from '../counters/entry-totals.ts'
+import { addKept } from '../counters/kept-objects.ts'
 import { noteWritten } from '../counters/write-progress.ts'
 import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
@@ -175,6 +176,10 @@ export class LoadReader {
     for (const [position, entry] of memory.entries.entries()) {
       const counts = memory.pileCountsOf(entry)
       if (counts !== null) pileCounts(this.#lane, position).set(counts)
+    }
+
+    for (const [at, { naming }] of memory.parts.entries()) {
+      if (naming.kind === 'numbered') addKept(this.#lane.job, naming.index, memory.takeKept(at))
     }
 
     const ranOut = memory.progressOf(index, 'ran_out')

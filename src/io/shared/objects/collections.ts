@@ -245,10 +245,15 @@ export function putNames({ run }: Pick<StageContext, 'run'>, agent: string): Put
 
 type Tagged = Pick<StageContext, 'run' | 'plan' | 'attempts' | 'sequence' | 'agent' | 'incarnation' | 'lateByMs'>
 
+/** Follows the agent's tag in the names of a stage's puts. */
+export function stageMark(context: Tagged): string {
+  return `${planTagOf(context)}_${context.sequence}_`
+}
+
 /** Starts the names of the objects that one writer puts in one stage of one plan. */
 export function stageTag(context: Tagged): string {
   const number = writerNumber(context)
-  return `${putNames(context, context.agent).agentTag}${planTagOf(context)}_${context.sequence}_${number === 0 ? '' : `r${number}_`}`
+  return `${putNames(context, context.agent).agentTag}${stageMark(context)}${number === 0 ? '' : `r${number}_`}`
 }
 
 /** Starts the names of the objects that one lane puts in one stage of one plan. A number follows. */

@@ -10,7 +10,10 @@ import { type Pattern, parsePattern } from './glob.ts'
 import { commonStart, numbersByPath } from './sections.ts'
 
 /** The data that a stage or a whole plan calls its own. The work of a cleanup is the claim of its plan. */
-export type Claim = Pick<CleanupWork, 'objects' | 'trees' | 'sharing' | 'putUris' | 'putsAreLiteral' | 'putShards'>
+export type Claim = Pick<
+  CleanupWork,
+  'objects' | 'trees' | 'sharing' | 'putUris' | 'putsAreLiteral' | 'putShards' | 'onlyStages'
+>
 
 /** The run that puts, and the agents that may have prepared objects in folders of their own. */
 export type Owners = Pick<StageContext, 'run' | 'agent' | 'agents' | 'heirOf'>
@@ -135,9 +138,17 @@ function ownedPuts(claim: Claim, runTag: string): OwnedPuts[] {
   return putPatternsOf(claim).map(({ folder, prefix }) => {
     const nameStart = prefix + runTag
     // An agent that is killed leaves renamed files behind, and they may be somebody else's.
-    const hasObject = (path: string): boolean => hasNameStart(path, nameStart) && !isRenamed(path)
+    const hasObject = (path: string): boolean =>
+      hasNameStart(path, nameStart) && !isRenamed(path) && isOfStages(path, nameStart, claim)
     return { folder, prefix, nameStart, start: '', hasObject, hasFolder: (path) => shards.has(path) }
   })
+}
+
+function isOfStages(path: string, nameStart: string, { onlyStages }: Claim): boolean {
+  if (onlyStages === undefined) return true
+
+  const afterAgent = path.indexOf('_', path.lastIndexOf('/') + 1 + nameStart.length) + 1
+  return onlyStages.some((mark) => path.startsWith(mark, afterAgent))
 }
 
 /** Where the puts of a claim are. */

@@ -271,6 +271,15 @@ export const IO_CAUSES = {
     severity: 'warning',
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
+  OBJECTS_RESTORED: {
+    severity: 'note',
+    merge: { same: [], total: (all) => ({ deleted: sumOf(all, 'deleted'), prepared: sumOf(all, 'prepared') }) },
+    text: 'To resume, {deleted:object} of the interrupted stage had to be deleted, and {prepared} prepared again. That is in no figure',
+  },
+  PUTS_STAY: {
+    severity: 'warning',
+    text: 'What the interrupted stage has put into {folders} stays there. No later stage uses it: {reason}',
+  },
   SETS_NOT_COMPARED: {
     severity: 'warning',
     shown: 'for_run',

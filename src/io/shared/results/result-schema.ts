@@ -122,6 +122,15 @@ const targetStorage = z.object({
   settings: hostSettingsSchema.optional(),
 })
 
+/** `folder`: the URI's path without links. `marks`: what tells file systems of one type apart. */
+export const mountSchema = z.object({
+  uri: text(5000),
+  folder: text(5000),
+  mountPoint: text(5000),
+  fileSystem: text(5000),
+  marks: z.record(text(5000), text(5000)),
+})
+
 /** `name`: as the plan has it. */
 const seenDevice = z.object({ name: text(5000), identity: text(5000), signatures: z.array(text(1000)).max(1000) })
 
@@ -135,8 +144,8 @@ const failure = z
     /** The first object that had wrong data. */
     object: text(1000).exactOptional(),
     /**
-     * Only for wrong data that `verify` has found. The plan has `written` the object, or its prepare has `prepared` or kept it. Paceline
-     * has `recognized` its own contents next to the wrong byte, or the writer is `unknown`.
+     * Only for wrong data that `verify` has found. The plan has `written` the object, or `prepared` it. Paceline has `recognized` its
+     * own contents next to the wrong byte, or the writer is `unknown`. Up to format 7, an object that a prepare had kept was `prepared` too.
      */
     origin: z.enum(['written', 'prepared', 'recognized', 'unknown']).exactOptional(),
     count,
@@ -184,6 +193,8 @@ export interface Reached extends Data<typeof reached> {}
 const forInventory = z.object({
   /** Each object that `taken` counts was deleted. A lane may have failed, or taken one just before its time was up. */
   hasDeletedAllTaken: z.boolean().exactOptional(),
+  /** For each set of a prepare that has kept objects: how many. */
+  kept: z.array(count).exactOptional(),
   /** It has read the lock files that the first agent has written. */
   seesLocks: z.boolean().exactOptional(),
   /** The agents whose markers it has found. */
@@ -252,6 +263,8 @@ export const resultSchema = z.object({
   madeUp: madeUp.exactOptional(),
   /** Only on raw devices: what the agent found, so that a process that replaces this one notices another disk under the same name. */
   rawDevices: z.array(seenDevice).max(STATS_MAX).exactOptional(),
+  /** The mounts of all folders that the plan has used, if no earlier result has them. */
+  mounts: z.array(mountSchema).max(64).exactOptional(),
   /** Missing if the devices of the workload's files are unknown. */
   traffic: traffic.exactOptional(),
   /** Missing unless the connections to the storage are known, and all use one interface. */

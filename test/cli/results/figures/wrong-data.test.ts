@@ -9,7 +9,7 @@ import type { Failure, StageResult } from '../../../../src/io/mod.ts'
 import { madeUpRun, type StageSketch, statsOf } from '../../samples.ts'
 import { planOf, summaryOf } from '../runs.ts'
 
-function verdictAfter(existed: number, result: Partial<StageResult>) {
+function verdictAfter(existed: number, result: Partial<StageResult>, format?: 7) {
   const objects = { created: 4, existed, deleted: 0, missing: 0 }
   const stages = [{ objects }, result].map((one, at) => ({
     ...{ name: `stage${at}`, leader: 'a', term: 1 },
@@ -18,12 +18,13 @@ function verdictAfter(existed: number, result: Partial<StageResult>) {
   const { start, decisions } = madeUpRun({ agents: ['a'], stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
+  if (format !== undefined) results.format = format
   return results.summary({ status: 'completed', reason: '', unilateral: false }).verdict
 }
 
 it.each<readonly [NonNullable<Failure['origin']>, number, string]>([
   ['prepared', 0, 'data_lost'],
-  ['prepared', 1, 'failed'],
+  ['prepared', 1, 'data_lost'],
   ['recognized', 1, 'data_lost'],
   ['written', 1, 'data_lost'],
   ['unknown', 0, 'failed'],
@@ -33,6 +34,11 @@ it.each<readonly [NonNullable<Failure['origin']>, number, string]>([
 })
 
 const WRONG = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', origin: 'written', count: 1 } as const
+
+it("in format 7, a prepared object may be another run's if a prepare has kept any", () => {
+  const result = { failures: [{ ...WRONG, origin: 'prepared' }], warmup: { ops: 9, bytes: 9, errors: 1 } } as const
+  expect([0, 1].map((kept) => verdictAfter(kept, result, 7))).toEqual(['data_lost', 'failed'])
+})
 
 /** In format 5. `told`: the failures that the first process of c has told a and b. `ofC`: the result of c, if it has reported. */
 function stageWith(end: Partial<StageSketch>, told: readonly Failure[], ofC?: Partial<StageResult>) {

@@ -1,0 +1,80 @@
+/** Plays the results of a run on the inventory, so that the command can say which objects are there, and whose they are. Pure. */
+
+import {
+  after,
+  assuming,
+  crewOf,
+  EMPTY_INVENTORY,
+  effectsOf,
+  type Inventory,
+  idealOutcome,
+  isGone,
+  type Lot,
+  type Receipt,
+  type StageEffects,
+  setsIn,
+} from '../../io/mod.ts'
+import { isStored } from '../kinds/mod.ts'
+import type { Plan, PlanStage } from '../plan/mod.ts'
+import type { StageSummary } from '../results/mod.ts'
+
+/** An agent, whose inventory it is, and all agents of the run. */
+export interface Viewer {
+  readonly agent: string
+  readonly agents: readonly string[]
+}
+
+export function effectsIn(plan: Plan, sequence: number, { agent, agents }: Viewer): StageEffects {
+  const { workFor, turn, agents: working = agents.length } = plan.stages[sequence - 1] as PlanStage
+  const crew = crewOf({ agent, agents, working, targets: plan.targetsFor(agent), ...(turn && { turnOf: turn }) })
+  return { effects: effectsOf(workFor(agent, agents)), crew }
+}
+
+/** Summaries don't say which objects a workload has taken, so it counts as done according to plan. */
+export function inventoryAfter(plan: Plan, stages: readonly StageSummary[], viewer: Viewer): Inventory {
+  let inventory = plan.objects?.beforeRun(viewer.agent, viewer.agents) ?? EMPTY_INVENTORY
+  for (const stage of stages.filter(({ skipped }) => !skipped)) {
+    const { effects, crew } = effectsIn(plan, stage.sequence, viewer)
+    const ideal = idealOutcome(effects, crew)
+    inventory = after(
+      inventory,
+      effects,
+      effects.loads === undefined ? { ...ideal, receipts: receiptsIn(stage) } : ideal,
+    )
+  }
+  return inventory
+}
+
+function receiptsIn({ agents }: StageSummary): Map<string, Receipt> {
+  const finished = agents.filter(({ status, partial }) => status === 'ok' && !partial)
+  return new Map(
+    finished.map(({ name, kept }) => [
+      name,
+      { isFinished: true, hasKeptObjects: kept !== undefined, ...(kept && { forInventory: { kept } }) },
+    ]),
+  )
+}
+
+/** The prepared objects that a cleanup deletes, although this run isn't known to have created them. Those of later prepares are unsure. */
+export function preparedByOthers(plan: Plan, stages: readonly StageSummary[], agents: readonly string[]): Lot[] {
+  const isIsolated = plan.claimFor(agents[0] ?? '').sharing === 'isolated'
+  const viewers = isIsolated ? agents : plan.alike(agents).flatMap((same) => same.slice(0, 1))
+
+  // A workload may rewrite objects, but they were there before all the same.
+  const making = stages.filter(({ sequence }) => {
+    const { prepares, cleans } = effectsIn(plan, sequence, { agent: agents[0] ?? '', agents }).effects
+    return (prepares ?? cleans) !== undefined
+  })
+
+  const byPlace = new Map<string, Lot[]>()
+  for (const agent of viewers) {
+    const inventory = inventoryAfter(plan, making, { agent, agents })
+    const { lots } = assuming(inventory, setsIn(plan.claimFor(agent)), 'unsure')
+    const left = lots.filter((lot) => (!isGone(lot) || lot.mayRemain) && lot.set.baseUris.some(isStored))
+
+    const others = left.filter(({ author }) => author !== 'this run')
+    const placeOf = ({ set }: Lot): string => `${isIsolated ? agent : ''} ${set.baseUris}`
+    for (const [place, same] of Map.groupBy(others, placeOf)) byPlace.set(place, same)
+  }
+  return [...byPlace.values()].flat()
+}

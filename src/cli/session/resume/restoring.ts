@@ -1,0 +1,62 @@
+/** Says ahead what the agents of a resumed plan will restore, and what they can't. They know more, and have the last word. Pure. */
+
+import { type Damage, damageOf, type Lot } from '../../../io/mod.ts'
+import { isStored, placesText } from '../../kinds/mod.ts'
+import type { EndedAttempt, RunSummary } from '../../model/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
+import { firstUnreleased, hasEndedCleanly, removalsSeen } from '../../results/mod.ts'
+import { effectsIn, inventoryAfter, type Viewer } from '../objects-so-far.ts'
+
+/** Agents with other places have inventories of their own. This many of them are played. */
+const VIEWERS_MAX = 16
+
+function viewersOf(plan: Plan, { agents }: RunSummary): Viewer[] {
+  return plan
+    .alike(agents)
+    .slice(0, VIEWERS_MAX)
+    .map(([agent = '']) => ({ agent, agents }))
+}
+
+/** The sequences of the iterations that had begun, and have no release. */
+export function interruptedIn(run: RunSummary): number[] {
+  const first = firstUnreleased(run)
+  return [first, ...run.stages.map(({ sequence }) => sequence).filter((sequence) => sequence > first)]
+}
+
+/** One for each kind of agent. The plan must have an iteration left. */
+export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
+  const interrupted = interruptedIn(run)
+  const released = run.stages.filter(({ sequence }) => !interrupted.includes(sequence))
+  const removals = { seen: removalsSeen(run), taken: null }
+
+  return viewersOf(plan, run).map((viewer) => {
+    // Only the agents know how far a timed delete has come.
+    const known = inventoryAfter(plan, released, viewer)
+    const lots = known.lots.map((lot): Lot => (lot.state === 'unsure' ? { ...lot, state: 'there' } : lot))
+    const begun = interrupted.map((sequence) => effectsIn(plan, sequence, viewer))
+    return damageOf({ ...known, lots }, { begun, isClean: hasEndedCleanly(run) }, removals)
+  })
+}
+
+/** Sentences for the announcement; none if nothing has to be restored. */
+export function describeRestoring(plan: Plan, run: RunSummary, { mayHaveGoneOn }: EndedAttempt): string[] {
+  const interrupted = interruptedIn(run)
+  const next = Math.max(...interrupted) + 1
+  const sequences = mayHaveGoneOn && next <= plan.stages.length ? [...interrupted, next] : interrupted
+
+  const puts = viewersOf(plan, run)
+    .flatMap((viewer) => sequences.map((sequence) => effectsIn(plan, sequence, viewer).effects))
+    .flatMap(({ loads, scripts, owns }) => ((loads ?? scripts) === undefined ? [] : (owns?.putUris ?? [])))
+    .filter(isStored)
+
+  const damages = damagesOf(plan, run)
+  const removed = damages.flatMap(({ pieces }) => pieces.flatMap(({ lot }) => lot.set.baseUris))
+  const short = damages.flatMap(({ maybeShort }) => maybeShort.flatMap(({ set }) => set.baseUris))
+
+  const deeds = [
+    puts.length > 0 && `deletes what the interrupted work has put into ${placesText(puts)}`,
+    removed.length > 0 && `prepares again what the interrupted stage has deleted or damaged in ${placesText(removed)}`,
+    short.length > 0 && `prepares again any files that the unclean end has left short in ${placesText(short)}`,
+  ].filter((deed) => deed !== false)
+  return deeds.length === 0 ? [] : [`First it restores the objects, unmeasured: it ${deeds.join(', and ')}.`]
+}

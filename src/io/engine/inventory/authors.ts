@@ -1,0 +1,32 @@
+/** Says whether this run has written the contents of prepared objects. A prepare keeps any object of the right size. Pure. */
+
+import { isRemote } from '../../shared/uri.ts'
+import type { Outcome, Receipt } from './effects.ts'
+import type { Inventory, Lot } from './inventory.ts'
+
+/** How many objects of a set its makers have kept. Null if that is unknown. `at`, `sets`: its position in the prepare, and their number. */
+export function keptOf({ set, makers }: Lot, at: number, sets: number, { receipts }: Outcome): number | null {
+  const keptBy = ({ hasKeptObjects, forInventory }: Receipt): number | undefined => {
+    if (hasKeptObjects === false) return 0
+    return hasKeptObjects === true && forInventory?.kept?.length === sets ? forInventory.kept[at] : undefined
+  }
+
+  // Makers take turns, so a share is new if all others were. But a lost host may have taken the contents of its files with it.
+  const told = makers.agents.flatMap((agent) => receipts.get(agent) ?? [])
+  const isTelling = told.length === makers.agents.length || (told.length > 0 && set.baseUris.every(isRemote))
+
+  const counts = told.flatMap((receipt) => keptBy(receipt) ?? [])
+  return isTelling && counts.length === told.length ? counts.reduce((sum, count) => sum + count, 0) : null
+}
+
+/** For the objects of a set that weren't known to exist. `known`: how many of its `count` objects were, and are among the `kept`. */
+export function authorOfNew(kept: number | null, known: number, count: number): Lot['author'] {
+  if (kept === known) return 'this run'
+  return kept === count ? 'another' : 'unknown'
+}
+
+/** After something that may have changed any file, such as a power cut. */
+export function withoutOwnFiles(inventory: Inventory): Inventory {
+  const isOwnFile = ({ author, set }: Lot): boolean => author === 'this run' && !set.baseUris.every(isRemote)
+  return { ...inventory, lots: inventory.lots.map((lot) => (isOwnFile(lot) ? { ...lot, author: 'unknown' } : lot)) }
+}

@@ -1,0 +1,12 @@
+/** Counts the objects that a prepare has kept, for each of its sets. Only the others have contents that this run has written. */
+
+import type { Job } from '../jobs.ts'
+
+export function newKeptCounts(sets: number): BigInt64Array {
+  return new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT * sets))
+}
+
+/** `set`: a position in `setsIn`. */
+export function addKept({ keptCounts }: Job, set: number, count = 1): void {
+  if (keptCounts !== undefined) Atomics.add(keptCounts, set, BigInt(count))
+}

@@ -1,0 +1,184 @@
+/** Gives the interrupted stage of a resumed plan the objects that it first had. It uses the lanes of cleanups and prepares, and keeps no figure. */
+
+import { LaneStage, type SetUp } from './engine/arming/lane-stage.ts'
+import { crewOf } from './engine/attendance.ts'
+import { withCommonFolders } from './engine/inventory/common-folders.ts'
+import type { Break, Repair } from './engine/inventory/damage.ts'
+import { EMPTY_INVENTORY } from './engine/inventory/inventory.ts'
+import { areNear, foldersOfOp, haveOnePlace, onAllWays } from './engine/inventory/places.ts'
+import { checkNeeded } from './engine/objects/needed-objects.ts'
+import type { EngineOptions, PlanRuntime } from './engine/runtime.ts'
+import { compute, inThread } from './engine/tasks/run-task.ts'
+import { setUpLanes } from './kinds/cleanup/runner.ts'
+import { surveyMemory } from './kinds/prepare/survey.ts'
+import { isAllowed } from './shared/containment.ts'
+import { IoError, messageOf } from './shared/errors.ts'
+import { agentFolder, setsIn, stageMark } from './shared/objects/collections.ts'
+import { onlyRaised, patienceOf } from './shared/progress.ts'
+import { type AgentCause, causeOf, withCauses } from './shared/results/causes.ts'
+import { kindOf } from './shared/schemes.ts'
+import type { CleanupWork, PrepareWork, RestoreStep, Resumption, StageContext, StageResult } from './shared/types.ts'
+import { isRemote, placeOf } from './shared/uri.ts'
+import { now, sleep } from './system/clock.ts'
+
+export class Restorer {
+  readonly #runtime: PlanRuntime
+  readonly #options: EngineOptions
+  readonly #resumption: Resumption
+  readonly #context: StageContext
+  readonly #counts = { deleted: 0, prepared: 0 }
+  readonly #warnings: AgentCause[] = []
+
+  /** `context`: of the first stage that is left. */
+  constructor(runtime: PlanRuntime, options: EngineOptions, resumption: Resumption, context: StageContext) {
+    this.#runtime = runtime
+    this.#options = options
+    this.#resumption = resumption
+    // Operation logs have this name.
+    this.#context = { ...context, stage: 'restoring' }
+  }
+
+  /** Changes nothing. Throws IoError, such as NOT_RESTORABLE or OBJECTS_GONE. */
+  async check(signal: AbortSignal): Promise<RestoreStep[]> {
+    const runtime = this.#runtime
+    const context = this.#context
+    const { later, removals } = this.#resumption
+
+    const inventory = await runtime.inventory.before(context)
+    const stages = later.map((one) => ({
+      effects: runtime.effectsOf(withCommonFolders(one.work, inventory)),
+      crew: crewOf(one.context),
+    }))
+    const last = runtime.inventory.lastBreak as Break
+    const { losses, needs, repairs } = await compute(runtime, 'restorationOf', last, removals, stages, context.agent)
+    if (losses.length > 0) {
+      throw new IoError('NOT_RESTORABLE', `The interrupted stage ${losses[0]}. Run the plan from its start`)
+    }
+
+    const ofKinds = later.flatMap((one) => runtime.runnerOf(one.work).needs?.(one.work, one.context, runtime) ?? [])
+    await checkNeeded([...needs, ...ofKinds], context, runtime, { signal })
+
+    // The deletes come first, because they make room.
+    return [
+      (own) => this.#deletePuts(own).catch(refuse('delete what the interrupted stage has put')),
+      (own) => this.#repair(repairs, own).catch(refuse('prepare its objects again')),
+    ]
+  }
+
+  /** The first stage of the attempt says what was restored. */
+  describeIn(result: StageResult, { sequence }: StageContext): StageResult {
+    if (sequence !== this.#context.sequence) return result
+
+    const { deleted, prepared } = this.#counts
+    const note = deleted + prepared > 0 ? causeOf('OBJECTS_RESTORED', { deleted, prepared }) : null
+    return withCauses(result, [note, ...this.#warnings])
+  }
+
+  async #deletePuts(signal: AbortSignal): Promise<void> {
+    const work = this.#cleanupOfPuts()
+    if (work === null) return
+
+    try {
+      const result = await this.#run((stage) => setUpLanes(stage, work, EMPTY_INVENTORY), signal)
+      this.#counts.deleted += result.objects.deleted
+
+      const left = result.diagnostics?.find(({ code }) => code === 'OBJECTS_LEFT')
+      if (left !== undefined) throw new IoError('CLEANUP_INCOMPLETE', `${left.values.folder} still lists some of it`)
+    } catch (error) {
+      if (signal.aborted || this.#wouldBeMet(work.putUris)) throw error
+      this.#warnings.push(
+        causeOf('PUTS_STAY', { folders: work.putUris.slice(0, 3).join(', '), reason: messageOf(error) }),
+      )
+    }
+  }
+
+  /** Null if the stages without a release create nothing under new names. */
+  #cleanupOfPuts(): CleanupWork | null {
+    const { containment } = this.#runtime
+    const stages = (this.#options.interruptions ?? [])
+      .filter(({ sequence }) => sequence === this.#context.sequence)
+      .flatMap(({ begun, next }) => begun.concat(next ?? []))
+
+    const uris = stages.flatMap(({ work }) => {
+      const { owns, loads, scripts } = this.#runtime.effectsOf(work)
+      return (loads ?? scripts) === undefined ? [] : (owns?.putUris ?? [])
+    })
+    // Every replay claims the folders of a KV cache, which only a trace must be allowed to use.
+    const putUris = [...new Set(uris)].filter((uri) => kindOf(uri) !== 'nothing' && isAllowed(uri, containment))
+    if (putUris.length === 0) return null
+
+    const onlyStages = stages.map(({ context }) => stageMark(context))
+    return { ...this.#resumption.cleanup, objects: [], trees: [], putUris, onlyStages, mode: 'tolerant' }
+  }
+
+  /** Whether objects that stay there would change a stage that is left. Files always may, because they take space. */
+  #wouldBeMet(uris: readonly string[]): boolean {
+    const places = uris.map(placeOf)
+    const isUsed = this.#resumption.later.some(({ work, context }) => {
+      const { loads, cleans } = this.#runtime.effectsOf(work)
+      const looks = loads?.ops.filter(({ op }) => op !== 'put') ?? []
+      return cleans !== undefined || looks.some((op) => areNear(places, foldersOfOp(onAllWays(op, context))))
+    })
+    return isUsed || !uris.every(isRemote)
+  }
+
+  async #repair(repairs: readonly Repair[], signal: AbortSignal): Promise<void> {
+    await this.#checkSpace(repairs, signal)
+
+    let delayMs = 0
+    for (const repair of repairs) {
+      const work = this.#prepareOf(repair)
+      const { objects } = await this.#run((stage) => setUpRepair(stage, work, repair), signal)
+      this.#counts.prepared += objects.created
+      if (objects.created > 0) delayMs = Math.max(delayMs, work.postDelayMs)
+    }
+    await sleep(delayMs, signal)
+  }
+
+  async #checkSpace(repairs: readonly Repair[], signal: AbortSignal): Promise<void> {
+    const uris = repairs.flatMap(({ set }) => set.baseUris).filter((uri) => kindOf(uri) === 'files')
+    if (uris.length === 0) return
+
+    const { cleanup } = this.#resumption
+    const limits = { ms: patienceOf(cleanup).silenceMs, stillMs: patienceOf(onlyRaised(cleanup)).longCallMs }
+    const watched = { what: 'The check of free space', uris, signal, ...limits }
+    const folder = agentFolder(cleanup.sharing, this.#context.agent)
+    await inThread(this.#runtime.pool, watched, 'checkSpaceForRepairs', repairs, folder)
+  }
+
+  /** With the lanes, credentials and headers of the stage that has prepared the set. */
+  #prepareOf({ set }: Repair): PrepareWork {
+    const earlier = (this.#options.stages ?? []).slice(0, this.#context.sequence - 1)
+    const prepares = earlier.flatMap((work) => this.#runtime.effectsOf(work).prepares ?? [])
+    const work = prepares.findLast((one) => setsIn(one).some((other) => haveOnePlace(set, other)))
+    if (work === undefined) throw new IoError('BAD_WORK', `No earlier stage has prepared ${set.baseUris[0]}`)
+
+    const sets = 'count' in set ? { objects: [set], trees: [] } : { objects: [], trees: [set] }
+    return { ...work, ...sets, forceOverwrite: false, skipVerification: false }
+  }
+
+  /** Throws unless all operations succeed. */
+  async #run(setUp: (stage: LaneStage) => Promise<SetUp>, signal: AbortSignal): Promise<StageResult> {
+    const stage = new LaneStage(this.#context, this.#runtime)
+    const { run } = await stage.arm(() => setUp(stage))
+    const result = await run({ startAt: now(), signal })
+
+    const reason = result.status === 'ok' ? result.errorSamples[0]?.message : result.reason
+    if (reason !== undefined) throw new IoError('FAILED', reason)
+    return result
+  }
+}
+
+async function setUpRepair(stage: LaneStage, work: PrepareWork, { own, variant }: Repair): Promise<SetUp> {
+  await stage.connect(work, { createsBuckets: false })
+  const cursors = surveyMemory(stage.remote === null ? 0 : own.count)
+  const launched = await stage.launch(work, () => ({ variant, cursors, shares: [{ ...own, index: 0 }] }))
+  return (options) => stage.watch(launched, options, { done: () => null })
+}
+
+function refuse(deed: string): (error: unknown) => never {
+  return (error) => {
+    const advice = 'Mend that and resume again, or run the plan from its start'
+    throw new IoError('NOT_RESTORABLE', `Cannot ${deed}: ${messageOf(error)}. ${advice}`, { cause: error })
+  }
+}
