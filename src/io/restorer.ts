@@ -103,7 +103,7 @@ export class Restorer {
       const { owns, loads, scripts } = this.#runtime.effectsOf(work)
       return (loads ?? scripts) === undefined ? [] : (owns?.putUris ?? [])
     })
-    // Every replay claims the folders of a KV cache, which only a trace must be allowed to use.
+    // Every replay claims the folders into which a trace would put. A log doesn't need to be allowed there.
     const putUris = [...new Set(uris)].filter((uri) => kindOf(uri) !== 'nothing' && isAllowed(uri, containment))
     if (putUris.length === 0) return null
 

@@ -1,8 +1,7 @@
 /** Messages between the engine and its lane threads. */
 
 import type { PreparedSet } from '../shared/objects/collections.ts'
-import type { Selection } from '../shared/objects/selection.ts'
-import type { SetShare } from '../shared/objects/shares.ts'
+import type { Selection, SetShare } from '../shared/objects/selection.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
 import type { Suspected } from '../shared/results/outages.ts'
 import type { Pause } from '../shared/results/spans.ts'

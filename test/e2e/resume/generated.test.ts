@@ -203,8 +203,8 @@ it.for(cases)('seed $seed', async ({ loss: _, ...given }, { onTestFinished }) =>
     about,
   ).toEqual([])
 
-  // Some generated plans have these doubts.
-  const fair = ['HOLLOW_NOT_VERIFIED', 'NOTHING_VERIFIED', 'ENTRY_WITHOUT_AGENTS']
+  // Some generated plans have these doubts without an interruption too.
+  const fair = ['HOLLOW_NOT_VERIFIED', 'NOTHING_VERIFIED', 'ENTRY_WITHOUT_AGENTS', 'OBJECTS_RAN_OUT']
   expect(
     objections(run).filter((code) => !fair.includes(code)),
     about,

@@ -3,8 +3,15 @@
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { mayMatch } from '../../shared/objects/amounts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
-import { allBelow, intersection, NO_NUMBERS, type Selection, without } from '../../shared/objects/selection.ts'
-import { modulo, type SetShare, type Share, shareOf, stretchOf } from '../../shared/objects/shares.ts'
+import {
+  allBelow,
+  intersection,
+  NO_NUMBERS,
+  type Selection,
+  type SetShare,
+  without,
+} from '../../shared/objects/selection.ts'
+import { modulo, type Share, shareOf, stretchOf } from '../../shared/objects/shares.ts'
 import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
 import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../../shared/types.ts'
 import { authorOfNew, keptOf } from './authors.ts'

@@ -1,8 +1,7 @@
 /** The objects that an agent works on: its shares of collections, and the names of listings. */
 
 import type { Collection, ObjectPath } from '../../shared/objects/collections.ts'
-import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
-import type { SetShare } from '../../shared/objects/shares.ts'
+import { allBelow, numberAt, type Selection, type SetShare } from '../../shared/objects/selection.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Names, ObjectRef, Store } from '../../stores/types.ts'

@@ -35,6 +35,9 @@ export interface Selection extends Share {
   readonly table: NumberTable | null
 }
 
+/** Objects that a prepare creates. `index`: the position of their collection among those of the stage. */
+export type SetShare = Share & Partial<Selection> & { readonly index: number }
+
 export function allBelow(count: number): Selection {
   return { first: 0, step: 1, count, table: null }
 }

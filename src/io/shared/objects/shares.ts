@@ -3,7 +3,6 @@
 import type { Random } from '../random.ts'
 import type { PathSelection, SharingMode, StageContext } from '../types.ts'
 import type { Collection } from './collections.ts'
-import type { NumberTable } from './selection.ts'
 
 /** `count` objects of a collection: every `step`-th one, starting with `first`. */
 export interface Share {
@@ -11,9 +10,6 @@ export interface Share {
   readonly step: number
   readonly count: number
 }
-
-/** `index`: the position of its collection among those of the stage. With `table`, it is a `Selection`. */
-export type SetShare = Share & { readonly index: number; readonly table?: NumberTable | null }
 
 /** The position of an agent among those that share objects, and the number of these agents. */
 export interface Seat {
