@@ -157,7 +157,9 @@ export const agentSchema = z.object({
   addresses: z
     .array(endpoint.extend({ address: text.optional(), request: text.optional() }))
     .optional()
-    .describe('the same by `address` and kind of `request`, if a name has several; with warm-up and retries'),
+    .describe(
+      'the same by `address` and kind of `request`, if a name has several; with warm-up and retries. `connect` has the turns that a dead address missed',
+    ),
   limits: z.array(text).default([]).describe('what limited the speed other than the storage'),
   ...measured,
 })

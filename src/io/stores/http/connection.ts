@@ -48,7 +48,7 @@ export type Dial = (onread: OnReadOpts, onReady: () => void, onLayer: (socket: S
 
 export class Connection implements AnswerSink {
   /** Chooses the address: its position among them, counted in a circle. */
-  readonly turn: number
+  turn: number
   #socket: Socket
   readonly #parser = new AnswerParser()
   #state: 'connecting' | 'open' | 'closed' = 'connecting'

@@ -4,6 +4,7 @@ import dns from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
 import tls from 'node:tls'
 import { sleep } from '../../system/clock.ts'
+import { Addresses } from './addresses.ts'
 import type { TlsOptions } from './certificates.ts'
 import { Connection, type Dial } from './connection.ts'
 import { openTunnel } from './proxy.ts'
@@ -23,7 +24,7 @@ export interface Ends {
   readonly remote: string
 }
 
-/** A request, or an attempt to connect, at one of several addresses of a name. `ms`: null if it failed. */
+/** A request at one of several addresses of a name, or a turn that it missed because it took no connections. `ms`: null if it failed. */
 export interface Attempt {
   readonly uri: string
   readonly address: string
@@ -51,8 +52,7 @@ export class Connections {
   #busy = 0
   /** While requests are under way, it keeps the thread alive. The sockets never do. */
   #ticks: ReturnType<typeof setInterval> | null = null
-  /** Agents and threads start at different addresses. */
-  #turn = Math.floor(Math.random() * 2 ** 16)
+  readonly #addresses: Addresses
 
   constructor(origin: string, trust: TlsOptions | null, proxy: URL | null = null, watch?: AddressWatch) {
     const { protocol, hostname, port } = new URL(origin)
@@ -65,6 +65,9 @@ export class Connections {
     this.#proxy = proxy
     this.#origin = origin
     this.#watch = watch
+    this.#addresses = new Addresses(this.#port, (address) =>
+      watch?.onAttempt({ uri: origin, address, request: 'connect', bytes: 0, ms: null }),
+    )
   }
 
   /** The start of a request, for `noteEnd`. Only requests to a name with several addresses are timed; others get 0. */
@@ -79,14 +82,11 @@ export class Connections {
 
   /** An unused connection to the next address. Give it back after one request. */
   take(): Connection {
-    const turn = this.#turn++
+    const turn = this.#addresses.nextTurn()
     const idle = this.#idle[turn % this.#idle.length]
     let connection = idle?.pop()
     while (connection?.isClosed === true) connection = idle?.pop()
-    if (connection === undefined) {
-      connection = new Connection(this.#dial(turn), turn)
-      this.#all.add(connection)
-    }
+    connection ??= this.#open(turn)
     this.#ticks ??= setInterval(() => this.#tick(), TICK_MS)
     if (this.#busy++ === 0) this.#ticks.ref()
     return connection
@@ -111,6 +111,7 @@ export class Connections {
   /** Closes the unused connections. */
   close(): void {
     for (const connection of this.#idle.flat()) connection.close()
+    this.#addresses.close()
     this.#forgetClosed()
   }
 
@@ -127,11 +128,23 @@ export class Connections {
     this.#ticks = null
   }
 
-  #dial(turn: number): Dial {
+  #open(turn: number): Connection {
+    const dial = this.#dial(turn, ({ localAddress: local, remoteAddress: remote }, order) => {
+      if (local === undefined || remote === undefined) return
+      this.#watch?.onConnect({ local, remote })
+      connection.turn = this.#addresses.connected(order, remote, turn)
+    })
+    const connection = new Connection(dial, turn)
+    this.#all.add(connection)
+    return connection
+  }
+
+  /** `onConnect` gets the addresses in the order in which the socket tried them. */
+  #dial(turn: number, onConnect: (socket: net.Socket, order: readonly dns.LookupAddress[]) => void): Dial {
     return (onread, onOpen, onLayer) => {
       let order: readonly dns.LookupAddress[] = []
       const onReady = (): void => {
-        this.#noteConnection(socket, order)
+        onConnect(socket, order)
         onOpen()
       }
       const lookup = this.#lookUp(turn, (addresses) => {
@@ -145,25 +158,13 @@ export class Connections {
         })
       }
       const onTunnel = (): void => (secure === null ? onReady() : onLayer(connect({ host, port, socket }).unref()))
+      const choice = { lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: this.#addresses.attemptMs }
       const socket: net.Socket =
         this.#proxy === null
-          ? connect({ host, port, autoSelectFamily: true, lookup, ...(USES_ONREAD && { onread }) })
+          ? connect({ host, port, ...choice, ...(USES_ONREAD && { onread }) })
           : openTunnel(this.#proxy, `${net.isIPv6(host) ? `[${host}]` : host}:${port}`, onTunnel)
       return socket.setNoDelay(true).setKeepAlive(true, PROBE_AFTER_MS).unref()
     }
-  }
-
-  /** `order`: the addresses in the order in which the socket tried them. */
-  #noteConnection(
-    { localAddress: local, remoteAddress: remote }: net.Socket,
-    order: readonly dns.LookupAddress[],
-  ): void {
-    if (local === undefined || remote === undefined) return
-    this.#watch?.onConnect({ local, remote })
-    const [first] = order
-    // If the socket took the other IP version, this host may only lack a route.
-    if (first === undefined || first.address === remote || first.family !== net.isIP(remote)) return
-    this.#watch?.onAttempt({ uri: this.#origin, address: first.address, request: 'connect', bytes: 0, ms: null })
   }
 
   /** Puts the address of this turn first. The socket tries the others if that one doesn't answer. */
@@ -171,11 +172,8 @@ export class Connections {
     return (host, options, done) => {
       dns.lookup(host, { ...options, all: true }, (error, all) => {
         if (error !== null) return done(error, '')
-        // Addresses of the other IP version are usually the same servers. Name servers shuffle their answers.
-        const usable = all.filter(({ family }) => family === all[0]?.family)
-        usable.sort((a, b) => (a.address < b.address ? -1 : 1))
-        while (this.#idle.length < usable.length) this.#idle.push([])
-        const ordered = [...new Set([...usable.slice(turn % usable.length), ...all])]
+        const ordered = this.#addresses.ordered(all, turn)
+        while (this.#idle.length < this.#addresses.count) this.#idle.push([])
         onOrder(ordered)
         if (options.all === true) done(null, ordered)
         else done(null, ordered[0]?.address ?? '', ordered[0]?.family)
