@@ -117,6 +117,7 @@ export type { Data } from './shared/results/result-values.ts'
 export type { Quota, SoFar, ToldSample } from './shared/results/so-far.ts'
 export { HUNG_MS_MIN, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema, type Span } from './shared/results/spans.ts'
 export { timedIn } from './shared/results/stats.ts'
+export { coveredPercent } from './shared/results/streaks.ts'
 export { USUAL_TIMES } from './shared/results/usual-time.ts'
 export {
   devicePath,

@@ -184,7 +184,7 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
     connections: [...addresses.connections.values()],
     firstByte: state.firstBytes?.totals() ?? [],
     failing: state.outages.finish(performance.now() - state.timing.startAt),
-    streaks: state.outages.streaks(),
+    streaks: state.outages.streaks(performance.now() - state.timing.startAt),
     failure,
   }
 }

@@ -91,6 +91,8 @@ export interface Findings<Own = object> {
   isNoMeasurement?(stage: Own): boolean
   /** It stops waiting for a call to a file system at `op_timeout`, so such a hang may have been longer than measured. */
   givesUpOnFiles?(stage: Own): boolean
+  /** Stages of this type don't report single failures, so nobody finds the outages that they make. */
+  hidesFailures?(type: string): boolean
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
   isUneven?(stage: Own): boolean
   /** For a kind whose reads feed consumers. A load curve can end when they wait too much. Shares are 0..1 of the time. */
@@ -144,6 +146,8 @@ export interface MetricOf<Stage> {
   unnoticed?(stage: Stage, op: string | null): number
   /** What the value would be if failures that may belong together did. A limit must be above that too. */
   ifJoined?(stage: Stage, op: string | null): number
+  /** How many percent of the operations a fault must break, so that it can't meet this limit unnoticed. */
+  covers?(stage: Stage, op: string | null, limit: number): number | undefined
   /** Although a stage has a value, it is only judged by it if its kind says so. */
   readonly isSecondary?: true
   /**

@@ -1,6 +1,6 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
-import { countsInTotals, PAUSE_MS_MIN, timedIn, USUAL_TIMES } from '../../io/mod.ts'
+import { countsInTotals, coveredPercent, PAUSE_MS_MIN, timedIn, USUAL_TIMES } from '../../io/mod.ts'
 import { FINDINGS, KIND_METRICS } from '../kinds/findings.ts'
 import { formatTenths, formatValue } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
@@ -95,6 +95,16 @@ function longestSeconds(spans: readonly { readonly ms: number | null }[]): numbe
   return Math.max(0, ...spans.map(({ ms }) => ms ?? 0)) / 1000
 }
 
+/** Each agent looks for outages of each kind by itself. So the rarest kind decides, on the agent that tries it most. */
+function coveredIn({ ops, agents, seconds }: StageSummary, op: string | null, limit: number): number | undefined {
+  const ofAgents = agents.flatMap((agent) => agent.ops)
+  const tried = ops
+    .filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
+    .map((kind) => Math.max(0, ...ofAgents.map((one) => (one.op === kind.op ? one.count + one.errors : 0))))
+
+  return tried.length === 0 || seconds === 0 ? undefined : coveredPercent((limit * Math.min(...tried)) / seconds)
+}
+
 const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
@@ -116,6 +126,7 @@ const PAUSE_METRICS = {
       const own = causes.filter(({ code, values }) => code === 'OUTAGE_UNSURE' && (op === null || values.op === op))
       return Math.max(0, ...own.map(({ values }) => Number(values.seconds)))
     },
+    covers: coveredIn,
     leftOut: ({ longestOutageMs }) => (longestOutageMs === undefined ? 'outages' : undefined),
     atLeast: (stage, op) => (stage.watchesPauses ? longestSeconds(interruptionsOf(stage, op)) : null),
     ofStage: (stage, op) => {

@@ -8,7 +8,8 @@ const engine = sharedEngine()
 
 it.each([
   { oneIn: 4, ops: ['put'] },
-  { oneIn: 15, ops: [] },
+  { oneIn: 15, ops: ['put'] },
+  { oneIn: 30, ops: [] },
 ])('one failure in $oneIn slow puts leaves a doubt about $ops', async ({ oneIn, ops }) => {
   const script = await startScript((_, response, count) => {
     const answer = () => (count % oneIn === 1 ? sendError(response, 403, 'AccessDenied') : response.end())

@@ -30,6 +30,7 @@ export const fio = {
     const who = [...versions].map(([version, own]) => `${version} on ${own.map(({ agent }) => agent).join(', ')}`)
     return who.length < 2 ? [] : [causeOf('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]
   },
+  hidesFailures: (type) => type === 'fio',
   isAfterPauses: true,
   files: [{ field: 'fioJson', ending: 'fio.json' }],
 } as const satisfies Findings

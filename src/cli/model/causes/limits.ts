@@ -45,6 +45,8 @@ export type LimitValues = Where & {
   worstOp?: string | undefined
   /** What nobody has looked for. */
   leftOut?: string | undefined
+  /** An outage of fewer percent of the operations may have gone unnoticed. */
+  coveredPercent?: number | undefined
   /** The highest value that the measurement may have missed. */
   missed?: number
 }
@@ -79,8 +81,15 @@ function shown(value: number, metric: string): string {
   return withoutZeros(formatValue(value, unit === 'ops/s' && value >= 100 ? 'count' : unit))
 }
 
+/** " (covers outages that fail at least 5 % of the operations)". Empty for most limits. */
+export function describeCovered({ coveredPercent, leftOut, op = 'operation' }: LimitValues): string {
+  if (coveredPercent === undefined || leftOut !== undefined) return ''
+  return ` (covers outages that fail ${coveredPercent < 100 ? `at least ${coveredPercent} % of the` : 'all'} ${op}s)`
+}
+
 const reached = (values: LimitValues): string =>
-  describeReached(values) + (values.leftOut === undefined ? '' : `, without looking for ${values.leftOut}`)
+  describeReached(values) +
+  (values.leftOut === undefined ? describeCovered(values) : `, without looking for ${values.leftOut}`)
 
 const judged = {
   text: (values: LimitValues) => `${describeLimit(values)}: ${reached(values)}`,
@@ -187,7 +196,7 @@ export const LIMIT_CAUSES = {
   LIMIT_TIMED_OUT: open('operations of {iteration} timed out. Raise op_timeout'),
   LIMIT_TOO_FINE: open('only values above {missed} are measured. Raise the limit, or limit max instead'),
   LIMIT_OUTAGE_UNSURE: open(
-    'too few operations succeeded between the failures to rule out an outage of {missed}. Raise the rate of the load',
+    'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
   ),
   LIMIT_ROUNDED: open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
   LIMIT_STILL_OPEN: open('{iteration} ended before it was known. See the warnings, and repeat the test'),

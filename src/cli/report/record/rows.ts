@@ -5,6 +5,7 @@ import {
   type Check,
   checkRuleOf,
   checksFrom,
+  describeCovered,
   describeLimit,
   describeReached,
   isExpectation,
@@ -61,7 +62,8 @@ function measuredIn(check: Check, leftOut: Partial<LimitValues> = {}): string {
   const values = check.causes[0]?.values
   if (!isExpectation(check) || values?.metric === undefined) return check.result === 'unchecked' ? '' : check.text
 
-  return check.value === undefined ? '' : describeReached({ ...values, ...leftOut } as LimitValues)
+  const told = { ...values, ...leftOut } as LimitValues
+  return check.value === undefined ? '' : describeReached(told) + describeCovered(told)
 }
 
 export function describeStep(stage: StageOutline, { point, limits }: JudgedStep): RecordStep {

@@ -29,7 +29,14 @@ import type { Iteration } from '../figures/points.ts'
 import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { leaseExcuse } from './lease-waits.ts'
-import { evidenceFor, type Measurements, type Scaled, scalingEvidence, whyNoValue } from './limit-evidence.ts'
+import {
+  coveredBy,
+  evidenceFor,
+  type Measurements,
+  type Scaled,
+  scalingEvidence,
+  whyNoValue,
+} from './limit-evidence.ts'
 import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './unseen-limits.ts'
 import { missedTurn } from './workers.ts'
 
@@ -43,6 +50,8 @@ export interface Gaps extends MissingWork {
   readonly iterations: readonly Iteration[]
   /** No step of the curve was within its limit. */
   readonly isUnanswered?: boolean
+  /** Its agents have looked for outages of a small share of the operations. */
+  readonly seesSmallShares?: boolean
   /** All steps with `agents` that the plan has. */
   readonly scaled?: readonly Scaled[]
 }
@@ -139,7 +148,7 @@ function iterationsOf(points: readonly Chosen[]): StageSummary[] {
 function evidenceWithGaps(
   expectation: MetricExpectation,
   point: Chosen,
-  { planned }: Gaps,
+  { planned, seesSmallShares }: Gaps,
   unfinished: LimitCause | undefined,
 ): Evidence {
   const evidence = evidenceFor(expectation, point, planned)
@@ -149,7 +158,7 @@ function evidenceWithGaps(
 
   const uncheckedBy =
     unseenCause(expectation, point) ?? evidence.uncheckedBy ?? unfinished ?? unwatchedIn(expectation, point.all)
-  return { ...evidence, uncheckedBy }
+  return { ...evidence, uncheckedBy, coveredPercent: seesSmallShares ? coveredBy(expectation, point) : undefined }
 }
 
 /** Efficiency compares steps, so it is no value of one point. */
@@ -210,7 +219,7 @@ function compare(
   where: Partial<LimitValues>,
 ): Omit<Judged, 'into'> {
   const { metric, limit } = expectation
-  const { value, isLowerBound = false, op, worstAgent, leftOut } = evidence
+  const { value, isLowerBound = false, op, worstAgent, leftOut, coveredPercent } = evidence
   const outcome = outcomeOf(expectation, evidence)
   const isMet = outcome.code === 'LIMIT_MET'
 
@@ -220,7 +229,7 @@ function compare(
   const values: LimitValues = {
     ...valuesOfLimit(expectation),
     ...(isKnown && { ...reached, worstOp: op, worstAgent, ...where }),
-    ...(isMet ? { leftOut } : outcome.values),
+    ...(isMet ? { leftOut, coveredPercent } : outcome.values),
   }
   const figures = { limit, unit: metricOf(metric)?.unit ?? 'count', ...(isKnown && { value, isLowerBound }) }
 

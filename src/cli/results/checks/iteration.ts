@@ -52,4 +52,6 @@ export interface Evidence {
   readonly excusedBy?: LimitCause | undefined
   /** What nobody has looked for. */
   readonly leftOut?: string | undefined
+  /** A fault that breaks fewer percent of the operations may have gone unnoticed. */
+  readonly coveredPercent?: number | undefined
 }

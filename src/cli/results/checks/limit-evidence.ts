@@ -125,6 +125,12 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
   return { value, worstIn, leftOut: all.map((iteration) => leftOut?.(iteration)).find((what) => what !== undefined) }
 }
 
+/** The iteration with the slowest load decides. Undefined for most metrics. */
+export function coveredBy({ metric, op, side, limit }: MetricExpectation, { all }: Measurements): number | undefined {
+  const percents = all.flatMap((iteration) => metricOf(metric)?.covers?.(iteration, op, limit) ?? [])
+  return side === 'below' && percents.length > 0 ? Math.max(...percents) : undefined
+}
+
 /** An entry's figures are totals of all agents, so a loss means the same for them as for those of the stage. */
 function ofEntry(expectation: MetricExpectation, entry: string, { results, steps }: Measurements): Evidence {
   const evidence = ofRuns(expectation, entry, results, 'jobs')

@@ -59,6 +59,8 @@ interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
   readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
   /** Its expectations can't be judged again. */
   readonly isRecorded: boolean
+  /** Before format 8, agents only looked for outages of a tenth of the operations or more. */
+  readonly seesSmallShares: boolean
   readonly targets: readonly string[]
   readonly resumed: NonNullable<RunSummary['resumed']>
   readonly away: NonNullable<RunSummary['away']>
@@ -73,6 +75,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     losses: stages.filter(({ killed, returned }) => killed !== undefined || returned !== undefined),
     hostCauses: hostCausesIn(run),
     isRecorded: run.format < 3,
+    seesSmallShares: run.format >= 8,
     hasHeadlines: run.format >= 4,
     countsWaiting: countsWaiting(run.format),
     latency: run.format < 4 ? 'mean' : 'p99',
@@ -139,6 +142,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     lacking,
     excusedIn,
     isUnanswered,
+    seesSmallShares: run.seesSmallShares && !FINDINGS.some((kind) => kind.hidesFailures?.(stage.type)),
     scaled: scaledIn(stage, points),
   }
   if (stepKind === 'list' || stepKind === 'search') markRateSteps(points, limitsOf(stage), wanted[0] ?? '', gaps)

@@ -130,7 +130,7 @@ export class CallMeter {
       errors: () => [this.#errors.totals()],
       done,
       failing: () => this.#outages.finish(now() - startedAt),
-      streaks: () => this.#outages.streaks(),
+      streaks: () => this.#outages.streaks(now() - startedAt),
       activity: () => [this.#activityOf('write'), this.#activityOf('read')],
     })
     meter.start(startedAt, {

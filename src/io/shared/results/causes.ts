@@ -200,7 +200,7 @@ export const IO_CAUSES = {
   OUTAGE_UNSURE: {
     severity: 'note',
     text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',
-    advice: 'Raise the rate for a more exact longest pause',
+    advice: 'For a more exact longest pause, raise the rate, or read a few objects again and again',
   },
   SLOW_OPERATIONS: {
     ...afterPause,

@@ -159,9 +159,9 @@ export class OutageTracker {
     else this.#streaks.end(op)
   }
 
-  /** The times so far that may have been one outage each: see streaks.ts. */
-  streaks(): Pause[] {
-    return this.#streaks.dividedBy(this.#calms.byKind())
+  /** The times until `atMs` that may have been one outage each: see streaks.ts. */
+  streaks(atMs: number): Pause[] {
+    return this.#streaks.dividedBy(this.#calms.byKind(), atMs)
   }
 
   /** The outages, if the load ends at this time. It changes nothing, so the load may go on. */

@@ -5,31 +5,54 @@
  * succeed in a row. A streak needs evidence that its failures don't belong together. It is in no figure, but a limit must be above it.
  */
 
-import { type Calm, cutAt, WAVE_GAP_MAX } from './calms.ts'
-import { longest, PAUSE_MS_MIN, PAUSES_MAX, type Pause } from './spans.ts'
+import { type Calm, cutAt } from './calms.ts'
+import { endOf, longest, PAUSE_MS_MIN, PAUSES_MAX, type Pause, type Span } from './spans.ts'
 
 /** Fewer failures are no streak. */
 const FAILURES_MIN = 3
-/** A score may lose this much by luck: 30 successes in a row have a chance of 0.1 % if a fifth of the operations fail. */
-const LUCK = 30
+/** A failure outweighs this many successes. If one server of 20 is away, each failure has 19 beside it, so the score clearly rises. */
+const FAILURE_WEIGHT = 32
+/** A score may lose this much by luck: 120 successes in a row have a chance of 0.2 % if one operation in 20 fails. */
+const LUCK = 120
 /** A streak is given up once its score is this far below its best. Until then, later failures can continue it. */
-const LOSS_MAX = 200
+const LOSS_MAX = 22 * FAILURE_WEIGHT
 /** A calm divides a streak if luck would leave it somewhere in that streak with less than this chance. */
 const CHANCE_MAX = 0.01
 /** If some broken objects come back before the others, that looks like random errors once. Really random errors do so again and again. */
 const RANDOM_MAX = 2
+/** A fault begins before its first failure, and ends after its last. So each end grows by some mean `gaps` of its nearest `failures`. */
+const EDGE = { failures: 9, gaps: 3 }
+
+interface Failure {
+  readonly atMs: number
+  /** Of its kind of operation, until then. */
+  readonly successes: number
+}
 
 interface Streak extends Pause {
   failures: number
+  /** The failures at its two ends. */
+  readonly first: Failure[]
+  last: readonly Failure[]
 }
 
 interface OpenStreak extends Streak {
-  /** Each failure adds WAVE_GAP_MAX, and each success takes 1. So it rises while over a tenth of the operations fail. */
+  /** Each failure adds FAILURE_WEIGHT, and each success takes 1. So it rises while over 3 % of the operations fail. */
   score: number
   bestScore: number
   /** Of this kind of operation, at the last failure. */
   successes: number
   timesRandom: number
+  /** They may be too rare to belong to it. */
+  latest: readonly Failure[]
+}
+
+/** Streaks find an outage from this share of the operations on, if it causes this many failures. */
+const COVERED = { percent: 5, failures: 20 }
+
+/** How many percent of an agent's `operations` of one kind must fail, so that an outage as long as all of them is found. */
+export function coveredPercent(operations: number): number {
+  return Math.min(100, Math.max(COVERED.percent, Math.round((100 * COVERED.failures) / operations)))
 }
 
 /** Times are ms from the start of the stage. */
@@ -46,15 +69,22 @@ export class Streaks {
     }
 
     const fresh = { op, fromMs, ms: 0, failures: 0, score: 0, bestScore: 0, successes, timesRandom: 0 }
-    const streak = this.#open.get(op) ?? fresh
+    const streak: OpenStreak = this.#open.get(op) ?? { ...fresh, first: [], last: [], latest: [] }
     this.#open.set(op, streak)
     streak.failures++
     streak.successes = successes
-    streak.score += WAVE_GAP_MAX
+    streak.score += FAILURE_WEIGHT
     streak.bestScore = Math.max(streak.bestScore, streak.score)
 
+    const failure = { atMs: untilMs, successes }
+    if (streak.first.length < EDGE.failures) streak.first.push(failure)
+    streak.latest = [...streak.latest.slice(1 - EDGE.failures), failure]
+
     const isDense = streak.score >= Math.max(0, streak.bestScore - LUCK)
-    if (isDense && streak.failures >= FAILURES_MIN) streak.ms = Math.max(streak.ms, untilMs - streak.fromMs)
+    if (!isDense || streak.failures < FAILURES_MIN) return
+
+    streak.ms = Math.max(streak.ms, untilMs - streak.fromMs)
+    streak.last = streak.latest
   }
 
   /** Failed objects have worked at their next turn more often than they have failed again. */
@@ -73,13 +103,38 @@ export class Streaks {
     if (this.#ended.length > 2 * PAUSES_MAX) this.#ended = longest(this.#ended)
   }
 
-  /** All so far, the longest first. `calms`: by kind of operation. */
-  dividedBy(calms: ReadonlyMap<string, readonly Calm[]>): Pause[] {
+  /** All until `atMs`, the longest first. `calms`: by kind of operation. */
+  dividedBy(calms: ReadonlyMap<string, readonly Calm[]>, atMs: number): Pause[] {
     const parts = [...this.#ended, ...this.#open.values()].flatMap((streak) => {
       const { op, failures } = streak
       const sure = (calms.get(op) ?? []).filter(({ ownChance }) => ownChance * failures < CHANCE_MAX)
-      return cutAt(streak, sure).map((part) => ({ op, ...part }))
+      return cutAt(streak, sure)
+        .filter(({ ms }) => ms > PAUSE_MS_MIN)
+        .map((part) => ({ op, ...widened(part, streak, atMs) }))
     })
-    return longest(parts.filter(({ ms }) => ms > PAUSE_MS_MIN))
+    return longest(parts)
   }
+}
+
+/** A part of a streak, with the time before and after it in which the load may just not have met the fault. */
+function widened(part: Span, { first, last }: Streak, loadMs: number): Span {
+  const isInPart = ({ atMs }: Failure): boolean => atMs >= part.fromMs && atMs <= endOf(part) + 1
+  const before = marginOf(first.filter(isInPart))
+  const after = marginOf(last.filter(isInPart))
+
+  // An end at a calm has no failures of its own here, so it grows like the other end.
+  const fromMs = Math.max(0, part.fromMs - (before ?? after ?? 0))
+  const untilMs = Math.min(loadMs, endOf(part) + (after ?? before ?? 0))
+  return { fromMs, ms: untilMs - fromMs }
+}
+
+/** In ms; null without a gap. Only the successes' share of a gap counts: if all operations fail, the first success ends the fault. */
+function marginOf(failures: readonly Failure[]): number | null {
+  const [first, ...later] = failures
+  const last = later.at(-1)
+  if (first === undefined || last === undefined) return null
+
+  const successes = last.successes - first.successes
+  const gapMs = Math.max(0, last.atMs - first.atMs) / later.length
+  return (EDGE.gaps * gapMs * successes) / (successes + later.length)
 }

@@ -46,7 +46,7 @@ it.each([
   const works = [gets(100, 1, { pauses: [], ...outages })]
   const { checks } = summaryOf(planOf('type: execute, expect: { pause_below: 5s }'), works)
   expect(checks.filter(({ name }) => name.includes('pause')).map(({ text }) => text)).toEqual([
-    `longest pause below 5 s: 0 s${rest}`,
+    `longest pause below 5 s: 0 s${rest || ' (covers outages that fail at least 5 % of the operations)'}`,
     `The agents saw no pause in 1 s${rest}`,
   ])
 })

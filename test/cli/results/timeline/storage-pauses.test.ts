@@ -40,6 +40,18 @@ it.each([
   expect([summary.verdict, check?.causes[0]?.code]).toEqual([verdict, code])
 })
 
+it.each([
+  [100, 'pause_below: 10s', 'at least 5 % of the operations'],
+  [100, 'get: { pause_below: 2s }', 'at least 10 % of the gets'],
+  [10, 'pause_below: 10s', 'at least 20 % of the operations'],
+  [1, 'pause_below: 10s', 'all operations'],
+])('at %d gets a second on each agent, %s covers %s', (rate, limit, share) => {
+  const work = gets(rate, 1, { pauses: [], partialOutages: [] })
+  const { checks } = summaryOf(planOf(`type: execute, expect: { ${limit} }`), [[work, work]], { agents: ['a', 'b'] })
+
+  expect(checks.find(({ name }) => name.endsWith('pause_below'))?.text).toContain(`(covers outages that fail ${share})`)
+})
+
 it('joins the outage that two agents saw, and names it in the headline', () => {
   const works = [OUTAGE, { ...OUTAGE, ms: 9800 }].map((one) => gets(10, 1, { pauses: [], partialOutages: [one] }))
   const { stages } = summaryOf(planOf('type: execute'), [works], { agents: ['a', 'b'] })

@@ -56,7 +56,7 @@ it('judges every step, and answers with the worst value of each metric', () => {
   expect([worst('ops'), worst('pause'), Math.round(Number(worst('p99')) / 1000)]).toEqual([100, 3, 8])
   expect(answer?.points.map(({ isKnee }) => isKnee)).toEqual([false, false, false])
   const limits = summary.checks.filter(({ name }) => name.endsWith('_below'))
-  expect(limits.map(({ result, text }) => `${result} ${text.replace(/.* at /, '')}`)).toEqual([
+  expect(limits.map(({ result, text }) => `${result} ${/ at (env\S+ \w+)/.exec(text)?.[1]}`)).toEqual([
     'broken env.HOST b',
     'held env.HOST c',
   ])
