@@ -172,6 +172,7 @@ export function partsWith(seed: number): Part[] {
       rest: [
         compute.rest,
         script('verdicts -- --from 151 --runs 450'),
+        script("verdicts -- --only 'a small share' --from 601 --runs 40"),
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
         script('plans -- --pure --from 2001 --count 8000'),

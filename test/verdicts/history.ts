@@ -3,6 +3,7 @@
 import { Prng } from '../sim/prng.ts'
 import { type CutOff, withCutOff } from './cut-off.ts'
 import { type Kill, withKills } from './kills.ts'
+import { type SMALL_SHARE, withSmallShare } from './small-shares.ts'
 
 export const STAGES = ['execute', 'integrity', 'consistency'] as const
 
@@ -24,7 +25,8 @@ const STORIES = {
 } as const
 /** Stories that are about the length of a pause. Their loads are quick enough to measure it, and their limits are close to it. */
 const MEASURED_STORIES = ['endpoints return one by one', 'faults in a row'] as const
-export type Story = 'the command acts minutes late' | keyof typeof STORIES | (typeof MEASURED_STORIES)[number]
+export type Story =
+  'the command acts minutes late' | typeof SMALL_SHARE | keyof typeof STORIES | (typeof MEASURED_STORIES)[number]
 
 export interface Fault {
   readonly effect: 'errors' | 'hangs' | 'wrong data'
@@ -90,6 +92,7 @@ const SLOW_MS = 3500
 const MEASURED_EVERY = 7
 const KILLS_EVERY = 5
 const CUT_OFF_EVERY = 13
+const SMALL_SHARE_EVERY = 29
 const VERY_LATE_EVERY = 101
 const PROMISES = ['exclusive_create', 'compare_and_swap', 'read_after_write', 'list_after_write', 'atomic_replace']
 
@@ -98,7 +101,8 @@ export function historyOf(seed: number): History {
   if (seed % VERY_LATE_EVERY === 0) return veryLate(history)
   if (seed % MEASURED_EVERY === 0) return measured(history)
   if (seed % CUT_OFF_EVERY === 0 && history.stage === 'execute') return withCutOff(history)
-  return seed % KILLS_EVERY === 0 && history.stage === 'execute' ? withKills(history) : history
+  if (seed % KILLS_EVERY === 0 && history.stage === 'execute') return withKills(history)
+  return seed % SMALL_SHARE_EVERY === 0 && history.stage === 'execute' ? withSmallShare(history) : history
 }
 
 export const isMeasured = ({ story }: History): boolean => MEASURED_STORIES.some((one) => one === story)
@@ -395,7 +399,7 @@ export function inWords(history: History): string {
     ),
     ...faults.map(({ effect, share, isRandom, agent, endpoint, fromMs, untilMs }) => {
       const via = endpoint === undefined ? '' : ` at endpoint ${endpoint + 1}`
-      const where = `${share === 1 ? 'all' : `${100 * share} % of the`} ${isRandom ? 'requests' : 'objects'}${agent === null ? '' : ` for ${agent}`}`
+      const where = `${share === 1 ? 'all' : `${Math.round(100 * share)} % of the`} ${isRandom ? 'requests' : 'objects'}${agent === null ? '' : ` for ${agent}`}`
       return `${effects[effect]} on ${where}${via} from ${seconds(fromMs)} ${untilMs < NEVER ? `to ${seconds(untilMs)}` : 'on'}`
     }),
   ].join('; ')

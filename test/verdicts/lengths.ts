@@ -9,6 +9,8 @@ export interface Length {
   readonly mostMs: number
 }
 
+export type Bounds = (history: History, hits: readonly Hit[]) => Length
+
 const TOLERANCE_MS = 200
 /** A shorter wait needn't count. Nor does one of under five usual operations, whose time the product only estimates. */
 const COUNTS = { ms: 1300, usualTimes: 10 }
@@ -56,7 +58,11 @@ function troubledSpans(hits: readonly Hit[]): number[] {
 }
 
 /** What is wrong with the metric `pause` of a run, or with its sentence; null if nothing is. */
-export function wrongLengthIn({ summary, hits, describePauses }: Played, history: History): string | null {
+export function wrongLengthIn(
+  { summary, hits, describePauses }: Played,
+  history: History,
+  bounds: Bounds = lengthOf,
+): string | null {
   const loads = summary.stages.filter(({ watchesPauses, integrity }) => watchesPauses && integrity === undefined)
   for (const [run, load] of loads.entries()) {
     const seconds = load.metrics.find(({ name, op }) => name === 'pause' && op === null)?.value
@@ -65,7 +71,7 @@ export function wrongLengthIn({ summary, hits, describePauses }: Played, history
       continue
     }
 
-    const { leastMs, mostMs } = lengthOf(history, hits[run] ?? [])
+    const { leastMs, mostMs } = bounds(history, hits[run] ?? [])
     if (1000 * seconds < leastMs || 1000 * seconds > mostMs)
       return `the longest pause is ${seconds} s, but must be ${Math.round(leastMs)} to ${Math.round(mostMs)} ms`
 

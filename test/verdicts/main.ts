@@ -5,13 +5,17 @@ import { parseArgs } from 'node:util'
 import { mistakeAfterCut } from './cut-off.ts'
 import { type History, historyOf, inWords, planOf } from './history.ts'
 import { mistakeInTotals } from './kills.ts'
+import { knownLimitOf, mostKnownIn, NEW_SEEDS_FROM } from './known-limits.ts'
 import { wrongLengthIn } from './lengths.ts'
 import { loadWorld } from './load.ts'
+import { mistakeInLimit, SMALL_SHARE, truthOfSmallShare } from './small-shares.ts'
 import { mistakeIn, mistakeInRecord, type Truth, truthOf } from './truth.ts'
 import type { Played } from './world.ts'
 
 interface Judged {
   readonly mistake: string | null
+  /** The known limit that explains the mistake. */
+  readonly known?: string | null
   /** Null if the product gave no verdict. */
   readonly played: (Played & { readonly truth: Truth }) | null
 }
@@ -25,7 +29,7 @@ const { values } = parseArgs({
     trace: { type: 'boolean', default: false },
     // Only histories whose kind contains this text, such as "integrity" or "heals in part".
     only: { type: 'string', default: '' },
-    // Ends at the first wrong verdict.
+    // Ends at the first mistake, also if it is a known limit.
     bail: { type: 'boolean', default: false },
   },
 })
@@ -45,7 +49,7 @@ function wholeNumber(flag: string, text: string): number {
   process.exit(2)
 }
 
-async function judge(history: History): Promise<Judged> {
+async function judge(history: History, isNew = false): Promise<Judged> {
   try {
     const played = await play(history)
     if (history.cutOff !== undefined) {
@@ -55,25 +59,33 @@ async function judge(history: History): Promise<Judged> {
       return { mistake, played: { ...played, truth } }
     }
 
+    if (history.story === SMALL_SHARE) {
+      const truth = truthOfSmallShare(history)
+      return { mistake: mistakeInLimit(played.summary, truth), played: { ...played, truth } }
+    }
+
     const truth = truthOf(history, played.hits)
+    const inTotals = mistakeInTotals(history, played.summary, played.served)
     const mistake =
-      mistakeInTotals(history, played.summary, played.served) ??
+      inTotals ??
       wrongLengthIn(played, history) ??
       mistakeIn(played.summary, truth) ??
       mistakeInRecord(played.record, truth, history)
-    return { mistake, played: { ...played, truth } }
+    const known = isNew && mistake !== null && inTotals === null ? knownLimitOf(history, played, truth) : null
+    return { mistake, known, played: { ...played, truth } }
   } catch (error) {
     if (values.trace) console.error(error)
     return { mistake: `no verdict (${String(error).replace(/\s+/g, ' ').slice(0, 160)})`, played: null }
   }
 }
 
-function tell(history: History, { mistake, played }: Judged): void {
+function tell(history: History, { mistake, known, played }: Judged): void {
   const lowering = played?.summary.checks.flatMap(({ name, verdict }) => (verdict === 'passed' ? [] : name)) ?? []
   const checks = lowering.length === 0 ? '' : ` [${[...new Set(lowering)].join(', ')}]`
   const why = played === null ? '' : `: ${played.truth.why}`
   const result = `${mistake ?? played?.summary.verdict}${checks}${why}`
-  say(`${mistake === null ? 'right' : 'WRONG'} seed=${history.seed} (${history.story}) ${result}. ${inWords(history)}`)
+  const word = mistake === null ? 'right' : known ? `known limit "${known}":` : 'WRONG'
+  say(`${word} seed=${history.seed} (${history.story}) ${result}. ${inWords(history)}`)
 }
 
 async function one(seed: number): Promise<number> {
@@ -105,31 +117,35 @@ async function many(): Promise<number> {
   const until = started + 1000 * limitOf('--seconds', values.seconds)
   const runs = limitOf('--runs', values.runs ?? (values.seconds === undefined ? '1000' : undefined))
   const from = wholeNumber('--from', values.from)
-  const tallies = new Map<string, { all: number; open: number; wrong: number }>()
-  const total = { all: 0, open: 0, wrong: 0 }
+  const tallies = new Map<string, { all: number; open: number; known: number; wrong: number }>()
+  const total = { all: 0, open: 0, known: 0, wrong: 0 }
   for (let seed = from; total.all < runs && Date.now() < until && !(values.bail && total.wrong > 0); seed++) {
     const history = historyOf(seed)
     if (total.all === 0 && seed > from + 100_000) throw new Error(`No kind of history contains "${values.only}"`)
     if (!kindOf(history).includes(values.only)) continue
-    const judged = await judge(history)
+    const judged = await judge(history, from >= NEW_SEEDS_FROM && !values.bail)
     const truth = judged.played?.truth
-    const tally = tallies.get(kindOf(history)) ?? { all: 0, open: 0, wrong: 0 }
+    const tally = tallies.get(kindOf(history)) ?? { all: 0, open: 0, known: 0, wrong: 0 }
     tallies.set(kindOf(history), tally)
     for (const counts of [tally, total]) {
       counts.all++
       if (truth?.best === 'passed' && truth.worst !== 'passed') counts.open++
-      if (judged.mistake !== null) counts.wrong++
+      if (judged.known) counts.known++
+      else if (judged.mistake !== null) counts.wrong++
     }
     if (judged.mistake !== null) tell(history, judged)
   }
   const row = (name: string, cells: readonly (string | number)[]): boolean =>
     say(name.padEnd(44) + cells.map((cell) => String(cell).padStart(11)).join(''))
-  row('', ['histories', 'either way', 'wrong'])
+  row('', ['histories', 'either way', 'known', 'wrong'])
   for (const kind of [...tallies.keys()].sort()) row(kind, Object.values(tallies.get(kind) ?? {}))
   row('all', Object.values(total))
   say(
     `${total.all} histories from seed ${from} in ${((Date.now() - started) / 1000).toFixed(1)} s: ${total.wrong} wrong`,
   )
-  if (total.wrong > 0) say('Replay one with: npm run verdicts -- --seed SEED --trace')
-  return total.wrong
+  const most = mostKnownIn(total.all)
+  const areTooMany = total.known > most
+  if (total.known > 0) say(`${areTooMany ? 'TOO MANY: ' : ''}${total.known} met a known limit; at most ${most} may`)
+  if (total.wrong + total.known > 0) say('Replay one with: npm run verdicts -- --seed SEED --trace')
+  return total.wrong + (areTooMany ? total.known : 0)
 }

@@ -75,6 +75,13 @@ export const mutations: readonly VerdictMutation[] = [
     'overlapMs(outage, pause) > 0',
   ),
   bug(
+    'a streak needs a tenth of the operations',
+    'a small share fails',
+    'io/shared/results/streaks.ts',
+    'FAILURE_WEIGHT = 32',
+    'FAILURE_WEIGHT = 9',
+  ),
+  bug(
     'no calm divides two faults',
     'execute: faults in a row',
     'io/shared/results/calms.ts',
