@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { globSync } from 'node:fs'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
 import { chooseJobs } from '../../.ci/choose.ts'
 import { GATE_SUITES, partsWith } from '../../.ci/parts.ts'
 import { ALLOWED_SKIPS } from '../../.ci/skips.ts'
@@ -59,6 +60,15 @@ describe('suites', () => {
 it('`all` is the gate and the rest, and so is each part', () => {
   expect(commandsOf(['all'])).toEqual([...commandsOf([]), ...commandsOf(['rest'])])
   expect(commandsOf(['long'])).toEqual([...commandsOf(['gate', 'long']), ...commandsOf(['rest', 'long'])])
+})
+
+it('the hosted CI runs each part of the rest every night, set up like the gate', () => {
+  const { on, jobs } = parse(read('.github/workflows/ci.yml'))
+  const { gate, rest } = jobs
+
+  expect(on.schedule).toEqual([{ cron: expect.stringMatching(/^\d+ \d+ \* \* \*$/) }])
+  expect(rest.strategy.matrix.part.flatMap((part: string) => commandsOf(['rest', part]))).toEqual(commandsOf(['rest']))
+  expect([rest.container, rest.steps.slice(0, -1)]).toEqual([gate.container, gate.steps.slice(0, -1)])
 })
 
 it('the gate depends on no new seed and no clock', () => {
