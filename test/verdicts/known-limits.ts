@@ -23,8 +23,8 @@ export const KNOWN_LIMITS = {
 
 /** Operations a second of each kind. Below that, the manual calls a load slow. */
 const QUICK_RATE = 100
-/** By the manual, 5 successes divide two total faults, 20 those of half the operations, and 60 those of a fifth. Chance takes some more. */
-const dividingSuccesses = (share: number): number => (share === 1 ? 10 : 20 / share)
+/** By the manual, it may take 60 successes to divide any two faults, and usually does if a fifth of the operations fail. */
+const dividingSuccesses = (share: number): number => Math.max(60, 20 / share)
 /** A lasting fault with more errors than this for one agent and kind must be noticed. */
 const FEW_ERRORS = 5
 /** A run fails if mistakes in this share of the histories would reach its count with less than this chance. */

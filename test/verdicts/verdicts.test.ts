@@ -30,6 +30,14 @@ it.each([
   expect(text).toMatch(new RegExp(`^right seed=${seed} \\(.*?\\) ${verdict}`))
 })
 
+it('counts a known limit among new seeds, but not in the hunt for a planted bug', async () => {
+  const words = ['test/verdicts/main.ts', '--from', '700091', '--runs', '1']
+  const [counted, strict] = await Promise.all([run(words, root), run([...words, '--bail'], root)])
+
+  expect(counted.text).toMatch(/^known limit "Two faults count as one pause": seed=700091/)
+  expect([counted.code, strict.code]).toEqual([0, 1])
+})
+
 it.each(mutations)('applies to the sources: $name', (mutation) => {
   expect(mutated(mutation, 'src').length).toBeGreaterThan(0)
 })
