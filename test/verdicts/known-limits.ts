@@ -89,7 +89,9 @@ const rateOfKind = ({ stage, rate, ops }: History): number => rate / (stage === 
 
 function isLoweredOnlyBy({ checks }: RunSummary, codes: readonly string[]): boolean {
   const lowering = checks.filter(({ verdict }) => verdict !== 'passed')
-  return lowering.every(({ causes }) => causes.some(({ code }) => codes.includes(code)))
+  // Only a limit that is met excuses a pause.
+  const following = lowering.some(({ name }) => name === 'pause_below') ? 'no_pause' : null
+  return lowering.every(({ name, causes }) => name === following || causes.some(({ code }) => codes.includes(code)))
 }
 
 /** The longest row of faults with few operations between them; 0 without one. */
