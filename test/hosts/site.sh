@@ -80,6 +80,12 @@ host_password() { # takes no keys, only the password "made-up"; also @jump
   host_sshd "$1" 'PubkeyAuthentication no'
   on "$1" sed -i "s|^ann:\*|ann:$(openssl passwd -6 made-up)|" /etc/shadow
 }
+host_pam() { # PAM asks the questions, and pam_faillock counts wrong answers; VALUE is a first line for its configuration; also @jump
+  host_sshd "$1" 'UsePAM yes'
+  on "$1" mkdir -p /run/faillock
+  printf '%s\n' "$2" 'auth requisite pam_faillock.so preauth' 'auth sufficient pam_unix.so nodelay' 'auth [default=die] pam_faillock.so authfail' \
+    'account required pam_unix.so' 'session required pam_permit.so' | put "$1" /etc/pam.d/sshd
+}
 host_unknown-key() { # the laptop has never seen its host key
   sed -i "s/^/!$1,/" "$SITE/laptop/home/.ssh/known_hosts"
 }

@@ -11,6 +11,7 @@ const ROUTES = Array.from({ length: 20 }, (_, at) => ({
   target: `h${at}`,
   gateway: 'jump',
   flags: [],
+  hopFlags: [],
   controlPath: null,
 }))
 

@@ -2,22 +2,30 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { atMost } from '../../shared/at-most.ts'
 import { runClient } from '../remote/launcher.ts'
 import { LoginError } from './login-error.ts'
 import { options, type Route, sshWords } from './route.ts'
+import { unattendedFunction } from './unattended.ts'
 
 /** The user's master may have no keep-alives. It counts as broken if a new session has had no answer for this long. */
 const SILENCE_MS = 30_000
 
-/** The login has done these. */
-const ONLY_A_SESSION = options({ ClearAllForwardings: 'yes', PermitLocalCommand: 'no' })
+/** A master creates its socket once it has logged in. It is looked for this often. */
+const LOGIN_POLL_MS = 10
+/** After a failed login, its last messages get this long. A daemon that a ProxyCommand has started may keep their pipe open. */
+const MESSAGES_MS = 2000
+
+/** The login has set up the user's forwardings. */
+const ONLY_A_SESSION = options({ ClearAllForwardings: 'yes' })
 
 /** A session that the master doesn't take would log in by itself, past the pacing and after a refusal. */
-const NO_LOGIN = options({ ProxyCommand: 'false' })
+const NO_LOGIN = options({ ProxyCommand: 'false', ProxyUseFdpass: 'no' })
 
 /** A socket's path may have about 100 characters, and ssh gives a meaning to some. */
 const FIT_FOR_SOCKETS = /^[\w./-]{1,60}$/
@@ -26,23 +34,28 @@ const FIT_FOR_SOCKETS = /^[\w./-]{1,60}$/
 const OUTLIVE_SECONDS = 60
 
 /**
- * `$1`: the folder of the socket, others: ssh and its arguments. Runs the master until standard input closes. If a line has arrived
- * there, the master then stays until its folder is removed.
+ * `$1`: the folder of the socket, others: arguments of ssh. Runs the master until standard input closes. If a line has arrived
+ * there, the master then stays until its folder is removed. The ssh of a jump host may still be logging in, so the whole process group
+ * ends before the helpers go. Standard output stays open until then.
  */
 const HOLD_MASTER = `
 folder=$1; shift
+unattended "$folder" || { rm -rf "$folder"; exit 1; }
 exec 3<&0
-"$@" < /dev/null 3<&- &
+ssh $batch "$@" < /dev/null 3<&- &
 master=$!
 {
   if read -r _; then left=${OUTLIVE_SECONDS}; else left=0; fi
-  cat
+  cat > /dev/null
   while [ $left -gt 0 ] && [ -d "$folder" ]; do sleep 1; left=$((left - 1)); done
+  trap '' HUP
   kill $master
-  rm -rf "$folder"
-} <&3 > /dev/null 2>&1 &
+  kill -s HUP -- -$$
+  rm -rf "$folder" "$helpers"
+} <&3 2> /dev/null &
 exec 3<&-
-wait $master
+wait $master 2> /dev/null
+tell_refusal
 `
 
 /**
@@ -56,7 +69,15 @@ for folder in "$prefix"*; do
   if [ -z "$has_run" ] && ssh -S "$folder/c" ${NO_LOGIN.join(' ')} "$@"; then has_run=yes; fi
   rm -rf "$folder"
 done
-[ -n "$has_run" ] || exec ssh -S "$usual" "$@"
+[ -z "$has_run" ] || exit 0
+unattended "\${prefix%/*}" || exec ssh -S "$usual" ${NO_LOGIN.join(' ')} "$@"
+# This also waits for the ssh of a jump host.
+said=$(ssh $batch -S "$usual" "$@" 2>&1)
+code=$?
+printf '%s\\n' "$said" >&2
+tell_refusal
+rm -rf "$helpers"
+exit $code
 `
 
 /** The start of the paths of all sockets for one host. */
@@ -68,7 +89,15 @@ export function newSocketPrefix(): string {
 /** A command line up to the remote command, for after this process has ended. It prefers the connections that `outlive` it. */
 export function lastSession(route: Route, socketPrefix: string, flags: readonly string[]): string[] {
   const words = sshWords(route, [...ONLY_A_SESSION, ...flags])
-  return ['sh', '-c', LAST_SESSION, 'sh', socketPrefix, route.controlPath ?? 'none', ...words]
+  return [
+    'sh',
+    '-c',
+    unattendedFunction(route) + LAST_SESSION,
+    'sh',
+    socketPrefix,
+    route.controlPath ?? 'none',
+    ...words,
+  ]
 }
 
 export class Connection {
@@ -104,18 +133,22 @@ export class Connection {
     const folder = await mkdtemp(socketPrefix)
     const connection = new Connection(route, path.join(folder, 'c'), false)
     const master = options({ ControlMaster: 'yes' })
-    const tell = options({ PermitLocalCommand: 'yes', LocalCommand: 'echo connected' })
-    const words = sshWords(route, ['-S', connection.#socket, '-N', ...master, ...tell])
-    const child = spawn('sh', ['-c', HOLD_MASTER, 'sh', folder, 'ssh', ...words], { stdio: 'pipe', detached: true })
+    const words = sshWords(route, ['-S', connection.#socket, '-N', ...master])
+    const script = unattendedFunction(route) + HOLD_MASTER
+    const child = spawn('sh', ['-c', script, 'sh', folder, ...words], { stdio: 'pipe', detached: true })
+    const closed = new Promise((resolve) => child.once('close', resolve))
+    child.stdout.resume()
     child.stdin.on('error', () => {})
     connection.#holder = child
 
+    let isLoggedIn = false
     const end = (): void => connection.end()
     child.once('exit', end).once('error', end)
     cancelled.addEventListener('abort', end)
     connection.ended.addEventListener('abort', () => {
       cancelled.removeEventListener('abort', end)
-      rmSync(folder, { recursive: true, force: true })
+      // A login that is under way needs its helpers, so the shell removes the folder then.
+      if (isLoggedIn) rmSync(folder, { recursive: true, force: true })
       child.stdin.end()
     })
     if (cancelled.aborted) end()
@@ -124,10 +157,17 @@ export class Connection {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       said += text
     })
-    await new Promise((resolve, reject) => {
-      child.stdout.once('data', resolve)
-      child.once('close', () => reject(new LoginError(route, said))).once('error', reject)
+    child.once('error', ({ message }) => {
+      said += message
     })
+    while (!connection.ended.aborted && !existsSync(connection.#socket)) await sleep(LOGIN_POLL_MS)
+    if (connection.ended.aborted) {
+      await atMost(MESSAGES_MS, closed)
+      child.stderr.destroy()
+      throw new LoginError(route, said)
+    }
+
+    isLoggedIn = true
     child.stderr.removeAllListeners('data').resume()
     return connection
   }

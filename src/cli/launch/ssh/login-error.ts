@@ -2,6 +2,7 @@
 
 import { PacelineError } from '../../shared/errors.ts'
 import type { Route } from './route.ts'
+import { NO_HELPERS } from './unattended.ts'
 
 /** `refused`: another try could lock the account. `dropped`: the server hung up without refusing anything. */
 type Outcome = 'refused' | 'dropped' | 'failed'
@@ -27,6 +28,12 @@ const DROPPED: Cause = {
 
 /** The first match counts: after any failure of a jump host, ssh also says that the server hung up. A site's banner must match none. */
 const CAUSES: readonly Cause[] = [
+  { line: new RegExp(NO_HELPERS), outcome: 'failed', cure: "set TMPDIR to a folder that isn't mounted with noexec" },
+  {
+    line: /Permission denied \(.*SSH_ASKPASS/,
+    outcome: 'refused',
+    cure: `check what that program prints, or ${KEEP_OPEN}`,
+  },
   {
     line: WANTS_PASSWORD,
     outcome: 'refused',
@@ -49,13 +56,22 @@ const CAUSES: readonly Cause[] = [
   },
   { line: /Could not resolve|open failed: .*name/i, outcome: 'failed', cure: 'check the name' },
   {
+    line: /timed out during banner exchange/,
+    outcome: 'failed',
+    cure: 'check that the host is up, and the firewall. If the login is only slow, raise ConnectTimeout in ~/.ssh/config',
+  },
+  {
     line: /(Connection|Operation|port \d+) timed out|No route to host|Network is unreachable/,
     outcome: 'failed',
     cure: 'check that the host is up, and the firewall',
   },
   { line: /Connection refused/, outcome: 'failed', cure: 'start an SSH server there, or check the port' },
   { line: /open failed: /, outcome: 'failed', cure: 'check that the jump host may forward to this host' },
-  DROPPED,
+  {
+    line: /exec: .*not found|command not found: |^\S*sh: .*No such file or directory/m,
+    outcome: 'failed',
+    cure: 'install the program of your ProxyCommand, or add its folder to PATH',
+  },
   {
     line: /Access denied|account has expired/,
     outcome: 'refused',
@@ -68,6 +84,7 @@ const CAUSES: readonly Cause[] = [
     cure: 'wait until the host is up',
     endsWithClose: true,
   },
+  DROPPED,
 ]
 
 /** All that newer versions of ssh say about a drop. */
@@ -93,7 +110,9 @@ export class LoginError extends PacelineError {
     const code = cause?.outcome === 'refused' ? 'LOGIN_REFUSED' : 'SSH_FAILED'
     super(code, `${target}: ${what.replace(/\.$/, '')}; ${cure}`)
     this.outcome = cause?.outcome ?? 'failed'
-    this.isAtGateway = gateway !== null && (HUNG_UP.test(said) || (isClosed && cause?.endsWithClose !== true))
+    // If PAM refuses on a jump host, its ssh and that of the host both see a close.
+    const closes = lines.filter((line) => CLOSED.test(line)).length
+    this.isAtGateway = gateway !== null && (HUNG_UP.test(said) || closes > (cause?.endsWithClose ? 1 : 0))
     this.isGatewayDown = gateway !== null && NOT_CONNECTED.test(said)
     this.wantsPassword = WANTS_PASSWORD.test(said)
     this.said = said

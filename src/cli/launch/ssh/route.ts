@@ -13,6 +13,8 @@ export interface Route {
   readonly target: string
   /** For each call of ssh. Of two values for one option, ssh takes the first. */
   readonly flags: readonly string[]
+  /** For each ssh that ssh itself starts to reach a jump host. They need no quotes. */
+  readonly hopFlags: readonly string[]
   /** The jump hosts or the ProxyCommand. Null if ssh connects directly. */
   readonly gateway: string | null
   /** The socket of the user's own ControlMaster, which may not be open. */
@@ -30,7 +32,11 @@ const FOR_SCRIPTS = {
   // All hosts would ask for the same local port.
   ExitOnForwardFailure: 'no',
   VisualHostKey: 'no',
+  PermitLocalCommand: 'no',
 }
+
+/** An open master is still used. With ControlPersist, ssh would hide the messages of its ProxyCommand, such as a refusal. */
+const NO_NEW_MASTER = { ControlMaster: 'no', ControlPersist: 'no' }
 
 /** Notices a dead connection within half a minute. */
 const KEEP_ALIVE = { ServerAliveInterval: '10', ServerAliveCountMax: '3' }
@@ -49,31 +55,21 @@ export async function routeTo(target: string, settings: SshSettings): Promise<Ro
   // An old ssh fails on an option that it doesn't know.
   const undone = Object.entries(FOR_SCRIPTS).filter(([name]) => configured.has(name.toLowerCase()))
   const seconds = Math.max(CONNECT_SECONDS, Number(configured.get('connecttimeout')) || 0)
-  const unattended = options({
-    ...(usesAskpass() ? { NumberOfPasswordPrompts: '1' } : { BatchMode: 'yes' }),
-    // A program that only knows a password would be asked about a new host key for ever.
-    ...(usesAskpass() && configured.get('stricthostkeychecking') === 'ask' && { StrictHostKeyChecking: 'yes' }),
-    ...KEEP_ALIVE,
-    ConnectTimeout: String(seconds),
-    ControlMaster: 'no',
-    // Otherwise ssh hides the messages of its ProxyCommand, such as a refusal.
-    ControlPersist: 'no',
-    // With less, a refused login looks like a dropped one.
-    LogLevel: 'INFO',
-  })
-
-  const jumps = configured.get('proxyjump')
-  const proxy =
-    jumps === undefined
-      ? []
-      : options({
-          ProxyCommand: jumpCommand(jumps.split(','), unattended),
-          ConnectTimeout: String(seconds + JUMP_SECONDS),
-        })
+  const gateway = configured.get('proxyjump') ?? configured.get('proxycommand') ?? null
+  // With a lower LogLevel, a refused login looks like a dropped one.
+  const common = { ...KEEP_ALIVE, LogLevel: 'INFO', ConnectTimeout: String(seconds) }
+  const own = {
+    ...common,
+    ...(gateway !== null && { ConnectTimeout: String(seconds + JUMP_SECONDS) }),
+    ...NO_NEW_MASTER,
+    ...Object.fromEntries(undone),
+  }
   return {
     target,
-    flags: [...ofPlan, ...proxy, ...unattended, ...options(Object.fromEntries(undone))],
-    gateway: jumps ?? configured.get('proxycommand') ?? null,
+    flags: [...ofPlan, ...options(own)],
+    // If hosts shared a new master of their jump host, they could lose it with the first host. But a one-time code only opens one login.
+    hopFlags: options({ ...common, ...(!usesAskpass() && NO_NEW_MASTER) }),
+    gateway,
     controlPath: configured.get('controlpath') ?? null,
   }
 }
@@ -81,19 +77,6 @@ export async function routeTo(target: string, settings: SshSettings): Promise<Ro
 /** Whether the user's ssh gets its passwords from a program, even at a terminal. */
 export function usesAskpass(): boolean {
   return ['force', 'prefer'].includes(process.env.SSH_ASKPASS_REQUIRE ?? '')
-}
-
-/**
- * The command that ssh makes of a ProxyJump, with our flags, which ssh wouldn't pass on. Without them and without a terminal, it sends
- * empty passwords to the jump host, and these can lock the account.
- */
-function jumpCommand(hops: readonly string[], flags: readonly string[]): string {
-  const [, host = '', port] = /^(.*?)(?::(\d+))?$/.exec(hops.at(-1) ?? '') ?? []
-  // Each ssh fills in the tokens of its ProxyCommand, so those of an inner one are escaped.
-  const earlier =
-    hops.length > 1 ? options({ ProxyCommand: jumpCommand(hops.slice(0, -1), flags).replaceAll('%', '%%') }) : []
-  const destination = [...(port === undefined ? [] : ['-p', port]), '--', host.replace(/[[\]]/g, '')]
-  return ['ssh', ...flags, ...earlier, '-W', '[%h]:%p', ...destination].map(quoted).join(' ')
 }
 
 function flagsOf({ user, keyFile, knownHosts }: SshSettings): string[] {
