@@ -32,6 +32,9 @@ function isDenoTask(pid: number): boolean {
 }
 
 function follow(pid: number): void {
+  // Without /proc, as on macOS, only the channel tells of the launcher's end.
+  if (processState(process.pid) === null) return
+
   setInterval(() => {
     const state = processState(pid)
     if (state === 'T') process.kill(process.pid, 'SIGSTOP')
@@ -39,13 +42,13 @@ function follow(pid: number): void {
   }, POLL_MS).unref()
 }
 
-/** State letter as in proc(5); null if it can't be read: the process has ended, or this isn't Linux. */
+/** State letter as in proc(5); null if /proc has no such process, and empty after other errors, such as too many open files. */
 function processState(pid: number): string | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // The name before the state is in parentheses and can contain anything.
     return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3)
-  } catch {
-    return null
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOENT' ? null : ''
   }
 }
