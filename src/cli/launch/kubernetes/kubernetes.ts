@@ -12,7 +12,7 @@ import { describeFailure } from '../../shared/failure.ts'
 import { listed, plural, renderColumns } from '../../shared/format.ts'
 import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
-import { Host, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
+import { Host, type Input, type Output, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
 import { attachCommand, type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
 import { adviceOn, type ClusterEvent, reachOfClaim, readEvents, StartProgress, waitOf } from './pod-start.ts'
 import { CONTAINER, RUN_LABEL } from './pod-template.ts'
@@ -38,8 +38,13 @@ const TELL_AFTER_MS = 5000
 /** Some container runtimes kill a command when its connection ends, but not its children. */
 const IN_BACKGROUND = 'exec 4<&0; "$@" <&4 4<&- & wait $!'
 
-/** What kubectl says if the user's token has expired, or has lost its rights. */
-const REFUSED = /^error: You must be logged in|^Error from server \(Forbidden\)/
+/** A script prints this after its success, because kubectl also exits with 0 if its connection breaks. */
+const DONE = '[paceline: done]'
+
+/** What kubectl says if the user's token has expired, or if the program that renews it fails, as after the end of a single sign-on. */
+const LOGGED_OUT = /^error: You must be logged in|getting credentials: exec/m
+const FORBIDDEN = /^Error from server \(Forbidden\)/
+const LOG_IN = 'Log in to the cluster again, so that "kubectl get pods" works'
 
 export interface KubernetesOptions {
   readonly runId: string
@@ -92,7 +97,8 @@ export class KubernetesLauncher implements Launcher {
     const output = await runClient('kubectl', [...this.#flags, ...args], input)
     if (output.code === 0) return output.stdout.toString('utf8')
     const advice = args[0] === 'create' ? adviceOn(output.stderr) : []
-    throw failed([`Cannot ${purpose}: ${whyFailed(output)}`, ...advice].join('. '))
+    const login = LOGGED_OUT.test(output.stderr) ? [LOG_IN] : []
+    throw failed([`Cannot ${purpose}: ${whyFailed(output)}`, ...advice, ...login].join('. '))
   }
 
   async acquire(): Promise<readonly string[]> {
@@ -327,9 +333,18 @@ class PodHost extends Host {
   protected spawn(words: readonly string[]): ChildProcess {
     const child = spawn('kubectl', this.#execArguments(words), { stdio: 'pipe', detached: true })
     createInterface(child.stderr).on('line', (line) => {
-      if (REFUSED.test(line)) this.refusal ??= failed(`${this.target}: ${printable(line)}`)
+      if (LOGGED_OUT.test(line)) this.refusal ??= failed(`${this.target}: ${printable(line)}. ${LOG_IN}`)
+      if (FORBIDDEN.test(line)) this.refusal ??= failed(`${this.target}: ${printable(line)}`)
     })
     return child
+  }
+
+  /** The code is only 0 if the whole output has arrived. */
+  override async run(script: string, args?: readonly string[], input?: Input): Promise<Output> {
+    const output = await super.run(`(\n${script}\n) && printf '${DONE}'`, args, input)
+    const end = output.stdout.lastIndexOf(DONE)
+    if (end !== -1) return { ...output, stdout: output.stdout.subarray(0, end) }
+    return output.code === 0 ? { ...output, code: null, stderr: 'the connection ended before the answer' } : output
   }
 
   override commandLine(script: string, args: readonly string[]): readonly string[] {

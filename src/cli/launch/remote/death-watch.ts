@@ -18,7 +18,7 @@ tell() {
   for pause in 0 1 3; do
     sleep $pause
     said=$(eval "$(printf %b "$1")" 2>&1) && return
-    case $said in *'Permission denied'* | *'uthentication fail'* | *'verification failed'* | *Unauthorized*) return;; esac
+    case $said in *'Permission denied'* | *'uthentication fail'* | *'verification failed'* | *Unauthorized* | *'getting credentials'*) return;; esac
   done
 }
 lanes=0

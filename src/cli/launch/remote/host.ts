@@ -20,7 +20,7 @@ exec 3<&-
 wait $program
 `
 
-type Input = Iterable<Buffer> | AsyncIterable<Buffer>
+export type Input = Iterable<Buffer> | AsyncIterable<Buffer>
 
 /** A child process, or what stands for one. It emits `close` with its exit code, or `error` if it can't be started. */
 export interface Script extends EventEmitter {
