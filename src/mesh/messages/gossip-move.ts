@@ -9,7 +9,8 @@ import type { Node } from '../transport/libp2p-node.ts'
 
 /** Private members of gossipsub that we use. */
 interface Streams {
-  handlePeerReadStreamError: (error: Error, peer: PeerId) => void
+  /** Forgets the peer, if this is its current stream. */
+  handlePeerReadStreamError: (error: Error, peer: PeerId, stream: unknown) => void
   /** Opens a stream to the peer, unless it has one. */
   onPeerConnected: (peer: PeerId, connection: Connection) => void
 }
@@ -21,8 +22,8 @@ export function moveGossip(node: Node, connectionTo: (peer: string) => Connectio
 
   // A peer is still forgotten for a packet of an invalid length, and when its last connection closes.
   const forget = pubsub.handlePeerReadStreamError.bind(pubsub)
-  pubsub.handlePeerReadStreamError = (error, peer) => {
-    if (error.name.startsWith('Invalid')) forget(error, peer)
+  pubsub.handlePeerReadStreamError = (error, ...others) => {
+    if (error.name.startsWith('Invalid')) forget(error, ...others)
   }
 
   node.addEventListener('connection:close', ({ detail: { remotePeer } }) => {

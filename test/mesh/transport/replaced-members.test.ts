@@ -9,6 +9,8 @@ import type { Stream } from '@libp2p/interface'
 import { expect, it, vi } from 'vitest'
 import { AddressBook } from '../../../src/mesh/discovery/address-book.ts'
 import { isRefusal, whyUnreached } from '../../../src/mesh/discovery/dial-errors.ts'
+import { limits } from '../../../src/mesh/limits.ts'
+import { moveGossip } from '../../../src/mesh/messages/gossip-move.ts'
 import { watchGossip } from '../../../src/mesh/messages/gossip-watch.ts'
 import { Gate } from '../../../src/mesh/transport/connection-gate.ts'
 import { type Node, startNode, topicOf } from '../../../src/mesh/transport/libp2p-node.ts'
@@ -76,6 +78,21 @@ it('gossip over the limit is dropped', async () => {
     await a.services.pubsub.publish(topic, new Uint8Array(10))
     await vi.waitUntil(() => flood.mock.calls.length > 0, { timeout: 20_000 })
     expect(received).not.toHaveBeenCalled()
+  })
+})
+
+it('gossip forgets a peer that sends too long a packet', async () => {
+  await withPair(async (a, b) => {
+    moveGossip(b, () => undefined)
+    const topic = topicOf(RUN)
+    const subscribersOf = ({ services }: Node): number => services.pubsub.getSubscribers(topic).length
+    for (const node of [a, b]) node.services.pubsub.subscribe(topic)
+    await a.dial(b.getMultiaddrs())
+    await vi.waitUntil(() => subscribersOf(a) > 0 && subscribersOf(b) > 0, { timeout: 20_000 })
+
+    await a.services.pubsub.publish(topic, new Uint8Array(2 * limits.gossipBytesMax + 1))
+
+    await vi.waitFor(() => expect(subscribersOf(b)).toBe(0), { timeout: 20_000 })
   })
 })
 
