@@ -54,7 +54,15 @@ export { consistencyFolder } from './kinds/consistency/runner.ts'
 export { type LeftBehind, leftBehindSchema } from './kinds/data.ts'
 export { newFilesTopic } from './kinds/fio/cleaning/new-files.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
-export { jobAmounts, jobDevices, jobFileWrites, jobGetsPrefix, jobHasLogs, jobLeaves } from './kinds/fio/groups.ts'
+export {
+  jobAmounts,
+  jobDevices,
+  jobFileWrites,
+  jobGetsPrefix,
+  jobHasLogs,
+  jobLeaves,
+  jobNumjobs,
+} from './kinds/fio/groups.ts'
 export { isTimeBased } from './kinds/fio/job-clock.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'
 export { withoutDeviceSlash } from './kinds/integrity/access.ts'

@@ -1,4 +1,4 @@
-/** Several agents make the files and logs that `fio --client` makes on each server. */
+/** Several agents make the operations, files and logs that `fio --client` makes on each server. */
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,6 +7,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { sum } from '../../src/cli/shared/numbers.ts'
 import { isRoot, mountSmall } from '../io/helpers.ts'
 import { hasFio } from '../io/kinds/fio/fio-program.ts'
 import { Cluster, hasDeno } from './cluster.ts'
@@ -51,14 +53,15 @@ async function freePort(): Promise<number> {
   return port
 }
 
-async function withClient(job: string, cwd: string): Promise<void> {
+/** Returns fio's output. */
+async function withClient(job: string, cwd: string): Promise<string> {
   const address = `ip:127.0.0.1,${await freePort()}`
   const server = spawn('stdbuf', ['-oL', 'fio', `--server=${address}`], { cwd })
   onTestFinished(() => void server.kill('SIGKILL'))
   await once(server.stdout, 'data')
 
   writeFileSync(path.join(cwd, 'job.fio'), job.replaceAll(' ', '\n'))
-  await promisify(execFile)('fio', [`--client=${address}`, 'job.fio'], { cwd })
+  return (await promisify(execFile)('fio', [`--client=${address}`, 'job.fio'], { cwd })).stdout
 }
 
 /** Returns the result folder. */
@@ -131,5 +134,77 @@ describe.skipIf(!hasFio)('a fio job on two agents', () => {
       const rates = readFileSync(path.join(results, 'agents', agent, `fio_03_${agent}_bw.1.log`), 'utf8')
       expect(readFileSync(path.join(cluster.folder, `${agent}_bw.1.log`), 'utf8')).toBe(rates)
     }
+  })
+})
+
+const summaryIn = (results: string): RunSummary => JSON.parse(readFileSync(path.join(results, 'summary.json'), 'utf8'))
+
+describe.skipIf(!hasFio)('beside fio --client', { tags: ['soak'] }, () => {
+  /** Runs the same sections both ways. */
+  async function runBoth(cluster: Cluster, sections: string) {
+    const [theirs, ours] = [folderIn(cluster, 'theirs'), folderIn(cluster, 'ours')]
+    const job = (data: string): string => `[global] directory=${data} size=256k ${sections}`
+    const output = await withClient(job(theirs), folderIn(cluster, 'client'))
+    return { theirs, ours, output, results: await withPaceline(cluster, job(ours), 'out') }
+  }
+
+  it.for([
+    '[a] rw=randrw rwmixread=70 numjobs=3',
+    '[a] rw=randwrite bssplit=4k/50:16k/50 nrfiles=4 loops=2',
+    '[a] rw=write offset=64k io_size=32k fsync=2 [b] rw=randread ioengine=libaio iodepth=8 number_ios=16',
+    '[a] rw=randwrite verify=md5 verify_state_save=0',
+    'filename_format=f$jobnum [a] rw=write bs=64k [b] stonewall rw=randread [c] stonewall rw=write:4k',
+    '[a] rw=write unlink=1 [b] wait_for=a [c] startdelay=1 rate_iops=40',
+    '[a] name=other rw=write [global] bs=8k [b] ioengine=mmap',
+  ])('each agent has the operations and files of a server: %s', async (sections) => {
+    await using cluster = await Cluster.create()
+    const { theirs, ours, output, results } = await runBoth(cluster, sections)
+
+    const issued = [...(output.split('All clients')[0] ?? '').matchAll(/issued rwts: total=(\d+),(\d+)/g)]
+    const rows = summaryIn(results).stages.flatMap(({ ops }) => ops)
+    const counts = ['read', 'write'].map((name) => sum(rows, ({ op, count }) => (op === name ? count : 0)))
+    expect(issued).not.toEqual([])
+    expect(counts).toEqual([1, 2].map((at) => AGENTS.length * sum(issued, (one) => Number(one[at]))))
+    expect(sizesIn(ours)).toEqual(
+      AGENTS.flatMap((agent) => sizesIn(theirs).map((one) => one.replace('127.0.0.1', agent))),
+    )
+  })
+
+  it.for(['rw=sideways', 'rw=read verify=md5 verify_state_save=0', 'rw=write allow_file_create=0'])(
+    'both fail with %s',
+    async (options) => {
+      await using cluster = await Cluster.create()
+      const job = `[a] directory=${folderIn(cluster, 'mount')} size=64k ${options}`
+
+      await expect(withClient(job, folderIn(cluster, 'client'))).rejects.toThrow('Command failed')
+      await expect(withPaceline(cluster, job, 'out')).rejects.toThrow(/BAD_JOB|COMMAND_FAILED/)
+    },
+  )
+
+  it.for([
+    { options: 'filename=f', ofServer: '127.0.0.1.f', hasNote: true },
+    { options: 'filename=f unique_filename=0', ofServer: 'f', hasNote: false },
+  ])('agents share the file of $options, with a note if servers would not', async ({ options, ofServer, hasNote }) => {
+    await using cluster = await Cluster.create()
+    const { theirs, ours, results } = await runBoth(cluster, `[a] rw=write create_on_open=1 ${options}`)
+
+    expect([filesBelow(theirs), filesBelow(ours)]).toEqual([[ofServer], ['f']])
+    expect(JSON.stringify(summaryIn(results)).includes('FIO_SHARED_FILE')).toBe(hasNote)
+  })
+
+  it('the copies of logs have the numbers of the whole job', async () => {
+    await using cluster = await Cluster.create()
+    const [client, data] = [folderIn(cluster, 'client'), folderIn(cluster, 'mount')]
+    const job = `[global] directory=${data} [fill] size=4k numjobs=$ncpus [global] write_iops_log=disk stonewall
+[a] rw=write size=8k numjobs=2 [b] size=12k`
+    await withClient(job, client)
+    await withPaceline(cluster, job, 'out', 1)
+
+    const rowsIn = (folder: string): string[] =>
+      readdirSync(folder)
+        .filter((name) => name.startsWith('disk_'))
+        .map((name) => `${name.split('.log')[0]} ${readFileSync(path.join(folder, name), 'utf8').split('\n').length}`)
+    expect(rowsIn(client)).toHaveLength(3)
+    expect(rowsIn(cluster.folder)).toEqual(rowsIn(client))
   })
 })

@@ -3,6 +3,7 @@
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
 import { orElse } from '../shared/errors.ts'
 import type { Mount } from '../stores/mounts.ts'
+import { creationTimeOf } from '../system/creation-time.ts'
 
 /** By the name of each mark. A mark is empty if this process can't find it out. */
 export type Marks = Readonly<Record<string, string>>
@@ -38,7 +39,6 @@ function listedUuid(device: string): string {
 }
 
 function birthOf(folder: string): string {
-  const msOf = (place: string): number => Math.floor(statSync(place).birthtimeMs)
-  // /proc has no creation time. If it seems to have one, the runtime gives the time of the last change instead.
-  return msOf(folder) > 0 && !(msOf('/proc') > 0) ? new Date(msOf(folder)).toISOString() : ''
+  const ms = Math.floor(creationTimeOf(statSync(folder)))
+  return ms > 0 ? new Date(ms).toISOString() : ''
 }

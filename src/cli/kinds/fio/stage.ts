@@ -13,6 +13,7 @@ import {
   jobHasLogs,
   jobLeaves,
   jobNames,
+  jobNumjobs,
   jobVariables,
   onlyRaised,
 } from '../../../io/mod.ts'
@@ -54,6 +55,7 @@ export const fio = stageKind({
     const groups = readGroups(written, at)
     const dropsCache = written.cache === 'drop'
     const hasDelays = groups.some(({ job }) => job.includes('startdelay'))
+    const numjobs = groups.map(({ job }) => jobNumjobs(job))
     const parts = groups.map(
       (group, position): Part<FioWork> => ({
         name: groups.length === 1 ? at.name : `${at.name}-${nameFrom(group.first)}`,
@@ -68,6 +70,7 @@ export const fio = stageKind({
           job: group.job,
           ...(hasDelays &&
             position > 0 && { group: groupAfter(groups.slice(0, position), environmentOf(on, written.env)) }),
+          ...(position > 0 && jobHasLogs(group.job) && { earlierNumjobs: numjobs.slice(0, position).flat() }),
           ...onlyRaised(on.plan.settings),
           env: environmentOf(on, written.env),
           ...(dropsCache && !on.isSetup ? { dropsCache } : {}),

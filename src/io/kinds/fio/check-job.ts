@@ -19,9 +19,9 @@ import { datalessEngine } from './engines.ts'
 import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from './job-file.ts'
-import { namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
+import { jobsIn, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
 import { withOwnLogs } from './per-agent/logs.ts'
-import { withFiles } from './per-agent/own-names.ts'
+import { sharedFileNotes, withFiles } from './per-agent/own-names.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)
@@ -65,7 +65,8 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
     for (const one of folders) if (`${one}/`.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }
-  return { text, sections, env, folder, isCurrentFolder: folder === containment.currentFolder }
+  const threadsBefore = (work.earlierNumjobs ?? []).reduce((sum, value) => sum + jobsIn(expanded(value, env)), 0)
+  return { text, sections, threadsBefore, env, folder, isCurrentFolder: folder === containment.currentFolder }
 }
 
 /** A line as fio reads it. */
@@ -105,7 +106,11 @@ export async function checkJob(
     }
   }
   if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
-  const warnings = [...checkSpace(job, () => 1), ...checkSpaceOfAll(job, context, containment)]
+  const warnings = [
+    ...checkSpace(job, () => 1),
+    ...checkSpaceOfAll(job, context, containment),
+    ...sharedFileNotes(job, context),
+  ]
   await checkOptions(job)
   return { version, warnings }
 }
@@ -179,12 +184,13 @@ function checkSpace({ sections }: PlacedJob, copiesOf: (section: JobSection & Se
 const UNKNOWN_OPTION = 'end_of_check'
 
 /** fio checks the options of the job, also those that contradict each other. */
-async function checkOptions({ text, sections, env, folder }: PlacedJob): Promise<void> {
+async function checkOptions(job: PlacedJob): Promise<void> {
+  const { text, sections, folder } = job
   const own = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
   try {
     const file = path.join(own, 'job.fio')
     writeFileSync(file, `${gatedJob(text, sections)}\n[end]\n${UNKNOWN_OPTION}=1\n`)
-    await run('fio', ['--output-format=json', file], { env: { ...env, ...gateVariables(own, sections) }, cwd: folder })
+    await run('fio', ['--output-format=json', file], { env: gateVariables(own, job), cwd: folder })
   } catch (error) {
     const output = ['stderr', 'stdout'].map((name) => String((error as Record<string, unknown>)[name] ?? '')).join('\n')
     if (output.includes(UNKNOWN_OPTION)) return

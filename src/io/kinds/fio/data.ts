@@ -17,6 +17,8 @@ export interface FioWork {
    * their `runtime`.
    */
   readonly group?: { readonly position: number; readonly plannedAtMs: number }
+  /** Only for a later group with logs: `numjobs` of each section before it, as written. fio numbers its logs through all groups. */
+  readonly earlierNumjobs?: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** Drop the cached pages of the job's files before the start. Default: no. */
   readonly dropsCache?: boolean
@@ -75,6 +77,12 @@ export const fioCauses = {
   FIO_FILES_LEFT: {
     severity: 'note',
     text: 'The cleanup may have missed files that fio created for a lost process of {owner}',
+  },
+  FIO_SHARED_FILE: {
+    severity: 'note',
+    text: 'Agents that have {file} on one file system use the same file, but "fio --client" would give each host its own',
+    advice:
+      'For a file per agent, put the variable PACELINE_PEER into filename. To share it without this note, set unique_filename=0',
   },
   FIO_SPACE_IF_SHARED: {
     severity: 'note',

@@ -5,11 +5,21 @@
  */
 
 import { isOn, type JobSection, jobWithLines, optionOf } from './job-file.ts'
-import { bytesIn, jobsOf } from './paths.ts'
+import { bytesIn, jobsOf, type PlacedJob } from './paths.ts'
 import { delayOf, fixedDelayOf, msIn } from './timing.ts'
 
-/** What the job's lines expect in fio's environment. `folder`: of the gate. */
-export const gateVariables = (folder: string, sections: readonly JobSection[]): Record<string, string> => ({
+/**
+ * fio looks for this file in its TMPDIR, deletes it, and writes a report. SIGUSR1 would ask for the same, but aborts a fio that is
+ * already ending.
+ */
+export const REPORT_REQUEST = 'fio-dump-status'
+
+/** fio's environment, with what the job's lines expect. `folder`: of the gate. */
+export const gateVariables = (folder: string, { sections, env }: PlacedJob): Record<string, string> => ({
+  ...env,
+  // No other fio may take the requests for reports. The job's lines still get the user's folder.
+  TMPDIR: folder,
+  PACELINE_TMPDIR: env.TMPDIR ?? '',
   PACELINE_GATE: folder,
   // In a job file, this sign would begin a comment of fio.
   PACELINE_COMMENT: '#',
@@ -17,8 +27,15 @@ export const gateVariables = (folder: string, sections: readonly JobSection[]): 
 })
 
 /** The values reach fio in variables, because a path may contain a sign that begins a comment. */
-function overridesOf({ overrides = {}, from }: JobSection): { name: string; variable: string; value: string }[] {
+function overridesOf(section: JobSection): { name: string; variable: string; value: string }[] {
+  const { from } = section
+  const overrides = { ...postrunWithUsersTemp(section), ...section.overrides }
   return Object.entries(overrides).map(([name, value]) => ({ name, value, variable: `PACELINE_${name}_${from}` }))
+}
+
+function postrunWithUsersTemp(section: JobSection): Record<string, string> {
+  const postrun = optionOf(section, 'exec_postrun')
+  return postrun ? { exec_postrun: `TMPDIR=$PACELINE_TMPDIR; ${postrun}` } : {}
 }
 
 /**
@@ -74,7 +91,8 @@ export function gatedJob(text: string, sections: readonly JobSection[]): string 
       `exec_prerun=${wait} > /dev/null 2>&1 \${PACELINE_COMMENT}`,
     ]
   })
-  return jobWithLines(text, sections, (section) => [
+  const withUsersTemp = text.replace(/(?<=\$\{)TMPDIR(?=\})/g, 'PACELINE_TMPDIR')
+  return jobWithLines(withUsersTemp, sections, (section) => [
     ...['thread=1', 'group_reporting=1', 'new_group=1', 'lat_percentiles=1'],
     // Without completion latencies, fio counts neither syncs nor the operations of engines such as filestat.
     'disable_clat=0',

@@ -65,6 +65,11 @@ export function jobHasLogs(text: string): boolean {
   return readJobFile(text).some((section) => logsOf(section).size > 0)
 }
 
+/** `numjobs` of each section, as written. */
+export function jobNumjobs(text: string): string[] {
+  return readJobFile(text).map((section) => optionOf(section, 'numjobs') ?? '1')
+}
+
 function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
   return takesPrefix((name) => optionsWith(env)(section, name)) && !namesIn(section, env).some(isDevice)
 }

@@ -3,6 +3,7 @@
 import { type Stats, statSync } from 'node:fs'
 import path from 'node:path'
 import type { Loss } from '../../shared/containment.ts'
+import { creationTimeOf } from '../../system/creation-time.ts'
 import { datalessEngine } from './engines.ts'
 import { deletesFiles, isInside } from './folder.ts'
 import { optionOf, writes } from './job-file.ts'
@@ -56,6 +57,7 @@ export function* lossesOfJob({ sections, folder, isCurrentFolder }: PlacedJob, o
 }
 
 /** It was created during this run, as by another agent of the same job. A file system that doesn't know says 0. */
-function isNew({ birthtimeMs }: Stats): boolean {
-  return birthtimeMs > performance.timeOrigin && birthtimeMs <= Date.now()
+function isNew(stats: Stats): boolean {
+  const createdAt = creationTimeOf(stats)
+  return createdAt > performance.timeOrigin && createdAt <= Date.now()
 }

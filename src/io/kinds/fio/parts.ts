@@ -258,8 +258,8 @@ export class FioStages {
     const result = meter.finish(end)
     if (hang !== null) return failResult(result, hang)
     if (end.exitCode === 0 && end.document !== null) return await this.#withLogs(result, options.signal)
-    const reason =
-      end.exitCode === 0 ? UNREADABLE : `fio ended with exit code ${end.exitCode}: ${reasonIn(end.messages)}`
+    const how = end.signal === null ? `exit code ${end.exitCode}` : `the signal ${end.signal}`
+    const reason = end.exitCode === 0 ? UNREADABLE : `fio ended with ${how}: ${reasonIn(end.messages)}`
     return failResult(result, new IoError('COMMAND_FAILED', reason))
   }
 

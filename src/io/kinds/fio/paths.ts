@@ -19,6 +19,8 @@ export interface PlacedJob {
   readonly text: string
   /** With the values of variables. */
   readonly sections: readonly (JobSection & SectionFiles)[]
+  /** The threads of the job's earlier groups. Only a job with logs knows them. */
+  readonly threadsBefore?: number
   readonly env: Readonly<Record<string, string>>
   /** fio's working folder. */
   readonly folder: string
@@ -90,7 +92,11 @@ export function namesDevice(file: string): boolean {
 
 /** Number of threads of a section. */
 export function jobsOf(section: JobSection): number {
-  return Math.max(1, wholeNumber(optionOf(section, 'numjobs')) ?? 1)
+  return jobsIn(optionOf(section, 'numjobs'))
+}
+
+export function jobsIn(numjobs: string | null): number {
+  return Math.max(1, wholeNumber(numjobs) ?? 1)
 }
 
 /** Paths are separated by colons, except after a backslash. */

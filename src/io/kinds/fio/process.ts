@@ -18,7 +18,16 @@ import path from 'node:path'
 import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
-import { fifoOf, gatedJob, gateVariables, isSlow, type Passage, passagesOf, WAIT_SCRIPT } from './gate.ts'
+import {
+  fifoOf,
+  gatedJob,
+  gateVariables,
+  isSlow,
+  type Passage,
+  passagesOf,
+  REPORT_REQUEST,
+  WAIT_SCRIPT,
+} from './gate.ts'
 import { isOn, type JobSection, logsOf } from './job-file.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
 import type { PlacedJob } from './paths.ts'
@@ -39,6 +48,8 @@ const THREAD_FAILED = /^fio: pid=\d+, err=/
 
 export interface FioEnd {
   readonly exitCode: number | null
+  /** The signal that has ended it. */
+  readonly signal: string | null
   /** Null if fio ended before it had any results. */
   readonly document: FioDocument | null
   /** The last document as text. */
@@ -73,7 +84,8 @@ export class FioRun {
   #report: NodeJS.Timeout | undefined
 
   /** Throws IoError COMMAND_FAILED if fio can't be started. */
-  constructor({ text, sections, env, folder }: PlacedJob) {
+  constructor(job: PlacedJob) {
+    const { text, sections, folder } = job
     this.#folder = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
     this.isSlow = sections.some(isSlow)
     this.#sections = sections
@@ -91,7 +103,7 @@ export class FioRun {
       const { child, endGuard } = startGuarded(this.#mark, () =>
         spawn('fio', ['--output-format=json+', '--eta=never', this.#path('job.fio')], {
           cwd: folder,
-          env: { ...env, ...gateVariables(this.#folder, sections), [MARK_VARIABLE]: this.#mark },
+          env: { ...gateVariables(this.#folder, job), [MARK_VARIABLE]: this.#mark },
           stdio: ['ignore', 'pipe', 'pipe'],
           detached: true,
         }),
@@ -146,9 +158,10 @@ export class FioRun {
   soFar(): FioEnd {
     // The gate's folder goes when fio ends.
     this.#departed = orElse(() => this.#departures(), this.#departed)
-    const { exitCode } = this.#child
+    const { exitCode, signalCode } = this.#child
     return {
       exitCode,
+      signal: signalCode,
       document: this.#document,
       json: this.#output.last,
       messages: this.#messages(),
@@ -219,15 +232,14 @@ export class FioRun {
 
   /** Makes fio write its figures so far. It would wait for threads that are still at the gate, and end others meanwhile. */
   #askForReport(): void {
-    const { pid } = this.#child
     const arrivals = this.#arrivals()
     const areGone = arrivals.length <= orElse(() => readdirSync(this.#path('gone')).length, 0)
     const sinceFirst = now() - (this.#firstAt ?? 0)
     const isArriving = this.#passages.some(
       ({ arrivesMs }, at) => arrivesMs && Math.abs(sinceFirst - arrivesMs) < ARRIVING_MS && !arrivals.includes(at),
     )
-    // After any signal of `ChildProcess.kill`, Deno takes the process for ended.
-    if (pid !== undefined && areGone && !isArriving) signalTo(pid, 'SIGUSR1')
+    // If the temp folder is full, the job still reports at its end.
+    if (areGone && !isArriving) orElse(() => writeFileSync(this.#path(REPORT_REQUEST), ''), undefined)
     this.#report = setTimeout(() => this.#askForReport(), REPORT_MS)
   }
 
@@ -243,6 +255,7 @@ export class FioRun {
   async stop(): Promise<FioEnd> {
     const { pid } = this.#child
     if (!this.#isOver && pid !== undefined) {
+      // After any signal of `ChildProcess.kill`, Deno takes the process for ended.
       // While a thread waits at the gate, fio ignores SIGINT, and its scripts have to be ended too.
       if (this.#fifos.length === 0) signalTo(-pid, 'SIGTERM')
       else signalTo(pid, 'SIGINT')

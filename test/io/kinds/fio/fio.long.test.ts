@@ -453,3 +453,22 @@ it.skipIf(!hasFio)('a time_based job that has missed its start runs for the time
   expect(result.seconds).toBeGreaterThan(0)
   expect(result.seconds).toBeLessThan(5)
 })
+
+describe.skipIf(!hasFio)('the requests for reports', () => {
+  const engineIn = (folder: string): Engine => startEngine({ ...allowing(folder), allowExec: true })
+
+  it('send no signal, which would end a script around fio, or a fio that is already ending', async () => {
+    const job = '[a]\nsize=1m\nrate_iops=50\nruntime=3\ntime_based'
+    const [result] = await runWhole(engineIn(tempFolder()), job, { PATH: pathWith('"$FIO" "$@" && sleep 1') })
+
+    expect(result?.perf.filter(({ ops }) => ops > 0).length).toBeGreaterThan(1)
+  })
+
+  it("leave the user's TMPDIR to the job and its exec_postrun", async () => {
+    const folder = tempFolder()
+    const job = `[a]\nsize=4k\nfilename=\${TMPDIR}/data\nexec_postrun=sh -c 'touch $TMPDIR/after'`
+    await runWhole(engineIn(folder), job, { TMPDIR: folder })
+
+    expect(readdirSync(folder)).toEqual(expect.arrayContaining(['data', 'after']))
+  })
+})

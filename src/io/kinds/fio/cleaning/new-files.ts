@@ -12,6 +12,7 @@ import { resolvePath } from '../../../shared/paths.ts'
 import { type Data, text } from '../../../shared/results/result-values.ts'
 import type { Containment } from '../../../shared/types.ts'
 import { mountOf } from '../../../stores/mounts.ts'
+import { creationTimeOf } from '../../../system/creation-time.ts'
 import { groupSchema, type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../data.ts'
 import { isInside, nearestExisting } from '../folder.ts'
 
@@ -67,7 +68,7 @@ export function withNewest(group: NewFiles, used: ReadonlySet<string>): NewFiles
   const { newestAt: known, ...undated } = group
   let newestAt = 0
   for (const file of files) {
-    const createdAt = orElse(() => statSync(file).birthtimeMs, 0)
+    const createdAt = orElse(() => creationTimeOf(statSync(file)), 0)
     if (!(createdAt > 0)) return known === undefined ? group : undated
     newestAt = Math.max(newestAt, createdAt)
   }
@@ -112,9 +113,9 @@ export function reachedFiles(group: NewFiles, containment: Containment): string[
 /** Equal for one folder on all hosts that mount it from one source, also after a reboot. Null if it can't be read. */
 function identityOf(folder: string): string | null {
   return orElse(() => {
-    const { ino, birthtimeMs } = statSync(folder, { bigint: true })
+    const stats = statSync(folder, { bigint: true })
     const { fileSystem = '', device = '' } = mountOf(resolvePath(folder)) ?? {}
     const owner = fileSystem === '' || isOfOneHost(fileSystem) ? hostname() : device
-    return `${owner} ${fileSystem} ${ino} ${birthtimeMs}`
+    return `${owner} ${fileSystem} ${stats.ino} ${creationTimeOf(stats)}`
   }, null)
 }

@@ -6,6 +6,7 @@ import path from 'node:path'
 import { codeOf, messageOf } from '../../../shared/errors.ts'
 import type { Removed } from '../../../shared/results/result.ts'
 import type { Containment } from '../../../shared/types.ts'
+import { creationTimeOf } from '../../../system/creation-time.ts'
 import type { Lease } from '../../../system/lease.ts'
 import { type Permit, permitOf, untilPermitted } from '../../cleanup/permit.ts'
 import type { NewFiles } from '../data.ts'
@@ -62,7 +63,7 @@ export class FileRemoval {
       // A device may have got this name since.
       if (stats === null || stats.isBlockDevice() || stats.isCharacterDevice()) continue
       // Some file systems, such as NFS, only tell the last change.
-      if ((stats.birthtimeMs || stats.mtimeMs) > madeBefore) {
+      if ((creationTimeOf(stats) || stats.mtimeMs) > madeBefore) {
         failures.push(`${file} is newer than the run. Check whose it is before you delete it`)
         continue
       }

@@ -67,7 +67,7 @@ function freeName(file: string, taken: readonly string[]): string {
 }
 
 /** Copies the logs to the paths that the job names, for the user's scripts and a later `read_iolog`. Throws IoError. */
-export async function deliverLogs({ namedLogs }: PlacedJob, watch: FioWatch): Promise<void> {
+export async function deliverLogs({ namedLogs, threadsBefore = 0 }: PlacedJob, watch: FioWatch): Promise<void> {
   for (const [own, named] of namedLogs ?? []) {
     // Only an I/O log has no ending. `exitall` may end its section before the start.
     if (existsSync(own)) {
@@ -78,8 +78,10 @@ export async function deliverLogs({ namedLogs }: PlacedJob, watch: FioWatch): Pr
     }
 
     for (const ending of endingsOf(own)) {
+      // Each group has a fio of its own, which counts its threads from 1.
+      const inWholeJob = ending.replace(/\d+/, (thread) => String(threadsBefore + Number(thread)))
       // Like fio, it appends to a log without a thread's number. The results have each log, so a failed copy loses nothing.
-      await copyLog(own + ending, named + ending, /\d/.test(ending) ? 'w' : 'a', watch).catch(() => {})
+      await copyLog(own + ending, named + inWholeJob, /\d/.test(ending) ? 'w' : 'a', watch).catch(() => {})
     }
   }
 }

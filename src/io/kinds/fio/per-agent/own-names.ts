@@ -2,11 +2,12 @@
 
 import { type Stats, statSync } from 'node:fs'
 import { orElse } from '../../../shared/errors.ts'
+import { type AgentCause, causeOf } from '../../../shared/results/causes.ts'
 import type { StageContext } from '../../../shared/types.ts'
 import { datalessEngine } from '../engines.ts'
 import { deletesFiles } from '../folder.ts'
-import { isOn, type JobSection, optionOf, overridden, writes } from '../job-file.ts'
-import { DEFAULT_FORMAT, filesOf, namesDevice, type SectionFiles } from '../paths.ts'
+import { isOn, type JobSection, optionOf, overridden, readJobFile, writes } from '../job-file.ts'
+import { DEFAULT_FORMAT, filesOf, namesDevice, type PlacedJob, type SectionFiles } from '../paths.ts'
 
 type Section = JobSection & SectionFiles
 type Option = (name: string) => string | null
@@ -41,6 +42,20 @@ export function withFiles(sections: readonly JobSection[], folder: string, conte
     if (own === plain || !onlyReads(plain) || optionOf(plain, 'filename_format') === null) return usual
     return [own, plain].find(isWritten) ?? existingOf(own, plain) ?? usual
   })
+}
+
+/** A `filename` gets no prefix. Under `fio --client` it does, if the section also has a `directory`. */
+export function sharedFileNotes({ text, sections }: PlacedJob, { agents }: StageContext): AgentCause[] {
+  if (agents.length <= 1) return []
+
+  const asWritten = readJobFile(text)
+  const shared = sections.find((section, at) => {
+    const names = ['directory', 'filename'].map((name) => optionOf(asWritten[at] ?? section, name))
+    const isCommon = names.every((name) => name && !name.includes('{PACELINE_PEER}'))
+    return isCommon && optionOf(section, 'unique_filename') !== '0' && !samplesOf(section).every(isDevice)
+  })
+  const [file] = shared?.files ?? []
+  return file === undefined ? [] : [causeOf('FIO_SHARED_FILE', { file })]
 }
 
 /** Null if all agents use the same names. */
