@@ -5,6 +5,7 @@
 
 import { isAllowed } from '../shared/containment.ts'
 import { IoError, messageOf } from '../shared/errors.ts'
+import { patternsOf } from '../shared/objects/glob.ts'
 import { OPERATIONS } from '../shared/operations.ts'
 import { hashHex } from '../shared/random.ts'
 import { type AgentCause, causeOf } from '../shared/results/causes.ts'
@@ -19,9 +20,28 @@ export function probeName({ run, plan, agent }: StageContext, mount = ''): strin
   return `.paceline-probe-${hashHex(`${run}\n${plan}\n${agent}${mount}`)}`
 }
 
+/** Headers of S3, Google and Azure that give a new object a retention or a legal hold. */
+const KEEPS_OBJECT = /^x-(amz|goog)-object-lock-|^x-ms-(immutability-policy-|legal-hold)/
+
+/** A folder in which an entry of a workload creates objects with such headers. */
+interface Hold {
+  readonly folder: string
+  readonly headers: Readonly<Record<string, string>>
+}
+
+function holdsOf(work: StageWork): Hold[] {
+  return ('ops' in work ? work.ops : []).flatMap((entry) => {
+    const keeping = Object.entries(entry.options?.headers ?? {}).filter(([name]) => KEEPS_OBJECT.test(name))
+    if (keeping.length === 0) return []
+    return patternsOf(entry).map(({ folder }) => ({ folder, headers: Object.fromEntries(keeping) }))
+  })
+}
+
 export class Retention {
   /** The folders that were probed. One that has failed isn't here, so the next stage tries again. */
   readonly #probed = new Map<string, ProbedWrites>()
+  /** By their JSON, because stages repeat. */
+  readonly #holds = new Map<string, Hold>()
   #cleans = false
   #deletes = false
   /** Set once the plan has to stop. */
@@ -36,6 +56,7 @@ export class Retention {
   /** Call it with the plan's stages before the first probe. */
   expect(works: readonly StageWork[]): void {
     this.#cleans ||= works.some(this.#isCleanup)
+    for (const hold of works.flatMap(holdsOf)) this.#holds.set(JSON.stringify(hold), hold)
     this.#deletes ||= works.some(
       (work) => 'ops' in work && work.ops.some(({ op }) => OPERATIONS[op].destroys === 'deletes'),
     )
@@ -56,7 +77,7 @@ export class Retention {
   /** Writes, reads and deletes a probe. Throws what `RemoteProbe` throws, or IoError NOT_DELETABLE. After that error, it writes no more probes. */
   async probe(remote: RemoteProbe, folder: string, context: StageContext): Promise<AgentCause | null> {
     if (this.#refusal !== null) throw this.#refusal
-    const probed = await remote.checkWrites(folder, probeName(context))
+    const { probed, hold } = await this.#tryWrites(remote, folder, probeName(context))
     this.#probed.set(folder, probed)
     const { kept } = probed
     if (kept === null) return null
@@ -70,11 +91,28 @@ export class Retention {
     const sentences = [
       `Objects in ${folder} can't be deleted for good: ${reason}`,
       `The plan ${this.#cleans ? 'promises a cleanup' : 'deletes objects'}, so it stops. It has left ${left}`,
-      'Use a bucket without a retention or legal hold, and credentials that may delete objects and their versions',
+      hold === null
+        ? 'Use a bucket without a retention or legal hold, and credentials that may delete objects and their versions'
+        : `Remove ${Object.keys(hold.headers).join(' and ')} from the headers of the workload`,
       goOn,
     ]
     this.#refusal = new IoError('NOT_DELETABLE', sentences.filter((one) => one !== '').join('. '))
     throw this.#refusal
+  }
+
+  /** If the plan promises a cleanup, the headers of each entry get a probe too. `hold`: the one that has kept its probe. */
+  async #tryWrites(
+    remote: RemoteProbe,
+    folder: string,
+    name: string,
+  ): Promise<{ probed: ProbedWrites; hold: Hold | null }> {
+    const plain = await remote.checkWrites(folder, name)
+    const holds = plain.kept === null && this.#cleans ? [...this.#holds.values()] : []
+    for (const hold of holds.filter((one) => one.folder.startsWith(folder))) {
+      const probed = await remote.withHeaders(hold.headers).checkWrites(folder, name)
+      if (probed.kept !== null) return { probed, hold }
+    }
+    return { probed: plain, hold: null }
   }
 
   /**

@@ -262,6 +262,12 @@ export class RemoteProbe {
     this.#signal = signal
   }
 
+  /** A probe whose requests also have these headers. */
+  withHeaders(headers: StoreOptions['headers']): RemoteProbe {
+    const options = { ...this.#options, headers: { ...this.#options.headers, ...headers } }
+    return new RemoteProbe(this.#access, options, this.#signal, this.#timeoutMs)
+  }
+
   /** See `probeReads`. Throws IoError if there are no credentials, no bucket, no access or no server. */
   async checkReads(folder: string, sample: string | null): Promise<void> {
     const { probeReads } = await import('./http/probe.ts')

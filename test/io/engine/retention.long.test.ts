@@ -27,6 +27,7 @@ interface Quirks {
 /** A bucket with versions. `refuses`: which deletes. */
 async function startBucket(target: string, refuses: 'objects' | 'versions' | 'nothing', { fails }: Quirks = {}) {
   const versions: { name: string; id: string; body: string; isCurrent: boolean }[] = []
+  const held = new Set<string | null>()
   let writes = 0
   const server = createServer(async (request, response) => {
     const { pathname, searchParams: query } = new URL(request.url ?? '', 'http://x')
@@ -49,13 +50,14 @@ async function startBucket(target: string, refuses: 'objects' | 'versions' | 'no
       return current === undefined ? sendError(response, 404, 'NoSuchKey') : response.end(current.body)
     }
     const id = query.get('versionId') ?? query.get('versionid') ?? query.get('generation')
-    if (request.method === 'DELETE' && refuses === (id === null ? 'objects' : 'versions')) {
+    if (request.method === 'DELETE' && (held.has(id) || refuses === (id === null ? 'objects' : 'versions'))) {
       return sendError(response, 403, 'AccessDenied')
     }
     if (id !== null) versions.splice(0, Number.POSITIVE_INFINITY, ...versions.filter((one) => one.id !== id))
     else if (current !== undefined) current.isCurrent = false
     if (request.method === 'DELETE') return response.writeHead(204).end()
     versions.push({ name, id: `${++writes}`, body, isCurrent: true })
+    if (request.headers['x-amz-object-lock-legal-hold'] === 'ON') held.add(`${writes}`)
     if (!target.startsWith('gs:'))
       response.setHeader(target.startsWith('s3:') ? 'x-amz-version-id' : 'x-ms-version-id', writes)
     return response.setHeader('etag', '"tag"').end(target.startsWith('gs:') ? JSON.stringify({ name }) : '')
@@ -171,4 +173,26 @@ it('runs a plan with a cleanup on storage that gives IDs, but has no deletes of 
   const fails = (_method: string, hasVersion: boolean): number | null => (hasVersion ? 501 : null)
   const { run } = await startBucket('s3://bucket/dir/', 'nothing', { fails })
   expect(await run([VALIDATION, PUT, CLEANUP], 2)).toMatchObject([{ status: 'ok' }, { status: 'ok' }])
+})
+
+describe('an entry whose headers set a legal hold', () => {
+  const putWith = (value: string) =>
+    doing('put', 2, { op: 'put', path: 'new/', size: 1, headers: { 'X-Amz-Object-Lock-Legal-Hold': value } })
+
+  it.each([[[VALIDATION]], [[]]])('stops a plan with a cleanup, after the stages %j', async (first) => {
+    const { run, names } = await startBucket('s3://bucket/dir/', 'nothing')
+    const [result] = await run([...first, putWith('ON'), CLEANUP], 1)
+
+    expect(result).toMatchObject({ code: 'NOT_DELETABLE', reason: expect.stringContaining('Remove x-amz-object-lock') })
+    expect(names()).toEqual(['.paceline-probe'])
+  })
+
+  it.each([
+    ['the plan has no cleanup', [putWith('ON')]],
+    ['the hold is off', [putWith('OFF'), CLEANUP]],
+  ])('leaves no probe if %s', async (_, stages) => {
+    const { run, names } = await startBucket('s3://bucket/dir/', 'nothing')
+    expect(await run([VALIDATION, ...stages], 1)).toMatchObject([{ status: 'ok' }])
+    expect(names()).toEqual([])
+  })
 })

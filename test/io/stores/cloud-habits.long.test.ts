@@ -56,6 +56,24 @@ it('an external account that would ask AWS is refused before any request', async
   expect(requests).toEqual([])
 })
 
+it("an impersonated service account gets its token with the user's own", async () => {
+  const expireTime = '2030-01-01T00:00:00Z'
+  const { endpoint, requests } = await startScript((_, response) =>
+    response.end(JSON.stringify({ access_token: 'of-user', accessToken: 'of-service', expireTime })),
+  )
+  const user = { type: 'authorized_user', client_id: 'a', client_secret: 'b', refresh_token: 'c', token_uri: endpoint }
+  const account = { type: 'impersonated_service_account', service_account_impersonation_url: endpoint, delegates: [] }
+
+  const token = await tokenOfAccount(JSON.stringify({ ...account, source_credentials: user }), {})
+
+  expect(token).toMatchObject({ token: 'of-service', expiresAt: Date.parse(expireTime) })
+  expect(requests.map(({ headers }) => headers.authorization)).toEqual([undefined, 'Bearer of-user'])
+})
+
+it("the type of an account that isn't supported is named", async () => {
+  await expect(tokenOfAccount('{"type":"gdch_service_account"}', {})).rejects.toThrow('"gdch_service_account"')
+})
+
 it.skipIf(!hasProgram('minio'))('a probe leaves nothing in a bucket with suspended versions', async () => {
   const place = { endpoint: await startMinio(), bucket: 'bucket', base: 's3://bucket/' }
   const client = sdk(place)

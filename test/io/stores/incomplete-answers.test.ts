@@ -152,3 +152,13 @@ it('a cleanup deletes single objects again if a batch was too busy for them, but
   expect([...failures.keys()]).toEqual(['locked'])
   expect(deleted).toEqual(['/bucket/dir/busy', '/bucket/dir/broken'])
 })
+
+it('the error of one key in a batch names no status, because the server gave it none', async () => {
+  const error = '<Error><Key>dir/a</Key><Code>InvalidRequest</Code><Message>WORM protected</Message></Error>'
+  const store = await storeAt(
+    's3://bucket/dir/',
+    (_, response) => void response.end(`<DeleteResult>${error}</DeleteResult>`),
+  )
+
+  expect(String((await store.removeMany(['a'])).get('a'))).toContain('(InvalidRequest): WORM protected')
+})

@@ -1,4 +1,4 @@
-/** Gets an access token for the JSON file of a service account, a user, or an external account (Google's AIP 4117). */
+/** Gets an access token for the JSON file of a service account, a user, an external account (Google's AIP 4117), or one that acts as another. */
 
 import { sign } from 'node:crypto'
 import { z } from 'zod'
@@ -40,7 +40,7 @@ const externalAccount = z.object({
   }),
 })
 
-const accountFile = z.discriminatedUnion('type', [
+const ownAccount = z.discriminatedUnion('type', [
   z.object({ type: z.literal('service_account'), client_email: z.string(), private_key: z.string(), ...common }),
   z.object({
     type: z.literal('authorized_user'),
@@ -52,6 +52,18 @@ const accountFile = z.discriminatedUnion('type', [
   externalAccount,
 ])
 
+/** `gcloud auth application-default login --impersonate-service-account` writes this. */
+const impersonatedAccount = z.object({
+  type: z.literal('impersonated_service_account'),
+  service_account_impersonation_url: z.url(),
+  source_credentials: ownAccount,
+  delegates: z.array(z.string()).nullish(),
+  project_id: common.project_id,
+})
+
+const accountFile = z.union([ownAccount, impersonatedAccount])
+
+type OwnAccount = z.output<typeof ownAccount>
 type ExternalAccount = z.output<typeof externalAccount>
 
 const tokenText = z.string().regex(/^[!-~]+$/)
@@ -62,14 +74,23 @@ const impersonationAnswer = z.object({ accessToken: tokenText, expireTime: z.iso
 export async function tokenOfAccount(text: string, way: IssuerWay): Promise<Token> {
   const account = accountFile.safeParse(parse(text)).data
   if (account === undefined) {
-    throw new Error("it can't be read, or isn't the JSON file of a service account, a user or an external account")
+    const { type } = z.object({ type: z.string().regex(/^\w{1,60}$/) }).safeParse(parse(text)).data ?? {}
+    const usable = 'the JSON file of a service account, a user or an external account'
+    if (type === undefined) throw new Error(`it can't be read, or isn't ${usable}`)
+    throw new Error(`it lacks a field, or its type "${type}" isn't supported. Use ${usable}`)
   }
 
-  const issued =
-    account.type === 'external_account'
-      ? await exchange(account, way)
-      : await redeem(account.token_uri, grantOf(account), way, "check the key, and this machine's clock")
-  return { ...issued, project: account.project_id }
+  const project = account.project_id
+  if (account.type !== 'impersonated_service_account') return { ...(await issue(account, STORAGE_SCOPE, way)), project }
+
+  const source = await issue(account.source_credentials, PLATFORM_SCOPE, way)
+  const wanted = { scope: [STORAGE_SCOPE], lifetime: '3600s', delegates: account.delegates ?? [] }
+  return { ...(await impersonate(account.service_account_impersonation_url, source, wanted, way)), project }
+}
+
+async function issue(account: OwnAccount, scope: string, way: IssuerWay): Promise<Issued> {
+  if (account.type === 'external_account') return await exchange(account, scope, way)
+  return await redeem(account.token_uri, grantOf(account, scope), way, "check the key, and this machine's clock")
 }
 
 async function redeem(url: string, grant: Record<string, string>, way: IssuerWay, advice: string): Promise<Issued> {
@@ -82,14 +103,14 @@ async function redeem(url: string, grant: Record<string, string>, way: IssuerWay
   return { token: given.access_token, expiresAt: Date.now() + 1000 * given.expires_in }
 }
 
-function grantOf(account: Exclude<z.output<typeof accountFile>, ExternalAccount>): Record<string, string> {
+function grantOf(account: Exclude<OwnAccount, ExternalAccount>, scope: string): Record<string, string> {
   if (account.type === 'authorized_user') {
     const { client_id, client_secret, refresh_token } = account
     return { grant_type: 'refresh_token', client_id, client_secret, refresh_token }
   }
 
   const iat = Math.floor(Date.now() / 1000)
-  const claims = { iss: account.client_email, scope: STORAGE_SCOPE, aud: account.token_uri, iat, exp: iat + 3600 }
+  const claims = { iss: account.client_email, scope, aud: account.token_uri, iat, exp: iat + 3600 }
   const text = [{ alg: 'RS256', typ: 'JWT' }, claims]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.')
@@ -98,13 +119,13 @@ function grantOf(account: Exclude<z.output<typeof accountFile>, ExternalAccount>
 }
 
 /** Exchanges the token of another issuer, such as a CI service, for one of Google. */
-async function exchange(account: ExternalAccount, way: IssuerWay): Promise<Issued> {
+async function exchange(account: ExternalAccount, scope: string, way: IssuerWay): Promise<Issued> {
   const { service_account_impersonation_url: url, workforce_pool_user_project: userProject } = account
   const grant = {
     grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
     requested_token_type: 'urn:ietf:params:oauth:token-type:access_token',
     audience: account.audience,
-    scope: url === undefined ? STORAGE_SCOPE : PLATFORM_SCOPE,
+    scope: url === undefined ? scope : PLATFORM_SCOPE,
     subject_token_type: account.subject_token_type,
     subject_token: await subjectToken(account.credential_source, way),
     ...(userProject !== undefined && { options: JSON.stringify({ userProject }) }),
@@ -113,8 +134,13 @@ async function exchange(account: ExternalAccount, way: IssuerWay): Promise<Issue
   if (url === undefined) return federated
 
   const seconds = account.service_account_impersonation?.token_lifetime_seconds ?? 3600
-  const body = JSON.stringify({ scope: [STORAGE_SCOPE], lifetime: `${seconds}s` })
-  const headers = { 'content-type': 'application/json', authorization: `Bearer ${federated.token}` }
+  return await impersonate(url, federated, { scope: [scope], lifetime: `${seconds}s` }, way)
+}
+
+/** Gets a token of the service account that `url` names. */
+async function impersonate(url: string, source: Issued, wanted: object, way: IssuerWay): Promise<Issued> {
+  const body = JSON.stringify(wanted)
+  const headers = { 'content-type': 'application/json', authorization: `Bearer ${source.token}` }
   const answer = await askIssuer({ url, method: 'POST', headers, body }, way)
 
   const given = impersonationAnswer.safeParse(parse(String(answer.body))).data

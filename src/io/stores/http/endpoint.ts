@@ -23,7 +23,7 @@ const LAST_WORDS_MS = 500
 const NO_HEADERS: readonly Header[] = []
 /** Headers that describe a new object. Services refuse them in other requests. */
 const OF_OBJECTS =
-  /^(?:content-|cache-control|expires|x-\w+-(?:meta-|acl|grant-|blob-|object-lock-|storage-class|tagging|server-side-))/
+  /^(?:content-|cache-control|expires|x-\w+-(?:meta-|acl|grant-|blob-|object-lock-|immutability-policy-|legal-hold|storage-class|tagging|server-side-))/
 
 /** What the settings of all services have. Plain data. */
 export interface Access extends RepeatRules, Trust {

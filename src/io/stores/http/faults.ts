@@ -106,6 +106,8 @@ export interface FailedAnswer {
   readonly status: number
   readonly headers: AnswerHeaders
   readonly text: string
+  /** The server gave this error no status of its own, so messages name none. */
+  readonly isPartOfBatch?: boolean
 }
 
 /** `redact`: removes credentials from the server's message. */
@@ -113,7 +115,7 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   const { status, text } = answer
   const fault = parseFault(text, answer.headers)
   const { code } = fault
-  const what = code === '' ? `${status}` : `${status} ${code}`
+  const what = answer.isPartOfBatch ? code || 'no code' : `${status} ${code}`.trimEnd()
   const isElsewhere = (status >= 300 && status < 400) || code === 'AuthorizationHeaderMalformed'
   const hint = isElsewhere ? whereToAsk(answer, fault) : HINTS[code]
   const advice = hint === undefined ? '' : `: ${hint}`

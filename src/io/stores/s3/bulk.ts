@@ -16,7 +16,7 @@ const PAGE = `${S3_PAGE_ENTRIES}`
 /** For other keys between those of a batch. */
 const SPARE_ENTRIES = 100
 
-/** The error of one key in a batch has only a code. */
+/** The error of one key in a batch has only a code. These mean the same as a status. */
 const STATUSES: Readonly<Record<string, number>> = { AccessDenied: 403, TooManyRequests: 429, ServiceUnavailable: 503 }
 
 export const AFTER_VERSION = markersCalled('NextKeyMarker', 'NextVersionIdMarker')
@@ -91,9 +91,8 @@ export class Bulk {
     for (const element of elementsOf(text, 'Error')) {
       const code = textOf(element, 'Code') ?? ''
       if (code === 'NoSuchKey' || code === 'NoSuchVersion') continue
-      const status = STATUSES[code] ?? 500
-      const answer = { status, headers: {}, text: `<Error>${element}</Error>` }
-      const error = answerError(answer, (words) => this.#endpoint.redact(words))
+      const answer = { status: STATUSES[code] ?? 200, headers: {}, text: `<Error>${element}</Error>` }
+      const error = answerError({ ...answer, isPartOfBatch: true }, (words) => this.#endpoint.redact(words))
       failures.set(textOf(element, 'Key') ?? '', { error, mayPass: isPassing({ ...answer, status: 200 }, code) })
     }
     return failures
