@@ -30,6 +30,8 @@ export interface FileSystemKind {
    * is on one.
    */
   readonly counters?: FileProtocol | 'own reads'
+  /** The default size of a buffer for each open file, whose hits the counters take for reads from the servers. */
+  readonly countedBufferBytes?: number
   /** Why it has no counters. */
   readonly hiddenBy?: 'HIDDEN_BY_FUSE' | 'HIDDEN_BY_OVERLAY' | 'HIDDEN_BY_OWN_CACHE'
   /** A cache beside the page cache, which no program can empty. */
@@ -155,6 +157,7 @@ export const FILE_SYSTEMS = {
   BeeGFS: {
     types: /^beegfs$/,
     counters: 'own reads',
+    countedBufferBytes: 512 * 1024,
     alwaysSends: ['direct stat', 'list', 'setattr'],
     limits: {
       BEEGFS_LOCAL_LOCKS: {

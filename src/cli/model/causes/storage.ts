@@ -156,6 +156,12 @@ export const STORAGE_CAUSES = {
     direction: 'none',
     text: 'It is unknown whether the server sent data or the zeros of holes, because the agent was lost before it had searched its files',
   },
+  BUFFER_HITS_COUNTED: {
+    ...storage.unchecked,
+    direction: 'none',
+    text: 'It is unknown whether small reads came from the storage, because {fileSystem} also counts those from its buffer of an open file',
+    advice: 'Use direct://, or direct=1 in a fio job',
+  },
   TOO_FEW_READS: {
     ...storage.unchecked,
     direction: 'none',

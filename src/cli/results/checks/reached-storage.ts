@@ -93,6 +93,8 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
   // Only a process that reaches the end of the stage searches its files.
   const isUnsearched = agent.partial && agent.processes?.some(({ mayHaveReadHoles }) => mayHaveReadHoles)
   if (isDelivered && isUnsearched && countsHoles) return causeOf('HOLES_UNKNOWN', {})
+  const fileSystem = reach.fileSystems.find((type) => mayCountBufferHits(type, agent, reach))
+  if (isDelivered && fileSystem !== undefined) return causeOf('BUFFER_HITS_COUNTED', { fileSystem })
   if (isDelivered) return causeOf('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
   const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
   if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
@@ -102,6 +104,13 @@ function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
 
   if (reach.reads === 'direct') return causeOf('DIRECT_READS_SHORT', { percent })
   return causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
+}
+
+/** Only blocks are read from a file that stays open. Direct reads, and those that are at least as large as the buffer, go past it. */
+function mayCountBufferHits(type: string, { ops }: Agent, { reads }: Reach): boolean {
+  const { countedBufferBytes = 0 } = fileSystemKind(type)
+  const blocks = ops.filter(({ op }) => transferOf(op) === 'get' && traitsOf(op)?.isOnBlocks)
+  return reads !== 'direct' && blocks.some(({ bytes, count }) => bytes < count * countedBufferBytes)
 }
 
 /** Null on other file systems than NFS and SMB: the kernel doesn't count their requests. */
