@@ -176,7 +176,8 @@ describe.skipIf(!hasFio)('beside fio --client', { tags: ['soak'] }, () => {
       await using cluster = await Cluster.create()
       const job = `[a] directory=${folderIn(cluster, 'mount')} size=64k ${options}`
 
-      await expect(withClient(job, folderIn(cluster, 'client'))).rejects.toThrow('Command failed')
+      // fio's client exits with 0 if its server can't parse the job.
+      expect(await withClient(job, folderIn(cluster, 'client')).catch(String)).toMatch(/Command failed|failed parsing/)
       await expect(withPaceline(cluster, job, 'out')).rejects.toThrow(/BAD_JOB|COMMAND_FAILED/)
     },
   )

@@ -3,6 +3,7 @@
  * Flags don't reach the ssh of a jump host, but variables do. So `SSH_ASKPASS` and `SHELL` name two small programs.
  */
 
+import { randomUUID } from 'node:crypto'
 import { quoted, type Route, usesAskpass } from './route.ts'
 
 /** What a login prints if it can't be made safe. */
@@ -70,7 +71,8 @@ export function unattendedFunction({ gateway, hopFlags }: Route): string {
 unattended() {
   batch=
   for place in "$1" "$TMPDIR" "$XDG_RUNTIME_DIR" /var/tmp "$HOME"; do
-    [ -n "$place" ] && helpers=$(mktemp -d "$place/pl-ask-XXXXXX" 2> /dev/null) || continue
+    helpers=$place/pl-ask-${randomUUID()}
+    [ -n "$place" ] && mkdir -m 700 "$helpers" 2> /dev/null || continue
     if printf %s ${quoted(ASK)} > "$helpers/ask" &&
       printf %s ${quoted(PROXY_SHELL)} > "$helpers/shell" &&
       chmod u+x "$helpers/ask" "$helpers/shell" && SSH_ASKPASS_PROMPT=check PACELINE_ASKPASS=true "$helpers/ask"
