@@ -1,7 +1,7 @@
 /** The keys about storage: objects to create, and the workload. */
 
 import { z } from 'zod'
-import { OPERATIONS, OPS, type OpName, type RateSpec, type SizeSpec, type SkewSpec } from '../../io/mod.ts'
+import { OPERATIONS, OPS, type OpName, type RateSpec, type SkewSpec } from '../../io/mod.ts'
 import {
   amount,
   anyRate,
@@ -18,11 +18,11 @@ import {
   size,
   target,
   text,
-  typeIn,
   weight,
 } from '../language/schema-values.ts'
 import { endpointsMax } from './endpoints.ts'
 import { profiles, requestKeys } from './object-storage.ts'
+import { fileSize, objectSize } from './schema-sizes.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
 export const objectsMax = 1_000_000_000_000
@@ -33,74 +33,16 @@ export const entryNameCharsMax = 100
 const entriesMax = 1000
 export const blockSize = size(1).refine((bytes) => bytes <= 2 ** 30, 'must be at most 1 GiB')
 
-const uniformRange = {
-  min: size().prefault('1 KiB').describe('Smallest size.'),
-  max: size().prefault('1 MiB').describe('Largest size.'),
-}
-const lognormalRange = {
-  mean: size(1).describe('Mean size.'),
-  std_dev: size().prefault(0).describe('Standard deviation of sizes.'),
-  min: size().prefault(1).describe('Smallest size.'),
-  max: size().prefault('1 PiB').describe('Largest size.'),
-}
-
-interface Range {
-  readonly min: number
-  readonly max: number
-}
-
-const isOrdered = ({ min, max }: Range): boolean => min <= max
-const disorder = 'min is larger than max'
-const fixedSize = ({ size }: { readonly size: number }): SizeSpec => ({ kind: 'fixed', bytes: size })
-const uniformSize = ({ min, max }: Range): SizeSpec => ({ kind: 'uniform', min, max })
-const lognormalSize = ({ mean, std_dev: stdDev, min, max }: Range & { mean: number; std_dev: number }): SizeSpec => ({
-  kind: 'lognormal',
-  mean,
-  stdDev,
-  min,
-  max,
-})
-
-const uniform = z.strictObject(uniformRange).refine(isOrdered, disorder)
-const lognormal = z.strictObject(lognormalRange).refine(isOrdered, disorder)
-
-const wrongType = ({ input }: { readonly input?: unknown }): string =>
-  typeIn(input) === undefined
-    ? 'is missing: write uniform, lognormal or fixed'
-    : notThis('uniform, lognormal or fixed', typeIn(input))
-
-const sizeDistribution = z.union(
-  [
-    size().transform((bytes) => fixedSize({ size: bytes })),
-    z.strictObject({ min: size(), max: size() }).refine(isOrdered, disorder).transform(uniformSize),
-    z.discriminatedUnion(
-      'type',
-      [
-        uniform.safeExtend({ type: z.literal('uniform') }).transform(uniformSize),
-        lognormal.safeExtend({ type: z.literal('lognormal') }).transform(lognormalSize),
-        z.strictObject({ type: z.literal(['fixed', 'constant']), size: size() }).transform(fixedSize),
-      ],
-      { error: wrongType },
-    ),
-    z.strictObject({ fixed: size() }).transform(({ fixed }) => fixedSize({ size: fixed })),
-    z.strictObject({ uniform }).transform((spec) => uniformSize(spec.uniform)),
-    z.strictObject({ lognormal }).transform((spec) => lognormalSize(spec.lognormal)),
-  ],
-  { error: ({ input }) => notThis('a size such as 4KiB, or a mapping with type uniform, lognormal or fixed', input) },
-)
-
-const fileSize = z.union([sizeDistribution, uniform.safeExtend({ dist: z.literal('uniform') }).transform(uniformSize)])
-
 /** The keys for sizes. If a plan has several of them, the first one here counts and `sizeOf` says so. */
 const sizes = {
-  size_spec: sizeDistribution
+  size_spec: objectSize
     .optional()
     .describe(
-      'Size of each object: 4KiB, a range such as { min: 4KiB, max: 1MiB }, or a mapping with type uniform or lognormal.',
+      'Size of each object: 4KiB, a range such as { min: 4KiB, max: 1MiB }, a mapping with type uniform, lognormal or log_uniform, or a list of sizes with weights.',
     ),
-  size_distribution: sizeDistribution.optional().describe('The same as size_spec.'),
-  object_size: sizeDistribution.optional().describe('The same as size_spec.'),
-  size: sizeDistribution.optional().describe('The same as size_spec.'),
+  size_distribution: objectSize.optional().describe('The same as size_spec.'),
+  object_size: objectSize.optional().describe('The same as size_spec.'),
+  size: objectSize.optional().describe('The same as size_spec.'),
   min_size: size().optional().describe('Smallest size of an even distribution.'),
   max_size: size().optional().describe('Largest size of an even distribution.'),
 }

@@ -7,6 +7,7 @@ import {
   devicePath,
   isRemote,
   listSchemes,
+  meanBytes,
   type ObjectSet,
   OPERATIONS,
   type OpName,
@@ -302,7 +303,7 @@ function dataOf({ fill, dedup_factor, compress_factor }: WrittenOp | WrittenObje
 
 /** An object repeats its own pages, so a small one can't reach a high dedup_factor. */
 function noteFewCopies(source: PlanSource, path: Path, size: SizeSpec, { fill, dedupFactor }: DataSpec): void {
-  const bytes = size.kind === 'fixed' ? size.bytes : size.kind === 'uniform' ? (size.min + size.max) / 2 : size.mean
+  const bytes = meanBytes({ size })
   const ratio = dedupRatio(bytes, dedupFactor)
   if (fill === 'zero' || ratio >= 0.9 * dedupFactor) return
   const objects = `objects of ${size.kind === 'fixed' ? '' : 'about '}${Math.round(bytes)} bytes`

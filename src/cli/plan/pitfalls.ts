@@ -1,5 +1,6 @@
 /** Warns about valid plans that probably don't say what their author meant. */
 
+import { largestOf } from '../../io/mod.ts'
 import type { Whole } from '../kinds/kind.ts'
 import { servicesIn } from '../language/object-storage.ts'
 import { binarySpelling, parseNumber, parseSize, readingsOf } from '../language/quantities.ts'
@@ -91,7 +92,7 @@ export function noteLargeCopies(source: PlanSource, { ops, prepared }: Whole): v
   const sizes = prepared.flatMap(({ objects, tree }) =>
     [...objects.map(({ set }) => set.size), tree?.size ?? []].flat(),
   )
-  const largest = Math.max(0, ...sizes.map((size) => (size.kind === 'fixed' ? size.bytes : size.max)))
+  const largest = Math.max(0, ...sizes.map(largestOf))
   for (const { cloud, copyBytesMax = largest } of servicesIn(source)) {
     if (largest <= copyBytesMax) continue
     const limit = `${cloud} copies at most ${copyBytesMax / 2 ** 30} GB with one request`

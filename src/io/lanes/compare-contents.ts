@@ -4,7 +4,7 @@ import { type ContentKey, type ContentPool, type ContentPools, contentKey, formO
 import { LINE_BYTES } from '../shared/contents/variants.ts'
 import { IoError } from '../shared/errors.ts'
 import { PAGE_BYTES } from '../shared/limits.ts'
-import { isWithin } from '../shared/objects/sizes.ts'
+import { isWithin, rangesOf } from '../shared/objects/sizes.ts'
 import { kindOf } from '../shared/schemes.ts'
 import type { DataSpec } from '../shared/types.ts'
 import type { Operation } from '../stores/operation.ts'
@@ -18,7 +18,7 @@ export function tooLong(found: number, written: number): IoError {
 export function wrongSize({ possibleSizes, answer, verifies }: Operation): IoError | undefined {
   if (possibleSizes === undefined || !verifies || isWithin(possibleSizes, answer)) return undefined
 
-  const written = possibleSizes.map((size) => (size.kind === 'fixed' ? size.bytes : `${size.min} to ${size.max}`))
+  const written = rangesOf(possibleSizes).map(([least, most]) => (least === most ? least : `${least} to ${most}`))
   return new IoError('CORRUPT', `has ${answer} bytes, but ${written.join(' or ')} were written`)
 }
 

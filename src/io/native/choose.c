@@ -253,17 +253,31 @@ static bool refills(const Chooser *c, const Entry *e) {
 /** Whether the turn has chosen the offset too. */
 static bool has_blocks_as_turns(const Part *p) { return p->blocks > 0 || p->starts != 0; }
 
+/** As `distributionFor` in shared/objects/sizes.ts. */
+static const SizeChoice *size_choice_for(const Chooser *c, const Entry *e, uint32_t bits) {
+  const SizeChoice *choice = AT(SizeChoice, c->load, e->size_choices);
+  const SizeChoice *last = choice + e->size_choice_count - 1;
+
+  double left = mix(~bits) / 0x1p32;
+  while (choice < last && left >= choice->share) {
+    left -= choice->share;
+    choice++;
+  }
+  return choice;
+}
+
 /** As `putSizeOf` in shared/objects/put-sizes.ts. A put that replaces a file draws a new size each time. */
 static Int put_size(Chooser *c, const Entry *e, const Row *r) {
   uint32_t number = e->order == FRESH ? (uint64_t)r->number : random_bits(&c->random);
   uint32_t bits = mix(c->progress[r->entry].size_seed ^ mix(number));
 
-  if (e->sizes) return AT(double, c->load, e->sizes)[bits % e->size_count];
-  return e->least + (Int)(bits / 0x1p32 * (e->most - e->least + 1));
+  const SizeChoice *s = size_choice_for(c, e, bits);
+  if (s->sizes) return AT(double, c->load, s->sizes)[bits % s->size_count];
+  return s->least + (Int)(bits / 0x1p32 * (s->most - s->least + 1));
 }
 
 static void choose_bytes(Chooser *c, const Entry *e, Row *r) {
-  if (RARELY(e->kind == PUT && e->least >= 0)) r->size = put_size(c, e, r);
+  if (RARELY(e->kind == PUT && e->size_choices)) r->size = put_size(c, e, r);
   if (RARELY(e->block == 0)) return;
   if (RARELY(e->order != RANDOM) && has_blocks_as_turns(part_at(c, r->part))) return;
   if (RARELY(r->size < 0)) r->pick = fraction(c);

@@ -60,6 +60,14 @@ typedef struct {
   double exponent, low_area, high_area, sure_distance;
 } Skew;
 
+/** This `share` of the puts has `least` to `most` bytes, or one of `size_count` in `sizes`. */
+typedef struct {
+  double share;
+  Int least, most;
+  At sizes;
+  Int size_count;
+} SizeChoice;
+
 typedef struct {
   _Atomic Int cursor;
   _Atomic uint32_t in_use; char pad[52];
@@ -67,8 +75,9 @@ typedef struct {
   Int first_part, part_count, turns;
   Int batch, shuffle, limit, block;
   At own; Int own_count;
-  /** Of puts: `least` to `most`, or one of `size_count` in `sizes`. Below 0: the part knows them. */
-  Int least, most; At sizes; Int size_count;
+  /** Of puts. None: the part knows the sizes. */
+  At size_choices;
+  Int size_choice_count;
   At tag;
   Int shares_stretch;
   /** Only in the order SKEWED. */
@@ -77,7 +86,7 @@ typedef struct {
   At pile_counts;
   /** Only with the flag IN_BLOCKS. */
   Int call_bytes;
-  Int pad2[1];
+  Int pad2[3];
 } Entry;
 
 /**

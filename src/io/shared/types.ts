@@ -25,8 +25,21 @@ export type * from './store-options.ts'
 
 /** Object sizes in bytes. */
 export type SizeSpec =
+  | SizeDistribution
+  /** At least two choices. `min` and `max` are those of all together. */
+  | { readonly kind: 'weighted'; readonly choices: readonly SizeChoice[]; readonly min: number; readonly max: number }
+
+export interface SizeChoice {
+  readonly size: SizeDistribution
+  /** Of the objects, above 0. The shares of all choices add up to 1. */
+  readonly share: number
+}
+
+export type SizeDistribution =
   | { readonly kind: 'fixed'; readonly bytes: number }
   | { readonly kind: 'uniform'; readonly min: number; readonly max: number }
+  /** Each doubling is equally likely. `min` is at least 1. */
+  | { readonly kind: 'log_uniform'; readonly min: number; readonly max: number }
   | {
       readonly kind: 'lognormal'
       readonly mean: number

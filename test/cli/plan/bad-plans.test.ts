@@ -260,7 +260,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
   [
     'an unknown distribution',
     changed('size: 4KiB }', 'size_spec: { type: zipf, min: 1 } }'),
-    /size_spec\.type must be uniform, lognormal or fixed, not "zipf"/,
+    /size_spec\.type must be uniform, lognormal, log_uniform or fixed, not "zipf"/,
   ],
   [
     'a workload in which all weights are 0',

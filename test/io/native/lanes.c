@@ -69,7 +69,7 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
     .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};
   for (Int i = 0; i < entry_count; i++) {
     Entry *e = memcpy(&x->entries[i], &entries[i], sizeof(Entry));
-    e->part_count = 1, e->turns = FILES, e->batch = 4, e->least = -1, e->tag = PLACE(prefix);
+    e->part_count = 1, e->turns = FILES, e->batch = 4, e->tag = PLACE(prefix);
   }
   for (uint32_t n = 0; n < lanes; n++) {
     x->seats[n] = (Seat){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};

@@ -14,10 +14,11 @@ export const LAYOUT = {
     ...words('runs run_count run_first run_step'),
   ],
   Skew: words('count stride hot_ranks hot_share exponent low_area high_area sure_distance'),
+  SizeChoice: words('share least most sizes size_count'),
   Entry: [
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
-    ...words('batch shuffle limit block own own_count least most sizes size_count tag shares_stretch skew'),
-    ...words('pile_counts call_bytes _'),
+    ...words('batch shuffle limit block own own_count size_choices size_choice_count tag shares_stretch skew'),
+    ...words('pile_counts call_bytes _ _ _'),
   ],
   Progress: words('weight first step count made removed ran_out seed period written size_seed pile piles'),
   Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),
@@ -35,6 +36,7 @@ export const NAMINGS = ['numbered', 'listed', 'new', 'folders'] as const
 /** The other fields are integers. */
 const DOUBLES: ReadonlySet<string> = new Set([
   'foreign',
+  'share',
   'per_second',
   'first_ms',
   'slow_ms',

@@ -4,13 +4,13 @@ import { formOf } from '../../shared/contents/content.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { flatLayout, laneTag, renameTag, stageTag } from '../../shared/objects/collections.ts'
 import { DRAWN_SIZES, drawnSize, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
-import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
+import { choicesOf, rangesOf } from '../../shared/objects/sizes.ts'
 import type { Skew } from '../../shared/objects/skew.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
 import { Schedule } from '../../shared/schedule.ts'
 import { supports } from '../../shared/schemes.ts'
-import type { SizeSpec } from '../../shared/types.ts'
+import type { SizeDistribution, SizeSpec } from '../../shared/types.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
@@ -186,7 +186,13 @@ export class LoadMemory {
   }
 
   #putSizes(size: SizeSpec | null): Values<'Entry'> {
-    if (size === null) return { least: -1 }
+    if (size === null) return {}
+
+    const choices = choicesOf(size).map((choice) => ({ share: choice.share, ...this.#distribution(choice.size) }))
+    return { size_choices: this.#writer.records('SizeChoice', choices), size_choice_count: choices.length }
+  }
+
+  #distribution(size: SizeDistribution): Values<'SizeChoice'> {
     if (size.kind === 'fixed') return { least: size.bytes, most: size.bytes }
     if (size.kind === 'uniform') return { least: size.min, most: size.max }
 
@@ -200,7 +206,7 @@ export class LoadMemory {
     const forms = part.forms.slice(0, FORMS_MAX).map(formOf)
     const bases = basesOf(naming).map((uri, at) => this.#base(uri, prefixOf(naming, at, this.#job)))
     const region = regionOf(naming)
-    const { possibleSizes = [] } = part
+    const sizeRanges = rangesOf(part.possibleSizes ?? [])
     const isExact = part.variant !== UNKNOWN_VARIANT
     return {
       naming: NAMINGS.indexOf(naming.kind),
@@ -208,8 +214,8 @@ export class LoadMemory {
       base_count: bases.length,
       size: -1,
       ...this.#names(naming),
-      size_ranges: writer.integers(possibleSizes.flatMap((size) => [smallestOf(size), largestOf(size)])),
-      size_range_count: possibleSizes.length,
+      size_ranges: writer.integers(sizeRanges.flat()),
+      size_range_count: sizeRanges.length,
       forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** 16)),
       form_count: forms.length,
       flags: (part.isHollow ? FLAG.HOLLOW : 0) | (region === null ? 0 : FLAG.DEVICE) | (isExact ? FLAG.EXACT : 0),

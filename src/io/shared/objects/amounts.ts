@@ -20,8 +20,18 @@ export function treeFiles({ width, depth, distribution, filesPerDir }: TreeShape
 type TreeShape = Pick<TreeSpec, 'width' | 'depth' | 'distribution' | 'filesPerDir'>
 
 export function meanBytes({ size }: Pick<ObjectSet, 'size'>): number {
-  if (size.kind === 'fixed') return size.bytes
-  return size.kind === 'uniform' ? (size.min + size.max) / 2 : Math.min(size.max, Math.max(size.min, size.mean))
+  switch (size.kind) {
+    case 'fixed':
+      return size.bytes
+    case 'uniform':
+      return (size.min + size.max) / 2
+    case 'log_uniform':
+      return size.min === size.max ? size.min : (size.max - size.min) / Math.log(size.max / size.min)
+    case 'lognormal':
+      return Math.min(size.max, Math.max(size.min, size.mean))
+    case 'weighted':
+      return size.choices.reduce((sum, choice) => sum + choice.share * meanBytes(choice), 0)
+  }
 }
 
 /** Whether the path of an op may match objects of a set. It is quick for any number of objects. */

@@ -3,9 +3,9 @@
 import { hashText, mix32 } from '../random.ts'
 import type { SizeSpec, StageContext } from '../types.ts'
 import { putNames } from './collections.ts'
-import { sizeOf } from './sizes.ts'
+import { distributionFor, sizeOf } from './sizes.ts'
 
-/** Lognormal sizes come from a table of this length, because the C module has no logarithm that equals JavaScript's. */
+/** Lognormal and log-uniform sizes come from a table of this length, because the C module has no logarithm that equals JavaScript's. */
 export const DRAWN_SIZES = 65_536
 
 const RUN_TAG_LENGTH = putNames({ run: '' }, '').runTag.length
@@ -24,6 +24,8 @@ export function putSizeOf(spec: SizeSpec, sizeSeed: number, number: number): num
   if (spec.kind === 'fixed') return spec.bytes
 
   const bits = mix32(sizeSeed ^ mix32(number))
-  if (spec.kind === 'lognormal') return drawnSize(spec, bits % DRAWN_SIZES)
-  return spec.min + Math.floor((bits / 2 ** 32) * (spec.max - spec.min + 1))
+  const size = distributionFor(spec, bits)
+  if (size.kind === 'fixed') return size.bytes
+  if (size.kind === 'uniform') return size.min + Math.floor((bits / 2 ** 32) * (size.max - size.min + 1))
+  return drawnSize(size, bits % DRAWN_SIZES)
 }

@@ -1,7 +1,7 @@
 /** Draws object sizes, and sorts them into the size buckets of the results. Pure. */
 
 import { hashNumbers, mix32 } from '../random.ts'
-import type { SizeSpec } from '../types.ts'
+import type { SizeChoice, SizeDistribution, SizeSpec } from '../types.ts'
 
 export const BUCKET_LABELS = [
   'zero',
@@ -37,22 +37,45 @@ const TWO_POW_32 = 4294967296
 export function sizeOf(spec: SizeSpec, seed: number, number: number): number {
   if (spec.kind === 'fixed') return spec.bytes
   const first = hashNumbers(seed, number)
-  return drawSize(spec, first / TWO_POW_32, mix32(first ^ 0x5bf03635) / TWO_POW_32)
+  return drawSize(distributionFor(spec, first), first / TWO_POW_32, mix32(first ^ 0x5bf03635) / TWO_POW_32)
+}
+
+/** `bits`: 32 random ones. They are mixed again, so the caller may also draw the size with them. */
+export function distributionFor(spec: SizeSpec, bits: number): SizeDistribution {
+  if (spec.kind !== 'weighted') return spec
+
+  const { choices } = spec
+  let left = mix32(~bits) / TWO_POW_32
+  for (const { size, share } of choices) {
+    if (left < share) return size
+    left -= share
+  }
+  // Rounded shares may add up to a little less than 1.
+  return (choices.at(-1) as SizeChoice).size
+}
+
+export function choicesOf(spec: SizeSpec): readonly SizeChoice[] {
+  return spec.kind === 'weighted' ? spec.choices : [{ size: spec, share: 1 }]
 }
 
 /** Sizes out of bounds are drawn again, this many times. */
 const DRAWS_MAX = 100
 
 /** `u` and `v`: independent, 0 <= x < 1. */
-export function drawSize(spec: SizeSpec, u: number, v: number): number {
+export function drawSize(spec: SizeDistribution, u: number, v: number): number {
   if (spec.kind === 'fixed') return spec.bytes
   if (spec.kind === 'uniform') return spec.min + Math.floor(u * (spec.max - spec.min + 1))
+  if (spec.kind === 'log_uniform') return drawLogUniform(spec.min, spec.max, u)
   let size = drawLognormal(spec, u, v)
   for (let draw = 1, seed = u * TWO_POW_32; draw < DRAWS_MAX && (size < spec.min || size > spec.max); draw++) {
     seed = mix32(seed ^ draw)
     size = drawLognormal(spec, seed / TWO_POW_32, mix32(seed ^ 0x5bf03635) / TWO_POW_32)
   }
   return Math.min(spec.max, Math.max(spec.min, size))
+}
+
+function drawLogUniform(min: number, max: number, u: number): number {
+  return Math.min(max, Math.floor(min * Math.exp(u * Math.log((max + 1) / min))))
 }
 
 function drawLognormal(spec: Extract<SizeSpec, { kind: 'lognormal' }>, u: number, v: number): number {
@@ -70,8 +93,13 @@ export function largestOf(spec: SizeSpec): number {
   return spec.kind === 'fixed' ? spec.bytes : spec.max
 }
 
+/** The least and the most of each range of possible sizes. Weighted sizes have gaps between their ranges. */
+export function rangesOf(specs: readonly SizeSpec[]): [least: number, most: number][] {
+  return specs.flatMap(choicesOf).map(({ size }) => [smallestOf(size), largestOf(size)])
+}
+
 export function isWithin(specs: readonly SizeSpec[], bytes: number): boolean {
-  return specs.some((spec) => smallestOf(spec) <= bytes && bytes <= largestOf(spec))
+  return specs.some((spec) => choicesOf(spec).some(({ size }) => smallestOf(size) <= bytes && bytes <= largestOf(size)))
 }
 
 /** "1.5 GiB". */
