@@ -128,8 +128,9 @@ const OTHER_FLAGS: Readonly<Record<string, string>> = {
   '--hosts': '--warp-client --client',
   '--hosts-file': '--hostsfile --hostfile',
   '--set part_size=SIZE': '--part.size',
+  '--set page_size=NAMES': '--max-keys',
   '--set checksum=md5': '--md5',
-  "--set 'size={ min: 4KiB, max: 1MiB }'": '--obj.randsize',
+  "--set 'size={ type: log_uniform, min: 40KiB, max: 10MiB }'": '--obj.randsize',
   'phases after the target, such as write randread': '--rw --readwrite --read --write --rand --op --only -r -w',
   'a phase with weights, such as randread:70,randwrite:30': '--rwmixread --rwmixwrite --rwmixpct',
   'a phase with weights, such as get:45,stat:30,put:15,delete:10':

@@ -8,7 +8,7 @@ const words = (text: string): readonly string[] => text.trim().split(/\s+/)
 
 /** All that commands which choose their own load take: none of these names a place, a load or a limit. */
 export const REQUEST_KEYS = words(
-  'encryption kms_key_id headers tags storage_class checksum addressing credentials create_bucket',
+  'encryption kms_key_id headers tags storage_class checksum sign_payload addressing credentials create_bucket',
 )
 
 export const PLAN_KEYS = [
@@ -23,7 +23,7 @@ export const PLAN_KEYS = [
 /** Of workload entries. */
 export const ENTRY_KEYS = words(`
   op path weight size object_size min_size max_size fill dedup_factor compress_factor range_size block_size pattern skew sync
-  batch_size blocks folder versions`)
+  batch_size page_size blocks folder versions`)
 
 /** Flags of fio, warp and our other commands, and keys in other sections. */
 const OTHER_WORDS: ReadonlyMap<string, string> = new Map([

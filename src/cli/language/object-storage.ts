@@ -15,6 +15,8 @@ import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 
 const entriesMax = 50
+/** `verify` needs the first line of an object in one piece. */
+const rangeBytesMin = 64
 
 /** The client sets these itself. Some would lead a request to objects that a node doesn't allow, or put a secret into the results. */
 const reserved =
@@ -32,10 +34,17 @@ const headerName = z
 
 /** Of the plan, and of single ops. */
 export const requestKeys = {
-  part_size: size(1).optional().describe('Object storage: upload larger objects in parts of this size.'),
+  part_size: size(1)
+    .optional()
+    .describe(
+      'Object storage: the part size of multipart uploads, which larger objects use. In a get entry: read each object in ranges of this size.',
+    ),
   part_concurrency: count(1, 256)
     .optional()
-    .describe('Parts of one upload that are sent at the same time. Default: 1.'),
+    .describe('Parts of one upload that are sent at the same time. In a get entry: its parallel ranges. Default: 1.'),
+  sign_payload: flag()
+    .optional()
+    .describe('S3: sign puts with the SHA-256 of their contents, which the server then computes too. Default: false.'),
   storage_class: ascii('a storage class')
     .optional()
     .describe('Storage class of new objects; on Azure, their access tier.'),
@@ -108,12 +117,68 @@ export function checkTenant(source: PlanSource, path: Path, uri: string | null):
   source.problem([...path, 'credentials'], `needs ${listSchemes('profiles')}. ${advice}`)
 }
 
-export function opOptionsOf(
+/** The starts of URIs at which an entry may work. `uri`: null if that depends on the endpoints. */
+function schemesAt(source: PlanSource, uri: string | null): string[] {
+  return schemesWith().filter((scheme) => (uri === null ? source.mentions(scheme) : uri.startsWith(scheme)))
+}
+
+/** Refuses a key that changes the load, if one of the storages couldn't do what it says. */
+function demand(source: PlanSource, key: Path, used: readonly string[], needs: Feature | 'objects', advice = ''): void {
+  if (used.length > 0 && used.every((scheme) => schemesWith(needs).includes(scheme))) return
+
+  source.problem(key, `needs ${listSchemes(needs)}${advice}`)
+}
+
+type WrittenRequests = z.output<z.ZodObject<typeof requestKeys>>
+
+interface WrittenEntry extends WrittenRequests {
+  readonly op: string
+  readonly page_size?: number | undefined
+  readonly range_size?: number | undefined
+}
+
+/** `uri`: where the entry works; null if that depends on the endpoints. */
+export function entryOptionsOf(
   source: PlanSource,
-  written: z.output<z.ZodObject<typeof requestKeys>>,
+  written: WrittenEntry,
   path: Path,
+  uri: string | null,
 ): OpOptions | undefined {
-  const { part_size, part_concurrency, storage_class, tags, headers } = written
+  const { op, sign_payload, page_size } = written
+  const used = schemesAt(source, uri)
+
+  if (op === 'get') checkRanges(source, written, path, used)
+  else checkUploads(source, written, path)
+  if (op === 'put' && sign_payload === true) demand(source, [...path, 'sign_payload'], used, 'signedPayloads')
+
+  const pageSize = op === 'list' || op === 'versions' ? page_size : undefined
+  if (pageSize !== undefined) checkPageSize(source, pageSize, [...path, 'page_size'], used)
+  return defined<OpOptions>({ ...opOptionsOf(source, written, path), pageSize })
+}
+
+function checkRanges(source: PlanSource, written: WrittenEntry, path: Path, used: readonly string[]): void {
+  const { part_size, part_concurrency, range_size } = written
+  if (part_size === undefined) {
+    if (part_concurrency === undefined) return
+    source.noEffect([...path, 'part_concurrency'], 'has no effect: a get needs a part_size in its own entry')
+    return
+  }
+
+  const key = [...path, 'part_size']
+  demand(source, key, used, 'objects', '; on files, block_size sets the bytes of each call')
+  if (part_size < rangeBytesMin) source.problem(key, `must be at least ${rangeBytesMin} bytes, such as 8MiB`)
+  if (range_size !== undefined) source.problem(key, 'reads the whole object, but range_size only one range: keep one')
+}
+
+function checkPageSize(source: PlanSource, names: number, key: Path, used: readonly string[]): void {
+  demand(source, key, used, 'objects')
+
+  const strict = used.flatMap((scheme) => serviceOf(scheme) ?? []).find(({ pageSizeMax }) => names > pageSizeMax)
+  if (strict !== undefined)
+    source.problem(key, `must be at most ${strict.pageSizeMax}: ${strict.name} sends no longer pages`)
+}
+
+export function checkUploads(source: PlanSource, { part_size, part_concurrency }: WrittenRequests, path: Path): void {
   const strict = servicesIn(source).find(({ partBytesMin }) => part_size !== undefined && part_size < partBytesMin)
   if (strict !== undefined) {
     const { partBytesMin: bytes, name } = strict
@@ -123,11 +188,16 @@ export function opOptionsOf(
   if (part_concurrency !== undefined && !source.mentions('part_size')) {
     source.notice([...path, 'part_concurrency'], 'only affects very large objects: add part_size')
   }
+}
+
+function opOptionsOf(source: PlanSource, written: WrittenRequests, path: Path): OpOptions | undefined {
+  const { part_concurrency, sign_payload, storage_class, tags, headers } = written
   noteOthers(source, path, ['storage_class', 'headers'], 'objects')
   noteOthers(source, path, ['tags'], 'tags')
   const entries = headers && Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value.trim()])
   return defined({
     partConcurrency: part_concurrency,
+    signsPayload: sign_payload,
     storageClass: storage_class?.trim(),
     tags,
     headers: entries && Object.fromEntries(entries),
@@ -146,6 +216,11 @@ export function storeOptionsOf(
   noteOthers(source, [], ['versioning'], 'versioning')
   if (versioning) noteCaveat(source, ['versioning'], 'versioning')
   noteOthers(source, [], ['encryption'], 'encryption')
+  checkUploads(source, written, [])
+  if (written.sign_payload === true) {
+    const services = schemesWith('objects').filter((scheme) => source.mentions(scheme))
+    demand(source, ['sign_payload'], services, 'signedPayloads', ', and no other object storage')
+  }
   const createBucket = !create_bucket ? undefined : versioning ? 'versioned' : 'plain'
   return defined<StoreOptions>({
     ...opOptionsOf(source, written, []),

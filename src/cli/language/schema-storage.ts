@@ -182,10 +182,11 @@ const dataOps = OPS.filter((op) => OPERATIONS[op].group !== 'meta')
 
 /** Keys that only some operations use. With others, validation says that they have no effect. */
 export const opsOfKey: Readonly<Record<string, readonly string[]>> = {
-  ...Object.fromEntries(
-    [...Object.keys(sizes), 'part_size', 'part_concurrency', 'versions'].map((key) => [key, ['put']]),
-  ),
+  ...Object.fromEntries([...Object.keys(sizes), 'sign_payload', 'versions'].map((key) => [key, ['put']])),
   ...Object.fromEntries(Object.keys(content).map((key) => [key, dataOps])),
+  part_size: ['put', 'get'],
+  part_concurrency: ['put', 'get'],
+  page_size: ['list', 'versions'],
   sync: ['put', 'write'],
   block_size: [...blockOps, 'put', 'get'],
   pattern: blockOps,
@@ -309,6 +310,9 @@ export const workload = z
           'Profiles in ~/.aws of a tenant, which has its own lanes and rows. Default: those of the plan. See tenants.md.',
         ),
       ...requestKeys,
+      page_size: count(1, 5000)
+        .optional()
+        .describe('Object storage: names that each request of a listing asks for (max-keys). Default: 1,000.'),
       batch_size: count(1, 1000).prefault(100).describe('Objects that one multi_delete deletes.'),
       versions: count(1, factorMax).prefault(1).describe('Object storage: put each object this many times.'),
       recursive: flag().prefault(false).describe('Has no effect: rmdir removes empty folders.'),

@@ -29,7 +29,7 @@ import {
 } from '../language/schema-storage.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
-import { checkTenant, noteCaveat, opOptionsOf, servicesIn } from './object-storage.ts'
+import { checkTenant, entryOptionsOf, noteCaveat, servicesIn } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
 
 export interface ObjectsTemplate {
@@ -208,7 +208,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
     if (ops.includes(op) || !source.has([...path, key])) continue
     source.noEffect([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
   }
-  const options = opOptionsOf(source, written, path)
+  const options = entryOptionsOf(source, written, path, storageOf(source, written.path))
   if (storageOfOp(op) === 'objects' && servicesIn(source).length === 0) {
     source.problem([...path, 'op'], `: ${op} needs object storage: ${listSchemes('objects')}`)
   }
@@ -238,7 +238,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         data: dataOf(written),
         concurrency: written.concurrency ?? null,
         rangeBytes: written.range_size ?? null,
-        partBytes: written.part_size ?? null,
+        partBytes: op === 'put' || op === 'get' ? (written.part_size ?? null) : null,
         ...(written.sync === false ? {} : { syncs: written.sync }),
         ...(op !== 'multi_delete' && OPERATIONS[op].isOnBlocks
           ? { blockBytes: written.block_size, order: written.pattern }

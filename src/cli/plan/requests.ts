@@ -10,6 +10,7 @@ export function requestSettingsOf({ store = {} }: Plan): string[] {
     kms_key_id: store.kmsKeyId,
     storage_class: store.storageClass,
     checksum: store.checksum,
+    sign_payload: store.signsPayload?.toString(),
     addressing: store.addressing,
     credentials: store.credentials && `[${store.credentials.join(', ')}]`,
   }

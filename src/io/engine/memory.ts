@@ -8,6 +8,7 @@ import {
   mayRequest,
   mostLanes,
   needsRows,
+  partsOf,
   slotsFor,
   transferBytes,
 } from '../lanes/lane-plan.ts'
@@ -91,12 +92,6 @@ function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
   return (
     WORKER_BYTES + Math.min(mostLanes(work), LANES_MAX) * (hasModule ? buffers * buffer + ops * COUNTERS_BYTES : worker)
   )
-}
-
-/** The most parts that a lane sends at a time. */
-function partsOf(work: LaneWork): number {
-  const options = [work.store, ...(isWorkload(work) ? work.ops.map(({ options }) => options) : [])]
-  return Math.max(...options.map((one) => one?.partConcurrency ?? 1))
 }
 
 function entriesOf(work: ExecuteWork): number {

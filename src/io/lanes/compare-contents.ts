@@ -8,7 +8,7 @@ import { isWithin, rangesOf } from '../shared/objects/sizes.ts'
 import { kindOf } from '../shared/schemes.ts'
 import type { DataSpec } from '../shared/types.ts'
 import type { Operation } from '../stores/operation.ts'
-import type { Verify } from '../stores/types.ts'
+import type { Verifier, Verify } from '../stores/types.ts'
 
 export function tooLong(found: number, written: number): IoError {
   return new IoError('CORRUPT', `has ${found} bytes, but ${written} were written`)
@@ -41,12 +41,15 @@ export class WrongByte extends IoError {
   }
 }
 
-export class Comparison {
+export class Comparison implements Verifier {
   /** Time for the last part, ms. Data keeps arriving while earlier parts are compared, so they don't delay the operation. */
   ms = 0
   readonly #key: ContentKey
   readonly #forms: readonly DataSpec[]
   readonly #rules: { readonly isFile: boolean; readonly size: number; readonly variant: number }
+  readonly #pools: readonly ContentPool[]
+  /** The writer may have used another gateway. The start of the object tells its folder, but a part shorter than a page may not. */
+  #writersKey: ContentKey | undefined
   /** The forms that all parts so far have matched. */
   #candidates: readonly ContentPool[]
 
@@ -54,17 +57,31 @@ export class Comparison {
     this.#key = contentKey(store.base + ref.dir, ref.file)
     this.#forms = forms
     this.#rules = { isFile: kindOf(store.base) === 'files', size: ref.size, variant }
-    this.#candidates = forms.map((form) => pools.for(form))
+    this.#pools = forms.map((form) => pools.for(form))
+    this.#candidates = this.#pools
+  }
+
+  restart(): void {
+    this.#candidates = this.#pools
+    this.#writersKey = undefined
   }
 
   /** Throws IoError CORRUPT. */
   readonly verify: Verify = (offset, part) => {
     const from = performance.now()
-    const wrong = this.#candidates.map((pool) => pool.findWrong(this.#key, offset, part, this.#rules))
+    const wrong = this.#candidates.map((pool) => this.#findWrong(pool, offset, part))
     this.#candidates = this.#candidates.filter((_, at) => wrong[at] === -1)
+    if (offset === 0) this.#writersKey = this.#candidates[0]?.writersKey(this.#key, part)
     this.ms = performance.now() - from
     if (this.#candidates.length > 0) return
     throw new WrongByte(Math.max(...wrong), offset, this.#forms)
+  }
+
+  #findWrong(pool: ContentPool, offset: number, part: Buffer): number {
+    const wrong = pool.findWrong(this.#key, offset, part, this.#rules)
+    if (wrong === -1 || this.#writersKey === undefined || this.#rules.isFile) return wrong
+
+    return pool.findWrong(this.#writersKey, offset, part, this.#rules)
   }
 }
 

@@ -45,8 +45,15 @@ export function needsRows(work: LaneWork): boolean {
 
 /** Maximum number of lanes of one engine. */
 export function lanesMax(work: LaneWork): number {
-  const possible = Math.max(1, Math.floor((openFilesMax() - OTHER_FILES) / LANE_FILES))
+  const ofLane = LANE_FILES + (mayRequest(work) ? partsOf(work) - 1 : 0)
+  const possible = Math.max(1, Math.floor((openFilesMax() - OTHER_FILES) / ofLane))
   return needsRows(work) ? Math.min(possible, LANES_MAX) : possible
+}
+
+/** The most parts or ranges that a lane has under way, each on its own connection. */
+export function partsOf(work: LaneWork): number {
+  const options = [work.store, ...(isWorkload(work) ? work.ops.map(({ options }) => options) : [])]
+  return Math.max(...options.map((one) => one?.partConcurrency ?? 1))
 }
 
 /** Whether lanes choose among ops. Otherwise they go through a list of objects. */

@@ -76,9 +76,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       const { toEngineClock } = lane.timing
       lane.recorder.begin(op.action?.op ?? -1, attemptAt + toEngineClock, (op.startAt || attemptAt) + toEngineClock)
       try {
-        op.answer = await (store === null
-          ? performRow(op, thread, lane)
-          : request(op, store, lane, check?.verify ?? null))
+        op.answer = await (store === null ? performRow(op, thread, lane) : request(op, store, lane, check))
         if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLong(op.answer, op.ref.size)
       } catch (error) {
         op.error = error
@@ -127,11 +125,14 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
 }
 
 /** Not async: for gets and puts, each further promise lowers the rate. */
-function request(op: Operation, store: HttpStore, lane: LaneContext, verify: Verify | null): Promise<number> {
+function request(op: Operation, store: HttpStore, lane: LaneContext, check: Comparison | null): Promise<number> {
   const { ref, step } = op
   switch (step) {
-    case 'get':
-      return op.range === 0 ? store.get(ref, verify, op) : getRange(op, store, verify)
+    case 'get': {
+      const verify = check?.verify ?? null
+      if (op.range !== 0) return getRange(op, store, verify)
+      return op.partBytes === null ? store.get(ref, verify, op) : store.getInParts(ref, op.partBytes, check, op)
+    }
     case 'put': {
       if (op.data === null) throw new TypeError('A put has no content')
       const content = lane.pools.for(op.data).open(contentKey(store.base + ref.dir, ref.file), op.size, op.variant)

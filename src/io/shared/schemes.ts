@@ -14,6 +14,7 @@ export type Feature =
   /** `create_bucket` can turn on versions. */
   | 'versioning'
   | 'encryption'
+  | 'signedPayloads'
   /** The request that completes an upload in parts takes a condition. */
   | 'conditionalParts'
   /** A URI may name its host, so that lanes can choose among several. */
@@ -40,6 +41,8 @@ export interface ServiceTraits extends Traits {
   readonly credentials: string
   /** The smallest `part_size` that any of the service's interfaces accepts, bytes. */
   readonly partBytesMin: number
+  /** The most names on a page of a listing. */
+  readonly pageSizeMax: number
   /** The largest object that one request copies in the cloud itself, bytes. */
   readonly copyBytesMax?: number
   /** Surprises that `validate` tells: for a new bucket with versions, for a put with `versions`, and for a URI. */
@@ -55,13 +58,14 @@ export const SERVICES = {
   s3: {
     kind: 'objects',
     form: 's3://bucket/prefix',
-    features: ['tags', 'profiles', 'versioning', 'encryption', 'hosts', 'conditionalParts'],
+    features: ['tags', 'profiles', 'versioning', 'encryption', 'hosts', 'conditionalParts', 'signedPayloads'],
     faultOf: withBucket,
     name: 'S3',
     cloud: 'AWS',
     endpointVariable: 'AWS_ENDPOINT_URL',
     credentials: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws',
     partBytesMin: 5 * 2 ** 20,
+    pageSizeMax: 1000,
     copyBytesMax: 5 * 2 ** 30,
     caveats: {
       versioning:
@@ -86,6 +90,7 @@ export const SERVICES = {
     endpointVariable: 'AZURE_STORAGE_ENDPOINT',
     credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
     partBytesMin: 1,
+    pageSizeMax: 5000,
     caveats: {},
   },
   gs: {
@@ -98,6 +103,7 @@ export const SERVICES = {
     endpointVariable: 'GCS_ENDPOINT_URL',
     credentials: 'an HMAC key in GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY, or GOOGLE_APPLICATION_CREDENTIALS',
     partBytesMin: 256 * 1024,
+    pageSizeMax: 1000,
     caveats: { rewrites: 'Google allows one write per second to each name, so these puts will be throttled (429)' },
   },
 } as const satisfies Record<string, ServiceTraits>

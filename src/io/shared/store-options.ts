@@ -2,8 +2,12 @@
 
 /** For one op, or for all. */
 export interface OpOptions {
-  /** Parts of one upload that are sent at the same time. Default: 1. */
+  /** Parts of one upload or get that are under way at the same time. Default: 1. A get ignores the plan's value. */
   readonly partConcurrency?: number | undefined
+  /** S3: the signature of a put covers its contents. */
+  readonly signsPayload?: boolean | undefined
+  /** Only for one op: the names that each request of its listings asks for. */
+  readonly pageSize?: number | undefined
   readonly storageClass?: string | undefined
   readonly tags?: Readonly<Record<string, string>> | undefined
   /** Names are in small letters. */

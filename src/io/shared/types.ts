@@ -126,7 +126,7 @@ export interface WorkloadOp {
   readonly concurrency: number | null
   /** A get reads this many bytes at a random offset, a multiple of this size. Null: the whole object. */
   readonly rangeBytes: number | null
-  /** Part size of multipart uploads to S3. Null: one request per object, up to the limit of S3. */
+  /** Part size of a put, or of a get in ranges. Null: one request per object, up to the service's limit for puts. */
   readonly partBytes: number | null
   readonly options?: OpOptions
   /** Profiles of its tenant, which has lanes of its own. Default: those of the plan. */

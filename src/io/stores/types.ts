@@ -7,6 +7,13 @@ import type { OpOptions } from '../shared/types.ts'
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */
 export type Verify = (offset: number, data: Buffer) => void
 
+/** For a get that may have to begin again with another version of its object. */
+export interface Verifier {
+  readonly verify: Verify
+  /** Forgets what it has seen. */
+  restart(): void
+}
+
 /** Finds the names of numbered objects. */
 export interface Names {
   locate(number: number, into: ObjectPath): void

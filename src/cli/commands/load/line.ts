@@ -1,12 +1,15 @@
 /** A line of `paceline load`: what its phases do, its combinations, and how it is typed. Pure. */
 
-import { OPERATIONS, type OpName } from '../../../io/mod.ts'
+import { OPERATIONS, type OpName, type SizeSpec } from '../../../io/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
+import { valueAt } from '../../language/plain-values.ts'
 import { durationText, shortSizeText } from '../../language/quantities.ts'
+import { objectSize } from '../../language/schema-sizes.ts'
 import { settingText } from '../../language/set-flag.ts'
+import { YamlText } from '../../language/yaml.ts'
 import { commandLine, srunWords } from '../../session/leftovers.ts'
 import type { Target } from '../own-target.ts'
 
@@ -68,6 +71,26 @@ export function runsOnce(phase: Phase, { once }: Line): boolean {
 
 export function phaseText(phase: Phase): string {
   return phase.map(({ op, weight }) => (phase.length === 1 ? op : `${op}:${weight}`)).join(',')
+}
+
+/** A KEY=VALUE of `--set` without the wildcards that `run` needs. */
+export function plainSetting(typed: string): string {
+  return typed.trim().replace(/^(stages\.\*\.)?(workload\.\*\.)?/, '')
+}
+
+/** The text that `--set` gives a key in all phases. */
+export function valueSet({ set }: Line, key: string): string | undefined {
+  const word = set.map(plainSetting).findLast((one) => one.split('=')[0]?.trim() === key)
+  return word?.slice(word.indexOf('=') + 1).trim()
+}
+
+/** Undefined also for a wrong value, which the check of the plan explains. */
+export function sizeSet(line: Line): SizeSpec | undefined {
+  const text = valueSet(line, 'size')
+  if (text === undefined) return undefined
+
+  const { value } = new YamlText(`size:\n${text.replace(/^/gm, '  ')}`)
+  return objectSize.safeParse(valueAt(value, ['size'])).data
 }
 
 /** The whole command, to be copied. */

@@ -26,6 +26,7 @@ import {
   removes,
   runsOnce,
   type Site,
+  sizeSet,
   writesData,
 } from './line.ts'
 import { USUAL_DEPTH, USUAL_DURATION_MS } from './stages.ts'
@@ -361,13 +362,20 @@ function* ofSpace(line: Line, site: Site, room: Room): Iterable<Fault> {
   if (site.kind === 'device' || size === null || count === null) return
 
   const { objects, bytes } = storedBy(stagesOfLine(line, site).filter(({ mayStoreLess }) => !mayStoreLess))
-  const fewer = (share: number): Partial<Line> => ({ size, count: Math.max(1, Math.floor((share * count) / 2)) })
+  const isSizeSet = sizeSet(line) !== undefined
+  const fewer = (share: number): Partial<Line> => ({
+    size: isSizeSet ? null : size,
+    count: Math.max(1, Math.floor((share * count) / 2)),
+  })
 
   if (room.bytes != null && bytes > room.bytes) {
     const share = room.bytes / bytes
     const smaller = size.map((one) => 2 ** Math.max(0, Math.floor(Math.log2((share * one) / 2))))
     const why = `--size and --count need ${formatBytes(bytes)}, but only ${formatBytes(room.bytes)} are free`
-    yield { why, cure: share * count >= 2 * site.agents ? fewer(share) : { count, size: [...new Set(smaller)] } }
+    yield {
+      why,
+      cure: isSizeSet || share * count >= 2 * site.agents ? fewer(share) : { count, size: [...new Set(smaller)] },
+    }
   }
   if (room.files != null && objects > room.files) {
     const why = `--count needs ${plural(objects, 'inode')}, but only ${formatCount(room.files)} are free`

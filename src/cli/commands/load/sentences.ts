@@ -19,7 +19,7 @@ import {
   type Site,
   writesData,
 } from './line.ts'
-import { CONTENT_KEYS } from './settings.ts'
+import { CONTENT_KEYS, getsInParts, PART_KEYS } from './settings.ts'
 import { ownPlace } from './site.ts'
 import type { Stage } from './stages.ts'
 import { storedBy, USUAL_DEVICE_BYTES, usesStartOfDevice } from './translate.ts'
@@ -99,7 +99,9 @@ export function linesOnKept(line: Line, target: Target, end: SessionEnd, folder:
 function readingAgain(line: Line, target: Target): Line {
   const ops = opsIn(...line.phases)
   const read = ops.find(readsData) ?? (ops.some(isOnBlocks) ? 'read' : 'get')
-  const needed = [...REQUEST_KEYS, ...CONTENT_KEYS].filter((key) => key !== 'create_bucket' && key !== 'checksum')
+  const ofWrites = ['create_bucket', 'checksum', 'sign_payload']
+  const ofRanges = read === 'get' && getsInParts(line) ? PART_KEYS : []
+  const needed = [...REQUEST_KEYS, ...CONTENT_KEYS, ...ofRanges].filter((key) => !ofWrites.includes(key))
 
   return {
     ...line,

@@ -6,7 +6,7 @@ import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
 import { opsOfKey } from '../../language/schema-storage.ts'
 import { noteOnSecret } from '../../plan/set/check-effects.ts'
 import type { Keys } from '../own-plan.ts'
-import { type Line, makes, removes } from './line.ts'
+import { type Line, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
 import { refusal } from './refusals.ts'
 import type { Stage } from './stages.ts'
 
@@ -47,15 +47,17 @@ const STAGE_KEYS = [
 export const CONTENT_KEYS = ['fill', 'dedup_factor', 'compress_factor']
 /** Prepared objects get them too. */
 const DATA_KEYS = ['size', ...CONTENT_KEYS]
+export const PART_KEYS = ['part_size', 'part_concurrency']
 
 /** Each KEY=VALUE as `run` takes it. Throws PacelineError USAGE. */
 export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
   return line.set.flatMap((typed) => {
-    const word = typed.trim().replace(/^(stages\.\*\.)?(workload\.\*\.)?/, '')
+    const word = plainSetting(typed)
     const key = word.slice(0, word.indexOf('=')).trim()
     const [first = ''] = key.split('.')
 
     checkSetting(key, word, line)
+    if (PART_KEYS.includes(key) && getsInParts(line)) return placesOfParts(line, stages).map((place) => place + word)
     if (!STAGE_KEYS.includes(first) && !ENTRY_KEYS.includes(first)) return word
 
     const places = stages.flatMap((stage) =>
@@ -64,6 +66,19 @@ export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
     if (places.length === 0) throw refusal(`--set ${key}: has no effect, because no phase of this line takes it`)
     return places.map((place) => place + word)
   })
+}
+
+export function getsInParts(line: Line): boolean {
+  const getsWholeObjects = opsIn(...line.phases).includes('get') && valueSet(line, 'range_size') === undefined
+  return getsWholeObjects && valueSet(line, 'part_size') !== undefined
+}
+
+/** Each get, and the top of the plan for puts. A line without puts may have ranges that would be too small for the parts of its prepare. */
+function placesOfParts({ phases }: Line, stages: readonly Stage[]): string[] {
+  const gets = stages.flatMap(({ keys: { name, workload = [] } }) =>
+    workload.flatMap(({ op }, at) => (op === 'get' ? `stages."${name}".workload.${at + 1}.` : [])),
+  )
+  return opsIn(...phases).includes('put') ? ['', ...gets] : gets
 }
 
 function checkSetting(key: string, word: string, { size, ioRate, existing }: Line): void {

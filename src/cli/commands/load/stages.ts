@@ -1,6 +1,6 @@
 /** Turns the phases of a line into stages, with the prepares that they need. Pure. */
 
-import { listsNames } from '../../../io/mod.ts'
+import { listsNames, meanBytes } from '../../../io/mod.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import type { Amount } from '../../kinds/kind.ts'
 import { durationText, shortSizeText } from '../../language/quantities.ts'
@@ -18,6 +18,7 @@ import {
   removes,
   runsOnce,
   type Site,
+  sizeSet,
   writesData,
 } from './line.ts'
 
@@ -162,7 +163,10 @@ class StageWriter {
 
     // On a device, reads of the same blocks leave out the same end.
     if (this.#site.kind === 'device' && blockSize !== null) return true
-    return (size?.[0] ?? MIB) % this.#blockBytes(op) === 0
+
+    const set = sizeSet(this.#line)
+    if (set !== undefined && set.kind !== 'fixed') return false
+    return (set?.bytes ?? size?.[0] ?? MIB) % this.#blockBytes(op) === 0
   }
 
   #fillDevice(): void {
@@ -298,7 +302,8 @@ class StageWriter {
   /** Each size has this many objects. */
   #amountOf(count: number): Amount {
     const sizes = this.#line.size ?? []
-    return { objects: count * sizes.length, bytes: count * sum(sizes) }
+    const size = sizeSet(this.#line)
+    return { objects: count * sizes.length, bytes: count * (size === undefined ? sum(sizes) : meanBytes({ size })) }
   }
 
   /** Each step and each run creates --count. */

@@ -19,6 +19,7 @@ import {
   readsData,
   removes,
   type Site,
+  sizeSet,
   writesData,
 } from './line.ts'
 import { type Pass, type Stage, stagesOf } from './stages.ts'
@@ -78,7 +79,9 @@ export function withDefaults(line: Line, site: Site): Line {
 
   const least = Math.max(4096, ...(line.blockSize ?? []))
   let usual = Math.max(least, usualSize(line))
-  while (usual >= 2 * least && bytesOfAgent([usual], line.count ?? site.agents) > USUAL_BYTES_MAX) usual /= 2
+  const mayShrink = sizeSet(line) === undefined
+  while (mayShrink && usual >= 2 * least && bytesOfAgent([usual], line.count ?? site.agents) > USUAL_BYTES_MAX)
+    usual /= 2
 
   const size = line.size ?? [usual]
   const fitting = Math.floor(USUAL_BYTES_MAX / bytesOfAgent(size, site.agents))

@@ -195,6 +195,7 @@ function opText(op: WorkloadOp, share: string): string {
   const more = [
     ...(order === undefined ? [] : [order]),
     ...(op.callBytes === undefined ? [] : [`calls of ${withoutZeros(formatBytes(op.callBytes))}`]),
+    ...requestTexts(op),
     ...(op.blocks === undefined ? [] : ['written blocks']),
     ...(op.skew === undefined ? [] : [skewText(op.skew)]),
     ...(op.credentials === undefined ? [] : [`as ${op.credentials.join(', ')}`]),
@@ -203,6 +204,15 @@ function opText(op: WorkloadOp, share: string): string {
   ]
   const what = `${name === undefined ? '' : `${name}: `}${op.op}${share}${sizesText(size === null ? [] : [size])}`
   return more.length === 0 ? what : `${what} (${more.join(', ')})`
+}
+
+function requestTexts({ op, partBytes, options = {} }: WorkloadOp): string[] {
+  const { partConcurrency = 1, pageSize, signsPayload } = options
+  if (op === 'get' && partBytes !== null) {
+    return [`ranges${sizesText([{ kind: 'fixed', bytes: partBytes }])}`, `${partConcurrency} at a time`]
+  }
+  if (op === 'put' && signsPayload === true) return ['signed payloads']
+  return pageSize === undefined ? [] : [`pages of ${pageSize}`]
 }
 
 /** "zipf 1.1", or "80% on the hot 20%". */

@@ -11,7 +11,7 @@ import {
   SECTOR_BYTES,
   withoutDeviceSlash,
 } from '../../../io/mod.ts'
-import { opOptionsOf, requestKeys } from '../../language/object-storage.ts'
+import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { count, duration, flag, size } from '../../language/schema-values.ts'
 import { formatBytes, formatCount, plural } from '../../shared/format.ts'
@@ -182,7 +182,7 @@ function workOf(
 function checkParts({ part_size, size }: Written<typeof keys>, { source, keys: own }: Reading): void {
   if (part_size === undefined) return
   // It refuses parts that are too small for the service.
-  opOptionsOf(source, { part_size }, own)
+  checkUploads(source, { part_size }, own)
   if (part_size >= size) source.noEffect([...own, 'part_size'], 'has no effect: make size larger than part_size')
 }
 

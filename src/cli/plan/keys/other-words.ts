@@ -28,6 +28,7 @@ const advice: Readonly<Record<string, string>> = {
   '"expected_tasks", the most operations of each agent': 'number_ios totalops',
   '"epochs: 1" to use all data once': 'io_size norandommap',
   '"part_size"': 'partsize multipart',
+  '"page_size" in a list entry': 'max_keys maxkeys maxresults',
   '"cleanup: true" in prepare': 'unlink delfiles deldirs',
   '--no-cleanup': 'noclear keep_data',
   '"agents" in distributed, or --hosts': 'hosts client clients warp_client',

@@ -204,6 +204,11 @@ export class ContentPool {
     return isRight ? -1 : offset + at
   }
 
+  /** The key with the folder that the first bytes of an object name. */
+  writersKey(key: ContentKey, start: Buffer): ContentKey {
+    return this.#firstEdition(key, 0, start, 0, 0)
+  }
+
   /** The number of bytes at the start of `data` that are of one edition. */
   #rightInObject(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): number {
     let most = 0

@@ -10,7 +10,7 @@ import type { Header } from '../http/checksum.ts'
 import type { BodyStream } from '../http/connection.ts'
 import { NO_ANSWER } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
-import type { HttpRequest } from '../http/operation.ts'
+import type { HttpRequest, HttpResponse } from '../http/operation.ts'
 import { bodyOf, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type StoreParts, type Version } from '../http/store.ts'
 import { pagesOf, parse } from '../http/xml.ts'
@@ -106,6 +106,11 @@ export class JsonStore extends HttpStore {
 
   protected override withCondition(request: HttpRequest, version: string | null): HttpRequest {
     return { ...request, query: `ifGenerationMatch=${encodePart(version ?? '0')}&${request.query}` }
+  }
+
+  protected override pinnedTo(answer: HttpResponse, get: HttpRequest): HttpRequest | null {
+    const generation = answer.headers[this.versionHeader]
+    return typeof generation === 'string' ? this.withCondition(get, generation) : super.pinnedTo(answer, get)
   }
 
   /** A plain upload has no place for a storage class. */

@@ -36,6 +36,8 @@ export interface HttpRequest {
   readonly body?: Buffer | BodyStream
   /** One more header, such as the checksum of the body. */
   readonly extra?: Header | null
+  /** SHA-256 of the body in hex, if the signature must cover it. */
+  readonly payloadHash?: string | undefined
   readonly headers?: readonly Header[]
   /** It describes a new object. */
   readonly creates?: boolean
@@ -46,6 +48,8 @@ export interface HttpRequest {
   readonly tolerates?: (status: number, code: string) => boolean
   /** Gets the body of a successful `get` piece by piece, in memory that the next read overwrites. By default its bytes are only counted. */
   readonly onData?: ((data: Buffer) => void) | undefined
+  /** Gets a successful answer before its body. If it throws, the request fails, and `onData` gets nothing. */
+  readonly onHead?: (answer: HttpResponse) => void
   /** For cleaning up: is sent even after everything else was cancelled. */
   readonly isLast?: boolean
   /** The storage may work on much data before it answers. Default: as its kind says. */
@@ -250,8 +254,15 @@ export class Operation implements Receiver {
 
   onHead(status: number, head: string): void {
     this.#answer = new HttpResponse(status, head)
-    const { call } = this.request
+    const { call, onHead } = this.request
     if (call !== undefined) call.firstByteAt = performance.now()
+    if (onHead === undefined || status >= 300) return
+
+    try {
+      onHead(this.#answer)
+    } catch (error) {
+      this.#wrong = error
+    }
   }
 
   onBody(bytes: Buffer, from: number, to: number): void {

@@ -1,5 +1,7 @@
 /** Cuts a large object into parts, and sends several of them at a time. */
 
+import { createHash } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Content } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
@@ -7,6 +9,7 @@ import type { Call } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { type Checksum, checksumOfPart, type Header } from './checksum.ts'
 import type { BodyStream } from './connection.ts'
+import type { Endpoint } from './endpoint.ts'
 import type { HttpRequest, HttpResponse } from './operation.ts'
 
 /** Larger bodies are made while they are sent. Their last chunk has at most this size, because the time to the first byte counts from there. */
@@ -42,6 +45,7 @@ export interface Upload {
   readonly concurrency: number
   readonly content: Content
   readonly checksum: Checksum
+  readonly signsPayload: boolean
   readonly buffers: BodyBuffers
   /** For all its requests, by `performance.now()`. */
   readonly deadline: number
@@ -82,6 +86,24 @@ export async function sendParts<T>(upload: Upload, send: (part: UploadPart) => P
   await Promise.all(Array.from({ length: Math.min(count, upload.concurrency) }, work))
   if (errors.length > 0) throw errors[0]
   return results
+}
+
+/** SHA-256 of a body, in hex. It is sent before the body, so the contents are made twice. Throws IoError CANCELLED. */
+export async function payloadHashOf(
+  content: Content,
+  offset: number,
+  length: number,
+  endpoint: Endpoint,
+): Promise<string> {
+  const hash = createHash('sha256')
+  for (let at = 0; at < length; at += CHUNK_BYTES) {
+    // Other lanes wait while a chunk is hashed.
+    if (at > 0) await nextTurn()
+    if (endpoint.isCancelled) throw new IoError('CANCELLED', 'the stage was cancelled')
+
+    hash.update(content.slice(offset + at, Math.min(CHUNK_BYTES, length - at)))
+  }
+  return hash.digest('hex')
 }
 
 /** `length` bytes of an object from `offset`. */

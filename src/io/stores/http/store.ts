@@ -1,5 +1,6 @@
 /** The objects of a bucket whose keys start with one prefix. A service adds the requests in which it differs from the others. */
 
+import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import type { Content } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -8,10 +9,11 @@ import type { Owned } from '../../shared/objects/ownership.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
-import type { Call, ObjectRef, Store, Verify } from '../types.ts'
+import type { Call, ObjectRef, Store, Verifier, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { removePersistently } from './bulk/busy-deletes.ts'
 import { inPieces, type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
+import { getRanges, ignoredRange } from './bulk/ranges.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, checksumOfPart, type Header } from './checksum.ts'
 import { ChunkCheck } from './chunk-check.ts'
 import type { BodyStream } from './connection.ts'
@@ -19,10 +21,12 @@ import type { Endpoint } from './endpoint.ts'
 import { isMissingObject, refusesBatch } from './faults.ts'
 import { checkPath, encodeKey, encodePart } from './keys.ts'
 import { type HttpRequest, type HttpResponse, sizeIn } from './operation.ts'
-import { bodyOf, type PartRules, partSize, SENT_BYTES, type Upload } from './parts.ts'
+import { bodyOf, type PartRules, partSize, payloadHashOf, SENT_BYTES, type Upload } from './parts.ts'
 
 /** If this many single deletes fail from the start, the rest of their batch isn't tried. */
 const TRIED_MAX = 20
+/** If an object is replaced during this many gets in ranges, one request reads it: a writer can't disturb that. */
+const RANGED_ATTEMPTS = 3
 
 export interface StoreParts {
   readonly base: string
@@ -142,6 +146,39 @@ export abstract class HttpStore implements Store {
     return this.#read(ref, offset, length, `bytes=${offset}-${offset + length - 1}`, verify, call)
   }
 
+  /** Like `get`, in ranges of `partBytes`. All of them are of one version. */
+  async getInParts(ref: ObjectRef, partBytes: number, verifier: Verifier | null, call?: Call): Promise<number> {
+    const { endpoint } = this
+    const { readHeaders: headers, getQuery: query = '' } = this.layout
+    const path = this.pathOf(ref.dir + ref.file)
+    const deadline = endpoint.deadline()
+    const request: HttpRequest = { kind: 'get', method: 'GET', path, query, headers, deadline, call }
+    const verify = verifier?.verify ?? null
+    const concurrency = call?.options?.partConcurrency ?? 1
+    const pinnedTo = (answer: HttpResponse): HttpRequest | null => this.pinnedTo(answer, request)
+    const download = { endpoint, request, partBytes, concurrency, buffers: this.#buffers, verify, pinnedTo }
+
+    for (let attempt = 0; attempt < RANGED_ATTEMPTS && ref.size !== 0; attempt++) {
+      const outcome = await getRanges(download)
+      if (outcome === 'no range') break
+      if (outcome !== 'replaced') {
+        if (outcome < ref.size) throw endsEarly(outcome, ref.size)
+        return outcome
+      }
+
+      verifier?.restart()
+      if (call?.retries !== undefined) call.retries++
+      endpoint.onRepeat(false)
+    }
+    return await this.get(ref, verify, call)
+  }
+
+  /** See `Download`. A weak ETag never meets If-Match. */
+  protected pinnedTo({ headers: { etag } }: HttpResponse, get: HttpRequest): HttpRequest | null {
+    if (typeof etag !== 'string' || etag === '' || etag.startsWith('W/')) return null
+    return { ...get, headers: [...(get.headers ?? []), ['if-match', etag]] }
+  }
+
   /** Like `put`, it isn't async: each further promise lowers the rate. */
   #read(
     ref: ObjectRef,
@@ -161,12 +198,9 @@ export abstract class HttpStore implements Store {
     const read = this.endpoint.perform(
       { kind: 'get', method: 'GET', path, query, range, headers, onData, call },
       ({ status, bytes }) => {
-        if (range !== undefined && status !== 206) {
-          throw new IoError('STORE_REFUSED', `the storage ignored the range and sent all of the object (${status})`)
-        }
+        if (range !== undefined && status !== 206) throw ignoredRange(status)
         check?.end()
-        if (size >= 0 && bytes < length)
-          throw new IoError('TRUNCATED', `ends after ${offset + bytes} of ${size} bytes`, { errorClass: 'wrong_data' })
+        if (size >= 0 && bytes < length) throw endsEarly(offset + bytes, size)
         return bytes
       },
     )
@@ -196,7 +230,9 @@ export abstract class HttpStore implements Store {
     if (part !== null) await this.upload(name, upload)
     else {
       const checksum = await checksumOfPart(upload.checksum, content, 0, size)
-      await this.endpoint.request(this.putRequest(name, bodyOf(upload, 0, size), checksum, call))
+      const request = this.putRequest(name, bodyOf(upload, 0, size), checksum, call)
+      const payloadHash = upload.signsPayload ? await payloadHashOf(content, 0, size, this.endpoint) : undefined
+      await this.endpoint.request(payloadHash === undefined ? request : { ...request, payloadHash })
     }
     return size
   }
@@ -205,7 +241,12 @@ export abstract class HttpStore implements Store {
     const concurrency = call?.options?.partConcurrency ?? this.options.partConcurrency ?? 1
     const { checksum } = this.layout
     const deadline = this.endpoint.deadline()
-    return { size, partBytes, concurrency, content, checksum, buffers: this.#buffers, deadline, call }
+    const signsPayload = this.#signsPayload(call)
+    return { size, partBytes, concurrency, content, checksum, signsPayload, buffers: this.#buffers, deadline, call }
+  }
+
+  #signsPayload(call?: Call): boolean {
+    return call?.options?.signsPayload ?? this.options.signsPayload ?? false
   }
 
   /** Null if the object is sent in one request. */
@@ -221,6 +262,7 @@ export abstract class HttpStore implements Store {
       query: '',
       body,
       extra,
+      payloadHash: this.#signsPayload(call) && Buffer.isBuffer(body) ? hash('sha256', body, 'hex') : undefined,
       headers: this.creating(call),
       creates: true,
       call,
@@ -440,14 +482,15 @@ export abstract class HttpStore implements Store {
 
   /** Counts the objects in the folder `dir` ('' or with a slash at its end) and its subfolders, or all their versions. */
   async list(dir: string, hasVersions = false, call?: Call): Promise<number> {
+    const entriesMax = call?.options?.pageSize ?? S3_PAGE_ENTRIES
     let objects = 0
-    for await (const { names } of this.#list(dir, { hasVersions, call })) objects += names.length
+    for await (const { names } of this.#list(dir, { hasVersions, entriesMax, call })) objects += names.length
     return objects
   }
 
   /** Checks whether listing is allowed, by asking for one entry. */
   async glance(): Promise<void> {
-    for await (const _ of this.#list('', { entriesMax: 1 })) return
+    for await (const _ of this.#list('', { entriesMax: 1, isGlance: true })) return
   }
 
   /** Lists objects page by page, however long that takes. Pages may be empty. */
@@ -466,6 +509,10 @@ export abstract class HttpStore implements Store {
   describe(ref: ObjectRef): string {
     return this.base + ref.dir + ref.file
   }
+}
+
+function endsEarly(end: number, size: number): IoError {
+  return new IoError('TRUNCATED', `ends after ${end} of ${size} bytes`, { errorClass: 'wrong_data' })
 }
 
 /** S3 calls the one version of a bucket without versions `null`. Google gives an ID in any bucket, so its IDs tell nothing. */

@@ -37,8 +37,8 @@ export const service: Service<S3Settings> = {
         credentials.sessionToken ?? '',
         customerKey ?? '',
       ],
-      headersFor: ({ method, path, query, extra = null }, more) =>
-        signer.sign(method, path, query, extra, Date.now(), more),
+      headersFor: ({ method, path, query, extra = null, payloadHash }, more) =>
+        signer.sign(method, path, query, extra, Date.now(), more, payloadHash),
     }
   },
   open: (parts, settings) => new S3Store(parts, withAddressing(parts, settings)),

@@ -1,6 +1,6 @@
 /**
- * Signs requests (AWS signature version 4), and keeps whatever doesn't change between requests. Bodies aren't signed: hashing
- * them would take longer than sending them.
+ * Signs requests (AWS signature version 4), and keeps whatever doesn't change between requests. By default, bodies aren't
+ * signed: hashing them takes longer than sending them.
  */
 
 import { createHmac, hash } from 'node:crypto'
@@ -22,10 +22,14 @@ const AWS: SignatureNames = { version: 'AWS4', service: 's3', prefix: 'x-amz-' }
 
 /** Stands for the value of a request's `extra` header. No other value contains it. */
 const GAP = '\0'
+/** The same for the hash of a signed body. */
+const HASH_GAP = '\x01'
 
 /** What doesn't change between requests with the same headers, for one second. */
 interface Template {
   readonly extraName: string
+  /** UNSIGNED or HASH_GAP. */
+  readonly payload: string
   /** The end of the canonical request, before and after the value of `extra`. */
   readonly before: string
   readonly after: string
@@ -67,6 +71,7 @@ export class Signer {
    * Returns the headers of a request, names and values in turn. `path` and `query` are encoded, with the query's keys sorted.
    * `extra`: one more header, whose value may differ in each request; it is signed if it starts with `x-amz-`.
    * `more`: any others, with names in small letters. The same list is faster than a new one, and must not change.
+   * `payloadHash`: SHA-256 of the body in hex, to sign that too.
    */
   sign(
     method: string,
@@ -75,17 +80,20 @@ export class Signer {
     extra: Header | null = null,
     at = Date.now(),
     more: readonly Header[] = NO_HEADERS,
+    payloadHash?: string,
   ): string[] {
     const second = Math.floor(at / 1000)
     if (second !== this.#second) this.#moveTo(second)
     this.#key ??= this.#keyFor(this.#day)
     const signed = extra?.[0].startsWith(this.#names.prefix) === true ? extra : null
-    const { before, after, authorization } = this.#templateFor(signed?.[0] ?? '', more)
-    const canonical = hash('sha256', `${method}\n${path}\n${query}${before}${signed?.[1] ?? ''}${after}`, 'hex')
+    const payload = payloadHash === undefined ? UNSIGNED : HASH_GAP
+    const { before, after, authorization } = this.#templateFor(signed?.[0] ?? '', payload, more)
+    const text = `${method}\n${path}\n${query}${before}${signed?.[1] ?? ''}${after}`
+    const canonical = hash('sha256', payloadHash === undefined ? text : text.replaceAll(HASH_GAP, payloadHash), 'hex')
     const signature = this.#key.of(this.#preamble + canonical, 'hex')
     const headers = [
       this.#payloadHeader,
-      UNSIGNED,
+      payloadHash ?? UNSIGNED,
       this.#dateHeader,
       this.#date,
       'authorization',
@@ -98,13 +106,13 @@ export class Signer {
     return headers
   }
 
-  #templateFor(extraName: string, more: readonly Header[]): Template {
+  #templateFor(extraName: string, payload: string, more: readonly Header[]): Template {
     const known = this.#templates.get(more) ?? []
-    for (const template of known) if (template.extraName === extraName) return template
+    for (const template of known) if (template.extraName === extraName && template.payload === payload) return template
     const { accessKeyId, sessionToken } = this.#credentials
     const own = {
       host: this.#host,
-      [this.#payloadHeader]: UNSIGNED,
+      [this.#payloadHeader]: payload,
       [this.#dateHeader]: this.#date,
       'x-amz-security-token': sessionToken ?? '',
     }
@@ -112,7 +120,7 @@ export class Signer {
     if (extraName !== '') all.push([extraName, GAP])
     all.sort(([a], [b]) => (a < b ? -1 : 1))
     const names = all.map(([name]) => name).join(';')
-    const [before = '', after = ''] = ['', ...all.map((header) => header.join(':')), '', names, UNSIGNED]
+    const [before = '', after = ''] = ['', ...all.map((header) => header.join(':')), '', names, payload]
       .join('\n')
       .split(GAP)
     // `join` makes one flat string, which is faster to copy than the pieces of a template literal.
@@ -121,7 +129,7 @@ export class Signer {
       `SignedHeaders=${names}`,
       'Signature=',
     ].join(', ')
-    const template = { extraName, before, after, authorization }
+    const template = { extraName, payload, before, after, authorization }
     this.#templates.set(more, [...known, template])
     return template
   }

@@ -174,12 +174,12 @@ export class S3Store extends HttpStore {
     const { hasVersions, entriesMax, deadline, call } = listing
     const prefix = listing.prefix === '' ? null : listing.prefix
     const ask = (markers: readonly string[]): Promise<HttpResponse> => {
-      if (hasVersions) return this.#bulk.versionPage(prefix, markers, { deadline, call })
+      if (hasVersions) return this.#bulk.versionPage(prefix, markers, { deadline, call }, entriesMax)
 
       const [token = ''] = markers
       const query = queryOf({
         'continuation-token': token,
-        delimiter: entriesMax === 1 ? '/' : '',
+        delimiter: listing.isGlance === true ? '/' : '',
         'encoding-type': 'url',
         'list-type': '2',
         'max-keys': pageSize(listing, token),

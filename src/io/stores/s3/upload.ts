@@ -5,7 +5,7 @@ import type { Header } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { encodePart } from '../http/keys.ts'
 import { type HttpResponse, sizeIn } from '../http/operation.ts'
-import { sendParts, type Upload } from '../http/parts.ts'
+import { payloadHashOf, sendParts, type Upload } from '../http/parts.ts'
 import { parseUploadId } from '../http/xml.ts'
 
 interface SentPart {
@@ -40,7 +40,18 @@ export async function upload(
   try {
     const sent = await sendParts(parts, async ({ index, body, checksum }) => {
       const query = `partNumber=${index + 1}&uploadId=${id}`
-      const answer = await endpoint.request({ ...common, kind: 'put', method: 'PUT', query, body, extra: checksum })
+      const payloadHash = parts.signsPayload
+        ? await payloadHashOf(parts.content, index * parts.partBytes, body.length, endpoint)
+        : undefined
+      const answer = await endpoint.request({
+        ...common,
+        kind: 'put',
+        method: 'PUT',
+        query,
+        body,
+        extra: checksum,
+        payloadHash,
+      })
       return { tag: tagOf(answer.headers.etag), crc: confirmedCrc(checksum, answer) }
     })
     const body = Buffer.from(listOf(sent))

@@ -25,6 +25,8 @@ export interface Listing extends Omit<ListQuery, 'start'> {
   readonly hasVersions: boolean
   /** Of one page. */
   readonly entriesMax: number
+  /** Only the permission is of interest, so the server needn't look into subfolders. */
+  readonly isGlance?: boolean
   /** For all pages together, by `performance.now()`. */
   readonly deadline: number
   readonly call: Call | undefined
