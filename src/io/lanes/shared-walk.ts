@@ -7,7 +7,10 @@ type Batches = Iterable<readonly string[]> | AsyncIterable<readonly string[]>
 
 interface Walk {
   readonly batches: Iterator<readonly string[]> | AsyncIterator<readonly string[]>
-  left: readonly string[]
+  /** A simple server may send a million names as one batch. */
+  batch: readonly string[]
+  /** Names of the batch that lanes have got. */
+  dealt: number
   isOver: boolean
   /** The next batch of a store that answers later. */
   waiting: Promise<void> | null
@@ -26,15 +29,15 @@ export class SharedWalks {
    */
   next(key: string, begin: () => Batches): readonly string[] | Promise<void> | null {
     const walk = this.#open(key, begin)
-    while (walk.left.length === 0) {
+    while (walk.dealt === walk.batch.length) {
       if (walk.error !== undefined) throw walk.error
       if (walk.isOver) return null
       if (walk.waiting !== null) return walk.waiting
       this.#advance(walk)
     }
-    const dealt = walk.left.slice(0, DEALT)
-    walk.left = walk.left.slice(DEALT)
-    return dealt
+    const names = walk.batch.slice(walk.dealt, walk.dealt + DEALT)
+    walk.dealt += names.length
+    return names
   }
 
   #open(key: string, begin: () => Batches): Walk {
@@ -42,7 +45,7 @@ export class SharedWalks {
     if (walk === undefined) {
       const given = begin()
       const batches = Symbol.iterator in given ? given[Symbol.iterator]() : given[Symbol.asyncIterator]()
-      walk = { batches, left: [], isOver: false, waiting: null, error: undefined }
+      walk = { batches, batch: [], dealt: 0, isOver: false, waiting: null, error: undefined }
       this.#walks.set(key, walk)
     }
     return walk
@@ -50,8 +53,9 @@ export class SharedWalks {
 
   #advance(walk: Walk): void {
     const take = ({ done, value }: IteratorResult<readonly string[]>): void => {
-      if (done === true) walk.isOver = true
-      else walk.left = value
+      walk.isOver = done === true
+      walk.batch = done === true ? [] : value
+      walk.dealt = 0
     }
     const fail = (error: unknown): void => {
       walk.error = error

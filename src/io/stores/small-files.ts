@@ -211,7 +211,9 @@ class InBucket implements SmallFiles {
 
   async namesStartingWith(start: string): Promise<string[]> {
     const names: string[] = []
-    for await (const page of this.#store.walk(start)) names.push(...page)
+    for await (const page of this.#store.walk(start)) {
+      for (const name of page) names.push(name)
+    }
     return names
   }
 

@@ -1,6 +1,8 @@
 /** Answers that must not pass for an empty or complete listing, or for a success. */
 
 import { beforeEach, describe, expect, it } from 'vitest'
+import { listObjects } from '../../../src/io/kinds/cleanup/permitted-objects.ts'
+import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
 import { probeWrites } from '../../../src/io/stores/http/probe.ts'
 import type { HttpStore } from '../../../src/io/stores/http/store.ts'
 import { breaksOff } from '../../../src/io/stores/http/xml.ts'
@@ -31,17 +33,22 @@ function untilClose(textFor: (url: string, count: number) => string): Answer {
 }
 
 describe('an answer of 10 MB', () => {
-  const keys = Array.from({ length: 12_000 }, (_, at) => `<Key>dir/${'a'.repeat(850)}${at}</Key>`).join('')
+  const keys = Array.from({ length: 200_000 }, (_, at) => `<Key>dir/${'a'.repeat(30)}${at}</Key>`).join('')
 
-  it('is read in pieces if it lists all objects at once', async () => {
+  it('is read if it lists all objects at once', async () => {
     const store = await storeAt(
       S3,
       untilClose(() => `<ListBucketResult>${keys}</ListBucketResult>`),
     )
 
-    const lengths: number[] = []
-    for await (const names of store.walk('')) lengths.push(names.length)
-    expect(lengths).toEqual([5000, 5000, 2000])
+    const names = await listObjects(store, undefined)
+    expect(names).toHaveLength(200_000)
+
+    const walks = new SharedWalks()
+    const deal = () => walks.next('all', () => [names.slice(0, 5), [], names.slice(5)])
+    const dealt: string[] = []
+    for (let some = deal(); Array.isArray(some); some = deal()) dealt.push(...some)
+    expect(dealt.join() === names.join()).toBe(true)
   })
 
   it('is otherwise called too long', async () => {

@@ -142,7 +142,10 @@ async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[
   const names: string[] = []
   const errors: unknown[] = []
   const list = async (range: Listed): Promise<void> => {
-    for await (const batch of objectsOf(lane, store, range)) if (names.push(...batch) >= NAMES_MAX) break
+    for await (const batch of objectsOf(lane, store, range)) {
+      for (const name of batch) names.push(name)
+      if (names.length >= NAMES_MAX) break
+    }
   }
 
   await atOnce(lane, ranges, lane.job.lanes, async (range) => {

@@ -7,7 +7,7 @@ export async function listObjects(store: HttpStore, permit: Permit | undefined):
   const names: string[] = []
   await untilPermitted(permit)
   for await (const page of store.walk('')) {
-    names.push(...page)
+    for (const name of page) names.push(name)
     await untilPermitted(permit)
   }
   return names

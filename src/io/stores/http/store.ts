@@ -12,7 +12,7 @@ import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Store, Verifier, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { removePersistently } from './bulk/busy-deletes.ts'
-import { inPieces, type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
+import { type ListedPage, type Listing, type ListQuery, pageBelow } from './bulk/listing.ts'
 import { getRanges, ignoredRange } from './bulk/ranges.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, checksumOfPart, type Header } from './checksum.ts'
 import { ChunkCheck } from './chunk-check.ts'
@@ -493,13 +493,13 @@ export abstract class HttpStore implements Store {
     for await (const _ of this.#list('', { entriesMax: 1, isGlance: true })) return
   }
 
-  /** Lists objects page by page, however long that takes. Pages may be empty. */
+  /** Lists objects page by page, however long that takes. Pages may be empty, or too long to be spread into arguments. */
   async *entries({ start, after, ...rest }: ListQuery): AsyncIterable<ListedPage> {
     const { prefix } = this.layout
     checkPath(`/${start.slice(0, start.lastIndexOf('/') + 1)}`)
 
     const listing = { ...rest, after: after && prefix + after, deadline: Number.POSITIVE_INFINITY }
-    for await (const page of this.#list(start, listing)) yield* inPieces(pageBelow(prefix, page))
+    for await (const page of this.#list(start, listing)) yield pageBelow(prefix, page)
   }
 
   async *walk(start: string): AsyncIterable<readonly string[]> {

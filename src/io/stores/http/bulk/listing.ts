@@ -50,13 +50,3 @@ export function pageBelow(prefix: string, page: ListedPage): ListedPage {
   })
   return { names, sizes }
 }
-
-/** As many as on a page of Azure, which has the longest ones. */
-const PIECE_NAMES = 5000
-
-/** A simple server may send all keys at once, but callers copy and spread pages. An empty page is one piece. */
-export function* inPieces({ names, sizes }: ListedPage): Iterable<ListedPage> {
-  for (let at = 0; at === 0 || at < names.length; at += PIECE_NAMES) {
-    yield { names: names.slice(at, at + PIECE_NAMES), sizes: sizes.slice(at, at + PIECE_NAMES) }
-  }
-}
