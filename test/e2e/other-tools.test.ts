@@ -31,6 +31,7 @@ function small(plan: string): string {
     .replace(/count: \d{3,}/, 'count: 20')
     .replaceAll('expected_tasks: 10000', 'expected_tasks: 40')
     .replace(/(?<!block_)size: 1MiB/g, 'size: 1KiB')
+    .replace('size: 128MiB', 'size: 1KiB')
     .replace('1MiB, 16MiB]', '8KiB, 16KiB]')
 }
 
@@ -41,6 +42,7 @@ const phases = (...ops: string[]): object[] => ops.map((op) => ({ [op]: 40 }))
 const COUNTS: Readonly<Record<string, readonly object[]>> = {
   'warp get': [{ get: some }],
   'warp put': [{ put: some }],
+  'warp put with large objects': [{ put: some }],
   'warp mixed': [{ get: some, stat: some, put: some, delete: some }],
   'warp list': [{ list: some }],
   'warp with several sizes': [{ get: some }, { get: some }, { get: some }],
@@ -84,7 +86,7 @@ function smallLine(line: string): string {
     .replace(/--size (\d)g/, (_, count) => `--size ${4 * count}m`)
     .replace(/--duration \d+s/, '--duration 1s')
     .replace(/--count \d{3,}/, '--count 40')
-    .replace('--size 1m', '--size 1k')
+    .replace(/--size (1|128)m/, '--size 1k')
     .replace('1m,16m', '8k,16k')
     .replace('--endpoint', '--set create_bucket=true --endpoint')
 }

@@ -50,6 +50,7 @@ it.each([
   ['write read --once --duration 1s', undefined],
   ['write get --once --size 1500k', undefined],
   ['write read', undefined],
+  ["write get --once --set 'size={ min: 1MiB, max: 2MiB }'", undefined],
 ])('the files of "%s" have the fill %s', async (line, fill) => {
   expect((await stagesOf(`/mnt/x ${line}`))[0].ensure_objects[0].fill).toBe(fill)
 })
@@ -58,6 +59,7 @@ it.each([
   'get',
   'get --size 64m,512m',
   'randread --count 64',
+  "get --set 'size={ type: log_uniform, min: 1MiB, max: 1GiB }'",
   'write read --once --concurrency 1,2,4,8,16',
   'delete --size 8m --repeat 9',
 ])('the defaults of "%s" prepare at most 2 GiB', async (line) => {
@@ -74,6 +76,7 @@ it.each([
   ['/mnt/x put --verify', '/mnt/x put get --verify'],
   ['/dev/none randwrite --block-size 4KB', '/dev/none randwrite --block-size 4KiB --allow /dev/none'],
   ['/mnt/x get --size 1g --count 100', '/mnt/x get --size 1GiB --count 4'],
+  ['/mnt/x get --count 100 --set size=1GiB', '/mnt/x get --count 4 --set size=1GiB'],
   ['/mnt/x get,delete --io-rate 1000', '/mnt/x get:1,delete:1 --count 20000 --io-rate 1000'],
 ])('%s is refused, and offers %s', async (line, offered) => {
   expect(await workingLine(line, { bytes: 2 ** 33 })).toBe(offered)
@@ -84,6 +87,8 @@ it.each([
   ['/mnt/x read --iodepth 4', 'use --concurrency'],
   ['s3://bucket get --obj.size 1MiB', 'use --size'],
   ['s3://bucket put --part-size 8MiB', '--set part_size=8MiB'],
+  ['/mnt/x get --set part_size=8MiB', 'needs s3://'],
+  ['s3://bucket get --set page_size=10', 'no phase of this line takes it'],
   ['/mnt/x randrw', 'randread:50,randwrite:50'],
   ['/mnt/x get:70,put', 'put has no weight'],
   ['/mnt/x get --size 4,096', 'commas make a list'],
@@ -110,6 +115,16 @@ it('a key of --set reaches all stages and entries that take it', async () => {
     { expect: { p99_below: '5ms' }, workload: [{ compress_factor: 2 }, { compress_factor: 2, folder: 'per_lane' }] },
     { expect: { p99_below: '5ms' } },
   ])
+})
+
+it('--set part_size reaches the gets, and the uploads of a line that puts', async () => {
+  const keysOf = async (words: string) => parse((await planOf(`s3://bucket ${words} --set part_concurrency=4`)).yaml)
+  const both = await keysOf('put get --set part_size=8MiB')
+  const reading = await keysOf('get --set part_size=1MiB')
+
+  expect([both.part_size, reading.part_size]).toEqual(['8MiB', undefined])
+  expect(both.stages[2].workload).toMatchObject([{ op: 'get', part_size: '8MiB', part_concurrency: 4 }])
+  expect(reading.stages[2].workload).toMatchObject([{ op: 'get', part_size: '1MiB', part_concurrency: 4 }])
 })
 
 it('each gateway gets its port', async () => {

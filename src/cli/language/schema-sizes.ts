@@ -58,10 +58,15 @@ const wrongType = ({ input }: { readonly input?: unknown }): string =>
 const wrongSize = ({ input }: { readonly input?: unknown }): string =>
   notThis('a size such as 4KiB, or a mapping with type uniform, lognormal, log_uniform or fixed', input)
 
+/** An unknown key rules this form out. Otherwise zod would call `type` unknown, in place of the real fault of a range with a type. */
+const plainRange = z.strictObject({ min: size(), max: size() }).check(({ issues }) => {
+  for (const issue of issues) Object.assign(issue, { continue: false })
+})
+
 const sizeDistribution = z.union(
   [
     size().transform((bytes) => fixedSize({ size: bytes })),
-    z.strictObject({ min: size(), max: size() }).refine(isOrdered, disorder).transform(uniformSize),
+    plainRange.refine(isOrdered, disorder).transform(uniformSize),
     z.discriminatedUnion(
       'type',
       [

@@ -131,11 +131,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
     /:3:11: duration must be a duration such as 30s or 5m, not "3 fortnights"/,
   ],
   ['a negative time', changed('duration: 1s\n', 'duration: -1s\n'), /duration must be a duration/],
-  [
-    'a list for a size',
-    changed('size: 4KiB }', 'size: [1] }'),
-    /\.size must be a size such as 4KiB, or a mapping .*, not a list/,
-  ],
+  ['a list for a size', changed('size: 4KiB }', 'size: [1] }'), /\.size\[0\] must be a mapping such as .* use steps/],
   [
     'a mapping for text',
     changed('target: null:///x/', 'target: { a: b }'),

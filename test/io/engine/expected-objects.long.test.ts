@@ -16,6 +16,8 @@ const tasks = (count: number, ...entries: string[]): string =>
   `type: hybrid, expected_tasks: ${count}, workload: [${entries.map((entry) => `{ ${entry} }`)}]`
 const PUT = 'op: put, path: data/, size: 4KiB'
 const VARIED_PUT = 'op: put, path: data/, min_size: 5000, max_size: 9000'
+const WEIGHTED_PUT =
+  'op: put, path: data/, size: [{ size: 6000, weight: 2 }, { size: { min: 7000, max: 8000 } }, { size: { type: log_uniform, min: 5000, max: 90000 } }]'
 const LOGNORMAL_PUT =
   'op: put, path: data/, size_spec: { type: lognormal, mean: 7000, std_dev: 1000, min: 5000, max: 9000 }'
 
@@ -70,6 +72,7 @@ it.each([
   ['after writes of blocks', [tasks(9, PUT), tasks(9, 'op: write, path: data/, block_size: 8KiB')], 100],
   ['to less than the least size', [tasks(9, VARIED_PUT)], 0],
   ['to another possible size', [tasks(9, VARIED_PUT)], 5000],
+  ['with weighted sizes', [tasks(40, WEIGHTED_PUT)], 5000],
   ['with lognormal sizes', [tasks(9, LOGNORMAL_PUT)], 5000],
   ['of a stage with two sizes', [tasks(20, VARIED_PUT, LOGNORMAL_PUT)], 5000],
   ['after deletes', [tasks(9, VARIED_PUT), tasks(4, 'op: delete, path: data/')], 5000],

@@ -41,6 +41,9 @@ async function checkAll(server: string, root: string, more: object = {}): Promis
     ['get', 9, { path }, /^200 GET .*prepared/, 9],
     ['get', 9, { path, range_size: '4KiB' }, /^206 GET/, 9],
     ['get', 1, { path: 'large/*' }, /^200 GET .*large/, 1],
+    ['get', 2, { path: 'large/*', part_size: '2MB', part_concurrency: 4 }, /^206 GET .*large/, 12],
+    ['list', 1, { path: 'small/', page_size: 7 }, /^200 GET .*(max-keys|maxresults)=7&/, 3],
+    ['versions', 1, { path: 'small/', page_size: 7 }, /^200 GET .*(max-keys|maxresults)=7&/, 3],
     ['stat', 9, { path }, /^200 HEAD/, 9],
     ['list', 3, { path: 'small/' }, /^200 GET .*prefix=/, 3],
     ['put', 6, { path: 'new/', size: '1100KiB', versions: 2 }, /^20. PUT .*new/, 6],
@@ -64,7 +67,9 @@ async function checkAll(server: string, root: string, more: object = {}): Promis
     prepare: { ensure_objects },
     ...more,
   }
-  const stages = steps.map(([op, , own, , requests], at) => doing(`${op}${at}`, requests, { op, ...own }))
+  const stages = steps.map(([op, count, own, , requests], at) =>
+    doing(`${op}${at}`, Math.min(count, requests), { op, ...own }),
+  )
   const next = stepThrough(endpoint, keys, [
     PREPARE,
     VALIDATE,
@@ -118,6 +123,7 @@ it.skipIf(!hasProgram('minio'))(
     hideClouds()
     const server = await startMinio()
     await checkAll(server, 's3://', ON_S3)
+    await checkAll(server, 's3://', { sign_payload: true })
     await checkAll(server, 'gs://')
   },
 )

@@ -1,9 +1,11 @@
 /** What the keys of a plan change in requests to object storage, and what is measured about the answers. */
 
+import { hash } from 'node:crypto'
 import dns from 'node:dns'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
+import { buffer } from 'node:stream/consumers'
 import type { TLSSocket } from 'node:tls'
 import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
@@ -20,6 +22,7 @@ import {
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
 import { countOf, objectSet, onCleanup, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
+import { SERVICES, startBucket } from './bucket.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
 import { doing, hasProgram, hideClouds, listen, makeAuthority, planText, stepThrough } from './store-servers.ts'
 
@@ -103,6 +106,48 @@ it('sends part_concurrency parts at a time, and describes the object only in the
   expect(requests[0]?.headers).toMatchObject(own)
   expect(requests.slice(1).flatMap(({ headers }) => Object.keys(headers).filter((name) => name in own))).toEqual([])
   expect(requests.map(({ headers }) => headers['x-team']).join('')).toBe('a'.repeat(8))
+})
+
+it.each([
+  [0, 1],
+  [5000, 1],
+  [1_500_000, 1],
+  [6_000_000, 2],
+])('sign_payload sends the SHA-256 of each request of a put of %i bytes', async (size, parts) => {
+  const matches: boolean[] = []
+  const server = createServer(async (request, response) => {
+    const sha256 = hash('sha256', await buffer(request))
+    if (request.method === 'PUT') matches.push(request.headers['x-amz-content-sha256'] === sha256)
+    response.setHeader('etag', 'a').end(request.url?.endsWith('uploads=') ? UPLOAD : '<CompleteMultipartUploadResult/>')
+  })
+  setEnvironment({ AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' })
+  const next = stepThrough(
+    `http://127.0.0.1:${await listen(server)}`,
+    { target, sign_payload: true, part_size: '5MiB' },
+    [doing('signed', 1, { op: 'put', size }), doing('unsigned', 1, { op: 'put', size, sign_payload: false })],
+  )
+
+  for (const isSigned of [true, false]) {
+    await next()
+    expect(matches.splice(0)).toEqual(Array(parts).fill(isSigned))
+  }
+})
+
+it.each(SERVICES)('a listing on %s asks for page_size names at a time', async (service) => {
+  const { bucket, base, newEngine } = await startBucket(service)
+  for (let at = 0; at < 25; at++) bucket.objects.set(`a/${at}`, 1)
+  const list = { ...op('list', base), options: { pageSize: 10 } }
+
+  expect(countOf(await runStage(newEngine(), operations([list], 1)), 'list').count).toBe(1)
+  expect([bucket.asked.list, bucket.listed]).toEqual([3, 25])
+})
+
+it('pages of one name still include subfolders', async () => {
+  const { endpoint, requests } = await startScript((_request, response) => response.end('<ListBucketResult/>'))
+  await stepThrough(endpoint, { target }, [doing('list', 1, { op: 'list', page_size: 1 })])()
+
+  expect(requests.at(-1)?.url).toContain('max-keys=1&')
+  expect(requests.at(-1)?.url).not.toContain('delimiter')
 })
 
 it('aborts an upload after its last part has ended, if a part fails', async () => {

@@ -68,7 +68,17 @@ export function drawLoad(random: Prng, given: Case, name: string): Stage {
 
   addRoles(random, given, stage, workload)
   addSkew(random, given, stage, workload)
+  if (isBucket(given.site) && given.seed % 3 === 1) for (const entry of workload) addRequestKeys(entry, given.seed)
   return { ...stage, workload }
+}
+
+function addRequestKeys(entry: Entry, seed: number): void {
+  if (entry.op === 'put') entry.sign_payload = true
+  if (entry.op === 'list' || entry.op === 'versions') entry.page_size = 1 + (seed % 20)
+  if (entry.op === 'get' && entry.range_size === undefined) {
+    entry.part_size = seed % 2 === 0 ? 4096 : 1500
+    entry.part_concurrency = 1 + (seed % 5)
+  }
 }
 
 /** The folders that have had objects so far. */

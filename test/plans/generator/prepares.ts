@@ -44,13 +44,17 @@ function drawTree(random: Prng): Tree {
   }
 }
 
+const LOG_UNIFORM = { type: 'log_uniform', min: 4096, max: 16_384 }
+
 /** The size and contents of a set or a put. */
 export function drawContents(random: Prng): Record<string, unknown> {
   const size = random.weighted<object>([
     [{ size: random.pick([4096, 4096, 8192, 16_384]) }, 10],
     [{ min_size: 4096, max_size: 10_000 }, 0.5],
     [{ size: { min: 4096, max: 10_000 } }, 0.5],
-    [{ size_spec: { type: 'lognormal', mean: 8192, std_dev: 2048, min: 4096, max: 16_384 } }, 1],
+    [{ size_spec: { type: 'lognormal', mean: 8192, std_dev: 2048, min: 4096, max: 16_384 } }, 0.25],
+    [{ size_spec: LOG_UNIFORM }, 0.25],
+    [{ size_spec: [{ size: 4096, weight: 2 }, { size: { min: 9000, max: 10_000 } }, { size: LOG_UNIFORM }] }, 0.5],
   ])
   const contents = random.pick([{ fill: 'zero' }, { dedup_factor: 2 }, { compress_factor: 2 }])
   return { ...size, ...(random.chance(0.3) && contents) }

@@ -15,7 +15,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
     reason: 'They change how a request is sent, but not its object.',
     keys: {
       plan: 'checksum part_size part_concurrency storage_class tags headers credentials addressing encryption kms_key_id',
-      workload: 'part_size part_concurrency storage_class headers',
+      workload: 'storage_class headers',
     },
   },
   {

@@ -1,5 +1,6 @@
 /** Answers S3 requests from a storage in memory, and keeps the contents of its objects. */
 
+import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { type Address, keyOf, type MemoryStorage, type Request, type StoredObject } from '../storage.ts'
 
@@ -50,6 +51,10 @@ export class S3 {
     const asked = { ...origin, tenant, name: nameIn(pathname) }
     const source = headers['x-amz-copy-source']
 
+    const signed = headers['x-amz-content-sha256']
+    if (signed !== 'UNSIGNED-PAYLOAD' && signed !== hash('sha256', body))
+      return failure(400, 'XAmzContentSHA256Mismatch')
+
     if (query.has('versioning')) return success(tag('VersioningConfiguration'))
     if (query.has('uploads')) return success(tag('ListMultipartUploadsResult'))
     if (query.has('delete')) return this.#deleteBatch(asked, String(body))
@@ -57,7 +62,7 @@ export class S3 {
     if (query.has('tagging')) return this.#storage.perform({ ...asked, op: 'tag' }) ? success() : NOT_FOUND
     if (typeof source === 'string') return this.#copy(asked, nameIn(source))
     if (method === 'PUT') return this.#put(asked, body)
-    if (method !== 'DELETE') return this.#read({ ...asked, op: method === 'HEAD' ? 'stat' : 'get' }, headers.range)
+    if (method !== 'DELETE') return this.#read({ ...asked, op: method === 'HEAD' ? 'stat' : 'get' }, headers)
 
     this.#storage.perform({ ...asked, op: 'delete' })
     return { status: 204 }
@@ -77,8 +82,9 @@ export class S3 {
     return success(tag('CopyObjectResult', tag('ETag', '"1"')))
   }
 
-  #read(request: Request, range: string | undefined): Answer {
-    const object = this.#storage.perform(request)
+  #read(request: Request, { range, 'if-match': version }: IncomingMessage['headers']): Answer {
+    // A get in ranges is one operation, so the log only has its first range.
+    const object = version === undefined ? this.#storage.perform(request) : this.#storage.objects.get(keyOf(request))
     if (object === undefined) return NOT_FOUND
     if (range === undefined) return success(this.contentsOf(object))
 

@@ -36,7 +36,7 @@ const advice: Readonly<Record<string, string>> = {
   '"paceline run --insecure" or "paceline node --insecure-tls"; a plan cannot turn off the check of certificates':
     'insecure no_verify_ssl',
   'one workload entry for each "block_size", each with its "weight"': 'bssplit bsrange',
-  '"size: { min: 4KiB, max: 1MiB }"': 'obj_randsize randsize',
+  '"size: { type: log_uniform, min: 40KiB, max: 10MiB }"': 'obj_randsize randsize',
   '"skew: { zipf: 1.2 }" in a workload entry': 'random_distribution',
   '"compress_factor" beside the size': 'buffer_compress_percentage',
   '"dedup_factor" beside the size': 'dedupe_percentage',
