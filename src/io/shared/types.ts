@@ -25,8 +25,21 @@ export type * from './store-options.ts'
 
 /** Object sizes in bytes. */
 export type SizeSpec =
+  | SizeDistribution
+  /** At least two choices. `min` and `max` are those of all together. */
+  | { readonly kind: 'weighted'; readonly choices: readonly SizeChoice[]; readonly min: number; readonly max: number }
+
+export interface SizeChoice {
+  readonly size: SizeDistribution
+  /** Of the objects, above 0. The shares of all choices add up to 1. */
+  readonly share: number
+}
+
+export type SizeDistribution =
   | { readonly kind: 'fixed'; readonly bytes: number }
   | { readonly kind: 'uniform'; readonly min: number; readonly max: number }
+  /** Each doubling is equally likely. `min` is at least 1. */
+  | { readonly kind: 'log_uniform'; readonly min: number; readonly max: number }
   | {
       readonly kind: 'lognormal'
       readonly mean: number
@@ -113,7 +126,7 @@ export interface WorkloadOp {
   readonly concurrency: number | null
   /** A get reads this many bytes at a random offset, a multiple of this size. Null: the whole object. */
   readonly rangeBytes: number | null
-  /** Part size of multipart uploads to S3. Null: one request per object, up to the limit of S3. */
+  /** Part size of a put, or of a get in ranges. Null: one request per object, up to the service's limit for puts. */
   readonly partBytes: number | null
   readonly options?: OpOptions
   /** Profiles of its tenant, which has lanes of its own. Default: those of the plan. */

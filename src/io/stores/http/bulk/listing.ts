@@ -25,6 +25,8 @@ export interface Listing extends Omit<ListQuery, 'start'> {
   readonly hasVersions: boolean
   /** Of one page. */
   readonly entriesMax: number
+  /** Only the permission is of interest, so the server needn't look into subfolders. */
+  readonly isGlance?: boolean
   /** For all pages together, by `performance.now()`. */
   readonly deadline: number
   readonly call: Call | undefined
@@ -47,14 +49,4 @@ export function pageBelow(prefix: string, page: ListedPage): ListedPage {
     if (hasSizes) sizes.push(page.sizes[at] as number)
   })
   return { names, sizes }
-}
-
-/** As many as on a page of Azure, which has the longest ones. */
-const PIECE_NAMES = 5000
-
-/** A simple server may send all keys at once, but callers copy and spread pages. An empty page is one piece. */
-export function* inPieces({ names, sizes }: ListedPage): Iterable<ListedPage> {
-  for (let at = 0; at === 0 || at < names.length; at += PIECE_NAMES) {
-    yield { names: names.slice(at, at + PIECE_NAMES), sizes: sizes.slice(at, at + PIECE_NAMES) }
-  }
 }
