@@ -274,7 +274,7 @@ export const IO_CAUSES = {
   OBJECTS_RESTORED: {
     severity: 'note',
     merge: { same: [], total: (all) => ({ deleted: sumOf(all, 'deleted'), prepared: sumOf(all, 'prepared') }) },
-    text: 'To resume, {deleted:object} of the interrupted stage had to be deleted, and {prepared} prepared again. That is in no figure',
+    text: 'The resume first deleted {deleted:object} and prepared {prepared} again, which is in no figure',
   },
   PUTS_STAY: {
     severity: 'warning',
