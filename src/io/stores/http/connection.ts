@@ -5,6 +5,7 @@ import { IoError } from '../../shared/errors.ts'
 import { AnswerParser, type AnswerSink } from './answer-parser.ts'
 import { HungUp, NO_ANSWER } from './faults.ts'
 import { portsKey } from './silence/send-queues.ts'
+import { SendOrder } from './wire/send-order.ts'
 
 const CONNECT_MS = 10_000
 /** Unused connections are closed after this time. */
@@ -15,17 +16,18 @@ const KEEP_ALIVE_MARGIN_MS = 2000
 const JOINED_BYTES = 16 * 1024
 /** TLS copies the pieces of one write into new memory. Above this size, a write of its own for the head costs less. */
 const TLS_COPIED_BYTES = 64 * 1024
-/** Chunks of a body between two turns of the event loop, if the socket takes them at once. */
-const CHUNKS_AT_ONCE = 2
+/** A connection sends this much of a body before the others get their turn. */
+const BURST_BYTES = 2 * 1024 * 1024
 
 /** All connections of a thread read into it. */
 const received = Buffer.allocUnsafeSlow(1024 * 1024)
+const sendOrder = new SendOrder()
 
 /** A body that doesn't fit into one buffer. Each attempt calls `open`. */
 export interface BodyStream {
   readonly length: number
   /** The memory of a chunk is in use until `release` is called. The connection calls it before it asks for the next one. */
-  open(): { next(): Buffer; release(): void }
+  open(isEncrypted: boolean): { next(): Buffer; release(): void }
 }
 
 /** Gets one of `onEnd` and `onError`, unless it closes the connection first. */
@@ -164,20 +166,28 @@ export class Connection implements AnswerSink {
   }
 
   #stream(head: string, body: BodyStream): void {
-    const chunks = body.open()
+    const chunks = body.open('encrypted' in this.#socket)
     let left = body.length
-    let written = 0
+    let inBurst = 0
     const onWritten = (error?: Error | null): void => {
       chunks.release()
       if (left <= 0 || error != null) {
         this.#onSent(error)
+        sendOrder.startNext()
         return
       }
 
       this.#receiver?.onSent?.(this.#writing)
+      inBurst += this.#writing
+      if (inBurst < BURST_BYTES) {
+        writeNext()
+        return
+      }
+
       // Other lanes get their turn, and an early answer is read before the next write fails.
-      if (++written % CHUNKS_AT_ONCE === 0) setImmediate(writeNext)
-      else writeNext()
+      inBurst = 0
+      sendOrder.add(writeNext)
+      sendOrder.startNext()
     }
     const writeNext = (): void => {
       if (this.#state === 'closed') return
@@ -192,7 +202,7 @@ export class Connection implements AnswerSink {
         this.#fail(error)
       }
     }
-    writeNext()
+    sendOrder.add(writeNext)
   }
 
   readonly #onSent = (error?: Error | null): void => {

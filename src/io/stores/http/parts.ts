@@ -88,14 +88,14 @@ export async function sendParts<T>(upload: Upload, send: (part: UploadPart) => P
 export function bodyOf({ content, buffers, call }: Upload, offset: number, length: number): BodyStream {
   return {
     length,
-    open() {
+    open(isEncrypted) {
+      const most = chunkBytes(content, isEncrypted)
       // Contents are made from the start of a page.
       let at = -(offset % PAGE_BYTES)
       let buffer: Buffer | null = null
       return {
         next() {
-          // Few large writes cost less than chunks that stay in the CPU's cache.
-          const ahead = Math.min(CHUNK_BYTES, Math.ceil((length - at - SENT_BYTES) / PAGE_BYTES) * PAGE_BYTES)
+          const ahead = Math.min(most, Math.ceil((length - at - SENT_BYTES) / PAGE_BYTES) * PAGE_BYTES)
           const size = Math.min(Math.max(SENT_BYTES, ahead), length - at)
           let chunk = content.prepared?.subarray(0, size)
           if (chunk === undefined) {
@@ -113,4 +113,11 @@ export function bodyOf({ content, buffers, call }: Upload, offset: number, lengt
       }
     },
   }
+}
+
+/** Few large writes cost least, as long as a chunk and its encrypted copy stay in the 1 MiB of cache that a core usually has. */
+function chunkBytes({ prepared }: Content, isEncrypted: boolean): number {
+  if (isEncrypted) return CHUNK_BYTES / 4
+
+  return prepared === undefined ? CHUNK_BYTES / 2 : CHUNK_BYTES
 }

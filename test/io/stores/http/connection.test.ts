@@ -146,6 +146,13 @@ describe('a connection', () => {
     expect([(await rig.send()).text, rig.sockets.length]).toEqual(['ok', 2])
   })
 
+  it('sends a large body while the server has stopped reading another', async () => {
+    const rig = await start((socket, count) => (count === 1 ? socket.pause() : socket.write(OK)))
+    const puts = [largePut(), largePut()]
+    await Promise.race(puts.map(rig.send))
+    expect(puts.filter((put) => put.sent() === LARGE)).toHaveLength(1)
+  })
+
   it('counts an early success only after the whole body is sent', async () => {
     const rig = await start((socket, count) => (count < 3 ? socket.write(OK) : socket.end(OK)))
     const put = largePut()
