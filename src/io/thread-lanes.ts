@@ -182,6 +182,7 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
     endpoints: state.endpoints?.totals() ?? [],
     addresses: addresses.totals({ hasTimes: isDone }),
     connections: [...addresses.connections.values()],
+    tls: addresses.tls,
     firstByte: state.firstBytes?.totals() ?? [],
     failing: state.outages.finish(performance.now() - state.timing.startAt),
     streaks: state.outages.streaks(),

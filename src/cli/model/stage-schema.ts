@@ -8,6 +8,7 @@ import {
   nfsSchema,
   reachSchema,
   roomSchema,
+  tlsSchema,
   touchSchema,
 } from '../../io/mod.ts'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
@@ -152,6 +153,7 @@ export const agentSchema = z.object({
     ),
   network: networkSchema.optional().describe('the [interface](slow-hosts.md#links) that led to the storage'),
   nfs: nfsSchema.optional().describe('only on NFS: requests, their total ms in the client and on the way, and repeats'),
+  tls: tlsSchema.optional().describe('only with [TLS](object-storage.md#tls): what its connections used'),
   endpoints: z.array(endpoint).optional().describe("its share of the stage's `endpoints`"),
   hasEndpointsAlike: z.boolean().optional().describe('each of them got the same mix of operations'),
   addresses: z

@@ -1,7 +1,7 @@
 /** Makes the tables and sentences of a run once, from its summary. The terminal, the page and Markdown show them. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { REACHED_MIN } from '../../io/mod.ts'
+import { distinctTls, REACHED_MIN } from '../../io/mod.ts'
 import {
   FINDINGS,
   inCapitals,
@@ -86,7 +86,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),
       summary,
     ),
-    facts: [...resumedLines(summary), ...storageLines(summary), ...reachedLines(parts)],
+    facts: [...resumedLines(summary), ...storageLines(summary), ...tlsLines(ran), ...reachedLines(parts)],
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
     remarks: remarks.map(warningText),
   }
@@ -157,6 +157,14 @@ function storageLines({ storage, agents }: RunSummary): string[] {
     const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
     return `${who}${target.uri} is ${namesItsDevice(target) ? 'a raw device' : `on ${describeStorage(target)}`}`
   })
+}
+
+/** "Connections used TLSv1.3 with TLS_AES_128_GCM_SHA256". */
+function tlsLines(stages: readonly StageSummary[]): string[] {
+  const uses = distinctTls(stages.flatMap(({ agents }) => agents.flatMap(({ tls = [] }) => tls)))
+  if (uses.length === 0) return []
+
+  return [`Connections used ${listed(uses.map(({ version, cipher }) => `${version} with ${cipher}`))}`]
 }
 
 /** Storage may read more than it is asked for, so a high share doesn't prove that all data came from there. */

@@ -4,6 +4,7 @@ import type { PreparedSet } from '../shared/objects/collections.ts'
 import type { Selection } from '../shared/objects/selection.ts'
 import type { SetShare } from '../shared/objects/shares.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
+import type { TlsUse } from '../shared/results/evidence.ts'
 import type { Suspected } from '../shared/results/outages.ts'
 import type { Pause } from '../shared/results/spans.ts'
 import type { SharedSchedule } from '../shared/schedule.ts'
@@ -292,6 +293,7 @@ export interface ThreadFacts {
   readonly endpoints: readonly CountedEndpoint[]
   readonly addresses: readonly CountedEndpoint[]
   readonly connections: readonly Ends[]
+  readonly tls: readonly TlsUse[]
   readonly firstByte: readonly CountedFirstByte[]
   readonly failing: readonly Suspected[]
   readonly streaks: readonly Pause[]

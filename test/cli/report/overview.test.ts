@@ -21,6 +21,18 @@ function changed(summary: RunSummary, change: (stage: StageSummary) => Partial<S
   return { ...summary, stages: summary.stages.map((stage) => ({ ...stage, ...change(stage) })) }
 }
 
+it('names each pair of TLS version and cipher once, and none without TLS', () => {
+  const { summary } = stagedRun('repeat: 2', rates(100, 100), ['a', 'b'])
+  const newer = { version: 'TLSv1.3', cipher: 'NEW' }
+  const older = { version: 'TLSv1.2', cipher: 'OLD' }
+  const secured = changed(summary, ({ agents }) => ({
+    agents: agents.map((agent, at) => ({ ...agent, tls: at === 0 ? [newer] : [older, newer] })),
+  }))
+
+  expect(overviewOf(secured).facts).toContain('Connections used TLSv1.2 with OLD, TLSv1.3 with NEW')
+  expect(overviewOf(summary).facts.join()).not.toContain('Connections')
+})
+
 describe('a load curve', () => {
   type Step = readonly [perSecond: number, medianUs: number, ...agents: string[]]
   const meaningOf = (...steps: readonly Step[]): string | undefined => {

@@ -7,7 +7,7 @@ import { beforeEach, expect, it, vi } from 'vitest'
 import { nodeArguments, parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { allowPlan, createEngine, resolveContainment } from '../../../src/io/mod.ts'
-import { certificateError } from '../../../src/io/stores/http/certificates.ts'
+import { certificateError, tlsOptionsFor } from '../../../src/io/stores/http/certificates.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { context, onCleanup, runStage, validation } from '../helpers.ts'
 import { setEnvironment } from './s3-servers.ts'
@@ -88,6 +88,49 @@ it.each([64 * 1024, 64 * 1024 + 1, 2 ** 20 + 5])('puts all %i bytes through TLS,
   onCleanup(() => engine.close())
   await runStage(engine, stage?.workFor('a') ?? expect.unreachable(), context())
   expect(seen).toEqual(Array(3).fill({ size, isRight: true, port: seen[0]?.port }))
+})
+
+const [AES_128, AES_256] = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384']
+
+it.each([
+  [{ honorCipherOrder: false }, 'TLSv1.3', AES_128],
+  [{ ciphers: AES_256 }, 'TLSv1.3', AES_256],
+  [{ maxVersion: 'TLSv1.2' }, 'TLSv1.2', expect.stringMatching(/^TLS_ECDHE_\w+_WITH_AES_128_GCM_SHA256$/)],
+] as const)('names the TLS version and cipher of puts to a server with %j', async (options, version, cipher) => {
+  const folder = makeAuthority()
+  const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
+  const rightChecksums = new Set<number>()
+  const server = createServer({ key, cert, ...options }, async (request, response) => {
+    const crc = Buffer.from(String(request.headers['x-amz-checksum-crc32']), 'base64').readUInt32BE()
+    if (crc32(await buffer(request)) === crc) rightChecksums.add(crc)
+    response.setHeader('etag', '"tag"').end()
+  })
+  const endpoint = `https://127.0.0.1:${await listen(server)}`
+  setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: `${folder}/ca.crt` })
+  const target = 's3://bucket/'
+  const puts = doing('put', 6, { op: 'put', size: 3_000_001 })
+  const [stage] = parsePlan(planText({ target, concurrency: 6, threads: 2 }, [puts])).stages
+  const engine = createEngine(resolveContainment([target], false), { endpoint })
+  onCleanup(() => engine.close())
+
+  const result = await runStage(engine, stage?.workFor('a') ?? expect.unreachable(), context())
+
+  expect(result.tls).toEqual([{ version, cipher }])
+  expect(rightChecksums.size).toBe(6)
+})
+
+it("keeps the order of the operator's own list of ciphers", () => {
+  const builtIn = tls.DEFAULT_CIPHERS
+  const build = vi.spyOn(tls, 'createSecureContext')
+  onCleanup(() => {
+    tls.DEFAULT_CIPHERS = builtIn
+    build.mockRestore()
+  })
+  tls.DEFAULT_CIPHERS = `${AES_256}:${AES_128}`
+
+  tlsOptionsFor({ caFile: null, insecure: true })
+
+  expect(build.mock.calls).toEqual([[{}]])
 })
 
 it.each([

@@ -6,6 +6,7 @@
 import {
   addEndpoints,
   addFirstBytes,
+  distinctTls,
   type Measuring,
   mergeStats,
   type PerfSample,
@@ -193,12 +194,14 @@ export function evidenceOf(results: readonly StageResult[], longest: StageResult
     results.find((one) => one.reach?.missingMount ?? one.reach?.inMemory ?? one.reach?.hollowFile) ?? longest
   const { network, nfs } = longest
   const touches = results.flatMap((one) => one.touches ?? [])
+  const tls = distinctTls(results.flatMap((one) => one.tls ?? []))
 
   return {
     cpu: { host: mean(({ cpu }) => cpu.host), process: mean(({ cpu }) => cpu.process) },
     ...(room && { room }),
     ...(reach && { reach }),
     ...(touches.length > 0 && { touches }),
+    ...(tls.length > 0 && { tls }),
     ...(nfs && {
       nfs: withSums(
         nfs,

@@ -9,7 +9,7 @@ import { givenTimeoutMs } from '../../shared/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { editionBits, withSoFar } from '../../shared/results/editions.ts'
 import type { CpuRoom } from '../../shared/results/evidence.ts'
-import { CPU_FULL } from '../../shared/results/evidence.ts'
+import { CPU_FULL, distinctTls } from '../../shared/results/evidence.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../../shared/types.ts'
@@ -143,7 +143,12 @@ export class LaneWatch {
 
     const evidence = (cpus: CpuRoom): Partial<StageResult> => {
       const seesThreads = this.#facts.all.every(({ busy }) => busy !== null)
-      return { room: { ...cpus, ...(seesThreads ? {} : { seesThreads }) }, ...traffic() }
+      const tls = distinctTls(this.#facts.all.flatMap((facts) => facts.tls))
+      return {
+        room: { ...cpus, ...(seesThreads ? {} : { seesThreads }) },
+        ...traffic(),
+        ...(tls.length > 0 && { tls }),
+      }
     }
     const roomSoFar = rarely(() => room(), since)
     const asEdition = (result: StageResult): StageResult => this.#withLimits(this.#reach?.soFar(result) ?? result)

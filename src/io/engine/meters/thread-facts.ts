@@ -12,6 +12,7 @@ const NO_FACTS: ThreadFacts = {
   endpoints: [],
   addresses: [],
   connections: [],
+  tls: [],
   firstByte: [],
   failing: [],
   streaks: [],

@@ -1,5 +1,6 @@
 /** What a thread measures besides the latencies by operation: results by endpoint and address, and times to the first byte. */
 
+import { distinctTls, type TlsUse } from '../../shared/results/evidence.ts'
 import { HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
 import type { EndpointTotals, FirstByte } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
@@ -132,10 +133,15 @@ export const ADDRESSES_MAX = 64
 export class AddressCounts implements AddressWatch {
   /** One for each pair of addresses. */
   readonly connections: Map<string, Ends> = new Map()
+  tls: readonly TlsUse[] = []
   readonly #tallies = new Map<string, readonly [Attempt, Tally]>()
 
   onConnect(ends: Ends): void {
     this.connections.set(`${ends.local} ${ends.remote}`, ends)
+  }
+
+  onHandshake(use: TlsUse): void {
+    this.tls = distinctTls([...this.tls, use])
   }
 
   onAttempt(attempt: Attempt): void {

@@ -91,6 +91,21 @@ export const networkSchema = z.object({
 /** Sums over all requests of the mounts: they waited `queueMs` in the client, and `roundTripMs` for the network and the server. */
 export const nfsSchema = z.object({ requests: count, queueMs: amount, roundTripMs: amount, retransmissions: count })
 
+/** What a connection has agreed on with its server, such as `TLSv1.3` and `TLS_AES_128_GCM_SHA256`; `unknown` if the runtime doesn't say. */
+const tlsUseSchema = z.object({ version: text(100), cipher: text(100) })
+
+/** Gateways may differ, but hardly in more ways than this. */
+const TLS_USES_MAX = 16
+export const tlsSchema = z.array(tlsUseSchema).max(TLS_USES_MAX)
+
+/** Each pair of version and cipher once, sorted. */
+export function distinctTls(uses: readonly TlsUse[]): TlsUse[] {
+  const byName = new Map(uses.map((use) => [`${use.version} ${use.cipher}`, use]))
+  const sorted = [...byName].sort(([one], [other]) => (one < other ? -1 : 1))
+  return sorted.slice(0, TLS_USES_MAX).map(([, use]) => use)
+}
+
+export interface TlsUse extends Data<typeof tlsUseSchema> {}
 export interface NetworkUse extends Data<typeof networkSchema> {}
 export interface NfsUse extends Data<typeof nfsSchema> {}
 export interface NameRequests extends Data<typeof requestsSchema> {}

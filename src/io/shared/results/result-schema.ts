@@ -7,7 +7,7 @@ import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { MEASURED_OPS } from '../operations.ts'
 import { TOUCHES_MAX, touchSchema } from '../touches.ts'
 import { knownValues } from './cause-row.ts'
-import { networkSchema, nfsSchema, reachSchema, requestsSchema, roomSchema } from './evidence.ts'
+import { networkSchema, nfsSchema, reachSchema, requestsSchema, roomSchema, tlsSchema } from './evidence.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { classOfOldText } from './old-errors.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
@@ -257,6 +257,8 @@ export const resultSchema = z.object({
   /** Missing unless the connections to the storage are known, and all use one interface. */
   network: networkSchema.exactOptional(),
   nfs: nfsSchema.exactOptional(),
+  /** Only if lanes have connected with TLS, and from format 8. */
+  tls: tlsSchema.exactOptional(),
   /** Only stages that measure have these two. Missing in formats 1 to 3. */
   reach: reachSchema.exactOptional(),
   /** Only on files, and from format 7. */

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import tls from 'node:tls'
 import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { Variables } from './variables.ts'
+import { secureContext } from './wire/ciphers.ts'
 
 export interface Trust {
   /** Certificates to trust, a file (PEM); null: those of the runtime and of the system. Only read for `https:` endpoints. */
@@ -28,7 +29,7 @@ const built = new Map<string, TlsOptions>()
 
 /** Call it before the measured time. Throws IoError BAD_URI. */
 export function tlsOptionsFor({ caFile, insecure }: Trust): TlsOptions {
-  if (insecure === true) return { rejectUnauthorized: false, secureContext: tls.createSecureContext() }
+  if (insecure === true) return { rejectUnauthorized: false, secureContext: secureContext() }
   return caFile === null ? tlsOptionsAdding(null) : keptOptions([readBundle(caFile)], false)
 }
 
@@ -46,12 +47,10 @@ function keptOptions(ca: string[], isUsual: boolean): TlsOptions {
 }
 
 function optionsWith(ca: string[], isUsual: boolean): TlsOptions {
-  if (ca.length === 0) return { secureContext: tls.createSecureContext() }
+  if (ca.length === 0) return { secureContext: secureContext() }
   // Deno parses `ca` for each connection, which takes 20 ms for a system's list. It parses its default list only once.
   const isDefault = IS_DENO && isUsual && orElse(() => tls.setDefaultCACertificates(ca) === undefined, false)
-  return isDefault
-    ? { secureContext: tls.createSecureContext() }
-    : { ca, secureContext: tls.createSecureContext({ ca }) }
+  return isDefault ? { secureContext: secureContext() } : { ca, secureContext: secureContext({ ca }) }
 }
 
 /** Leaves out files that can't be read: a server that needs them gets an error with advice. Throws if Deno hides its own list. */

@@ -3,10 +3,12 @@
 import dns from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
 import tls from 'node:tls'
+import type { TlsUse } from '../../shared/results/evidence.ts'
 import { sleep } from '../../system/clock.ts'
 import type { TlsOptions } from './certificates.ts'
 import { Connection, type Dial } from './connection.ts'
 import { openTunnel } from './proxy.ts'
+import { tlsUseOf } from './wire/ciphers.ts'
 
 /** How often the time limits of connections are checked, ms. */
 const TICK_MS = 500
@@ -34,6 +36,7 @@ export interface Attempt {
 
 export interface AddressWatch {
   onConnect(ends: Ends): void
+  onHandshake?(use: TlsUse): void
   onAttempt(attempt: Attempt): void
 }
 
@@ -140,7 +143,11 @@ export class Connections {
       const [host, port, secure] = [this.#host, this.#port, this.#tls]
       const connect = (options: net.TcpNetConnectOpts & tls.ConnectionOptions): net.Socket => {
         if (secure === null) return net.connect(options, onReady)
-        return tls.connect({ ...secure, ...options }, onReady).on('session', (session) => {
+        const layer = tls.connect({ ...secure, ...options }, () => {
+          this.#watch?.onHandshake?.(tlsUseOf(layer))
+          onReady()
+        })
+        return layer.on('session', (session) => {
           secure.session = session
         })
       }
