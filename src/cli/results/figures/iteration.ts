@@ -274,7 +274,7 @@ function agentOf(
     ...(result.reach && { reach: reachSchema.parse(result.reach) }),
     ...(result.network && { network: result.network }),
     ...(result.nfs && { nfs: result.nfs }),
-    ...(result.tls && { tls: result.tls }),
+    ...(result.tls && { tls: [...result.tls] }),
     ...(result.endpoints && { endpoints: result.endpoints.map(endpointOf) }),
     ...(result.hasEndpointsAlike && { hasEndpointsAlike: true }),
     ...(result.addresses && { addresses: result.addresses.map(endpointOf) }),
