@@ -29,11 +29,11 @@ export interface Load {
   readonly scratch: string
 }
 
-/** What Paceline does beyond the bare client, which sends the same bytes again and again, without a checksum, from one thread. */
+/** How a plan differs from the defaults. Like the other clients, it has one thread unless this says otherwise. */
 export interface Extras {
   readonly threads?: number
-  readonly fill?: 'random'
-  readonly checksum?: 'crc32'
+  readonly fill?: 'zero'
+  readonly checksum?: 'none'
 }
 
 export interface Paceline {
@@ -59,7 +59,7 @@ export function pacelineIn(folder: string, runtime: 'node' | 'deno'): Paceline {
 
 export async function runPaceline({ command, knowsThreads }: Paceline, load: Load, extras: Extras): Promise<Figures> {
   const { op, bytes, scratch } = load
-  const { threads = 1, fill = 'zero', checksum = 'none' } = extras
+  const { threads = 1, fill, checksum } = extras
   const work = op === 'get' ? { op, path: 'prepared-*' } : { op, path: 'put/', size: bytes, fill }
   const prepares = op === 'get' ? [{ name: 'prepare', type: 'prepare' }] : []
   const plan = {
@@ -114,6 +114,19 @@ export async function runWrk(load: Load): Promise<Figures> {
   return { perSecond, perCpuSecond: perSecond / cpus, peakMiB }
 }
 
+/** warp's own loops, with its cheapest puts: one request, without a signed payload or a checksum. It only runs for whole seconds. */
+export async function runWarp(load: Load): Promise<Figures> {
+  const seconds = Math.ceil(load.seconds)
+  const numbers = [load.bytes, load.lanes, seconds].map(String)
+  // With several threads, Go would spend CPU time on looking for work.
+  const command = ['env', 'GOMAXPROCS=1', 'warp-load', urlOf(load), load.op, ...numbers, 'lean']
+  const { stdout, usageOf } = await runWatched(command, load)
+  const [perSecond = 0, perCpuSecond = 0] = stdout.split(' ').map(Number)
+  if (!(perSecond > 0 && perCpuSecond > 0)) throw new Error(`warp-load printed no rates: ${stdout}`)
+
+  return { perSecond, perCpuSecond, peakMiB: usageOf(Date.now() - 1000 * seconds, Date.now()).peakMiB }
+}
+
 const urlOf = ({ server, isTls }: Load): string => (isTls ? (server.tls?.url ?? '') : server.url)
 
 const objectOf = (load: Load): string =>
@@ -128,7 +141,13 @@ interface Watched {
 /** Runs a command, and reads the costs of its process and of all that it starts, because an agent is a child of `paceline run`. */
 async function runWatched([program = '', ...words]: readonly string[], { server, scratch }: Load): Promise<Watched> {
   const certificate = server.tls?.certificate
-  const env = { ...process.env, ...KEYS, AWS_CA_BUNDLE: certificate, NODE_EXTRA_CA_CERTS: certificate }
+  const env = {
+    ...process.env,
+    ...KEYS,
+    AWS_CA_BUNDLE: certificate,
+    NODE_EXTRA_CA_CERTS: certificate,
+    SSL_CERT_FILE: certificate,
+  }
   const running = promisify(execFile)(program, words, { cwd: scratch, env })
   const samples = new Map<number, (Cost & { at: number })[]>()
   const sample = (pid: number): void => {

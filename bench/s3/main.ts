@@ -1,4 +1,4 @@
-/** Measures the CPU time and the memory that `paceline run` needs for object storage, beside a bare client and wrk. See README.md. */
+/** Measures the CPU time and the memory that `paceline run` needs for object storage, beside warp, a bare client and wrk. See README.md. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,6 +14,7 @@ import {
   pacelineIn,
   runBare,
   runPaceline,
+  runWarp,
   runWrk,
 } from './clients.ts'
 import { type Server, startMinio, startNginx } from './servers.ts'
@@ -25,25 +26,27 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '2' },
     warmup: { type: 'string', default: '3' },
     turns: { type: 'string', default: '2' },
-    lanes: { type: 'string', default: '32' },
+    lanes: { type: 'string', default: '20' },
     deno: { type: 'boolean', default: false },
     against: { type: 'string' },
   },
 })
 
-/** The least share of the bare client's operations per CPU second. The budget is for Node. */
+/** The least shares of warp's and the bare client's operations per CPU second. The budgets are for Node. */
+const OF_WARP_MIN = 1.2
 const OF_BARE_MIN = 0.8
 /** The least share that two threads keep of the operations per CPU second of one. */
 const OF_ONE_THREAD_MIN = 0.85
 
 const [KIB, MIB] = [1024, 1024 * 1024]
+const SIZES = { '4k': 4 * KIB, '1m': MIB, '10m': 10 * MIB }
 /** nginx writes bodies of this size to temporary files, one for each lane. */
 const HUGE = { bytes: 256 * MIB, lanes: 4 }
 
 const CASES = [false, true].flatMap((isTls) =>
   (['get', 'put'] as const).flatMap((op) =>
-    [4 * KIB, MIB].map((bytes) => ({
-      name: `${op}-${bytes === MIB ? '1m' : '4k'}${isTls ? '-tls' : ''}`,
+    Object.entries(SIZES).map(([size, bytes]) => ({
+      name: `${op}-${size}${isTls ? '-tls' : ''}`,
       op,
       bytes,
       isTls,
@@ -74,13 +77,14 @@ const settings = { lanes: numberOf('lanes'), seconds: numberOf('seconds'), warmu
 const runtime = values.deno ? 'deno' : 'node'
 const own = pacelineIn(path.join(import.meta.dirname, '../..'), runtime)
 const other = values.against === undefined ? null : pacelineIn(values.against, runtime)
+const hasWarp = isInstalled('warp-load')
 const scratch = mkdtempSync(path.join(tmpdir(), 'paceline-bench-s3-'))
 
 /** One line of the output. */
 interface Line {
   readonly client: string
-  /** The client that it is compared with. */
-  readonly peer: string | null
+  /** The clients that it is compared with, if they take part. */
+  readonly peers: readonly string[]
   readonly run: (load: Load) => Promise<Figures>
   /** In each run. Default: all turns. */
   readonly turns?: number
@@ -90,28 +94,30 @@ interface Line {
 const ratios = new Map<string, (number | null)[]>()
 
 function linesOf({ name, op, isTls }: Case, server: Server): Line[] {
-  const paceline = (client: string, peer: string, extras: Extras): Line => ({
+  const paceline = (client: string, peers: readonly string[], extras: Extras): Line => ({
     client,
-    peer,
+    peers,
     run: (load) => runPaceline(own, load, extras),
   })
   const lines = [
-    paceline('paceline', 'bare', {}),
-    { client: 'bare', peer: null, run: runBare },
-    paceline(ITSELF, 'paceline', {}),
+    paceline('paceline', ['warp', 'bare'], {}),
+    { client: 'bare', peers: ['warp'], run: runBare },
+    paceline(ITSELF, ['paceline'], {}),
   ]
-  if (other !== null) lines.push({ client: 'other', peer: 'paceline', run: (load) => runPaceline(other, load, {}) })
+  if (other !== null) lines.push({ client: 'other', peers: ['paceline'], run: (load) => runPaceline(other, load, {}) })
   if (server.name === 'MinIO') return lines.map((line) => ({ ...line, turns: 1 }))
   const extras: Line[] = []
-  if (parts.includes('basic') && isInstalled('wrk')) extras.push({ client: 'wrk', peer: 'bare', run: runWrk, turns: 1 })
+  if (parts.includes('basic') && hasWarp) extras.push({ client: 'warp', peers: [], run: runWarp })
+  if (parts.includes('basic') && isInstalled('wrk'))
+    extras.push({ client: 'wrk', peers: ['bare'], run: runWrk, turns: 1 })
   // A full run only has time for a few cases of these. `--case` gets them for any.
   const isAsked = values.case !== ''
   if (parts.includes('contents') && op === 'put' && (isAsked || !isTls)) {
-    extras.push(paceline('unique', 'bare', { fill: 'random' }))
-    extras.push(paceline('unique+crc32', 'bare', { fill: 'random', checksum: 'crc32' }))
+    extras.push(paceline('no checksum', ['paceline'], { checksum: 'none' }))
+    extras.push(paceline('zeros', ['paceline'], { fill: 'zero', checksum: 'none' }))
   }
   if (parts.includes('threads') && own.knowsThreads && (isAsked || name === 'get-4k' || name === 'get-1m')) {
-    extras.push(paceline('two threads', 'paceline', { threads: 2 }))
+    extras.push(paceline('two threads', ['paceline'], { threads: 2 }))
   }
   return parts.includes('basic') || extras.length > 0 ? [...lines, ...extras] : []
 }
@@ -129,31 +135,29 @@ async function compare(one: Case, server: Server): Promise<void> {
   const ratesOf = (client: string): number[] => measured.get(client)?.map(({ perCpuSecond }) => perCpuSecond) ?? []
   const toItself = ratiosOf(ratesOf(ITSELF), ratesOf('paceline'))
 
-  for (const { client, peer } of lines) {
+  for (const { client, peers } of lines) {
     const figures = measured.get(client) ?? []
     const middle = (key: keyof Figures): string =>
       median(figures.map((turn) => turn[key]))
         .toFixed(0)
         .padStart(7)
-    const head = `${server.name} ${one.name.padEnd(10)} ${client.padEnd(12)}`
-    const text = `${head} ${middle('perCpuSecond')} ops per CPU second ${middle('perSecond')} ops/s`
-    if (peer === null) {
-      console.log(text)
-      continue
+    const head = `${server.name} ${one.name.padEnd(11)} ${client.padEnd(12)}`
+    let text = `${head} ${middle('perCpuSecond')} ops per CPU second ${middle('perSecond')} ops/s`
+    for (const peer of peers.filter((name) => measured.has(name))) {
+      const shares = ratiosOf(ratesOf(client), ratesOf(peer))
+      text += `   ${describeRatio(shares, toItself)} of ${peer}`
+      const pair = `${client} / ${peer}`
+      if (server.name === 'nginx') ratios.set(pair, [...(ratios.get(pair) ?? []), repeatedRatio(shares, toItself)])
     }
-    const shares = ratiosOf(ratesOf(client), ratesOf(peer))
-    console.log(`${text}   ${describeRatio(shares, toItself)} of ${peer}`)
-    const pair = `${client} / ${peer}`
-    if (server.name === 'nginx') ratios.set(pair, [...(ratios.get(pair) ?? []), repeatedRatio(shares, toItself)])
+    console.log(text)
   }
 }
 
-/** With the contents and checksums that a plan has by default. */
 async function compareMemory({ op, isTls }: Case, server: Server): Promise<void> {
   const peaks: string[] = []
   for (const bytes of [4 * KIB, HUGE.bytes]) {
     const load = { ...settings, ...HUGE, warmupSeconds: 0, op, isTls, bytes, server, scratch }
-    peaks.push((await runPaceline(own, load, { fill: 'random', checksum: 'crc32' })).peakMiB.toFixed(0))
+    peaks.push((await runPaceline(own, load, {})).peakMiB.toFixed(0))
   }
   const what = `${op}s${isTls ? ' with TLS' : ''}`
   console.log(
@@ -163,6 +167,7 @@ async function compareMemory({ op, isTls }: Case, server: Server): Promise<void>
 
 function printMeans(): void {
   const budgets: Record<string, number> = {
+    'paceline / warp': OF_WARP_MIN,
     'paceline / bare': OF_BARE_MIN,
     'two threads / paceline': OF_ONE_THREAD_MIN,
   }
@@ -188,15 +193,17 @@ async function using(server: Server, work: (server: Server) => Promise<void>): P
 }
 
 try {
+  if (!hasWarp) console.log("warp-load isn't on the PATH, so warp's lines are missing")
   if (!isInstalled('wrk')) console.log("wrk isn't installed, so its lines are missing")
-  await using(await startNginx(scratch, [4 * KIB, MIB, HUGE.bytes]), async (nginx) => {
+  await using(await startNginx(scratch, [...Object.values(SIZES), HUGE.bytes]), async (nginx) => {
     for (const one of cases) await compare(one, nginx)
     const large = cases.filter(({ bytes, isTls }) => bytes === MIB && (values.case !== '' || !isTls))
     if (parts.includes('memory')) for (const one of large) await compareMemory(one, nginx)
   })
   if (parts.includes('minio')) {
     await using(await startMinio(scratch), async (minio) => {
-      for (const one of cases.filter(({ isTls }) => !isTls)) await compare(one, minio)
+      for (const one of cases.filter(({ bytes, isTls }) => !isTls && (values.case !== '' || bytes <= MIB)))
+        await compare(one, minio)
     })
   }
   printMeans()

@@ -32,7 +32,7 @@ export async function startNginx(folder: string, sizes: readonly number[]): Prom
     stdio: 'pipe',
   })
   const [port = 0, tlsPort = 0] = await freePorts(2)
-  writeFileSync(path.join(folder, 'nginx.conf'), nginxSettings(folder, port, tlsPort))
+  writeFileSync(path.join(folder, 'nginx.conf'), nginxSettings(folder, port, tlsPort, sizes))
   const child = spawn('nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'], {
     stdio: ['ignore', 'ignore', 'inherit'],
     env: { PATH: `${process.env.PATH}:/usr/sbin` },
@@ -43,30 +43,36 @@ export async function startNginx(folder: string, sizes: readonly number[]): Prom
 }
 
 /** `return` alone would answer a put before its body has arrived. `mirror` reads the body first; the put then fails with 405, which becomes 200. */
-function nginxSettings(folder: string, port: number, tlsPort: number): string {
+function nginxSettings(folder: string, port: number, tlsPort: number, sizes: readonly number[]): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`)
+  // warp lists the objects that it will read. Paceline lists without the last slash, gets 404, and asks for each object instead.
+  const listings = sizes.map((bytes) => {
+    const object = `<Contents><Key>${bytes}/listed</Key><Size>${bytes}</Size></Contents>`
+    const page = `<ListBucketResult><IsTruncated>false</IsTruncated>${object}</ListBucketResult>`
+    return `if ($arg_prefix ~ ^${bytes}(/|%2F)$) { return 200 '${page}'; }`
+  })
   return `daemon off;
 pid nginx.pid;
 events { worker_connections 4096; }
 http {
   ${temporary.join(' ')}
   access_log off;
+  log_not_found off;
   sendfile on;
   open_file_cache max=16;
   keepalive_requests 1000000000;
   client_max_body_size 0;
-  client_body_buffer_size 2m;
+  client_body_buffer_size 11m;
   server {
     listen 127.0.0.1:${port};
     listen 127.0.0.1:${tlsPort} ssl;
     ssl_protocols TLSv1.3;
-    ssl_ciphers HIGH;
-    ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;
     ssl_certificate certificate.pem;
     ssl_certificate_key key.pem;
     root "${folder}";
     if ($request_method = PUT) { rewrite ^ /put last; }
     location ~ ^/${BUCKET}/(\\d+)/ { rewrite ^/${BUCKET}/(\\d+)/ /$1 break; }
+    location = /${BUCKET}/ { ${listings.join(' ')} return 200 ''; }
     location = /put { mirror /nothing; error_page 405 = @stored; }
     location = /nothing { return 204; }
     location @stored { add_header ETag '"stored"'; return 200 ''; }
