@@ -20,7 +20,7 @@ const COMMON_NOTES = [
 const FOR_PODS = 'with --kubernetes: '
 
 /** The commands that start agents. */
-const LAUNCHING = COMMANDS.filter(({ flags }) => flags.some(({ name }) => name === 'slurm')).map(({ name }) => name)
+const LAUNCHING = COMMANDS.filter(({ flags }) => flags.some(({ name }) => name === 'nodes')).map(({ name }) => name)
 
 /** Each command with its flags, from the table that the parser and the help texts use. A flag that several commands have stands once. */
 export function commandsTable(): string {

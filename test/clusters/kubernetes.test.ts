@@ -169,6 +169,11 @@ stages: [{ name: first, type: integrity, duration: 60s, objects: 8, concurrency:
     expect(lab.summary().agents).toHaveLength(2)
   })
 
+  it('names a run whose ID was forgotten, and stops it without its key', async () => {
+    await endsWith(run(planOn('null://x/', '1h'), ...FITTING, '--agents', '2', '--detach', '--run-id', 'Lost_1'), 0)
+    await lab.stopForgotten('Lost_1', ['--kubernetes', '--namespace', 'bench'])
+  })
+
   it('profiles a claim', { tags: ['soak'] }, async () => {
     const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--claim', 'data', '--agents', '1']
     const small = ['--time', '4s', '--size', '64MiB']

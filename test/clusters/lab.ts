@@ -61,6 +61,20 @@ export class Lab {
     return new Program([this.#script, 'run', ...writesPid, ...words], { cwd: this.folder, env: this.#env })
   }
 
+  /** Forgets a detached run, as another machine wouldn't know it. Then asks for a wrong ID, and types the lines that stop and fetch the run. */
+  async stopForgotten(runId: string, flags: readonly string[]): Promise<void> {
+    rmSync(path.join(this.folder, 'cache/paceline/detached'), { recursive: true })
+    const asked = this.start('', [this.executable, 'run', '--attach', 'wrong', ...flags])
+    await endsWith(asked, 4)
+    const printed = (name: string) => new RegExp(`"paceline (${name} [^"]+)"`).exec(asked.stderr)?.[1]?.split(' ') ?? []
+
+    expect(await this.do('run', this.executable, ...printed('abort')), asked.stderr).toBe(
+      `run ${runId}: plan 1 aborted: aborted by hand`,
+    )
+    await endsWith(this.start('', [this.executable, ...printed('run')]), 1)
+    expect(this.summary().status).toBe('aborted')
+  }
+
   /** Presses Ctrl-C for the last command, which has its own process numbers. */
   async interrupt(): Promise<void> {
     await this.do('run', 'sh', '-c', 'kill -INT "$(cat pid)"')

@@ -144,6 +144,11 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(cancelled.stderr).not.toContain('reaches its time limit')
   })
 
+  it('names a run whose ID was forgotten, and stops it without its key', async () => {
+    await endsWith(run(plan('1h'), 'plan.yaml', '--slurm', '--nodes', '2', '--detach', '--run-id', 'Lost_1'), 0)
+    await lab.stopForgotten('Lost_1', ['--slurm'])
+  })
+
   it('stops the load and ends its job after kill -9 of the command', async () => {
     const killed = run(plan('1h'), 'plan.yaml', '--slurm', '--run-id', 'killed')
     await hasStarted(killed)

@@ -247,6 +247,68 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await expectPassed(run)
   })
 
+  describe('a machine without the ID and the key of a run', { timeout: 600_000 }, () => {
+    const elsewhere = (...words: string[]) =>
+      site.start(['env', `XDG_CACHE_HOME=${here('other')}`, executable, ...words])
+
+    it('is told its name on one of its hosts, and follows and stops it with the printed lines', async () => {
+      writePlan(load('first', '1h'))
+      await paceline('run', 'plan.yaml', ...HOSTS, '--run-id', 'nap', '--label', 'new disks', '--detach').ended
+      await agentsReach('first')
+      expect((await paceline('run', '--attach', 'wrong').ended).text).toContain('has started run nap on h1')
+      await site.run('laptop', 'rm ~/.cache/paceline/detached/*')
+
+      const follow = ['run', '--attach', 'nap', '--hosts', 'h2,h1']
+      const stop = ['abort', '--run-id', 'nap', '--hosts', 'h2,h1']
+      const exitCodes = { 'run --attach wrong': 4, 'abort --run-id na': 4, 'run plan.yaml': 1 }
+      for (const [line, exit] of Object.entries(exitCodes)) {
+        const { code, text } = await elsewhere(...line.split(' '), '--hosts', 'h2').ended
+        expect([code, printed(text, 'run'), printed(text, 'abort')], text).toEqual([exit, follow, stop])
+        expect(text).toMatch(/^Run nap \(new disks, started .* UTC\) is running on h2$/m)
+        expect(text).not.toContain('--port')
+      }
+
+      writePlan(load('first', '1s'))
+      const beside = await elsewhere('run', 'plan.yaml', '--hosts', 'h2', '--port', '4002').ended
+      expect([beside.code, printed(beside.text, 'abort')], beside.text).toEqual([0, stop])
+
+      const following = elsewhere(...follow)
+      await says(following, 'waiting for its end')
+      const reason = `it's "late" \\n $HOME`
+      const aborted = await elsewhere(...stop, '--reason', reason).ended
+      expect(aborted).toEqual({ code: 0, text: `run nap: plan 1 aborted: ${reason}\n` })
+      expect(summaryOf((await following.ended).text)).toMatchObject({ status: 'aborted', reason })
+    })
+
+    it('aborts it for all through one host, also if the run of another user has met it', async () => {
+      const run = await start(load('first', '1h'))
+      const { text } = await elsewhere('run', 'plan.yaml', '--hosts', 'bob@h1').ended
+      expect(printed(text, 'abort'), text).toEqual(['abort', '--run-id', 'nap', '--hosts', 'ann@h1'])
+      const aborted = await elsewhere(...printed(text, 'abort')).ended
+      expect(aborted).toEqual({ code: 0, text: 'run nap: plan 1 aborted: aborted by hand\n' })
+      expect(summaryOf((await run.ended).text).status).toBe('aborted')
+    })
+
+    it("doesn't call it aborted while an agent is frozen, and later finds its results", async () => {
+      writePlan(load('first', '1h'))
+      await paceline('run', 'plan.yaml', ...HOSTS, '--run-id', 'nap', '--detach').ended
+      await agentsReach('first')
+      await site.run('laptop', 'rm ~/.cache/paceline/detached/*')
+
+      await site.run('h2', `kill -s STOP $(${AGENTS})`)
+      const { code, text } = await elsewhere('abort', '--run-id', 'nap', ...HOSTS).ended
+      await site.run('h2', `kill -s CONT $(${AGENTS})`)
+      expect([code, text]).toEqual([1, expect.stringContaining('h2 may go on')])
+
+      await agentsEnd()
+      const again = await elsewhere('abort', '--run-id', 'nap', ...HOSTS).ended
+      expect(again).toEqual({ code: 0, text: 'run nap: no plan is running\n' })
+      const listed = await elsewhere('run', '--attach', 'list', ...HOSTS).ended
+      expect(listed.text).toMatch(/^Run nap .* has ended/m)
+      expect(summaryOf((await elsewhere(...printed(listed.text, 'run')).ended).text).run).toBe('nap')
+    })
+  })
+
   it('ends with exit code 6 after a refused login, and its --attach follows the plan on', async () => {
     const run = await start(load('first', '2s'), gate('one'))
     await site.run('laptop', 'mkdir ~/expired && mv ~/.ssh/id_* ~/expired')

@@ -92,7 +92,7 @@ export const run = command({
     attach: optional(
       'RUN',
       peerName,
-      'follow a run on hosts again, or fetch what a run has left on its hosts; needs no plan',
+      'follow a run on hosts again, or fetch its results; needs no plan. An unknown ID lists the runs there',
     ),
     agents: agents(
       'number of local peers or pods, including those that the plan names (default: the number it lists, else 3)',
@@ -321,6 +321,8 @@ const status = command({
   ],
 })
 
+const oneWayToAbort = 'choose one of --peer, --hosts, --slurm and --kubernetes'
+
 const abort = command({
   name: 'abort',
   summary: 'abort the running plan',
@@ -331,11 +333,22 @@ const abort = command({
       z.string().max(500, 'is too long').default('aborted by hand'),
       'reason to record in the results',
     ),
+    hosts: optional('LIST', hostList, 'log in to these hosts over SSH, and abort the run there'),
+    hostsFile: hosts.hostsFile,
+    slurm: toggle('abort the run in its Slurm job'),
+    kubernetes: toggle('abort the run in its pods'),
+    namespace: hosts.namespace,
     json,
   },
+  rules: [
+    { given: ['peer'], with: ['hosts', 'hostsFile', 'slurm', 'kubernetes'], error: oneWayToAbort },
+    { given: ['hosts', 'hostsFile'], with: ['slurm', 'kubernetes'], error: oneWayToAbort },
+    { given: ['slurm'], with: ['kubernetes'], error: oneWayToAbort },
+    { given: ['namespace'], without: ['kubernetes'], error: '--namespace needs --kubernetes' },
+  ],
   notes: [
     'If no plan is running, one that is still waiting for agents is cancelled.',
-    'A run that this machine has started with --hosts, --slurm or --kubernetes needs only its --run-id.',
+    'A run that this machine has started with --hosts, --slurm or --kubernetes needs only its --run-id. On another machine, add that flag. An unknown ID lists the runs there.',
     'Exit codes: 0 aborted or cancelled, or nothing was running; 1 no abort was decided, so only the agents in reach have stopped; 4 no peer found.',
   ],
 })

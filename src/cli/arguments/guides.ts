@@ -124,9 +124,10 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
   abort: {
     examples: [
       ['A run that this machine has started', '--run-id demo --reason maintenance'],
+      ['A run that another machine has started over SSH', '--run-id demo --hosts a,b,c'],
       ['Nodes on other hosts', '--run-id demo --peer host1:4001 --secret-file mesh.key'],
     ],
-    usual: ['runId', 'reason', 'json'],
+    usual: ['runId', 'hosts', 'reason', 'json'],
   },
   validate: {
     examples: [

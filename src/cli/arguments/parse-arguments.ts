@@ -165,9 +165,13 @@ function flagValue({ name, value: placeholder, words }: FlagSpec, value: string 
     if (value !== undefined) throw usageError(`--${name} takes no value: got "${value}"`)
     return true
   }
-  if (value === undefined || value === '') throw usageError(`--${name} needs a value: --${name} ${placeholder}`)
+  const advice =
+    name === 'attach' ? `. If you don't know the ID, "--attach list" with the same hosts names their runs` : ''
+  if (value === undefined || value === '')
+    throw usageError(`--${name} needs a value: --${name} ${placeholder}${advice}`)
   // parseArgs takes any next word as the value; if it is a flag, the value was forgotten.
-  if (value.startsWith('--')) throw usageError(`--${name} needs a value: --${name} ${placeholder}, got "${value}"`)
+  if (value.startsWith('--'))
+    throw usageError(`--${name} needs a value: --${name} ${placeholder}, got "${value}"${advice}`)
   return value
 }
 

@@ -11,9 +11,10 @@ import { isDecided } from '../control/follow.ts'
 import { endedMembers } from '../control/leaderless.ts'
 import { AgentStopper, describeStop, hasStoppedAlone } from '../control/stop-agents.ts'
 import type { PeerFolder } from '../launch/remote/remote-peer.ts'
-import { loadRun } from '../launch/remote/run-state.ts'
+import { loadRun, openRuns } from '../launch/remote/run-state.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { atMost } from '../shared/at-most.ts'
+import { PacelineError, withLines } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
@@ -37,7 +38,7 @@ type AbortOutcome =
   | { readonly kind: 'unknown'; readonly silent: readonly string[] }
 
 export async function abortPlan(command: Options<'abort'>): Promise<number> {
-  const outcome = (await abortOnHosts(command)) ?? (await abortIn(await join(command), command.reason))
+  const outcome = (await abortByLogin(command)) ?? (await abortOnHosts(command)) ?? (await abortOnNodes(command))
   const isStopped =
     outcome.kind === 'ended' ? outcome.status === 'aborted' : outcome.kind === 'idle' || outcome.kind === 'withdrawn'
   const exit = isStopped ? 0 : 1
@@ -46,12 +47,40 @@ export async function abortPlan(command: Options<'abort'>): Promise<number> {
   return exit
 }
 
-function join(command: Options<'abort'>): Promise<Mesh> {
+function join({ hosts: _, ...command }: Options<'abort'>): Promise<Mesh> {
   return joinAsClient({ ...command, busyPeerMs: BUSY_PEER_MS })
 }
 
 async function abortIn(mesh: Mesh, reason: string): Promise<AbortOutcome> {
   return await askMembers(mesh, reason).finally(() => mesh.close())
+}
+
+async function abortOnNodes(command: Options<'abort'>): Promise<AbortOutcome> {
+  try {
+    return await abortIn(await join(command), command.reason)
+  } catch (error) {
+    if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
+    const { nameSaved } = await import('../launch/remote/runs/name-runs.ts')
+    const advice = 'For a run on other hosts, add --hosts, --slurm or --kubernetes'
+    throw withLines(error, [advice, ...nameSaved(await openRuns())])
+  }
+}
+
+/** Works on any machine. Null if the flags name no hosts. */
+async function abortByLogin(command: Options<'abort'>): Promise<AbortOutcome | null> {
+  const { runId, reason, hosts, hostsFile, slurm, kubernetes } = command
+  if (hosts === null && hostsFile === null && !slurm && !kubernetes) return null
+
+  const { launcherOfRun } = await import('../launch/launchers.ts')
+  const { abortRun } = await import('../launch/remote/runs/abort-run.ts')
+  const launcher = await launcherOfRun({ ...command, ssh: false }, runId, (await loadRun(runId))?.site ?? null)
+  const { events, mayGoOn } = await abortRun(launcher, runId, reason)
+
+  const end = events.find(isDecided)
+  if (end !== undefined) return { kind: 'ended', plan: end.plan, status: end.status, reason: end.reason }
+  const stopped = events.find(({ status }) => status !== '')
+  if (stopped !== undefined) return { kind: 'stopped', plan: stopped.plan, mayGoOn }
+  return events.length + mayGoOn.length === 0 ? { kind: 'idle' } : { kind: 'unknown', silent: mayGoOn }
 }
 
 /** Reaches a run that this machine has started on hosts, in the same way as `run --attach`. Null for other runs. */

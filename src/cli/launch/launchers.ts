@@ -6,10 +6,10 @@ import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { PacelineError, withLines } from '../shared/errors.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
-import type { RunState } from './remote/run-state.ts'
+import { openRuns, type RunState } from './remote/run-state.ts'
 
 /** A run as a launcher gets it. */
 interface Start extends NewRun {
@@ -17,9 +17,12 @@ interface Start extends NewRun {
   readonly ownFolders: readonly string[]
 }
 
+/** The flags that choose a launcher, and find the hosts of an earlier run. */
+type Choice = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'ssh' | 'slurm' | 'kubernetes' | 'namespace'>
+
 /** Each row loads its code when it is needed. */
 interface Row {
-  readonly isChosen: (command: Options<'run'>) => boolean
+  readonly isChosen: (command: Choice) => boolean
   /** Start of a generated run ID. */
   readonly idPrefix: string
   readonly peersFor: (start: Start) => Promise<PeerSet>
@@ -61,7 +64,7 @@ const LAUNCHERS: Readonly<Record<Site['kind'], HostRow> & { local: Row }> = {
   },
 }
 
-function chosenBy(command: Options<'run'>): Row | undefined {
+function chosenBy(command: Choice): Row | undefined {
   return Object.values(LAUNCHERS).find(({ isChosen }) => isChosen(command))
 }
 
@@ -91,10 +94,11 @@ export async function launcherOfSaved({ run, site }: RunState): Promise<Launcher
   return await maker.forAttach({ hosts: null, hostsFile: null, namespace: null }, run, site)
 }
 
-/** For `--attach`: the flags count first, then the `site` that this machine has saved. */
-export async function launcherOfRun(command: Options<'run'>, runId: string, site: Site | null): Promise<Launcher> {
+/** For `--attach` and `abort`: the flags count first, then the `site` that this machine has saved. */
+export async function launcherOfRun(command: Choice, runId: string, site: Site | null): Promise<Launcher> {
   const maker = (chosenBy(command) ?? LAUNCHERS[site?.kind ?? 'local']).maker
   if (maker !== null) return await (await maker()).forAttach(command, runId, site)
   const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes. For a run on this machine, give its result folder to "paceline report"`
-  throw new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
+  const { nameSaved } = await import('./remote/runs/name-runs.ts')
+  throw withLines(new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 }), nameSaved(await openRuns()))
 }

@@ -12,3 +12,8 @@ export class PacelineError extends Error {
     this.exitCode = options.exitCode ?? 1
   }
 }
+
+/** The same error, with further lines below its message. */
+export function withLines({ code, message, exitCode }: PacelineError, lines: readonly string[]): PacelineError {
+  return new PacelineError(code, [message, ...lines].join('\n'), { exitCode })
+}

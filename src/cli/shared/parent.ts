@@ -3,6 +3,7 @@
  * Across a network it may only be a broken connection, so a remote parent has to say `STOP`.
  */
 
+import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { jsonIn } from './json-in.ts'
 
@@ -16,6 +17,8 @@ export const OWNS = 'owns '
 export const SILENT_MAX_MS = 45_000
 /** The watcher of a remote parent sends it after that parent's death, because it can't write to this process's input. */
 export const KILLED_SIGNAL = 'SIGUSR2'
+/** `paceline abort` sends that signal too if it has no key. It first writes its reason to this file in the peer's working folder. */
+export const REASON_FILE = 'abort.txt'
 const KILLED = 'the command that started the run was killed'
 /** After that signal, the agents have this long to agree on an abort. Without a majority they can't, so each then leaves. */
 export const ABORT_MAX_MS = 10_000
@@ -46,8 +49,9 @@ export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStr
   const ownFolders: string[] = []
 
   const onKilled = (): void => {
-    killed.resolve(KILLED)
-    setTimeout(() => gone.resolve(KILLED), hasPlan() ? ABORT_MAX_MS : 0)
+    const reason = reasonOfSignal()
+    killed.resolve(reason)
+    setTimeout(() => gone.resolve(reason), hasPlan() ? ABORT_MAX_MS : 0)
   }
 
   /** Only set for a remote parent. */
@@ -72,4 +76,12 @@ export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStr
 
   const ended = Promise.race([gone.promise, stopped.promise])
   return { killed: killed.promise, ended, stopped: stopped.promise, ownFolders }
+}
+
+function reasonOfSignal(): string {
+  try {
+    return readFileSync(REASON_FILE, 'utf8') || 'aborted by hand'
+  } catch {
+    return KILLED
+  }
 }

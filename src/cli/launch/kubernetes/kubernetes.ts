@@ -205,6 +205,15 @@ export class KubernetesLauncher implements Launcher {
     return pods.map(({ name }) => name)
   }
 
+  /** A label may differ from its run ID, but selects the same pods. */
+  async ofAllRuns(): Promise<Launcher[]> {
+    const format = `jsonpath={.items[*].metadata.labels.${RUN_LABEL}}`
+    const labels = await this.#kubectl('list the pods', ['get', 'pods', `--selector=${RUN_LABEL}`, '-o', format])
+    return [...new Set(labels.match(/\S+/g))].map(
+      (runId) => new KubernetesLauncher({ ...this.#options, runId, pods: null }),
+    )
+  }
+
   async connect(target: string): Promise<Host> {
     const pod = this.#pods.find(({ name }) => name === target)
     if (pod === undefined || pod.isTerminating) throw failed(`${target}: the pod is ${pod ? 'being deleted' : 'gone'}`)

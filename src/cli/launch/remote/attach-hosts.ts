@@ -9,16 +9,18 @@ import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { followSession, type SessionEnd } from '../../session/session.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { type PacelineError, withLines } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
-import { nothingLeft } from './collect-results.ts'
+import { nothingFound } from './collect-results.ts'
 import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { shellVariables } from './remote-peer.ts'
 import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
+import { joined, listOn, listScheduled } from './runs/list-runs.ts'
+import { nameRuns } from './runs/name-runs.ts'
 import { type HowStarted, startedText } from './started.ts'
 
 interface Attaching {
@@ -57,7 +59,7 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
     const answering = peers.filter(({ hasFiles }) => hasFiles)
     if (answering.length === 0) {
       await forgetGone(runId, found)
-      throw nothingFound(launcher, attaching, found)
+      throw await notFound(launcher, attaching, found)
     }
 
     const started = await howStarted(answering, runId)
@@ -85,11 +87,11 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
 /** Ctrl-C only ends the watching, so the last lines must not offer a cleanup. */
 function leftAlone(end: SessionEnd, launcher: Launcher, { runId, command, state, found }: Attached): SessionEnd {
   const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
-  const stop = state?.secret == null ? '' : `, and "${abortCommand(runId)}" stops it`
+  const stop = abortCommand(runId, state?.secret == null ? launcher.flagsFor(found.targets) : {})
   return {
     ...end,
     mayGoOn: true,
-    reason: `${end.reason}. The run stays on its hosts: "${again}" follows it again${stop}`,
+    reason: `${end.reason}. The run stays on its hosts: "${again}" follows it again, and "${stop}" stops it`,
   }
 }
 
@@ -203,10 +205,10 @@ async function forgetGone(runId: string, { peers, gone }: FoundRun): Promise<voi
   await forgetPeers(runId, folders, gone)
 }
 
-function nothingFound(launcher: Launcher, { runId, command }: Attaching, { targets, silent }: FoundRun): PacelineError {
-  if (silent.length === 0) return nothingLeft(runId, targets)
-
-  const again = attachCommand(runId, launcher.flagsFor(targets), command.out)
-  const text = `No answer from ${silent.join(', ')}, so run "${runId}" may still be there. Nothing was removed. Try "${again}" later`
-  return new PacelineError('NO_PEER', text, { exitCode: 4 })
+/** The ID may be wrong, so the error names the runs that the hosts do have. */
+async function notFound(launcher: Launcher, { runId, command }: Attaching, found: FoundRun): Promise<PacelineError> {
+  const answering = found.hosts.filter(({ target }) => !found.silent.includes(target))
+  const listing = joined(await Promise.all([...answering.map(listOn), listScheduled(launcher)]))
+  const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
+  return withLines(nothingFound(runId, found, again), nameRuns(listing, launcher, command.out))
 }

@@ -1,6 +1,6 @@
 /** Finds everything that keeps a run from starting on its hosts, on all of them at the same time. */
 
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError, withLines } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { renderColumns } from '../../shared/format.ts'
 import { say } from '../../terminal/say.ts'
@@ -10,6 +10,8 @@ import type { PlannedHost } from './host-list.ts'
 import type { Launcher } from './launcher.ts'
 import { GLIBC_MIN, type Program, programFor } from './program.ts'
 import { describeGrant, type Grant, tryRights } from './rights.ts'
+import { joined, type Listing, listOn } from './runs/list-runs.ts'
+import { nameRunning } from './runs/name-runs.ts'
 import { type HostFacts, mountsOn, surveyHost } from './survey.ts'
 
 export interface ReadyHost extends PlannedHost {
@@ -36,7 +38,7 @@ export interface Needs {
   readonly mountsOf: (agent: string) => readonly string[]
 }
 
-/** Throws a PacelineError `HOSTS_NOT_READY` with a table of all problems, and then closes all connections. */
+/** Names the runs that are running there. Throws a PacelineError `HOSTS_NOT_READY` with a table of all problems, and then closes all connections. */
 export async function checkHosts(
   hosts: readonly PlannedHost[],
   launcher: Launcher,
@@ -48,10 +50,11 @@ export async function checkHosts(
     connected.push(host)
     return host
   }
+  const listings = new Map<PlannedHost, Listing>()
   const checked = await Promise.all(
     hosts.map((planned) =>
       connect(planned.target)
-        .then((host) => checkHost(planned, host, needs))
+        .then((host) => checkHost(planned, host, needs, (listing) => listings.set(planned, listing)))
         .catch((error: unknown) => [problemIn(error, planned.target)]),
     ),
   )
@@ -59,10 +62,13 @@ export async function checkHosts(
     'host' in one ? [] : one.map((text): Problem => [hosts[at]?.target ?? '', text]),
   )
   const ready = checked.filter((one) => 'host' in one)
+  const running = nameRunning(joined(hosts.flatMap((planned) => listings.get(planned) ?? [])), launcher)
 
   try {
     const { grant, problems } = await tryRights(ready, needs.writtenBy)
-    if (rows.length + problems.length > 0) throw hostsNotReady([...rows, ...problems], hosts.length)
+    if (rows.length + problems.length > 0) throw withLines(hostsNotReady([...rows, ...problems], hosts.length), running)
+    if (running.length > 0)
+      say(['warning: these hosts have another run, whose load may change your figures', ...running].join('\n'))
     if (grant !== null) say(`note: ${describeGrant(grant, ready)}`)
     return ready.map((one) => ({ ...one, grant }))
   } catch (error) {
@@ -84,14 +90,22 @@ export function hostsNotReady(rows: readonly Problem[], hostCount: number): Pace
   return new PacelineError('HOSTS_NOT_READY', text)
 }
 
-/** Returns the host's problems if it has any. */
-export async function checkHost(planned: PlannedHost, host: Host, needs: Needs): Promise<ReadyHost | string[]> {
+/** Returns the host's problems if it has any. With `onListed`, a host that seems to have another run is asked for it. */
+export async function checkHost(
+  planned: PlannedHost,
+  host: Host,
+  needs: Needs,
+  onListed?: (listing: Listing) => void,
+): Promise<ReadyHost | string[]> {
   const { port, usesFio } = needs
   const folders = needs.folders(planned.name)
   const facts = await surveyHost(host, port, folders)
+  // A listing reads all of Paceline's folders, also a home that PACELINE_HOME avoids because it hangs.
+  const listing = onListed !== undefined && (facts.isPortTaken || facts.hasPeer) ? await listOn(host) : null
+  if (listing !== null) onListed?.(listing)
 
   const problems: string[] = []
-  if (facts.isPortTaken) problems.push(`port ${port} is in use; choose another one with --port`)
+  if (facts.isPortTaken) problems.push(portProblem(port, listing))
   if (usesFio && !facts.hasFio) problems.push('fio is not installed; install it, or add its folder to PATH there')
   for (const folder of folders) {
     if (!facts.folders.includes(folder)) problems.push(`${folder} does not exist; create or mount it`)
@@ -110,6 +124,15 @@ export async function checkHost(planned: PlannedHost, host: Host, needs: Needs):
   } catch (error) {
     return [...problems, problemIn(error, planned.target)]
   }
+}
+
+/** Another port would put a second load on the storage, so it is no cure while a run is there. */
+function portProblem(port: number, listing: Listing | null): string {
+  const running = listing === null ? [] : [...listing.peers.filter(({ isAlive }) => isAlive), ...listing.foreign]
+  if (running.length === 0) return `port ${port} is in use; choose another one with --port`
+
+  const runIds = [...new Set(running.map(({ runId }) => runId))]
+  return `port ${port} is in use, and the host is busy with ${runIds.join(' and ')}; wait for its end, or stop it`
 }
 
 /** If the host doesn't name its C library, the first start of the program decides. */

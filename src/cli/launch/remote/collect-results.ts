@@ -9,6 +9,7 @@ import { removePartial } from '../../session/partial-results.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { say } from '../../terminal/say.ts'
+import type { FoundRun } from './find-run.ts'
 import type { HostedPeer } from './hosted-peer.ts'
 import { placeIn, type RunOnHosts } from './leave-hosts.ts'
 import { fetchFiles, type PeerFolder, planIdOn } from './remote-peer.ts'
@@ -59,7 +60,19 @@ export async function collectResults(
   return { ...end, results: { dir: begun.dir } }
 }
 
-export function nothingLeft(runId: string, targets: readonly string[]): PacelineError {
+/** No host that has answered has the run. `again`: the command that has looked for it. */
+export function nothingFound(
+  runId: string,
+  { targets, silent }: Pick<FoundRun, 'targets' | 'silent'>,
+  again: string,
+): PacelineError {
+  if (silent.length === 0) return nothingLeft(runId, targets)
+
+  const text = `No answer from ${silent.join(', ')}, so run "${runId}" may still be there. Nothing was removed. Try "${again}" later`
+  return new PacelineError('NO_PEER', text, { exitCode: 4 })
+}
+
+function nothingLeft(runId: string, targets: readonly string[]): PacelineError {
   const text = `Run "${runId}" has left nothing on ${targets.join(', ') || 'any host'}`
   return new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 })
 }

@@ -51,7 +51,7 @@ export function planHosts(targets: readonly string[], agents: readonly string[])
   if (wrong !== undefined) throw badHosts(`"${wrong}" is not the name of a host`)
   if (targets.length === 0) throw badHosts('there are none')
   if (agents.length === 0) {
-    const names = targets.map(nameOf)
+    const names = targets.map(agentNameOf)
     const taken = new Set(names)
     return targets.map((target, at) => {
       const short = names[at] ?? ''
@@ -69,7 +69,7 @@ export function planHosts(targets: readonly string[], agents: readonly string[])
   }
   const own = new Map<string, string>()
   // A whole name counts first, because n1.east and n1.west have the same short one.
-  for (const named of [(target: string) => target.replace(/^.*@/, ''), nameOf]) {
+  for (const named of [(target: string) => target.replace(/^.*@/, ''), agentNameOf]) {
     for (const agent of agents.filter((one) => ![...own.values()].includes(one))) {
       const target = targets.find((one) => !own.has(one) && named(one) === agent)
       if (target !== undefined) own.set(target, agent)
@@ -83,7 +83,7 @@ export function planHosts(targets: readonly string[], agents: readonly string[])
 }
 
 /** `user@host1.example.com` becomes `host1`; an address stays whole. */
-function nameOf(target: string): string {
+export function agentNameOf(target: string): string {
   const host = target.replace(/^.*@/, '')
   const short = /^[\d.]+$|:/.test(host) ? host : (host.split('.')[0] ?? '')
   const name = short.replaceAll(/[^A-Za-z0-9._-]/g, '-').replace(/^[^A-Za-z0-9]+/, '')

@@ -44,6 +44,8 @@ export interface Launcher {
   acquire(): Promise<readonly string[]>
   /** The hosts that an earlier command got for this run. Throws if that is unknown. */
   find(): Promise<readonly string[]>
+  /** For a scheduler: a launcher for each run that has hosts there. Throws if that is unknown. */
+  ofAllRuns?(): Promise<readonly Launcher[]>
   connect(target: string): Promise<Host>
   /** Those of these hosts that are known to be gone with their files, as a deleted pod is. Empty if that is unknown. */
   goneOf(targets: readonly string[]): Promise<readonly string[]>
@@ -84,9 +86,9 @@ export function attachCommand(runId: string, flags: HostFlags, out: string = OUT
   return ['paceline', 'run', ...words].map(shellWord).join(' ')
 }
 
-/** Works on the machine that has started the run. */
-export function abortCommand(runId: string): string {
-  return `paceline abort --run-id ${shellWord(runId)}`
+/** Without `flags`, it only works on the machine that has started the run. */
+export function abortCommand(runId: string, flags: HostFlags = {}): string {
+  return ['paceline', 'abort', ...flagWords({ runId, ...flags })].map(shellWord).join(' ')
 }
 
 /** kubectl waits forever for a server that has accepted its connection. It prints each pod that it has created, so only silence counts. */

@@ -51,17 +51,23 @@ const ERRORS = 'tail -c 2000 "$1/errors.txt" 2> /dev/null'
 /** Ends a script without an answer if the folder of all runs is missing: the home may not be mounted. */
 const HAS_HOME = '[ -d "${1%/*}" ] || exit 3'
 
+/** Defines `works_in FOLDER` for the process `$pid`. After a restart of the host, another program may have a peer's number, but not its folder. */
+export const WORKS_IN = `
+works_in() { cwd=$(cd "/proc/$pid/cwd" 2> /dev/null && pwd -P) && [ "$cwd" = "$(cd "$1" && pwd -P)" ]; }
+`
+
 /**
- * After a restart of the host, another program may have the peer's number: only the peer works in its folder. That number means nothing
- * on another host with the same home, so the script ends there without an answer. Slurm sets `every_host` if the peer's job has ended.
+ * The peer's number means nothing on another host with the same home, so the script ends there without an answer. Slurm sets `every_host`
+ * if the peer's job has ended.
  */
-const IS_ALIVE = `
+export const IS_ALIVE = `
 ${HAS_HOME}
+${WORKS_IN}
 is_alive() {
   [ -e "$1/pid" ] || return 1
   { read -r pid && read -r node; } < "$1/pid" && [ -d /proc/self ] || exit 4
   [ -n "$every_host" ] || [ "$node" = "$(uname -n)" ] || exit 5
-  [ "$(cd "/proc/$pid/cwd" 2> /dev/null && pwd -P)" = "$(cd "$1" && pwd -P)" ]
+  works_in "$1"
 }
 `
 
@@ -87,13 +93,22 @@ ${IS_ALIVE}
 ! is_alive "$1" || kill -s ${KILLED_SIGNAL.replace('SIG', '')} "$pid"
 `
 
-/** Prints a `Look`. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
+/** Defines `last_event`, which reads a log. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
+export const LAST_EVENT = `
+last_event() { grep -E '"event":"(plan.accepted|run.finished)"' | tail -n 1; }
+`
+
+/** The shell's pattern for the event of an end on which the group has agreed. */
+export const DECIDED = `*'"status":"completed"'*'"unilateral":false'* | *'"status":"aborted"'*'"unilateral":false'*`
+
+/** Prints a `Look`. */
 const STATE = `
 ${IS_ALIVE}
+${LAST_EVENT}
 [ -d "$1" ] || { echo gone; exit; }
 if is_alive "$1"; then life=alive; else life=ended; fi
-case $life$(grep -E '"event":"(plan.accepted|run.finished)"' "$1/log.jsonl" | tail -n 1) in
-  *'"status":"completed"'*'"unilateral":false'* | *'"status":"aborted"'*'"unilateral":false'*) echo decided;;
+case $life$(last_event < "$1/log.jsonl") in
+  ${DECIDED}) echo decided;;
   ended*) echo ended;;
   *'"event":"plan.accepted"'*) echo working $(grep -s ^voluntary_ctxt_switches "/proc/$pid/status" | cut -f 2);;
   *) echo idle;;

@@ -18,7 +18,7 @@ import { planHosts } from './host-list.ts'
 import { HostedPeer } from './hosted-peer.ts'
 import { HostedRun, joinOnHosts, whyEnded } from './hosted-run.ts'
 import { installOnAll } from './install.ts'
-import { attachCommand, type Launcher, type NewRun } from './launcher.ts'
+import { abortCommand, attachCommand, type Launcher, type NewRun } from './launcher.ts'
 import { logsIn } from './leave-hosts.ts'
 import { peerFolder, type RemotePeer, shellVariables, stateOf } from './remote-peer.ts'
 import { type AtStart, saveRun } from './run-state.ts'
@@ -177,8 +177,8 @@ export class HostPeers implements PeerSet {
     }
 
     await this.#save(run).catch((error: unknown) => {
-      const advice = `To stop an agent, send SIGTERM to its "paceline node"`
-      say(`warning: "paceline abort" won't find this run: ${describeFailure(error).message}. ${advice}`)
+      const advice = `"${abortCommand(this.#runId, this.#launcher.flagsFor(this.#targets))}" stops it`
+      say(`warning: this machine can't remember the run: ${describeFailure(error).message}. ${advice}`)
     })
     if (this.#ownFolders.length > 0) say(`That command also removes ${this.#ownFolders.join(' and ')}`)
   }

@@ -3,7 +3,7 @@
  * user can read it.
  */
 
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
@@ -61,6 +61,13 @@ export async function loadRun(run: string): Promise<RunState | null> {
   } catch {
     return null
   }
+}
+
+/** The runs that this user has started here, and whose end this machine hasn't seen. */
+export async function openRuns(): Promise<RunState[]> {
+  const files = await readdir(inCache('detached')).catch(() => [])
+  const states = await Promise.all(files.map((file) => loadRun(path.basename(file, '.json'))))
+  return states.flatMap((state) => (state?.secret == null ? [] : state))
 }
 
 /** Whether a peer with one of these folders belongs to the saved run, and not to another one with its ID. */

@@ -14,6 +14,8 @@ export interface HostFacts {
   /** The number of the user there. */
   readonly uid: string
   readonly isPortTaken: boolean
+  /** A process of this user works in the folder of a peer. */
+  readonly hasPeer: boolean
   readonly hasFio: boolean
   readonly hasGzip: boolean
   /** Which of the requested folders exist. */
@@ -37,6 +39,7 @@ echo "libc $(getconf GNU_LIBC_VERSION || ldd --version 2>&1 | head -n 1)"
 echo "uid $(grep ^Uid: /proc/self/status | cut -f 3)"
 for ip in $(echo "$SSH_CONNECTION" | cut -d' ' -f3) $(hostname -I 2> /dev/null); do echo "address $ip"; done
 is_listening "$port" && echo 'taken yes'
+ls -ln /proc/[0-9]*/cwd 2> /dev/null | grep -q '/runs/.*@.*Z@' && echo 'peer yes'
 for tool in cat chmod cut df grep head ls mkdir mv rm sleep tail touch uname wc; do command -v $tool > /dev/null || echo "lacks $tool"; done
 command -v fio > /dev/null && echo 'fio yes'
 command -v gzip > /dev/null && echo 'gzip yes'
@@ -139,6 +142,7 @@ function readFacts(all: Answers): HostFacts {
     libc: libcIn(all('libc')[0] ?? ''),
     uid: all('uid')[0] ?? '',
     isPortTaken: all('taken').length > 0,
+    hasPeer: all('peer').length > 0,
     hasFio: all('fio').length > 0,
     hasGzip: all('gzip').length > 0,
     folders: all('folder'),

@@ -198,6 +198,12 @@ export class SlurmLauncher implements Launcher {
     return this.#nodes.size > 0 ? [...this.#nodes.keys()] : ['localhost']
   }
 
+  async ofAllRuns(): Promise<Launcher[]> {
+    const steps = await ask('squeue', '-h', '-a', '-s', '--me', '-o', '%i %j')
+    const runIds = new Set(steps.match(/(?<= paceline-)\S+$/gm))
+    return [...runIds].map((runId) => new SlurmLauncher({ ...this.#options, runId, job: null }))
+  }
+
   /** Jobs that `acquire` has made for this run; never the user's own job. */
   async #ownJobs(): Promise<string[]> {
     return (await ask('squeue', '-h', '-a', '--me', '-o', '%i', `--name=${this.#jobName}`)).split('\n').filter(Boolean)
