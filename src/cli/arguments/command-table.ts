@@ -58,11 +58,7 @@ export { AGENTS_MAX, OUT_DEFAULT, PORT_DEFAULT, type Rule } from './common-flags
 
 export const QUICKSTART = fileURLToPath(new URL('../../../examples/quickstart.yaml', import.meta.url))
 
-const resume = optional(
-  'RESULTS',
-  path,
-  "go on with the plan of this result folder, which didn't finish; needs no plan",
-)
+const resume = optional('RESULTS', path, 'continue the interrupted run of this result folder; needs no plan')
 const resumesAlone = {
   given: ['resume'],
   with: ['plan', 'set', 'attach', 'cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
@@ -95,7 +91,7 @@ export const run = command({
       'follow a run on hosts again, or fetch its results; needs no plan. An unknown ID lists the runs there',
     ),
     agents: agents(
-      'number of local peers or pods, including those that the plan names (default: the number it lists, else 3)',
+      'number of local agents or pods, including those that the plan names (default: the number it lists, else 3)',
     ),
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
@@ -152,14 +148,14 @@ const replay = command({
     target: optional(
       'URI',
       uriPrefix.transform((uri) => uri.replace(/^(?=\/)/, 'file://')),
-      'another place for the objects (default: where they were; writes there need --allow)',
+      'the folder or bucket to replay on (default: that of the log; writes there need --allow)',
     ),
     from: optional(
       'URI',
       place,
-      'the old place, which --target replaces (default: the folder that all have in common)',
+      'the prefix in the log that --target replaces (default: the common folder of all its objects)',
     ),
-    concurrency: optional('N', count(65_536), 'operations at the same time, on each agent (default: 16)'),
+    concurrency: optional('N', count(65_536), 'queue depth of each agent (default: 16)'),
     cacheBlocks: optional(
       'N',
       z.string().regex(/^[0-9]{1,9}$/, 'must be a whole number'),
@@ -172,7 +168,7 @@ const replay = command({
     ),
     ...hosts,
     port,
-    agents: agents('number of local peers or pods (default: 3)'),
+    agents: agents('number of local agents or pods (default: 3)'),
     secretFile,
     envFile,
     allow: allowOnly,
@@ -194,10 +190,10 @@ const replay = command({
 
 export const node = command({
   name: 'node',
-  summary: 'take part in a run as a peer',
+  summary: 'start one agent, which joins the others with its run ID and waits for plans',
   options: {
     runId,
-    name: optional('NAME', peerName, 'name of this peer (default: <hostname>-<pid>)'),
+    name: optional('NAME', peerName, 'name of this agent (default: <hostname>-<pid>)'),
     listen: repeatable(
       'ADDRESS',
       address,
@@ -214,7 +210,7 @@ export const node = command({
     allowPlan: optional(
       'SHA-256',
       z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of a plan, in hex'),
-      'allow what the plan with this checksum names, with its commands; --allow still limits its storage',
+      'allow the targets and commands of the plan with this checksum; --allow still limits its storage',
     ),
     workHere: toggle('with --allow-plan: fio works in the current folder, unless --allow names a folder'),
     endpoint,
@@ -232,7 +228,7 @@ export const node = command({
     metrics: optional(
       'own|all',
       z.enum(['own', 'all'], 'must be own or all'),
-      'whose work /metrics contains: all agents, if only this node is scraped (default: own)',
+      'all: /metrics covers all agents, so scrape only this node (default: own)',
     ),
     log: optional(
       'json|pretty',
@@ -261,7 +257,7 @@ export const node = command({
 
 const submit = command({
   name: 'submit',
-  summary: 'submit a plan and wait for the results',
+  summary: 'send a plan to running nodes, and wait for the results',
   options: {
     plan: optional('PLAN.yaml', path),
     set,
@@ -305,7 +301,7 @@ const submit = command({
 
 const status = command({
   name: 'status',
-  summary: 'show the peers of a run and what they are doing',
+  summary: 'show the agents of a run and what they are doing',
   options: {
     ...client,
     verbose: toggle('show versions, clock offsets and addresses instead of the work'),
@@ -355,7 +351,7 @@ const abort = command({
 
 const validate = command({
   name: 'validate',
-  summary: 'check a plan and show its stages, objects and bytes, without touching storage',
+  summary: 'dry run: check a plan and show its stages, objects and bytes, without touching storage',
   options: { plan: flag('PLAN.yaml', path), set, agents: agents('assume this many agents'), ...skips, json },
   rules: [skipsPrepare],
   notes: [planFile, 'Exit codes: 0 valid; 2 not valid.'],
@@ -388,18 +384,18 @@ const meet = command({
 
 export const verify = command({
   name: 'verify',
-  summary: 'check again that the storage has all that an integrity stage wrote',
+  summary: 'check again that the storage still has every write of a failover test',
   options: {
     dir: flag('RESULTS', path),
     others: repeatable('RESULTS...', path, '', AGENTS_MAX),
-    target: optional('URI', place, "check a replica or a restored snapshot: what takes the place of the plan's target"),
+    target: optional('URI', place, "check this replica or restored snapshot instead of the plan's target"),
     hosts: optional(
       'LIST',
       hostList,
       'read on these hosts over SSH; each audits the objects of the agent that ran on it',
     ),
     hostsFile: hosts.hostsFile,
-    onHost: toggle('for --hosts only, which runs it on each host: audit what standard input names'),
+    onHost: toggle('internal, used by --hosts: audit the objects that standard input lists'),
     endpoint,
     insecure,
     proxy,
@@ -408,7 +404,7 @@ export const verify = command({
     json,
   },
   notes: [
-    'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power. Of several folders it takes the latest knowledge.',
+    'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power. With several folders, it uses the newest records.',
     'Exit codes: 0 all is there; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })

@@ -79,7 +79,7 @@ export const endpoint = optional(
   'server for s3://, az:// and gs:// targets (default: from the environment and ~/.aws)',
 )
 export const insecure = toggle(
-  'accept any TLS certificate of object storage, so anyone on the way can read and change requests; results say so',
+  'skip the TLS certificate check of object storage, as for a self-signed one. Requests can then be intercepted; results say so',
 )
 export const proxy = toggle(
   'reach object storage through the proxy in HTTPS_PROXY or HTTP_PROXY of each agent, and measure it too (default: directly)',
@@ -137,7 +137,7 @@ export const hostList = z.string().max(100_000, 'is too long')
 export const label = optional(
   'TEXT',
   z.string().max(200, 'must have at most 200 characters').regex(/\S/, 'must not be blank'),
-  'what this run tries, such as "new disk"; "paceline report --compare" groups runs by it',
+  'a name for this configuration, such as "new disk"; "paceline report --compare" groups runs by it',
 )
 /** Of every command that starts agents for a plan: where they run, and the label of their run. */
 export const hosts = {
@@ -145,9 +145,9 @@ export const hosts = {
   hosts: optional(
     'LIST',
     hostList,
-    'run on these hosts over SSH: names, addresses or aliases, such as a,b or node[01-16] (default: local peers)',
+    'run on these hosts over SSH: names, addresses or aliases, such as a,b or node[01-16] (default: this machine)',
   ),
-  hostsFile: file('a file with the names of the hosts'),
+  hostsFile: file('a hostfile with one host on each line, also in the format of MPI or PBS'),
   slurm: toggle('run one agent on each node of the current Slurm job, or of a new one'),
   nodes: optional(
     'N',
@@ -182,13 +182,13 @@ export const hosts = {
     path,
     'with --kubernetes: YAML that is merged into each pod, such as resources and tolerations',
   ),
-  detach: toggle('leave the run to the hosts once it has started'),
+  detach: toggle('return once the run has started, and let it continue on the hosts'),
 }
 export const PORT_DEFAULT = 4001
 export const port = flag(
   'PORT',
   count(65_535).prefault(`${PORT_DEFAULT}`),
-  `port of the peers on these hosts (default: ${PORT_DEFAULT})`,
+  `TCP port that the agents use between these hosts (default: ${PORT_DEFAULT})`,
 )
 /** `sshFlags`: the command's flags that name hosts for SSH. `attach`: its flag for --attach, if it has one. */
 export function hostRules<const K extends string>(sshFlags: readonly K[], attach: readonly K[] = []) {

@@ -37,7 +37,7 @@ export const load = command({
     count: optional(
       'N',
       objectCount,
-      'objects or files of all agents together; a put needs --once for it (default for each agent: 1000; 1 if all phases use blocks). Both defaults shrink to fit 2GiB for each agent',
+      'objects or files of all agents together; it only limits a put with --once (default for each agent: 1000; 1 if all phases use blocks). The default size and count shrink to fit 2GiB for each agent',
     ),
     blockSize: optional(
       'SIZE,...',
@@ -67,7 +67,7 @@ export const load = command({
       'sync each put of a file, and each write; "--sync end" syncs writes once, within the measured time',
     ),
     verify: toggle('compare all that is read with what was written'),
-    existing: toggle('read what the target has, with its subfolders; write and delete nothing'),
+    existing: toggle('read the existing objects of the target and its subfolders; write and delete nothing'),
     noCleanup: toggle('keep the data, and print the lines that read it again and delete it'),
     notShared: toggle('each host has its own storage under this name, such as a local disk'),
     printPlan: toggle('print the plan of this line, and run nothing'),
@@ -94,7 +94,7 @@ export const load = command({
   rules: [lingerAlone, ...hostRules([])],
   intro: [
     'Phases run in order. Each is an operation, or a mix such as get:70,put:30. Whole objects or files: put, get, stat, list, delete. Blocks: read and write in order, randread and randwrite at random; in a bucket, these reads get ranges. Files also have mkdir, rmdir, rename and setattr, and buckets copy, tag, versions and multi_delete.',
-    'A phase uses what an earlier one has written; other data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. Two flags may have lists, and each combination gets a row.',
+    'A phase uses what an earlier one has written; other data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give lists to one or two flags: each combination gets a row.',
   ],
   notes: [
     'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C.',

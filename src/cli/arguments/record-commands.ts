@@ -39,7 +39,7 @@ export const accept = command({
     set: setForRequests,
     ...hosts,
     port,
-    agents: agents('number of local peers or pods (default: as in each plan, else 3)'),
+    agents: agents('number of local agents or pods (default: as in each plan, else 3)'),
     ...{ secretFile, envFile, endpoint, insecure, proxy, ...pages, out, json },
   },
   rules: [
@@ -86,7 +86,7 @@ export const report = command({
     join: several(
       'DIR',
       path,
-      'add what the other folders of one run know about its unfinished stage to the folder after this flag: --join copies/*',
+      'after a crash, merge the result folders of the agents of one run into the first folder: --join copies/*',
       'all',
     ),
     junit,

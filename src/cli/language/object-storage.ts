@@ -32,7 +32,7 @@ const headerName = z
 
 /** Of the plan, and of single ops. */
 export const requestKeys = {
-  part_size: size(1).optional().describe('Object storage: upload larger objects in parts of this size.'),
+  part_size: size(1).optional().describe('Object storage: the part size. Larger objects are multipart uploads.'),
   part_concurrency: count(1, 256)
     .optional()
     .describe('Parts of one upload that are sent at the same time. Default: 1.'),
@@ -66,7 +66,7 @@ export const storeKeys = {
   credentials: profiles.optional().describe('Profiles in ~/.aws of each agent. The lanes use them in turn.'),
   addressing: oneOf(['path', 'virtual_host'])
     .optional()
-    .describe('S3: whether the bucket is in the path or in the host name. Default: as the profile says, or path.'),
+    .describe('S3: path-style URLs, or the bucket in the host name. Default: as the profile says, or path.'),
   create_bucket: flag().prefault(false).describe('Create missing buckets and containers. A cleanup leaves them.'),
   versioning: flag().prefault(false).describe('Buckets that create_bucket creates keep old versions (S3, Google).'),
   encryption: oneOf(['sse-s3', 'sse-kms', 'sse-c'])

@@ -158,7 +158,9 @@ export const planSchema = z.strictObject({
     .optional()
     .describe('Raw devices, instead of size: use this much, or all whole MiB of a smaller device.'),
   duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
-  concurrency: count(1, lanesMax).prefault(16).describe('Lanes per agent: operations in progress at the same time.'),
+  concurrency: count(1, lanesMax)
+    .prefault(16)
+    .describe('Queue depth of each agent: its lanes, or operations in flight.'),
   threads: threads.describe(
     'Object storage: threads per agent that send the requests of its lanes. Default: as many as the load needs and the CPUs allow.',
   ),
