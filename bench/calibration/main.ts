@@ -1,4 +1,4 @@
-/** Compares the figures of `paceline run` with a storage whose times are known. See docs/reference/calibration.md. */
+/** Compares the figures of `paceline run` with a storage whose times are known. See bench/calibration/README.md. */
 
 import { existsSync, mkdirSync } from 'node:fs'
 import os from 'node:os'

@@ -84,7 +84,7 @@ it('a case that takes another path than it claims has not run', async () => {
   ])
 })
 
-it('the table in the manual has each case', () => {
-  const page = read('docs/reference/calibration.md')
+it('the table of deviations has each case', () => {
+  const page = read('bench/calibration/README.md')
   expect(CASES.map(nameOf).filter((name) => !page.includes(`| ${name} `))).toEqual([])
 })

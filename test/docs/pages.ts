@@ -32,7 +32,8 @@ export function shellLines(page: string): string[] {
 
 /** The arguments of Paceline in a command line, or undefined where it is another program's. */
 export function pacelineArguments(line: string): string[] | undefined {
-  const match = /^(?:[A-Z_]+=\S+ )*(?:node bin\/paceline\.js|npx paceline|paceline|deno task paceline) (.*)$/.exec(line)
+  const match =
+    /^(?:[A-Z_]+=\S+ )*(?:node bin\/paceline\.js|npx paceline|paceline|(?:npx )?deno task paceline) (.*)$/.exec(line)
   if (match === null) return undefined
   const words = (match[1] ?? '').replace(/\s(?:\||>|&&|&).*$/, '')
   return [...words.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map((word) => word[1] ?? word[2] ?? word[3] ?? '')

@@ -4,7 +4,13 @@ import { guide, pacelineArguments, read, shellLines } from './pages.ts'
 
 const MANY_HOSTS = 'docs/guide/many-hosts.md'
 /** Their commands need no server. test/e2e/documented.test.ts and test/e2e/ci.test.ts run those of other pages. */
-const LOCAL_PAGES = ['README.md', 'docs/guide/fast.md', 'docs/guide/load.md', 'docs/guide/failure.md']
+const LOCAL_PAGES = [
+  'README.md',
+  'docs/guide/fast.md',
+  'docs/guide/results.md',
+  'docs/guide/load.md',
+  'docs/guide/failure.md',
+]
 
 /** The plan that a page saves under this name. */
 export function savedPlan(name: string): string {
@@ -44,7 +50,10 @@ export function readmeArguments(launcher: (typeof LAUNCHERS)[number]): string[] 
   return args
 }
 
-/** The commands that need only this machine, each once. */
+/** The README's three nodes and their plan. These lines need one shell. */
+export const readmeDemoLines = shellLines('README.md').filter((line) => line.includes('--run-id demo'))
+
+/** The other commands that need only this machine, each once. */
 export const readmeLocalLines = [...new Set(LOCAL_PAGES.flatMap(shellLines))].filter(
-  (line) => !LAUNCHERS.some((flag) => line.includes(flag)),
+  (line) => !readmeDemoLines.includes(line) && !LAUNCHERS.some((flag) => line.includes(flag)),
 )

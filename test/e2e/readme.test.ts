@@ -1,19 +1,52 @@
 /** Every command of the README and the guide for one machine works as it stands, in its order, with less work. */
 
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { readSummary } from '../../src/cli/results/mod.ts'
 import { root } from '../docs/pages.ts'
-import { readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
+import { readmeDemoLines, readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
 import { Cluster, Program } from './cluster.ts'
 import { IN_TURN } from './quickstart.ts'
 
 const JOB = '[read]\nrw=randread\nsize=1m\nruntime=1\ntime_based\n'
-/** `npm start` begins with the setup, `npm test` would run tests inside a test, and each command gets the PATH. */
-const NOT_TYPED = ['npm run setup', 'npm test', readmePath]
+/** `npm test` would run tests inside a test, and each command gets the PATH. */
+const NOT_TYPED = ['npm test', readmePath]
 const all = readmeLocalLines.filter((line) => !NOT_TYPED.includes(line))
 /** These choose a place in the temp folder. */
 const inTemp = all.filter((line) => line === 'npm start' || line.includes('job.fio'))
+
+/** A checkout whose results and logs are removed with its test. */
+function checkoutIn(folder: string): string {
+  const checkout = path.join(folder, 'checkout')
+  mkdirSync(checkout)
+  const parts = readdirSync(root).filter((name) => !/^(results|paceline|\.git|.*\.(log|csv|html))$/.test(name))
+  for (const name of parts) symlinkSync(path.join(root, name), path.join(checkout, name))
+  return checkout
+}
+
+it("the README's three nodes finish their plan without the one that is killed", async () => {
+  await using cluster = await Cluster.create()
+  const checkout = checkoutIn(cluster.folder)
+  const lines = readmeDemoLines.map((line) => line.replace('--run-id demo', `--run-id ${cluster.runId}`))
+  const script = [readmePath, ...lines, 'wait'].join('\n')
+  const env = { ...process.env, PATH: `${path.dirname(process.execPath)}:${process.env.PATH}` }
+
+  // `timeout` gives the shell its own process group, so that a failure ends the nodes too.
+  const shell = ['timeout', '280', 'sh', '-ec', `trap '[ $? = 0 ] || kill 0' EXIT\n${script}`]
+  const program = new Program(shell, { cwd: checkout, env })
+  expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
+
+  const summaries = globSync(path.join(checkout, 'results/*/summary.json'))
+  expect(summaries, 'of a, c and the submitter').toHaveLength(3)
+  for (const file of summaries) {
+    const { status, stages, machines } = await readSummary(path.dirname(file))
+    expect(status).toBe('completed')
+    expect(stages.find(({ name }) => name === 'mixed')?.counted).toEqual(['a', 'b', 'c'])
+    expect(stages.at(-1)?.counted).toEqual(['a', 'c'])
+    expect(machines.find(({ name }) => name === 'c')?.runtime).toMatch(/^deno/i)
+  }
+}, 300_000)
 
 it('npm start includes the setup', () => {
   const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
@@ -31,10 +64,8 @@ it.each([
       mkdirSync(path.join(cluster.folder, name))
       return path.join(cluster.folder, name)
     }
-    // A checkout whose results are removed with this test.
-    const [checkout, bench, own, programs] = [made('checkout'), made('bench'), made('temp'), made('programs')]
-    const parts = readdirSync(root).filter((name) => !['results', 'paceline', '.git'].includes(name))
-    for (const name of parts) symlinkSync(path.join(root, name), path.join(checkout, name))
+    const checkout = checkoutIn(cluster.folder)
+    const [bench, own, programs] = [made('bench'), made('temp'), made('programs')]
     for (const name of ['plan.yaml', 'load.yaml', 'failover.yaml'] as const) {
       writeFileSync(path.join(checkout, name), readmePlan(bench, name))
     }
@@ -48,15 +79,13 @@ it.each([
       ),
       ...(temp === 'another temp folder' ? { TMPDIR: own } : {}),
     }
-    const resultsOfPlan: string[] = []
     expect(commands.length).toBeGreaterThanOrEqual(least)
     for (const command of commands) {
       const typed = command
         .replace(/^paceline profile \S+/, '$& --time 8s --size 256MiB')
-        .replace(/^paceline load .*/, '$& --duration 1s --size 16m')
-        .replace('/mnt/bench', bench)
-        .replace('OLDER', resultsOfPlan.at(0) ?? '')
-        .replace('NEWER', resultsOfPlan.at(-1) ?? '')
+        .replace(/^paceline load .*/, '$& --duration 1s --count 50')
+        .replace(/\/mnt\/(bench|old|new)/, bench)
+        .replace('duration=5s', 'duration=500ms')
         .replace(/\b9464$/, '0')
       const turn = command === 'npm start' ? IN_TURN : []
       const program = new Program([...turn, 'sh', '-c', `${readmePath}\n${typed}`], { cwd: checkout, env })
@@ -70,7 +99,7 @@ it.each([
         expect(lastScreen).not.toContain('the work of 2')
       }
       if (command.includes('run failover')) expect(text).toContain('none lost')
-      if (command.includes('run plan.yaml')) resultsOfPlan.push(/^results: (\S+)/m.exec(text)?.[1] ?? '')
+      if (command.includes('--compare')) expect(text).toMatch(/ old\b.* new\b.* change /)
     }
     const left = readdirSync(bench, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
     expect(left.map(({ name }) => name)).toEqual([])

@@ -24,3 +24,9 @@ it.each(['README.md', ...guide])('the first verdict that %s shows is a good one'
 
   expect(['PASSED', 'ACCEPTED']).toContain(first)
 })
+
+it('each recorded output stands in one place', () => {
+  const names = ['README.md', ...guide].flatMap((page) => read(page).match(/<!-- recorded: \S+/g) ?? [])
+
+  expect(names).toEqual([...new Set(names)])
+})

@@ -140,7 +140,14 @@ async function compareGroups(demo: Demo): Promise<string> {
     for (const [label, endpoint] of Object.entries(endpoints))
       await demo.paceline(...load, '--endpoint', endpoint, '--label', label)
   }
-  return await demo.paceline('report', '--compare', ...globSync('results/*', { cwd: demo.folder }))
+  const output = await demo.paceline('report', '--compare', ...globSync('results/*', { cwd: demo.folder }))
+
+  await using browser = await launch()
+  const page = await browser.newPage({ viewport: { width: 1240, height: 700 } })
+  await page.goto(pathToFileURL(path.join(demo.folder, 'compare.html')).href)
+  await page.locator('canvas').first().waitFor()
+  await page.screenshot({ path: path.join(root, 'docs/pictures/compare.png') })
+  return output
 }
 
 async function diagnoseSlowPath(): Promise<string> {
