@@ -12,7 +12,6 @@ stages:
     duration: 12s
     objects: 100 # per agent
     size: 16KiB
-    io_rate: { iops: 200 } # writes and reads of each agent. Lower it for a slow disk: a missed rate leaves the limits unchecked
     during:
       - { at: 4s, name: take it away, command: mv, args: [/tmp/paceline/failover, /tmp/paceline/failover.away] }
       - { at: 7s, name: bring it back, command: mv, args: [/tmp/paceline/failover.away, /tmp/paceline/failover] }

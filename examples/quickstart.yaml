@@ -5,7 +5,7 @@
 
 target: direct:///tmp/paceline/quickstart/
 concurrency: 4
-io_rate: { iops: 200 } # of each agent, so that three don't saturate a small machine. Remove it to go as fast as possible
+io_rate: { iops: 25 } # of each agent, so that a hard disk keeps up with three. Remove it to go as fast as possible
 
 prepare:
   ensure_objects:

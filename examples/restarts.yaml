@@ -15,7 +15,6 @@ stages:
     type: integrity
     duration: 6s
     objects: 50 # per agent
-    io_rate: { iops: 100 } # writes and reads of each agent
     steps: { env.HOST: [agent-1, agent-2, agent-3] }
     during:
       - at: 2s

@@ -17,6 +17,9 @@ const COMMON_NOTES = [
   /Each plan runs in a new subfolder, which is removed, also after Ctrl-C\./,
 ]
 
+/** The help and the guide have the others. */
+const EXAMPLES_MAX = 2
+
 const FOR_PODS = 'with --kubernetes: '
 
 /** The commands that start agents. */
@@ -45,9 +48,9 @@ function orderedFlags(command: CommandSpec): Flag[] {
 }
 
 function examplesOf(command: CommandSpec): string {
-  const lines = GUIDES[command.name].examples.map(
-    ([purpose, words]) => `${commandLineOf(command, words)}  # ${purpose}`,
-  )
+  const lines = GUIDES[command.name].examples
+    .slice(0, EXAMPLES_MAX)
+    .map(([purpose, words]) => `${commandLineOf(command, words)}  # ${purpose}`)
   return ['```text', ...lines, '```'].join('\n')
 }
 

@@ -99,6 +99,13 @@ describe('run', () => {
     expect(opsOf(summary, 'mdtest-hard-delete-epoch-1')).toBe(4000)
   })
 
+  it('failover.yaml meets its limits, and has no rate that a slow disk could miss', async () => {
+    const { summary } = await run('failover.yaml', [])
+    const results = Object.fromEntries(summary.checks.map(({ name, result }) => [name, result]))
+    expect(results).toMatchObject({ pause_below: 'held', stale_below: 'held', no_loss: 'held' })
+    expect(results).not.toHaveProperty('rate_reached')
+  })
+
   it('tree.yaml creates 160 files in 16 folders', async () => {
     const { summary } = await run('tree.yaml', ['--agents', '2'])
     expect(opsOf(summary, 'prepare')).toBe(160)

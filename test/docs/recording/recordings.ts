@@ -94,11 +94,6 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     shows: /^memory: /m,
     paragraphs: [/^memory: /m],
   },
-  comparison: {
-    run: (demo) => compareRuns(demo, [100, 130], '--fail-above', '10%'),
-    shows: /^Worse by more/m,
-    paragraphs: [/95 % interval/, /^Worse by more/m],
-  },
   groups: { run: compareGroups, shows: /^new is the best/m, paragraphs: [/95 % interval/, /^new is the best/m] },
   trend: {
     run: (demo) => compareRuns(demo, [100, 100, 130, 130]),
@@ -119,14 +114,14 @@ async function runOnReference(demo: Demo, name: string, behavior: Behavior, ...f
 }
 
 /** `answersMs`: the time that the storage takes for a get, in each run. */
-async function compareRuns(demo: Demo, answersMs: readonly number[], ...flags: string[]): Promise<string> {
+async function compareRuns(demo: Demo, answersMs: readonly number[]): Promise<string> {
   for (const [at, ms] of answersMs.entries()) {
     // Each run has a server with another port. The label makes them one group, as one server would.
     const names = ['--run-id', `night-${at + 1}`, '--label', 'nightly']
     await runOnReference(demo, 'bench.yaml', { ms, putMs: 0 }, '--agents', '1', ...names)
   }
 
-  return await demo.paceline('report', '--compare', ...globSync('results/night-*', { cwd: demo.folder }), ...flags)
+  return await demo.paceline('report', '--compare', ...globSync('results/night-*', { cwd: demo.folder }))
 }
 
 async function compareGroups(demo: Demo): Promise<string> {
