@@ -138,9 +138,9 @@ async function compareGroups(demo: Demo): Promise<string> {
   const output = await demo.paceline('report', '--compare', ...globSync('results/*', { cwd: demo.folder }))
 
   await using browser = await launch()
-  const page = await browser.newPage({ viewport: { width: 1240, height: 700 } })
+  const page = await browser.newPage({ viewport: { width: 1240, height: 428 } })
   await page.goto(pathToFileURL(path.join(demo.folder, 'compare.html')).href)
-  await page.locator('canvas').first().waitFor()
+  await page.locator('.bars').first().waitFor()
   await page.screenshot({ path: path.join(root, 'docs/pictures/compare.png') })
   return output
 }
