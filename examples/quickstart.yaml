@@ -13,6 +13,7 @@ prepare:
 
 distributed:
   shared_filesystem: false # each agent has its own files, so this works on any hosts
+  agent_ready_timeout: 2m # for nodes that you start by hand: the first start on Deno compiles the sources
 barrier:
   type: all_or_nothing
   agent_barrier_timeout: 60s

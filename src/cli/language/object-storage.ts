@@ -32,7 +32,7 @@ const headerName = z
 
 /** Of the plan, and of single ops. */
 export const requestKeys = {
-  part_size: size(1).optional().describe('Object storage: the part size. Larger objects are multipart uploads.'),
+  part_size: size(1).optional().describe('Object storage: upload larger objects in parts of this size.'),
   part_concurrency: count(1, 256)
     .optional()
     .describe('Parts of one upload that are sent at the same time. Default: 1.'),
