@@ -5,7 +5,7 @@
 
 target: direct:///tmp/paceline/quickstart/
 concurrency: 4
-io_rate: { iops: 200 } # of each agent, so that three don't saturate a small machine. Remove it to go as fast as possible
+io_rate: { iops: 25 } # of each agent, so that a hard disk keeps up with three. Remove it to go as fast as possible
 
 prepare:
   ensure_objects:
@@ -13,6 +13,7 @@ prepare:
 
 distributed:
   shared_filesystem: false # each agent has its own files, so this works on any hosts
+  agent_ready_timeout: 2m # for nodes that you start by hand: the first start on Deno compiles the sources
 barrier:
   type: all_or_nothing
   agent_barrier_timeout: 60s

@@ -17,10 +17,13 @@ const COMMON_NOTES = [
   /Each plan runs in a new subfolder, which is removed, also after Ctrl-C\./,
 ]
 
+/** The help and the guide have the others. */
+const EXAMPLES_MAX = 2
+
 const FOR_PODS = 'with --kubernetes: '
 
 /** The commands that start agents. */
-const LAUNCHING = COMMANDS.filter(({ flags }) => flags.some(({ name }) => name === 'slurm')).map(({ name }) => name)
+const LAUNCHING = COMMANDS.filter(({ flags }) => flags.some(({ name }) => name === 'nodes')).map(({ name }) => name)
 
 /** Each command with its flags, from the table that the parser and the help texts use. A flag that several commands have stands once. */
 export function commandsTable(): string {
@@ -45,9 +48,9 @@ function orderedFlags(command: CommandSpec): Flag[] {
 }
 
 function examplesOf(command: CommandSpec): string {
-  const lines = GUIDES[command.name].examples.map(
-    ([purpose, words]) => `${commandLineOf(command, words)}  # ${purpose}`,
-  )
+  const lines = GUIDES[command.name].examples
+    .slice(0, EXAMPLES_MAX)
+    .map(([purpose, words]) => `${commandLineOf(command, words)}  # ${purpose}`)
   return ['```text', ...lines, '```'].join('\n')
 }
 

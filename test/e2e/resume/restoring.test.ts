@@ -163,7 +163,7 @@ it('refuses to move a run from hosts to this machine', async () => {
   await using runs = await Runs.create()
   await runs.end(runs.start(planOf(['{ type: custom, command: "false" }'])), 1)
   const file = path.join(runs.newest, 'decisions.jsonl')
-  writeFileSync(file, readFileSync(file, 'utf8').replace('"this machine"', '"hosts"'))
+  writeFileSync(file, readFileSync(file, 'utf8').replace('"this machine"', '"hosts"'.padEnd(14)))
 
   await expectRefusal(runs.resume(), 2, 'would now run on this machine')
 })
