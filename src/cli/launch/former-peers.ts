@@ -17,7 +17,7 @@ import { launcherOfRun } from './launchers.ts'
 import { SCRATCH_PREFIX } from './local/local-peers.ts'
 import { findRun } from './remote/find-run.ts'
 import { planHosts } from './remote/host-list.ts'
-import { attachCommand, type Launcher } from './remote/launcher.ts'
+import { abortCommand, attachCommand, type Launcher } from './remote/launcher.ts'
 import { ownFilesOf, placeIn } from './remote/leave-hosts.ts'
 import { fetchFiles, type PeerFolder, removeFolder } from './remote/remote-peer.ts'
 import { loadRun } from './remote/run-state.ts'
@@ -89,7 +89,8 @@ export async function formerOnHosts(
 
   try {
     const working = found.peers.filter(({ state }) => state === 'working').map(({ target }) => target)
-    if (working.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(working)}`)
+    const abort = abortCommand(summary.run, launcher.flagsFor(found.targets))
+    if (working.length > 0) throw stillRunning(dir, summary.run, `on ${someOf(working)}`, abort)
 
     const ended = found.peers.filter(({ hasFiles }) => hasFiles).map(({ at }) => at)
     const fetch = attachCommand(summary.run, launcher.flagsFor(found.targets), command.out)

@@ -12,9 +12,14 @@ export function cannotResume(dir: string, why: string): PacelineError {
   return new PacelineError('NOT_RESUMABLE', `Cannot resume ${dir}: ${why}`, { exitCode: 2 })
 }
 
-/** `sign`: what shows it. */
-export function stillRunning(dir: string, runId: string, sign: string): PacelineError {
-  const advice = `Wait for its end, or stop it with "paceline abort --run-id ${shellWord(runId)}"`
+/** `sign`: what shows it. `abort`: the command that stops it. */
+export function stillRunning(
+  dir: string,
+  runId: string,
+  sign: string,
+  abort = `paceline abort --run-id ${shellWord(runId)}`,
+): PacelineError {
+  const advice = `Wait for its end, or stop it with "${abort}"`
   return new PacelineError('STILL_RUNNING', `Cannot resume ${dir}: the run is still running (${sign}). ${advice}`, {
     exitCode: 4,
   })
