@@ -31,7 +31,7 @@ stages:
     barrier: { type: majority } # the plan continues if an agent dies here
     workload:
       - { op: get, path: "data/*", weight: 60 }
-      - { op: put, path: "uploads/", weight: 20, object_size: 16KiB }
+      - { op: put, path: "uploads/", weight: 20, object_size: 64KiB }
       - { op: stat, path: "data/*", weight: 15 }
       - { op: list, path: "data/", weight: 5 }
   - name: cleanup

@@ -74,6 +74,11 @@ export const USES: readonly Use[] = [
     prints: /the mock refuses/,
     loads: launch('remote/attach-hosts', 'remote/find-run', 'remote/hosted-run'),
   },
+  {
+    script: 'paceline abort --run-id old --hosts a',
+    prints: /the mock refuses/,
+    loads: launch('remote/runs/abort-run', 'remote/runs/name-runs'),
+  },
   { script: onlyOnLoopback(`${TASK} paceline run null.yaml`), prints: VERDICT, loads: launch('slurm/slurm-task') },
   {
     script: 'paceline run twice.yaml --agents 1; touch mended; paceline run --resume results/local-*',

@@ -34,15 +34,8 @@ export function attemptsOf({ spec, plan }: StartDecision, works: readonly StageW
     id,
     tag: at === 0 ? number : tagOf(id),
     from: ended[at - 1]?.sequence ?? 1,
-    // The interrupted iteration may not have reached its `sync: end`.
-    unsynced: ended.slice(at).every(({ isClean }) => isClean) ? [] : [...unsynced, ...cutOffIn(ended[at], works)],
+    unsynced: ended.slice(at).every(({ isClean }) => isClean) ? [] : unsynced,
   }))
-}
-
-function cutOffIn(attempt: EndedAttempt | undefined, works: readonly StageWork[]): number[] {
-  const isOnFiles = (work: StageWork | undefined): boolean =>
-    work !== undefined && 'ops' in work && work.ops.some(({ uris }) => !uris.every(isRemote))
-  return attempt === undefined ? [] : begunIn(attempt).filter((sequence) => isOnFiles(works[sequence - 1]))
 }
 
 function begunIn({ sequence, interrupted }: EndedAttempt): number[] {

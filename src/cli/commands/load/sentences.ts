@@ -35,17 +35,18 @@ export function announcementOf(line: Line, target: Target, site: Site, stages: r
   return `The load creates ${createdText(line, site, stages)} in a new folder, which ${end}: ${ownPlace(line, target)}`
 }
 
-function createdText({ phases, once }: Line, { kind }: Site, stages: readonly Stage[]): string {
+function createdText({ phases, once, ioRate }: Line, { kind }: Site, stages: readonly Stage[]): string {
   const ops = opsIn(...phases)
   const inFolder = ops.includes('mkdir') || ops.includes('rmdir') ? 'name' : 'file'
   const thing = kind === 'objects' ? 'object' : inFolder
 
   const { objects, bytes } = storedBy(stages)
-  if (objects === 0) return `as many ${thing}s as it can`
+  const asItCan = ioRate === null ? 'as it can' : 'as its rate allows'
+  if (objects === 0) return `as many ${thing}s ${asItCan}`
 
   const upTo = stages.some(({ mayStoreLess }) => mayStoreLess) ? 'up to ' : ''
   const known = `${upTo}${plural(objects, thing)}${bytes === 0 ? '' : ` (${amount(bytes)})`}`
-  if (!once && ops.some(makes)) return `${known}, and as many more as it can,`
+  if (!once && ops.some(makes)) return `${known}, and as many more ${asItCan},`
   return ops.includes('copy') ? `${known}, and copies of them,` : known
 }
 
