@@ -21,7 +21,7 @@ async function filesOf({ folder }: Cluster): Promise<string[]> {
 
 /** Runs the command that `program` printed. */
 async function followAdvice(cluster: Cluster, program: Program): Promise<void> {
-  const words = /^ {2}paceline (.*)$/m.exec(program.stderr)?.[1]?.split(' ') ?? []
+  const words = /^ {2}paceline (.* --cleanup-run .*)$/m.exec(program.stderr)?.[1]?.split(' ') ?? []
   const cleanup = cluster.command(words)
   expect((await cleanup.ended).code, cleanup.stderr).toBe(0)
   expect(cleanup.stderr).not.toContain('has left')

@@ -315,7 +315,7 @@ it('--attach from another machine prints a cleanup with the flags of the start',
     flags: [...place, '--env-file', path.relative('.', `${folder}/env`), '--allow', 'null://'],
   })
   expect(await attach(new FakeLauncher(folder), false)).toBe(3)
-  const words = /^ {2}paceline run (.*)$/m.exec(said)?.[1]?.split(' ') ?? []
+  const words = /^ {2}paceline run (.* --cleanup-run .*)$/m.exec(said)?.[1]?.split(' ') ?? []
   expect(commandOf(...words).options, said).toMatchObject({
     ...{ cleanupRun: 'sample', kubernetes: true, namespace: 'bench', agents: 2, port: 1, allow: ['null://'] },
     ...{ claim: 'data', mount: '/m', image: 'i:1', runAs: { uid: 7, gid: 8 } },
