@@ -172,7 +172,11 @@ export class HostedRun {
     // A host without power is as silent as one that is cut off. `best_effort` waits for neither.
     const silent = heard.status === 'quorum_lost' ? this.#silent() : []
     const working = this.#peers.filter(({ state }) => state === 'working').map(({ target }) => target)
-    const others = [...working, ...silent]
+    // If a connection only works toward this machine, an exit code may arrive without an answer. That peer may have finished the plan.
+    const unread = this.#peers
+      .filter(({ state, hasFiles }) => state === 'ended' && !hasFiles)
+      .map(({ target }) => target)
+    const others = [...working, ...silent, ...(silent.length > 0 ? unread : [])].sort()
     if (others.length < GROUP_MIN) return false
 
     const limit = `up to ${GIVE_UP_MS / 60_000} minutes without an answer`
