@@ -10,6 +10,9 @@ const WITHOUT_CODE = /\(40[03]\)/
 
 /** False if anything else has failed too. */
 export function hasOnlyExpired({ failures, agents }: StageSummary): boolean {
+  // A lane that hangs has no error to show.
+  if (agents.some(({ code }) => code === 'LANE_LOST')) return false
+
   const ofOperations = agents.flatMap(({ errors }) => errors.map(({ message }) => message))
   // An agent may fail before its first operation, as in a listing.
   const ofAgents = agents.filter(

@@ -39,7 +39,7 @@ export function whyNotResumable(plan: Plan, run: RunSummary, dir: string): strin
   if (loss === undefined) return null
 
   const cleanup = `--cleanup-run ${shellWord(run.run)}`
-  const advice = `Run the plan from its start. With "${cleanup}", it deletes its prepared objects and what this run has put`
+  const advice = `Run the plan from its start. To delete its prepared objects and the puts of this run first, run it once with "${cleanup}"`
   return `the interrupted stage ${loss}. Nothing can restore those, so the results would differ. ${advice}`
 }
 
