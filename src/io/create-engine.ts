@@ -1,25 +1,25 @@
 /** The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage. */
 
-import { checkAllowedAhead } from './engine/allowed-ahead.ts'
-import { crewOf } from './engine/attendance.ts'
-import { amending, beforeLoad, withEditions, withoutFigures } from './engine/editor.ts'
+import { idle, untilCommonEnd } from './engine/arming/missed-start.ts'
+import { checkServers } from './engine/arming/needed-objects.ts'
 import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Inventory } from './engine/inventory/inventory.ts'
 import { withSameFolders } from './engine/inventory/twins.ts'
-import { onStageClock } from './engine/late-start.ts'
-import { withLease } from './engine/leased-stage.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
-import { untilCommonEnd } from './engine/missed-start.ts'
-import { checkServers } from './engine/objects/needed-objects.ts'
-import { clashOfTwins, compareTwins, doubleRemoval, NO_TWINS } from './engine/objects/twin-check.ts'
-import { type Armed, type EngineOptions, PlanRuntime } from './engine/runtime.ts'
-import { TargetLog } from './engine/target-log.ts'
+import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
+import { crewOf } from './engine/plan/attendance.ts'
+import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
+import { amending, beforeLoad, withEditions, withoutFigures } from './engine/running/editor.ts'
+import { onStageClock } from './engine/running/late-start.ts'
+import { withLease } from './engine/running/leased-stage.ts'
+import { clashOfTwins, compareTwins, doubleRemoval, NO_TWINS } from './engine/same-storage/twin-check.ts'
+import { TargetLog } from './engine/targets/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
 import { Restorer } from './restorer.ts'
 import { IoError, isIoErrorCode } from './shared/errors.ts'
 import { describeAgentCause, withCauses } from './shared/results/causes.ts'
-import { failResult, plainResult } from './shared/results/result.ts'
+import { failResult } from './shared/results/result.ts'
 import type {
   AgentEngine,
   ArmedStage,
@@ -63,7 +63,7 @@ class PlanEngine implements AgentEngine {
     this.#runtime = new PlanRuntime(containment, options, runnerOf, this.#closing.signal, HANDED_OVER)
     this.#options = options
     this.#markResults = watchResultFolders(options.resultFolders)
-    this.#targets = new TargetLog(this.#runtime)
+    this.#targets = new TargetLog(this.#runtime.mounts, this.#runtime.knownMounts)
     for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
       []) {
       runnerOf(work).noteInterrupted?.(work, context, this.#runtime)
@@ -375,8 +375,4 @@ function withFirstDraft(stage: ArmedStage): ArmedStage {
       return stage.run(options)
     },
   }
-}
-
-const idle: Armed = {
-  run: ({ startAt }) => Promise.resolve(plainResult({ startedAt: startAt, endedAt: startAt })),
 }

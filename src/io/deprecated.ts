@@ -1,8 +1,8 @@
 /** Released names and forms of `paceline/io` that Paceline itself no longer uses. */
 
 import { createEngine as create } from './create-engine.ts'
-import { Channel } from './engine/channel.ts'
-import type { EngineOptions as Options } from './engine/runtime.ts'
+import { Channel } from './engine/channel/channel.ts'
+import type { EngineOptions as Options } from './engine/plan/runtime.ts'
 import type { Ledger } from './kinds/integrity/data.ts'
 import { ledgerTopic } from './kinds/integrity/topic.ts'
 import type { Containment, Engine, ExecuteWork, StageResult } from './shared/types.ts'

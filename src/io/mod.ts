@@ -11,11 +11,9 @@
  */
 
 export { createEngine as createAgentEngine } from './create-engine.ts'
-export { crewOf } from './engine/attendance.ts'
-export { Channel, type Post, States, type Topic } from './engine/channel.ts'
+export { Channel, type Post, States, type Topic } from './engine/channel/channel.ts'
 export { LoadStart, NOT_BEGUN, runAction, withCommands } from './engine/commands/during.ts'
 export { commandsTopic } from './engine/commands/topic.ts'
-export { amending, beforeLoad, withEditions } from './engine/editor.ts'
 export { after } from './engine/inventory/after.ts'
 export { hasOwnWays, marksOf } from './engine/inventory/common-folders.ts'
 export { type Damage, damageOf } from './engine/inventory/damage.ts'
@@ -31,13 +29,14 @@ export {
   distinctSets,
   hasObjectsOf,
 } from './engine/inventory/preparing.ts'
-export type { ReleasedStage } from './engine/inventory-keeper.ts'
-export { onStageClock } from './engine/late-start.ts'
-export { memoryOf, type StageMemory } from './engine/memory.ts'
+export { folderRenameFault } from './engine/listings/folder-shares.ts'
 export { samplesMax } from './engine/meters/samples.ts'
-export { folderRenameFault } from './engine/objects/folder-shares.ts'
-export { skewFault } from './engine/objects/skew-fault.ts'
-export { deviceTopic } from './engine/plan-devices.ts'
+export { crewOf } from './engine/plan/attendance.ts'
+export type { ReleasedStage } from './engine/plan/inventory-keeper.ts'
+export { memoryOf, type StageMemory } from './engine/plan/memory.ts'
+export { amending, beforeLoad, withEditions } from './engine/running/editor.ts'
+export { onStageClock } from './engine/running/late-start.ts'
+export { deviceTopic } from './engine/targets/plan-devices.ts'
 export {
   type ConsistencyWork,
   PROMISES,
@@ -60,6 +59,7 @@ export {
 } from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
 export { type LeftBehind, leftBehindSchema } from './kinds/data.ts'
+export { skewFault } from './kinds/execute/skew-fault.ts'
 export { newFilesTopic } from './kinds/fio/cleaning/new-files.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
 export {

@@ -1,13 +1,13 @@
 /** Gives the interrupted stage of a resumed plan the objects that it first had. It uses the lanes of cleanups and prepares, and keeps no figure. */
 
 import { LaneStage, type SetUp } from './engine/arming/lane-stage.ts'
-import { crewOf } from './engine/attendance.ts'
+import { checkNeeded } from './engine/arming/needed-objects.ts'
 import { withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Break, Repair } from './engine/inventory/damage.ts'
 import { EMPTY_INVENTORY } from './engine/inventory/inventory.ts'
 import { areNear, foldersOfOp, haveOnePlace, onAllWays } from './engine/inventory/places.ts'
-import { checkNeeded } from './engine/objects/needed-objects.ts'
-import type { EngineOptions, PlanRuntime } from './engine/runtime.ts'
+import { crewOf } from './engine/plan/attendance.ts'
+import type { EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
 import { compute, inThread } from './engine/tasks/run-task.ts'
 import { setUpLanes } from './kinds/cleanup/runner.ts'
 import { surveyMemory } from './kinds/prepare/survey.ts'

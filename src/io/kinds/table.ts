@@ -1,7 +1,7 @@
 /** How each type of work runs. The kinds of stages that ask for this work are in src/cli/kinds. */
 
 import type { Effects } from '../engine/inventory/effects.ts'
-import type { Runner } from '../engine/runtime.ts'
+import type { Runner } from '../engine/plan/runtime.ts'
 import type { StageWork, Works } from '../shared/types.ts'
 import { checkpoint, isCheckpoint } from './checkpoint/runner.ts'
 import { cleanupWith } from './cleanup/runner.ts'

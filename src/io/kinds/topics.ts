@@ -1,11 +1,11 @@
-/** The table of the topics on which kinds send messages. The channel itself is src/io/engine/channel.ts. */
+/** The table of the topics on which kinds send messages. The channel itself is src/io/engine/channel/channel.ts. */
 
 import { z } from 'zod'
-import type { Post, Topic } from '../engine/channel.ts'
+import type { Post, Topic } from '../engine/channel/channel.ts'
+import { handoverTopic } from '../engine/channel/handover.ts'
 import { commandsTopic } from '../engine/commands/topic.ts'
-import { handoverTopic } from '../engine/handover.ts'
-import { mountsTopic } from '../engine/known-mounts.ts'
-import { deviceTopic } from '../engine/plan-devices.ts'
+import { mountsTopic } from '../engine/targets/known-mounts.ts'
+import { deviceTopic } from '../engine/targets/plan-devices.ts'
 import { brokenTopic, roundsTopic } from './consistency/topic.ts'
 import { newFilesTopic } from './fio/cleaning/new-files.ts'
 import { auditTopic } from './integrity/audit-notes.ts'

@@ -142,6 +142,9 @@ export interface ReplayPart {
   readonly times: SharedArrayBuffer | null
 }
 
+/** Numbers for each operation in `ReplayPart.times`. */
+export const NOTED_LENGTH = 3
+
 export interface LaneSeat extends BoardMemory {
   /** Position among the lanes of the stage. */
   readonly index: number

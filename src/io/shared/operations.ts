@@ -88,6 +88,7 @@ export const MEASURED_OPS = Object.keys(TABLE) as readonly MeasuredOp[]
 
 /** Shared memory names an operation by its position in this list. */
 export const OPS = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== 'only') as readonly OpName[]
+const WRITING = OPS.map((op) => OPERATIONS[op].does !== 'read')
 
 /** For a name that was read from results. Undefined for an operation of a later release. */
 export function traitsOf(op: string): OpTraits | undefined {
@@ -116,4 +117,9 @@ export function logNameOf(op: OpName): string {
 /** Whether its answer is a number of names. */
 export function listsNames(op: string): boolean {
   return op === 'list' || op === 'versions'
+}
+
+/** Whether an operation of a log (an index in OPS) changes its object. */
+export function isWriting(op: number): boolean {
+  return WRITING[op] === true
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { Channel, type Post, type Topic } from '../../../src/io/engine/channel.ts'
+import { Channel, type Post, type Topic } from '../../../src/io/engine/channel/channel.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 
 const schema = z.object({ agent: z.string(), count: z.number() })

@@ -201,7 +201,7 @@ it.skipIf(!onDisk || !hasFio || native() === null)(
 )
 
 it.skipIf(process.versions.deno !== undefined)('without the C module, a warning says that nothing was dropped', () => {
-  const script = `import { dropCache } from './src/io/engine/objects/drop-cache.ts'
+  const script = `import { dropCache } from './src/io/engine/arming/drop-cache.ts'
     import { describeAgentCause } from './src/io/shared/results/causes.ts'
     console.log(describeAgentCause(await dropCache([], new AbortController().signal)))`
   const root = path.resolve(import.meta.dirname ?? 'test/io/engine', '../../..')

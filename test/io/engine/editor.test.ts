@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { amending, withEditions } from '../../../src/io/engine/editor.ts'
+import { amending, withEditions } from '../../../src/io/engine/running/editor.ts'
 import {
   type Edition,
   now,

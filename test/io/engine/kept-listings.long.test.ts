@@ -3,7 +3,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { createEngine } from '../../../src/io/create-engine.ts'
-import { mayAffect } from '../../../src/io/engine/objects/changes.ts'
+import { mayAffect } from '../../../src/io/engine/inventory/changes.ts'
 import {
   type Containment,
   type ExecuteWork,

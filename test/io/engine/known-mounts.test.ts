@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { Channel } from '../../../src/io/engine/channel.ts'
-import { KnownMounts, mountsTopic } from '../../../src/io/engine/known-mounts.ts'
-import { volumeMarks } from '../../../src/io/engine/volume-marks.ts'
+import { Channel } from '../../../src/io/engine/channel/channel.ts'
+import { KnownMounts, mountsTopic } from '../../../src/io/engine/targets/known-mounts.ts'
+import { volumeMarks } from '../../../src/io/engine/targets/volume-marks.ts'
 
 const [uri, folder] = ['file:///mnt/data/bench/', '/mnt/data/bench']
 const volume = {

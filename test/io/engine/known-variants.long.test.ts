@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } fro
 import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
 import { createEngine } from '../../../src/io/create-engine.ts'
-import { Channel } from '../../../src/io/engine/channel.ts'
+import { Channel } from '../../../src/io/engine/channel/channel.ts'
 import {
   now,
   type ReleasedStage,

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
 import { integrityOf } from '../../../src/cli/kinds/integrity/findings.ts'
-import { Channel, type Post } from '../../../src/io/engine/channel.ts'
+import { Channel, type Post } from '../../../src/io/engine/channel/channel.ts'
 import { brokenTopic } from '../../../src/io/kinds/consistency/topic.ts'
 import {
   createAgentEngine,

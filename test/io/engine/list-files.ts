@@ -1,5 +1,5 @@
-import { COUNTER, openReader } from '../../../src/io/engine/objects/listing.ts'
-import { survey } from '../../../src/io/engine/objects/survey.ts'
+import { COUNTER, openReader } from '../../../src/io/engine/listings/listing.ts'
+import { survey } from '../../../src/io/engine/listings/survey.ts'
 import type { Listing } from '../../../src/io/lanes/jobs.ts'
 import { ListedNames } from '../../../src/io/lanes/load/parts.ts'
 import { allowing } from '../helpers.ts'

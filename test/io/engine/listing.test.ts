@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { NameSample } from '../../../src/io/engine/objects/name-sample.ts'
+import { NameSample } from '../../../src/io/engine/listings/name-sample.ts'
 import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
 import { FileStore } from '../../../src/io/stores/file.ts'
 import { Folders } from '../../../src/io/stores/folders.ts'

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { Locks } from '../../../src/io/engine/locks.ts'
+import { Locks } from '../../../src/io/engine/targets/locks.ts'
 import { runnerOf } from '../../../src/io/kinds/table.ts'
 import { resolveContainment, type SharingMode, type StageWork } from '../../../src/io/mod.ts'
 import {

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { twinsAmong } from '../../../src/io/engine/inventory/twins.ts'
-import { Locks } from '../../../src/io/engine/locks.ts'
-import { doubleRemoval } from '../../../src/io/engine/objects/twin-check.ts'
+import { doubleRemoval } from '../../../src/io/engine/same-storage/twin-check.ts'
+import { Locks } from '../../../src/io/engine/targets/locks.ts'
 import {
   EMPTY_INVENTORY,
   effectsOf,

@@ -1,7 +1,7 @@
 /** Which lanes get a second thread for their contents, and what that means for the bound on memory. */
 
 import { expect, it } from 'vitest'
-import { memoryOf } from '../../../src/io/engine/memory.ts'
+import { memoryOf } from '../../../src/io/engine/plan/memory.ts'
 import { getsFillers } from '../../../src/io/lanes/fillers.ts'
 import { execute, op } from '../helpers.ts'
 

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { skipsCache } from '../../../src/io/engine/touches/places.ts'
+import { skipsCache } from '../../../src/io/engine/meters/touches/places.ts'
 import { FILE_SYSTEM_KINDS, FILE_SYSTEMS } from '../../../src/io/shared/file-systems.ts'
 import { type Mount, mountsIn } from '../../../src/io/shared/mount-table.ts'
 import { optionsAboutLimits } from '../../../src/io/stores/mounts.ts'

@@ -1,6 +1,6 @@
 /** One agent's way to the storage in memory. It counts what succeeds, and gives listings the stores that they need. */
 
-import type { Reader } from '../../../src/io/engine/objects/listing.ts'
+import type { Reader } from '../../../src/io/engine/listings/listing.ts'
 import { FileStore } from '../../../src/io/stores/file.ts'
 import type { ObjectRef } from '../../../src/io/stores/types.ts'
 import { type Case, GATEWAYS, isBucket, MKDIR_FOLDER, placesOf } from '../case.ts'

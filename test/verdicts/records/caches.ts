@@ -3,7 +3,7 @@
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../../src/cli/report/mod.ts'
 import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
-import { skipsCache } from '../../../src/io/engine/touches/places.ts'
+import { skipsCache } from '../../../src/io/engine/meters/touches/places.ts'
 import type { Reach, StageResult, Touch } from '../../../src/io/mod.ts'
 import { madeUpRun, statsOf, type Work } from '../../cli/samples.ts'
 import { Prng } from '../../sim/prng.ts'

@@ -14,6 +14,7 @@ import {
   slotsFor,
   urisOf,
 } from '../../lanes/lane-plan.ts'
+import { Launched, type LaunchedJob } from '../../lanes/launched.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
 import { threadsFor } from '../../lanes/thread-count.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containment.ts'
@@ -28,11 +29,10 @@ import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
-import { amending, beforeLoad } from '../editor.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
-import type { Armed, PlanRuntime, Runner } from '../runtime.ts'
+import type { Armed, PlanRuntime, Runner } from '../plan/runtime.ts'
+import { amending, beforeLoad } from '../running/editor.ts'
 import { LaneWatch, type WatchRules } from './lane-watch.ts'
-import { Launched, type LaunchedJob } from './launched.ts'
 
 /** The parts of a runner that are the same for all kinds on lanes. */
 export const onLanes = {

@@ -2,6 +2,7 @@
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
 import { isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
+import type { Launched } from '../../lanes/launched.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../shared/limits.ts'
 import { OPS } from '../../shared/operations.ts'
@@ -16,7 +17,6 @@ import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../.
 import { now, sleep, within } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
-import { AFTER_SAMPLE_MS, rarely } from '../editor.ts'
 import type { Device } from '../meters/devices.ts'
 import {
   activityOf,
@@ -37,7 +37,7 @@ import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { unsentOf, withUnsent } from '../meters/unsent.ts'
 import { busyPercent, cpuLimits } from '../meters/warnings.ts'
-import type { Launched } from './launched.ts'
+import { AFTER_SAMPLE_MS, rarely } from '../running/editor.ts'
 import { GRACE_MS, untilCallHangs, untilServerIsSilent } from './standstill.ts'
 
 /** How long a thread may take to give up lanes that hang, ms. */

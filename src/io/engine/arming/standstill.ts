@@ -3,13 +3,13 @@
 import { CONTROL, FILE_CALL, HEAD } from '../../lanes/counters/board.ts'
 import type { LaneWork } from '../../lanes/jobs.ts'
 import { isWorkload, urisOf } from '../../lanes/lane-plan.ts'
+import type { Launched } from '../../lanes/launched.ts'
 import { CHUNK_BYTES } from '../../shared/limits.ts'
 import { largestOf } from '../../shared/objects/sizes.ts'
 import { deadServerMs, onlyRaised, patienceOf, Stillness } from '../../shared/progress.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { totalsOf } from '../meters/gauge.ts'
-import type { Launched } from './launched.ts'
 
 const LOOK_MS = 200
 /** Operations get this long in addition to their limit, so that they can end by themselves, ms. */

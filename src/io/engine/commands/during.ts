@@ -5,7 +5,7 @@ import { withSoFar } from '../../shared/results/editions.ts'
 import type { Action, TimedCommand } from '../../shared/timed-command.ts'
 import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { amending, withEditions } from '../editor.ts'
+import { amending, withEditions } from '../running/editor.ts'
 import { runCommand } from './run-command.ts'
 
 /** The end of a failed command's output that its reason quotes. */

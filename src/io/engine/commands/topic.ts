@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { commandNewsSchema } from '../../shared/timed-command.ts'
-import type { Topic } from '../channel.ts'
+import type { Topic } from '../channel/channel.ts'
 
 const schema = commandNewsSchema.extend({ via: z.string().max(256) })
 

@@ -5,7 +5,7 @@ import type { Claim } from '../../shared/objects/ownership.ts'
 import { resultSchema } from '../../shared/results/result-schema.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import type { CleanupWork, ExecuteWork, PrepareWork, StageResult, StoreOptions } from '../../shared/types.ts'
-import type { Changes } from '../objects/changes.ts'
+import type { Changes } from './changes.ts'
 import type { Crew } from './inventory.ts'
 
 /** A folder in which the agents look for each other's markers: see common-folders.ts. */

@@ -11,10 +11,10 @@ import type { Reach, RunOptions, StageResult } from '../../shared/types.ts'
 import { type Mount, mountOf } from '../../stores/mounts.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
-import { amending } from '../editor.ts'
+import { amending } from '../running/editor.ts'
+import type { MissingMounts } from '../targets/missing-mounts.ts'
 import { devicesOf } from './devices.ts'
 import { findHollowFile } from './holes.ts'
-import type { MissingMounts } from './missing-mounts.ts'
 import { measureTraffic } from './traffic.ts'
 
 export interface LoadPath extends Pick<Reach, 'reads' | 'syncs' | 'writes'> {

@@ -6,6 +6,7 @@
 import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import type { LaneSeat, ReplayPart } from '../../lanes/jobs.ts'
 import { isWorkload } from '../../lanes/lane-plan.ts'
+import type { Launched } from '../../lanes/launched.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
 import { BUCKET_LABELS } from '../../shared/objects/sizes.ts'
 import { OPS } from '../../shared/operations.ts'
@@ -14,7 +15,6 @@ import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
 import { mergeStats, timedIn } from '../../shared/results/stats.ts'
 import { BACKLOG_STEPS, type Due, Schedule } from '../../shared/schedule.ts'
 import type { ExecuteWork, OpStats, WorkloadOp } from '../../shared/types.ts'
-import type { Launched } from '../arming/launched.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
 type Lanes = Pick<Launched, 'job' | 'seats' | 'boards' | 'control'>

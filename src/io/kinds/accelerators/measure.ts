@@ -1,6 +1,6 @@
 /** Turns the steps that the lanes have noted into the result of a workload with a pace. */
 
-import type { LaunchedJob } from '../../engine/arming/launched.ts'
+import type { LaunchedJob } from '../../lanes/launched.ts'
 import { isUnderWay } from '../../shared/results/editions.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'

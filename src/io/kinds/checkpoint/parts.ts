@@ -1,7 +1,10 @@
 /** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
 
-import type { Attendance } from '../../engine/attendance.ts'
 import type { Need } from '../../engine/inventory/interruption.ts'
+import type { Attendance } from '../../engine/plan/attendance.ts'
+import { ReplayRows } from '../../engine/scripts/log-rows.ts'
+import { ownLog } from '../../engine/scripts/schedule.ts'
+import type { Scripted } from '../../engine/scripts/scripts.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPS } from '../../shared/operations.ts'
@@ -10,9 +13,6 @@ import { isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
-import { ReplayRows } from '../replay/log-rows.ts'
-import { ownLog } from '../replay/schedule.ts'
-import type { Scripted } from '../replay/scripts.ts'
 import type { CheckpointSpec } from './data.ts'
 
 interface Part {

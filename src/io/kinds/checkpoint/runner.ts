@@ -1,8 +1,8 @@
 /** Runs checkpoints. Their work is that of an execute stage with the field `checkpoint`. */
 
 import { LaneStage } from '../../engine/arming/lane-stage.ts'
-import { wantedFolder } from '../../engine/locks.ts'
-import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
+import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import { wantedFolder } from '../../engine/targets/locks.ts'
 import type { ExecuteWork, StageContext, StageWork } from '../../shared/types.ts'
 import { claimsOfWorkload } from '../execute/effects.ts'
 import { armWorkload, workload } from '../execute/runner.ts'

@@ -1,32 +1,22 @@
 /** Runs cleanup stages. Their lanes are in kinds/cleanup/lane.ts; other kinds delete the data whose names only they know. */
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
-import { amending } from '../../engine/editor.ts'
 import type { Inventory } from '../../engine/inventory/inventory.ts'
 import { leftoversOf } from '../../engine/inventory/leftovers.ts'
-import { areFew } from '../../engine/inventory-keeper.ts'
-import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
+import { areFew } from '../../engine/plan/inventory-keeper.ts'
+import type { Armed, RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
+import { amending } from '../../engine/running/editor.ts'
+import { locksOfObjects } from '../../engine/targets/locks.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { checkAllowed, narrowed } from '../../shared/containment.ts'
-import { asMadeUp, type Removed, withRemoved } from '../../shared/results/result.ts'
+import { asMadeUp, withRemoved } from '../../shared/results/result.ts'
 import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
-
-interface Cleaning {
-  readonly work: CleanupWork
-  readonly agent: string
-  readonly runtime: PlanRuntime
-  readonly signal: AbortSignal
-}
-
-/** Deletes a part of what an earlier run has left. */
-export type RemoveLeft = (left: NonNullable<CleanupWork['leftBehind']>, cleaning: Cleaning) => Promise<Removed>
 
 export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork> => ({
   ...onLanes,

@@ -1,6 +1,6 @@
 /** Leads this agent's rounds: one after another for each promise, and all promises side by side. */
 
-import { PING_MS } from '../../engine/asking.ts'
+import { PING_MS } from '../../engine/channel/asking.ts'
 import { hashText, Random } from '../../shared/random.ts'
 import type { Access } from './access/access.ts'
 import type { Caller, Clock } from './caller.ts'

@@ -1,6 +1,6 @@
 /** Asks the agents of a stage for calls, and converts the times of these calls between their clocks and this one. */
 
-import { Asking, type AskingOptions } from '../../engine/asking.ts'
+import { Asking, type AskingOptions } from '../../engine/channel/asking.ts'
 import { writerName } from '../../shared/writers.ts'
 import { type Caller, LEAD_MS_MAX } from './caller.ts'
 import { type Answer, type Ask, roundsTopic } from './topic.ts'

@@ -1,10 +1,10 @@
 /** Runs consistency stages. Each agent removes the names of its own rounds; a cleanup removes the evidence, and what lost agents left. */
 
 import { createHash } from 'node:crypto'
-import { AFTER_SAMPLE_MS } from '../../engine/editor.ts'
-import { forTimeLeft } from '../../engine/late-start.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
+import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
+import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { attemptOf } from '../../shared/attempts.ts'
 import { IoError } from '../../shared/errors.ts'
 import { putNames } from '../../shared/objects/collections.ts'

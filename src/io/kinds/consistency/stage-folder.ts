@@ -1,12 +1,11 @@
 /** Opens and removes a folder that a stage has for itself, on files or object storage. */
 
-import type { PlanRuntime } from '../../engine/runtime.ts'
+import type { PlanRuntime, RemoveLeft } from '../../engine/plan/runtime.ts'
+import { type Permit, permitOf } from '../../engine/targets/permit.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import type { Removed } from '../../shared/results/result.ts'
 import { now, within } from '../../system/clock.ts'
-import { type Permit, permitOf } from '../cleanup/permit.ts'
-import type { RemoveLeft } from '../cleanup/runner.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { openAccess } from './access/open.ts'
 import type { ConsistencyWork } from './data.ts'

@@ -1,8 +1,8 @@
 /** The leader of a round asks agents for calls to the storage, and they answer. All that is judged is ordered by these messages. */
 
 import { z } from 'zod'
-import { askingTopic } from '../../engine/asking.ts'
-import type { Topic } from '../../engine/channel.ts'
+import { askingTopic } from '../../engine/channel/asking.ts'
+import type { Topic } from '../../engine/channel/channel.ts'
 import { amount, count, type Data, text } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
 import { PROMISES, type Report, reportSchema, TEXT_CHARS_MAX, waySchema } from './data.ts'

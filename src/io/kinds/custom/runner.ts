@@ -1,7 +1,7 @@
 /** Runs the command of a custom stage. */
 
 import { runCommand } from '../../engine/commands/run-command.ts'
-import type { Runner } from '../../engine/runtime.ts'
+import type { Runner } from '../../engine/plan/runtime.ts'
 import type { CustomWork } from '../../shared/types.ts'
 
 export const custom: Runner<CustomWork> = {

@@ -1,7 +1,7 @@
 /** What a workload does to objects. Pure. */
 
+import type { Changes } from '../../engine/inventory/changes.ts'
 import type { Effects } from '../../engine/inventory/effects.ts'
-import type { Changes } from '../../engine/objects/changes.ts'
 import { patternsOf, placesOf } from '../../shared/objects/glob.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import type { ExecuteWork } from '../../shared/types.ts'

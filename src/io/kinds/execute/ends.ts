@@ -1,6 +1,6 @@
 /** Says if a load with a fixed amount of work wasn't as long, as complete or as deep as its plan suggests. Pure. */
 
-import type { LaunchedJob } from '../../engine/arming/launched.ts'
+import type { LaunchedJob } from '../../lanes/launched.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 

@@ -1,7 +1,7 @@
 /** The fixed rates and counts of a workload. Pure. */
 
-import type { LaunchedJob } from '../../engine/arming/launched.ts'
 import { type LaneGroup, laneGroups } from '../../lanes/lane-plan.ts'
+import type { LaunchedJob } from '../../lanes/launched.ts'
 import { bytesOfMix, bytesOfOp } from '../../shared/objects/amounts.ts'
 import { movesData } from '../../shared/operations.ts'
 import { bytesPerSecondOf } from '../../shared/rates.ts'

@@ -2,7 +2,7 @@
 
 import { isFed } from '../../engine/inventory/puts.ts'
 import type { Resolved } from '../../engine/inventory/resolve.ts'
-import type { Listed } from '../../engine/objects/op-listing.ts'
+import type { Listed } from '../../engine/listings/op-listing.ts'
 import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job, Source } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'

@@ -1,6 +1,6 @@
 /** Puts that replace objects need no more space, unless the bucket keeps versions. Then `versionedOpsMax` bounds them. */
 
-import type { Retention } from '../../engine/retention.ts'
+import type { Retention } from '../../engine/targets/retention.ts'
 import { OPERATIONS } from '../../shared/operations.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { ExecuteWork } from '../../shared/types.ts'

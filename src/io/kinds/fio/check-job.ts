@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import type { PlanRuntime } from '../../engine/runtime.ts'
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
 import { commandEnvironment } from '../../shared/environment.ts'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'

@@ -2,7 +2,7 @@
 
 import { createReadStream, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import type { PlanDevices } from '../../engine/plan-devices.ts'
+import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
 import { IoError, orElse } from '../../shared/errors.ts'
 import type { StageContext } from '../../shared/types.ts'
 import { deviceNumberAt } from '../../stores/device/device.ts'

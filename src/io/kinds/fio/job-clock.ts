@@ -3,7 +3,7 @@
  * so its delays are shortened by the time that the groups before it took. A process that enters a running group shortens its times too. Pure.
  */
 
-import { LEFT_MS_MIN } from '../../engine/late-start.ts'
+import { LEFT_MS_MIN } from '../../engine/running/late-start.ts'
 import type { FioWork } from './data.ts'
 import { datalessEngine } from './engines.ts'
 import { optionsWith } from './groups.ts'

@@ -1,10 +1,10 @@
 /** Runs fio stages. */
 
-import { amending } from '../../engine/editor.ts'
+import { dropCache } from '../../engine/arming/drop-cache.ts'
 import { devicesOf } from '../../engine/meters/devices.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
-import { dropCache } from '../../engine/objects/drop-cache.ts'
-import type { Runner } from '../../engine/runtime.ts'
+import type { Runner } from '../../engine/plan/runtime.ts'
+import { amending } from '../../engine/running/editor.ts'
 import { orElse } from '../../shared/errors.ts'
 import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
 import { failResult } from '../../shared/results/result.ts'

@@ -1,5 +1,7 @@
 /** How a lane reaches the folders of an integrity stage, on files, object storage or a raw device. It never repeats a write by itself. */
 
+import { type Permit, untilPermitted } from '../../engine/targets/permit.ts'
+import { listObjects, removeObjects } from '../../engine/targets/permitted-objects.ts'
 import { openMeasuredRemote } from '../../engine/tasks/measured-remote.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
@@ -12,8 +14,6 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import { settingsFor } from '../../stores/remote.ts'
 import type { Call, Store } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
-import { type Permit, untilPermitted } from '../cleanup/permit.ts'
-import { listObjects, removeObjects } from '../cleanup/permitted-objects.ts'
 import type { Disk, Home, IntegrityWork, Region, Witness } from './data.ts'
 import { placeOf } from './device/regions.ts'
 import type { FileCalls, FileSettings } from './file-worker.ts'

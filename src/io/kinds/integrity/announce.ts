@@ -6,8 +6,8 @@
  * audit only draws the conclusion if too many of them are left to be all in the other half.
  */
 
-import { ASKED_MAX, nextAgents } from '../../engine/handover.ts'
-import type { PlanRuntime } from '../../engine/runtime.ts'
+import { ASKED_MAX, nextAgents } from '../../engine/channel/handover.ts'
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { IoError } from '../../shared/errors.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Ledger } from './data.ts'

@@ -1,7 +1,7 @@
 /** Auditors tell the others and the submitter what they find wrong, so that `verify` knows it even if the object is right by then. */
 
 import { z } from 'zod'
-import type { Channel, Topic } from '../../engine/channel.ts'
+import type { Channel, Topic } from '../../engine/channel/channel.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
 import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, ledgerSchema } from './data.ts'

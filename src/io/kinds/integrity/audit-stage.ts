@@ -1,6 +1,6 @@
 /** One agent's part in the audit of an integrity stage: which writers and runs it reads, and what it reports. */
 
-import type { Channel } from '../../engine/channel.ts'
+import type { Channel } from '../../engine/channel/channel.ts'
 import type { StageContext } from '../../shared/types.ts'
 import { agentOfWriter, writerName, writerNumber } from '../../shared/writers.ts'
 import type { Place } from './access.ts'

@@ -1,12 +1,12 @@
 /** Runs the load and the audit of integrity stages. */
 
 import { createHash } from 'node:crypto'
-import type { Channel } from '../../engine/channel.ts'
-import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/editor.ts'
-import { forTimeLeft, onStageClock } from '../../engine/late-start.ts'
+import type { Channel } from '../../engine/channel/channel.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
 import { armReach } from '../../engine/meters/reach.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/runtime.ts'
+import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/running/editor.ts'
+import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
 import { attemptOf } from '../../shared/attempts.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
 import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'

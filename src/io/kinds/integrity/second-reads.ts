@@ -1,8 +1,8 @@
 /** An object that one agent reads wrong is read by the next agent too, because a mount may have a wrong cache. */
 
 import { z } from 'zod'
-import { Asking, askingTopic } from '../../engine/asking.ts'
-import type { Channel } from '../../engine/channel.ts'
+import { Asking, askingTopic } from '../../engine/channel/asking.ts'
+import type { Channel } from '../../engine/channel/channel.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { type Ledger, ledgerSchema } from './data.ts'
 import type { Clock } from './load.ts'

@@ -1,7 +1,7 @@
 /** Tells the others what the storage has acknowledged to this writer and what it has seen as a reader, within milliseconds. */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { Channel } from '../../engine/channel.ts'
+import type { Channel } from '../../engine/channel/channel.ts'
 import type { StageContext } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
 import type { Ledger } from './data.ts'

@@ -1,7 +1,7 @@
 /** Writers tell the other agents and the submitter what the storage has acknowledged, and auditors what a cleanup may remove. */
 
 import { z } from 'zod'
-import type { Topic } from '../../engine/channel.ts'
+import type { Topic } from '../../engine/channel/channel.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
 import { type Ledger, ledgerSchema } from './data.ts'

@@ -3,7 +3,10 @@
  * Each agent follows the whole cache, so the hits don't depend on the number of agents.
  */
 
-import { inTurns } from '../../engine/objects/listing.ts'
+import { inTurns } from '../../engine/listings/listing.ts'
+import { ReplayRows } from '../../engine/scripts/log-rows.ts'
+import { ownLog } from '../../engine/scripts/schedule.ts'
+import { type Scripted, type TraceFormat, workOfLog } from '../../engine/scripts/scripts.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -11,9 +14,6 @@ import { laneTag } from '../../shared/objects/collections.ts'
 import { OPS } from '../../shared/operations.ts'
 import { editionBits, isUnderWay } from '../../shared/results/editions.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
-import { ReplayRows } from '../replay/log-rows.ts'
-import { ownLog } from '../replay/schedule.ts'
-import { type Scripted, type TraceFormat, workOfLog } from '../replay/scripts.ts'
 import type { KvCacheSpec } from './data.ts'
 import { type Prefix, PrefixLoads } from './loads.ts'
 import { isKvTrace, type KvRequest, type KvTrace, readKvTrace } from './trace.ts'

@@ -1,11 +1,12 @@
 /** Runs prepare stages. Their lanes are in kinds/prepare/lane.ts. */
 
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
-import { amending } from '../../engine/editor.ts'
 import { mustOverwrite, sharesToCreate } from '../../engine/inventory/preparing.ts'
-import { locksOfObjects } from '../../engine/locks.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
-import type { Runner } from '../../engine/runtime.ts'
+import type { Runner } from '../../engine/plan/runtime.ts'
+import { amending } from '../../engine/running/editor.ts'
+import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts'
+import { locksOfObjects } from '../../engine/targets/locks.ts'
 import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
 import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -15,7 +16,6 @@ import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { asMadeUp, failResult } from '../../shared/results/result.ts'
 import type { PrepareWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { checkOneStorage, reachedBy } from './reach.ts'
 import { surveyMemory } from './survey.ts'
 import { watchPrepared } from './touches.ts'
 

@@ -1,7 +1,7 @@
 /** What a prepare leaves in the caches of its host: the files that it writes, and the names of those that it finds. */
 
-import { everyNth, preparedFiles } from '../../engine/touches/groups.ts'
-import { CachePlaces, withTouches } from '../../engine/touches/places.ts'
+import { everyNth, preparedFiles } from '../../engine/meters/touches/groups.ts'
+import { CachePlaces, withTouches } from '../../engine/meters/touches/places.ts'
 import { meanBytes } from '../../shared/objects/amounts.ts'
 import type { Collection } from '../../shared/objects/collections.ts'
 import type { SetShare } from '../../shared/objects/selection.ts'

@@ -3,23 +3,15 @@
  * earlier ones, so that the storage sees the same objects as before.
  */
 
-import type { ReplayPart } from '../../lanes/jobs.ts'
+import { NOTED_LENGTH, type ReplayPart } from '../../lanes/jobs.ts'
 import { isUnanswered, type LaneContext } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { anyVariant, UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import { OPS } from '../../shared/operations.ts'
+import { isWriting, OPS } from '../../shared/operations.ts'
 import type { DataSpec, ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import type { LaneAction } from '../execute/op-actions.ts'
-
-/** Numbers for each operation in `ReplayPart.times`: its begin, its end, and 1 or 0 for whether it got an answer. */
-export const NOTED_LENGTH = 3
-
-/** Whether an operation (an index in OPS) changes its object. */
-export function isWriting(op: number): boolean {
-  return OPS[op] === 'put' || OPS[op] === 'delete'
-}
 
 /** The operations of one lane. Their positions in the log are in `Operation.turn`. */
 export class ReplayScript {

@@ -1,7 +1,10 @@
 /** The operation logs and traces that a plan repeats. Each is read once, ahead of its stage if it exists by then. */
 
 import { dirname } from 'node:path'
-import type { KindState } from '../../engine/runtime.ts'
+import type { KindState } from '../../engine/plan/runtime.ts'
+import { checkReplayRows } from '../../engine/scripts/log-rows.ts'
+import { readReplayLog } from '../../engine/scripts/schedule.ts'
+import type { Trace, TraceFormat } from '../../engine/scripts/scripts.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
@@ -9,9 +12,6 @@ import { onlyRaised, patienceOf, type TimeLimits } from '../../shared/progress.t
 import type { Containment, ReplaySpec } from '../../shared/types.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { TRACE_FORMATS } from '../traces.ts'
-import { checkReplayRows } from './log-rows.ts'
-import { readReplayLog } from './schedule.ts'
-import type { Trace, TraceFormat } from './scripts.ts'
 
 const DAY_MS = 24 * 3600_000
 const PAUSE_DAYS_MAX = 7

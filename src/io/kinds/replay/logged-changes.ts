@@ -1,7 +1,7 @@
 /** Finds the prepared objects that a log puts or deletes, so that all others stay expected after its replay. */
 
 import { foldersOfSet } from '../../engine/inventory/places.ts'
-import { inTurns } from '../../engine/objects/listing.ts'
+import { inTurns } from '../../engine/listings/listing.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'

@@ -1,8 +1,8 @@
 /** Checks before the measurement that all targets are allowed, reachable, writable if necessary, and have enough free space. */
 
 import { totalmem } from 'node:os'
-import { probeName } from '../../engine/retention.ts'
-import type { PlanRuntime, Runner } from '../../engine/runtime.ts'
+import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import { probeName } from '../../engine/targets/retention.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
 import { byTenant } from '../../lanes/lane-plan.ts'
 import { checkAllowed, checkExecAllowed, isOrdinaryFolder } from '../../shared/containment.ts'

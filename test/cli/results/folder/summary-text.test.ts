@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { parseSummaryLines, summaryText } from '../../../../src/cli/results/folder/summary-text.ts'
 import { jsonParts } from '../../../../src/cli/shared/json-parts.ts'
-import { offsetsByLines } from '../../../../src/io/kinds/replay/log-rows.ts'
+import { offsetsByLines } from '../../../../src/io/engine/scripts/log-rows.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 

@@ -1,7 +1,7 @@
 /** Runs the real protocol on simulated time, with a simulated network and storage. */
 
 import { setImmediate } from 'node:timers/promises'
-import { Channel } from '../../../../src/io/engine/channel.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import type { Access } from '../../../../src/io/kinds/consistency/access/access.ts'
 import { Caller, type Clock } from '../../../../src/io/kinds/consistency/caller.ts'
 import {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Channel, type Post } from '../../../../src/io/engine/channel.ts'
-import { Handover, handoverTopic } from '../../../../src/io/engine/handover.ts'
+import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
+import { Handover, handoverTopic } from '../../../../src/io/engine/channel/handover.ts'
 import { announce, hasNeverWritten } from '../../../../src/io/kinds/integrity/announce.ts'
 import type { Ledger } from '../../../../src/io/kinds/integrity/data.ts'
 import { ledgerTopic } from '../../../../src/io/kinds/integrity/topic.ts'

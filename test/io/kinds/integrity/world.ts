@@ -2,8 +2,8 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { type IntegritySummary, integrityOf } from '../../../../src/cli/kinds/integrity/findings.ts'
-import { Channel, type Post } from '../../../../src/io/engine/channel.ts'
-import { Handover } from '../../../../src/io/engine/handover.ts'
+import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
+import { Handover } from '../../../../src/io/engine/channel/handover.ts'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
 import { type AuditNote, auditTopic } from '../../../../src/io/kinds/integrity/audit-notes.ts'
 import { AuditStage, type PastLoad } from '../../../../src/io/kinds/integrity/audit-stage.ts'

@@ -1,7 +1,7 @@
 /** Prints the lines of operation logs as JSON. Arguments: the files. */
 
 import process from 'node:process'
-import { linesOf } from '../../../../src/io/kinds/replay/log-lines.ts'
+import { linesOf } from '../../../../src/io/engine/scripts/log-lines.ts'
 import { codeOf } from '../../../../src/io/shared/errors.ts'
 
 const seen: string[][] = []

@@ -3,8 +3,8 @@
  * would meet its own first attempt. Calls may run side by side, and each ends within the timeout.
  */
 
+import type { Permit } from '../../../engine/targets/permit.ts'
 import type { Containment, OnStores } from '../../../shared/types.ts'
-import type { Permit } from '../../cleanup/permit.ts'
 import type { Way } from '../data.ts'
 
 /**

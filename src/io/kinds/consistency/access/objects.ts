@@ -1,5 +1,7 @@
 /** The calls on object storage. Only an answer that has one meaning is `lost`, `missing` or `refused`. */
 
+import { type Permit, untilPermitted } from '../../../engine/targets/permit.ts'
+import { listObjects, removeObjects } from '../../../engine/targets/permitted-objects.ts'
 import { openMeasuredRemote } from '../../../engine/tasks/measured-remote.ts'
 import { checkAllowed } from '../../../shared/containment.ts'
 import { causeCodeOf } from '../../../shared/errors.ts'
@@ -11,8 +13,6 @@ import { parseFault } from '../../../stores/http/xml.ts'
 import { serversOf, settingsFor } from '../../../stores/remote.ts'
 import type { Store } from '../../../stores/types.ts'
 import { now, sleep } from '../../../system/clock.ts'
-import { type Permit, untilPermitted } from '../../cleanup/permit.ts'
-import { listObjects, removeObjects } from '../../cleanup/permitted-objects.ts'
 import type { Access, AccessOptions, Outcome } from './access.ts'
 import { Deadlines, DONE, hostName, isKept, unknown } from './outcomes.ts'
 

@@ -1,7 +1,7 @@
 /** Deletes the files that fio has created in an earlier run. */
 
+import type { RemoveLeft } from '../../../engine/plan/runtime.ts'
 import { patienceOf } from '../../../shared/progress.ts'
-import type { RemoveLeft } from '../../cleanup/runner.ts'
 import type { LeftBehind } from '../../data.ts'
 import { filesIn } from './new-files.ts'
 import { FileRemoval, foldersBetween } from './removal.ts'

@@ -1,9 +1,9 @@
 /** Which files the sections of a fio job use, and how often. */
 
+import { sizesOf } from '../../../engine/arming/touch-watch.ts'
 import { afterDrop } from '../../../engine/meters/own-caches.ts'
-import { commonStart, samplesBelow } from '../../../engine/touches/groups.ts'
-import { CachePlaces, withTouches } from '../../../engine/touches/places.ts'
-import { sizesOf } from '../../../engine/touches/watch.ts'
+import { commonStart, samplesBelow } from '../../../engine/meters/touches/groups.ts'
+import { CachePlaces, withTouches } from '../../../engine/meters/touches/places.ts'
 import { transferOf } from '../../../shared/operations.ts'
 import { hashHex } from '../../../shared/random.ts'
 import type { Touch } from '../../../shared/touches.ts'

@@ -3,7 +3,7 @@
 import { createReadStream, createWriteStream, existsSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import type { LogFile } from '../../../engine/runtime.ts'
+import type { LogFile } from '../../../engine/plan/runtime.ts'
 import { describeReason, IoError } from '../../../shared/errors.ts'
 import type { FioWork, StageContext } from '../../../shared/types.ts'
 import { type JobSection, logsOf, optionOf, overridden } from '../job-file.ts'

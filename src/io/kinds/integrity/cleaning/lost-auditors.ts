@@ -1,6 +1,6 @@
 /** A cleanup also removes what an agent had found right before it was lost. */
 
-import type { PlanRuntime } from '../../../engine/runtime.ts'
+import type { PlanRuntime } from '../../../engine/plan/runtime.ts'
 import type { StageContext } from '../../../shared/types.ts'
 import type { Checked } from '../audit-stage.ts'
 import type { IntegrityWork } from '../data.ts'

@@ -1,6 +1,7 @@
 /** Keeps what the audits have found right, and removes that in a cleanup. */
 
-import type { PlanRuntime } from '../../../engine/runtime.ts'
+import type { PlanRuntime } from '../../../engine/plan/runtime.ts'
+import { type Permit, permitOf, untilPermitted } from '../../../engine/targets/permit.ts'
 import { isRepeated } from '../../../shared/attempts.ts'
 import { codeOf, describeReason } from '../../../shared/errors.ts'
 import { SILENCE_MS } from '../../../shared/progress.ts'
@@ -8,7 +9,6 @@ import { type AgentCause, causeOf } from '../../../shared/results/causes.ts'
 import type { Removed } from '../../../shared/results/result.ts'
 import type { StageContext } from '../../../shared/types.ts'
 import { now, within } from '../../../system/clock.ts'
-import { type Permit, permitOf, untilPermitted } from '../../cleanup/permit.ts'
 import { onAnyEndpoint, type Place } from '../access.ts'
 import type { Checked } from '../audit-stage.ts'
 import type { IntegrityWork } from '../data.ts'

@@ -1,7 +1,7 @@
 /** The load begins after the first objects are written, so only the ledgers say when it ends for an agent that is late. */
 
-import type { Channel } from '../../../engine/channel.ts'
-import type { PlanRuntime } from '../../../engine/runtime.ts'
+import type { Channel } from '../../../engine/channel/channel.ts'
+import type { PlanRuntime } from '../../../engine/plan/runtime.ts'
 import type { RunOptions, StageContext } from '../../../shared/types.ts'
 import { now } from '../../../system/clock.ts'
 import { ledgerTopic } from '../topic.ts'

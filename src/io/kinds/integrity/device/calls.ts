@@ -1,4 +1,4 @@
-/** What one lane's thread does on a raw device. The agent holds the device for writing meanwhile: see engine/plan-devices.ts. */
+/** What one lane's thread does on a raw device. The agent holds the device for writing meanwhile: see engine/targets/plan-devices.ts. */
 
 import { closeSync, constants, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { IoError } from '../../../shared/errors.ts'

@@ -1,0 +1,179 @@
+/**
+ * The channel on which the agents of a stage talk to each other. Messages of one sender arrive directly and in order, and no agent can
+ * send one in another's name. Nobody waits for a receiver that is slow or cut off: it loses its oldest messages.
+ * Silence proves nothing. A kind declares a topic for each sort of message that it sends.
+ */
+
+import { randomUUID } from 'node:crypto'
+import type { z } from 'zod'
+import type { StageResult } from '../../shared/types.ts'
+
+export interface Topic<Message = unknown> {
+  /** Unique among all kinds. */
+  readonly name: string
+  /** Receivers drop a message that doesn't fit it. */
+  readonly schema: z.ZodType<Message>
+  /** The agent for which the message speaks. Receivers drop a message that another agent sent. Default: it names none. */
+  authorOf?(message: Message): string
+  /** Set it if a message describes a state. Without it, each message is an event: only listeners get it, and the submitter doesn't. */
+  readonly state?: StateRule<Message>
+}
+
+/** A newer state replaces an older one, so receivers drop late messages, and a slow submitter may skip some. */
+export interface StateRule<Message = unknown> {
+  /** Messages with the same key describe the same thing. */
+  keyOf(message: Message): string
+  /** Higher is newer. */
+  serialOf(message: Message): number
+  /** States that a result contains. The barrier delivers them even if the channel has lost them. */
+  inResult?(result: StageResult): readonly Message[]
+  /** The state without the details that only its own stage needs. A plan of many hours keeps thousands of states. */
+  thinned?(message: Message): Message
+  /** If set, every result folder keeps the newest states under this name in failover.json, and in its journal. */
+  readonly keptAs?: string
+  /** failover.json only has that name if there is such a state. */
+  readonly isRare?: boolean
+}
+
+/** A message as it travels, with the name of its topic. */
+export interface Post {
+  readonly topic: string
+  readonly message: unknown
+}
+
+/** The newest message for each key of one topic. */
+export class States<Message = unknown> {
+  readonly #rule: StateRule<Message>
+  readonly #newest = new Map<string, Message>()
+
+  constructor(rule: StateRule<Message>) {
+    this.#rule = rule
+  }
+
+  /** False if the message isn't newer than the one that is known. */
+  add(message: Message): boolean {
+    const key = this.#rule.keyOf(message)
+    const known = this.#newest.get(key)
+    if (known !== undefined && this.#rule.serialOf(message) <= this.#rule.serialOf(known)) return false
+    this.#newest.set(key, message)
+    return true
+  }
+
+  all(): Message[] {
+    return [...this.#newest.values()]
+  }
+
+  /** Does nothing if a newer message has replaced this one. */
+  forget(message: Message): void {
+    const key = this.#rule.keyOf(message)
+    if (this.#newest.get(key) === message) this.#newest.delete(key)
+  }
+
+  thin(isOld: (message: Message) => boolean): void {
+    for (const [key, one] of this.#newest) if (isOld(one)) this.#newest.set(key, this.#rule.thinned?.(one) ?? one)
+  }
+}
+
+/** How a channel reaches the world outside the engine. */
+export interface ChannelLink {
+  /** The same on all agents, and different for every plan that is run. */
+  readonly id: string
+  /** Spreads a state to all other agents, a few times a second at most. */
+  publish(post: Post): void
+  /** Sends a post directly to the named agents, or to all others. Without it, all posts are published. */
+  send?(post: Post, to: readonly string[] | undefined): void
+  /** True for an agent that nobody should wait for. */
+  isLost?(agent: string): boolean
+  /** Gets every state that is news to this agent, including its own. */
+  record?(post: Post): void
+  /** The results that the last barrier delivered. */
+  lastResults?(): readonly StageResult[]
+}
+
+/** One agent's end of the channel, for one plan. */
+export class Channel {
+  readonly id: string
+  readonly #link: ChannelLink
+  readonly #states = new Map<Topic, States>()
+  readonly #listeners = new Set<{
+    readonly topic: Topic
+    hear(message: unknown, sender: string): void
+  }>()
+
+  /** Without a link, this agent is alone. */
+  constructor(link: ChannelLink = { id: randomUUID(), publish: () => {} }) {
+    this.id = link.id
+    this.#link = link
+  }
+
+  /** False for a link that is only good for a few messages a second. */
+  get isDirect(): boolean {
+    return this.#link.send !== undefined
+  }
+
+  isLost(agent: string): boolean {
+    return this.#link.isLost?.(agent) === true
+  }
+
+  /** `to`: names of agents; by default all others. Own listeners don't get the message, and it must not change afterwards. */
+  send<Message>(topic: Topic<Message>, message: Message, to?: readonly string[]): void {
+    if (this.#link.send === undefined) return this.spread(topic, message)
+    this.#link.send({ topic: topic.name, message }, to)
+    this.#store(topic, message)
+  }
+
+  /** For a state that many agents need only a few times a second. Others pass it on, so it needs no connection to each, but may be lost. */
+  spread<Message>(topic: Topic<Message>, message: Message): void {
+    this.#link.publish({ topic: topic.name, message })
+    this.#store(topic, message)
+  }
+
+  /**
+   * Passes on the messages that arrive from now on, until the returned function is called. Others may start first, so listen when the
+   * stage is armed. `sender` is empty for a state that a barrier has delivered.
+   */
+  listen<Message>(topic: Topic<Message>, hear: (message: Message, sender: string) => void): () => void {
+    const listener = { topic, hear }
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** The newest states that this agent has sent or heard. Empty for a topic of events. */
+  snapshot<Message>(topic: Topic<Message>): Message[] {
+    const inResult = topic.state?.inResult
+    // Decoding the results of all agents takes time, so it only happens for a kind that asks.
+    const delivered = inResult === undefined ? [] : this.lastResults().flatMap((one) => inResult(one))
+    for (const message of delivered) this.#deliver(topic, message)
+    return (this.#states.get(topic)?.all() ?? []) as Message[]
+  }
+
+  /** Drops the details of old states: see `StateRule.thinned`. */
+  thin<Message>(topic: Topic<Message>, isOld: (message: Message) => boolean): void {
+    this.#states.get(topic)?.thin((message) => isOld(message as Message))
+  }
+
+  /** The results that the last barrier delivered. Decoding them takes time. */
+  lastResults(): readonly StageResult[] {
+    return this.#link.lastResults?.() ?? []
+  }
+
+  /** Takes a message that fits the topic's schema. `sender`: the agent that really sent it. */
+  receive<Message>(topic: Topic<Message>, message: Message, sender: string): void {
+    if ((topic.authorOf?.(message) ?? sender) === sender) this.#deliver(topic, message, sender)
+  }
+
+  #deliver(topic: Topic, message: unknown, sender = ''): void {
+    if (!this.#store(topic, message)) return
+    for (const listener of this.#listeners) if (listener.topic === topic) listener.hear(message, sender)
+  }
+
+  /** False for a state that isn't news. */
+  #store(topic: Topic, message: unknown): boolean {
+    if (topic.state === undefined) return true
+    const states = this.#states.get(topic) ?? new States(topic.state)
+    this.#states.set(topic, states)
+    if (!states.add(message)) return false
+    this.#link.record?.({ topic: topic.name, message })
+    return true
+  }
+}

@@ -1,0 +1,89 @@
+/** Describes the files that an entry will use, without listing them. Pure. */
+
+import type { Listing } from '../../../lanes/jobs.ts'
+import { ListedNames } from '../../../lanes/load/parts.ts'
+import type { Collection } from '../../../shared/objects/collections.ts'
+import { numberAt, type Selection } from '../../../shared/objects/selection.ts'
+import { hashHex } from '../../../shared/random.ts'
+import type { Touch } from '../../../shared/touches.ts'
+
+/** Where some files are. */
+export interface FileList extends Pick<Touch, 'list' | 'pieces'> {
+  /** Their URIs begin with one of these, equally often. */
+  readonly starts: readonly string[]
+}
+
+/** A touch before its stage has run. */
+export interface FileGroup extends FileList, Pick<Touch, 'files' | 'order'> {
+  /** Of its entry. */
+  readonly position: number
+  /** Its share of the entry's operations. */
+  readonly share: number
+  /** Operations for one pass. */
+  readonly turns: number
+  /** URIs of a few files, if `turns` counts files only because their sizes are unknown. */
+  readonly unsized?: readonly string[]
+}
+
+const SAMPLES = 64
+/** The tag of the run and the agent in the name of a put. */
+const MAKER = /obj_[0-9a-f]{16}_[0-9a-f]{8}_/
+
+/** The first and the last position below `count`, and some between them. Even steps might all fall into one shard. */
+export function samplesBelow(count: number): number[] {
+  if (count <= SAMPLES) return Array.from({ length: count }, (_, at) => at)
+
+  const between = Array.from({ length: SAMPLES - 1 }, (_, at) => Math.floor(count * ((at * Math.SQRT2) % 1)))
+  return [...between, count - 1]
+}
+
+export function commonStart(paths: readonly string[]): string {
+  let start = paths[0] ?? ''
+  for (const path of paths) {
+    while (!path.startsWith(start)) start = start.slice(0, -1)
+  }
+  return start.isWellFormed() ? start : start.slice(0, -1)
+}
+
+export function preparedFiles(collection: Collection, numbers: Selection): FileList {
+  const paths = samplesBelow(numbers.count).map((at) => collection.pathOf(numberAt(numbers, at)))
+  return listOf(collection.bases, commonStart(paths), numbers.count, paths)
+}
+
+/** It looks at each name, because a few may be in a folder of their own. */
+export function listedFiles(listing: Listing): FileList {
+  const text = Buffer.from(listing.text)
+  const offsets = new Uint32Array(listing.offsets)
+
+  let length = offsets[1] ?? 0
+  for (let at = 1; at < listing.count && length > 0; at++) {
+    const from = offsets[at] ?? 0
+    const most = Math.min(length, (offsets[at + 1] ?? 0) - from)
+    length = 0
+    while (length < most && text[from + length] === text[length]) length++
+  }
+
+  const names = new ListedNames(listing)
+  const paths = samplesBelow(listing.count).map((at) => names.pathOf(at))
+  return listOf(listing.bases, commonStart([text.toString('utf8', 0, length), ...paths]), listing.count, paths)
+}
+
+function listOf(bases: readonly string[], start: string, count: number, samples: readonly string[]): FileList {
+  const [maker = '', ...others] = new Set(samples.map((path) => MAKER.exec(path)?.[0] ?? ''))
+  return {
+    starts: bases.map((base) => base + start),
+    list: hashHex(`${count} ${samples}`),
+    pieces: others.length === 0 ? { maker } : {},
+  }
+}
+
+/** The piece that has every `step`-th prepared file. */
+export function everyNth(first: number, step: number): Touch['pieces'] {
+  return step === 1 ? {} : { [`number % ${step}`]: String(first % step) }
+}
+
+/** An entry that chooses a file first, and then a block, repeats the blocks of small files sooner. The harmonic mean allows for that. */
+export function blocksOfEach(sizes: readonly number[], block: number): number {
+  const chances = sizes.reduce((sum, size) => sum + 1 / Math.max(1, Math.floor(size / block)), 0)
+  return sizes.length === 0 ? 1 : sizes.length / chances
+}

@@ -1,0 +1,40 @@
+/** Who has taken part in each stage, and who works in it. */
+
+import type { StageContext } from '../../shared/types.ts'
+
+export class Attendance {
+  /** Members of each stage, by sequence. */
+  readonly #members = new Map<number, readonly string[]>()
+  /** Members of each stage that had finished the one before, by sequence. */
+  readonly #finished = new Map<number, readonly string[]>()
+  readonly #incarnations = new Map<number, StageContext['incarnations']>()
+
+  /** Called whenever a stage is armed. A stage is armed again if its members change; then the last call counts. */
+  enter({ sequence, agents, unfinished = [], incarnations }: StageContext): void {
+    this.#incarnations.set(sequence, incarnations)
+    this.#members.set(sequence, agents)
+    this.#finished.set(
+      sequence,
+      agents.filter((agent) => !unfinished.includes(agent)),
+    )
+  }
+
+  /** The agents that began a stage, and those that had finished it when the next one began. A new process may have done nothing in it. */
+  membersOf(sequence: number): { readonly began: readonly string[]; readonly finished: readonly string[] } {
+    const [before, after] = [this.#incarnations.get(sequence), this.#incarnations.get(sequence + 1)]
+    const finished = this.#finished
+      .get(sequence + 1)
+      ?.filter((agent) => (before?.[agent] ?? 0) === (after?.[agent] ?? 0))
+    return { began: this.#members.get(sequence) ?? [], finished: finished ?? [] }
+  }
+}
+
+/** The agents that work share the work among them. The index of any other agent is beyond their list. */
+export function crewOf<Context extends Pick<StageContext, 'agent' | 'agents' | 'working' | 'turnOf' | 'makeUp'>>(
+  context: Context,
+): Context {
+  const { agent, agents, working, turnOf, makeUp } = context
+  if (makeUp !== undefined) return { ...context, agents: makeUp.helpers, agentIndex: makeUp.helpers.indexOf(agent) }
+  if (turnOf === undefined) return { ...context, agents: agents.slice(0, working) }
+  return { ...context, agents: agents.filter((one) => one === turnOf), agentIndex: turnOf === agent ? 0 : 1 }
+}

@@ -1,0 +1,211 @@
+/** What the stages of one plan share on an agent, and what a kind of stage must provide to run. */
+
+import { OpLog } from '../../lanes/op-log.ts'
+import { checkLoss, type Loss } from '../../shared/containment.ts'
+import { orElse } from '../../shared/errors.ts'
+import { type Claim, type Owners, Ownership } from '../../shared/objects/ownership.ts'
+import type { Removed } from '../../shared/results/result.ts'
+import type { ArmedStage, CleanupWork, Containment, PastStage, StageContext, StageWork } from '../../shared/types.ts'
+import { now, sleep } from '../../system/clock.ts'
+import { Lease } from '../../system/lease.ts'
+import { Channel, type Topic } from '../channel/channel.ts'
+import { Handover } from '../channel/handover.ts'
+import type { Changes } from '../inventory/changes.ts'
+import type { Effects } from '../inventory/effects.ts'
+import type { Need } from '../inventory/interruption.ts'
+import type { Inventory } from '../inventory/inventory.ts'
+import { KnownMounts } from '../targets/known-mounts.ts'
+import { type LockRules, Locks } from '../targets/locks.ts'
+import { MissingMounts } from '../targets/missing-mounts.ts'
+import { PlanDevices } from '../targets/plan-devices.ts'
+import { Retention } from '../targets/retention.ts'
+import { newPool } from '../tasks/run-task.ts'
+import { Attendance } from './attendance.ts'
+import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
+import { KeptListings, type Surroundings } from './kept-listings.ts'
+
+export interface Armed extends ArmedStage {
+  /** Called instead of `run` if the members change or the plan ends first. */
+  disarm?(): Promise<void>
+  /** Gets ready for the result of `Runner.timeLeft` instead. Default: the stage is disarmed, and armed with that work. */
+  shorten?(work: StageWork): Promise<ArmedStage>
+}
+
+export interface Runner<Work extends StageWork = StageWork> extends LockRules<Work> {
+  /** It also works on the objects of lost agents. Only then does its context have `heirOf`. */
+  readonly inherits?: boolean
+  /** Called when the plan starts, for slow preparations. The first stage is armed when they are done. */
+  ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
+  /** Called by a validation stage. Throws if the work is impossible. */
+  check?(work: Work, context: StageContext, runtime: PlanRuntime): void
+  /** What the stage creates, replaces and removes, on any agent. Default: it leaves the plan's objects alone, but may change any listing. */
+  effects?(work: Work): Effects
+  /**
+   * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
+   * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.
+   */
+  losses(
+    work: Work,
+    context: StageContext,
+    runtime: PlanRuntime,
+    isAhead: boolean,
+  ): Iterable<Loss> | AsyncIterable<Loss>
+  /** Folders that must answer before the stage is armed, and how long they may take, ms. */
+  needsAnswer?(work: Work): { readonly uris: readonly string[]; readonly ms: number | undefined }
+  /** URIs that the stage uses beside the plan's targets. Results say what they are stored on. */
+  targets?(work: Work, runtime: PlanRuntime, context: StageContext): readonly string[]
+  /**
+   * For an agent that comes back: restores what the stage has left beside the inventory. Called for each earlier stage, in order.
+   * `later`: the works after it, up to the one that is being armed. If it throws, that one fails.
+   */
+  recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
+  /** For a resumed plan: an earlier attempt may have begun this stage. It must not use the storage. */
+  noteInterrupted?(work: Work, context: StageContext, runtime: PlanRuntime): void
+  /** For a resumed plan: the objects of earlier stages that this one reads, if the inventory doesn't count them. */
+  needs?(work: Work, context: StageContext, runtime: PlanRuntime): readonly Need[]
+  /** Takes the place of `arm` on an agent that has no work in this step or turn. */
+  beforeIdle?(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Promise<void>
+  /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
+  takeUp?(work: Work, lateByMs: number): Work | null
+  /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */
+  timeLeft?(work: Work, missedMs: number): Work | null
+  /** For a kind whose load begins later than its stage. See `AgentEngine.loadAfterMs`; the other agents' states have arrived. Default: 0. */
+  loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
+  /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
+  mountWaitMs?(work: Work, lateByMs?: number): number | null
+  /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
+  arm(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Armed | Promise<Armed>
+}
+
+/** What one kind keeps from stage to stage. See `PlanRuntime.stateOf`. */
+export interface KindState {
+  /** Called by a cleanup stage. Deletes the data whose names only this kind knows. */
+  remove?(signal: AbortSignal, context: StageContext): Removed | Promise<Removed>
+  /** Called when the plan is over. */
+  close?(): Promise<void>
+}
+
+interface Cleaning {
+  readonly work: CleanupWork
+  readonly agent: string
+  readonly runtime: PlanRuntime
+  readonly signal: AbortSignal
+}
+
+/** Deletes what a kind has left in an earlier run. */
+export type RemoveLeft = (left: NonNullable<CleanupWork['leftBehind']>, cleaning: Cleaning) => Promise<Removed>
+
+/** The path for a log with this name among the agent's results; its folder exists. Null if no results are written here. */
+export type LogFile = (name: string) => Promise<string | null>
+
+export interface EngineOptions extends InventoryOptions {
+  /** The plan's stages. If they need lanes, the engine starts their thread before the first stage is armed. */
+  readonly works?: readonly StageWork[]
+  /** With this and `stages`, listings are kept from stage to stage. Default: each stage lists anew. */
+  readonly surroundings?: Surroundings
+  /** S3 endpoint for `s3:` targets without a host. Default: from the environment and `~/.aws`. */
+  readonly endpoint?: string | null
+  /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
+  readonly opLog?: string | Promise<string | null> | null
+  /** For the logs of fio. Default: they go where the job says. */
+  readonly logFile?: LogFile
+  /** Where the caller writes during the stages. The counters of those devices then include those writes. Default: nowhere. */
+  readonly resultFolders?: readonly string[]
+  /** Connects the stages with those of the other agents. Default: this agent is alone. */
+  readonly channel?: Channel
+  /** Another process may take this one's place, and must then recognize its volumes. Default: false. */
+  readonly mayBeReplaced?: boolean
+  /** No operation begins after its end. Default: it never ends. */
+  readonly lease?: Lease
+}
+
+export class PlanRuntime {
+  readonly containment: Containment
+  readonly endpoint: string | null
+  readonly channel: Channel
+  readonly handover: Handover
+  readonly lease: Lease
+  readonly knownMounts: KnownMounts
+  readonly opLog: OpLog | null
+  readonly logFile: LogFile
+  readonly runnerOf: (work: StageWork) => Runner
+  /** Aborted when the plan is over. */
+  readonly closing: AbortSignal
+  readonly locks: Locks
+  readonly devices: PlanDevices
+  readonly inventory: InventoryKeeper
+  readonly listings: KeptListings
+  readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
+  readonly pool = newPool()
+  readonly mounts = new MissingMounts()
+  readonly attendance = new Attendance()
+  /** Where each folder of the plan was, links resolved, when a stage first used it. */
+  readonly places = new Map<string, string>()
+  /** When the previous workload was to start, by the engine's clock, ms. */
+  lastStart = 0
+  /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
+  readonly harmless = new Set<string>()
+  readonly states = new Map<unknown, KindState>()
+  /** What the plan's stages own, without repetitions. */
+  readonly #claims = new Map<string, Claim>()
+
+  constructor(
+    containment: Containment,
+    options: EngineOptions,
+    runnerOf: PlanRuntime['runnerOf'],
+    closing: AbortSignal,
+    handedOver: readonly Topic[] = [],
+  ) {
+    this.containment = containment
+    this.endpoint = options.endpoint ?? null
+    this.channel = options.channel ?? new Channel()
+    this.handover = new Handover(this.channel, { now, sleep }, handedOver)
+    this.knownMounts = new KnownMounts(this.channel, undefined, options.mayBeReplaced === true)
+    this.devices = new PlanDevices(containment, this.channel)
+    this.inventory = new InventoryKeeper(this, options, options.surroundings?.commandsIn)
+    this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
+    this.logFile = options.logFile ?? (async () => null)
+    this.lease = options.lease ?? new Lease()
+    this.runnerOf = runnerOf
+    this.closing = closing
+    // Engines without a common channel only know each other by the run ID.
+    this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base), options.channel?.id)
+
+    const { stages, surroundings } = options
+    const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null
+    this.listings = new KeptListings(this, stages && surroundings ? { stages, ...surroundings, changesOf } : null)
+
+    this.retention.expect(options.works ?? [])
+    for (const work of options.works ?? []) this.claim(work)
+  }
+
+  /** A stage with invalid work reports that when it is armed, and does nothing. */
+  effectsOf(work: StageWork): Effects {
+    return orElse(() => this.runnerOf(work).effects?.(work), undefined) ?? {}
+  }
+
+  /** What the plan owns: the data of the stages in `EngineOptions.works`, and of all others that were checked for consent so far. */
+  ownership(owners: Owners): Ownership {
+    return new Ownership([...this.#claims.values()], owners)
+  }
+
+  /** Makes the data of a stage the plan's own. */
+  claim(work: StageWork): void {
+    const claim = this.effectsOf(work).owns
+    if (claim !== undefined) this.#claims.set(JSON.stringify(claim), claim)
+  }
+
+  /** The plan's only instance of this class. */
+  stateOf<State extends KindState>(State: new (runtime: PlanRuntime) => State): State {
+    if (!this.states.has(State)) this.states.set(State, new State(this))
+    return this.states.get(State) as State
+  }
+
+  /** The one check for everything that can destroy. Throws IoError NOT_ALLOWED, with the flags that would allow the stage. */
+  async checkConsent(work: StageWork, context: StageContext, isAhead: boolean): Promise<void> {
+    // An operator who names places with --allow has given consent for all of them.
+    if (this.containment.mayDestroyIn === undefined) return
+    this.claim(work)
+    for await (const loss of this.runnerOf(work).losses(work, context, this, isAhead)) checkLoss(loss, this.containment)
+  }
+}

@@ -1,0 +1,59 @@
+/** A process that enters a running stage works for the time that is left. Its times are then moved onto the stage's clock. Pure. */
+
+import { PERF_SAMPLES_MAX } from '../../shared/limits.ts'
+import { emptyReading, intervalOf } from '../../shared/results/measuring.ts'
+import type { Span } from '../../shared/results/spans.ts'
+import type { ArmedStage, StageResult } from '../../shared/types.ts'
+import { amending } from './editor.ts'
+
+/** A shorter load would measure little more than its own start, ms. */
+export const LEFT_MS_MIN = 1000
+
+/** Null if too little of the duration is left. */
+export function forTimeLeft<Work extends { readonly durationMs: number; readonly warmupMs?: number }>(
+  work: Work,
+  lateByMs: number,
+): Work | null {
+  const { warmupMs = 0 } = work
+  const durationMs = Math.floor(work.durationMs - Math.max(0, lateByMs - warmupMs))
+  if (durationMs < Math.min(LEFT_MS_MIN, work.durationMs)) return null
+  return { ...work, durationMs, ...(warmupMs > 0 && { warmupMs: Math.max(0, Math.round(warmupMs - lateByMs)) }) }
+}
+
+export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
+  return {
+    run: async (options) => {
+      const result = await stage.run({
+        ...amending(options, (soFar) => movedResult(soFar, lateByMs)),
+        onStarted: (at) => options.onStarted?.(at - lateByMs),
+        onProgress: ({ seconds, done, ...progress }) => {
+          const moved = seconds === 0 ? 0 : seconds + lateByMs / 1000
+          // The whole stage lasts for the time before this process, and its own `seconds / done`.
+          options.onProgress?.({
+            ...progress,
+            seconds: moved,
+            done: done && moved / (lateByMs / 1000 + seconds / done),
+          })
+        },
+      })
+      return movedResult(result, lateByMs)
+    },
+  }
+}
+
+function movedResult(result: StageResult, lateByMs: number): StageResult {
+  const { startedAt, perf, pauses, partialOutages, failing, parts } = result
+  const moved = <One extends Span>(span: One): One => ({ ...span, fromMs: span.fromMs + Math.round(lateByMs) })
+  const second = Math.round(lateByMs) / 1000
+  // A sample begins where the one before it ends, so the time without this process needs one too.
+  const needsGap = second > 0 && perf.length > 0 && perf.length < PERF_SAMPLES_MAX
+  const gap = { ...intervalOf(emptyReading(), 0), second, warm: perf[0]?.warm === true, cpu: null }
+  return {
+    ...{ ...result, lateByMs, startedAt: startedAt - lateByMs },
+    perf: [...(needsGap ? [gap] : []), ...perf.map((sample) => ({ ...sample, second: sample.second + second }))],
+    ...(parts && { parts: parts.map((part) => ({ ...part, afterMs: part.afterMs + lateByMs })) }),
+    ...(pauses && { pauses: pauses.map(moved) }),
+    ...(partialOutages && { partialOutages: partialOutages.map(moved) }),
+    ...(failing && { failing: { ...failing, bursts: failing.bursts.map(moved) } }),
+  }
+}

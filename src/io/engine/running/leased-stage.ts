@@ -1,0 +1,26 @@
+/** A stage only begins with a lease, and its result says how long it had none. */
+
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
+import type { ArmedStage, StageResult } from '../../shared/types.ts'
+import type { Lease } from '../../system/lease.ts'
+import { amending } from './editor.ts'
+
+/** The first lease of a plan may take this long, ms. */
+const UNTOLD_MS = 250
+
+export function withLease(stage: ArmedStage, lease: Lease): ArmedStage {
+  return {
+    run: async (options) => {
+      const before = lease.lapsedMs
+      const withWait = (result: StageResult): StageResult => {
+        const waitedMs = lease.lapsedMs - before
+        if (waitedMs <= UNTOLD_MS) return result
+
+        return withCauses(result, [causeOf('WAITED_FOR_LEASE', { seconds: Math.round(waitedMs / 100) / 10 })])
+      }
+
+      if (lease.hasLapsed) await lease.untilValid(options.signal)
+      return withWait(await stage.run(amending(options, withWait)))
+    },
+  }
+}

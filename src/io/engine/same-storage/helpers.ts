@@ -1,0 +1,77 @@
+/** Whether the helpers of a make-up reach the storage of the lost agents. */
+
+import { IoError } from '../../shared/errors.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { MakeUpCrew, PrepareWork } from '../../shared/types.ts'
+import type { StorageAccess } from '../../stores/remote.ts'
+import { openSmallFiles } from '../../stores/small-files.ts'
+import { within } from '../../system/clock.ts'
+import { isCommon, neighboursOf } from '../inventory/common-folders.ts'
+import type { Crew, Inventory } from '../inventory/inventory.ts'
+import { sharersIn } from '../inventory/places.ts'
+import { sharesOfMakers } from '../inventory/preparing.ts'
+
+/** If the storage doesn't answer in this time, the lanes find out why, ms. */
+const LOOK_MS = 10_000
+
+/** The lost agents that had the same places as this one for all sets. */
+export function reachedBy(work: PrepareWork, { lost }: MakeUpCrew): string[] {
+  if (work.sharing === 'isolated') return []
+  return lost.filter((agent) => setsIn(work).every(({ sharers }) => sharers?.includes(agent) ?? true))
+}
+
+interface Sample {
+  readonly maker: string
+  readonly base: string
+  readonly path: string
+}
+
+/** One object of each other helper, unless they are known to have this agent's storage. Pure. */
+export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: Crew): Sample[] {
+  const isAssumed = work.skipVerification && !work.forceOverwrite
+  if (isAssumed || crew.agents.every((agent) => inventory.seeingLocks.includes(agent))) return []
+
+  const sets = setsIn(work)
+  return neighboursOf(crew).flatMap((maker) => {
+    const [share] = sharesOfMakers([maker], inventory, work, crew)
+    if (share === undefined) return []
+
+    const set = sets[share.index] as PreparedSet
+    if (isCommon(set, sharersIn(crew, work.sharing, set.sharers), inventory)) return []
+
+    const collection = collectionOf(set)
+    const number = share.first + (share.count - 1) * share.step
+    const base = collection.bases[collection.baseOf(number)] as string
+    return kindOf(base) === 'nothing' ? [] : { maker, base, path: collection.pathOf(number) }
+  })
+}
+
+/**
+ * One URI may lead to another storage on each host. A lost share would then be created where no later cleanup expects it. The other
+ * helpers have finished their shares, so their objects show that without any marker. Throws IoError NOT_SHARED.
+ */
+export async function checkOneStorage(
+  inventory: Inventory,
+  work: PrepareWork,
+  crew: Crew,
+  access: StorageAccess,
+): Promise<void> {
+  const findMissing = async (): Promise<Sample | null> => {
+    for (const sample of samplesOfHelpers(inventory, work, crew)) {
+      const files = await openSmallFiles(sample.base, access, work.store)
+      if (await files.lacks(sample.path).finally(() => files.close())) return sample
+    }
+    return null
+  }
+
+  // An error proves nothing: the credentials may only allow writes.
+  const missing = await within(LOOK_MS, findMissing()).catch(() => null)
+  if (missing === null) return
+
+  const { maker, base } = missing
+  throw new IoError(
+    'NOT_SHARED',
+    `the objects of ${maker} aren't in ${base} here, so each host seems to have its own storage`,
+  )
+}

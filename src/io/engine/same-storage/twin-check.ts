@@ -1,0 +1,106 @@
+/** Finds out whether the twins of a stage are on one storage: see inventory/twins.ts. A stage without twins sends no request. */
+
+import { IoError, messageOf } from '../../shared/errors.ts'
+import { mayMatch } from '../../shared/objects/amounts.ts'
+import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
+import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
+import type { ExecuteWork, PrepareWork, StageContext, StoreOptions } from '../../shared/types.ts'
+import { asFolder } from '../../shared/uri.ts'
+import { takesAway } from '../inventory/choices.ts'
+import type { Effects } from '../inventory/effects.ts'
+import { clashAmong } from '../inventory/foresight.ts'
+import { type Inventory, isGone, type Lot } from '../inventory/inventory.ts'
+import { foldersOfTwins, provenWays, twinsAmong, withSameFolders } from '../inventory/twins.ts'
+import type { PlanRuntime } from '../plan/runtime.ts'
+
+export interface Comparison {
+  /** Groups of URIs that are one folder. */
+  readonly sameFolders: string[][]
+  /** There are twins, and no marker has told anything about them. */
+  readonly hasUnknownTwins: boolean
+  readonly warnings: readonly AgentCause[]
+}
+
+export const NO_TWINS: Comparison = { sameFolders: [], hasUnknownTwins: false, warnings: [] }
+
+/** `mayTry`: false if the stage has failed or was cancelled, or if the agents can't tell each other the answer. */
+export async function compareTwins(
+  effects: Effects,
+  inventory: Inventory,
+  context: StageContext,
+  runtime: PlanRuntime,
+  mayTry = true,
+): Promise<Comparison> {
+  const folders = foldersOfTwins(inventory, effects, context)
+  if (!mayTry) return { ...NO_TWINS, hasUnknownTwins: folders.length > 0 }
+
+  return await compare(folders, (effects.prepares ?? effects.cleans)?.store, context, runtime)
+}
+
+async function compare(
+  folders: readonly string[],
+  store: StoreOptions | undefined,
+  context: StageContext,
+  runtime: PlanRuntime,
+): Promise<Comparison> {
+  // Each stage then uses the same markers, and words its warning alike.
+  const sorted = folders.toSorted()
+  try {
+    return { ...NO_TWINS, sameFolders: await runtime.locks.findSame(sorted, store, context, runtime) }
+  } catch (error) {
+    const values = { folders: sorted.slice(0, 2).join(' and '), reason: messageOf(error).replace(/\.$/, '') }
+    return { sameFolders: [], hasUnknownTwins: true, warnings: [causeOf('SETS_NOT_COMPARED', values)] }
+  }
+}
+
+/** After a prepare. If it has written different twins to one folder, each object may be either, or a mix. */
+export function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolders: string[][]): IoError | null {
+  if (sameFolders.length === 0) return null
+
+  const proven = withSameFolders(inventory, sameFolders)
+  const widened = (set: PreparedSet): PreparedSet => ({
+    ...set,
+    baseUris: [...new Set([...provenWays(set, proven), ...set.baseUris])],
+  })
+  const clash = clashAmong(setsIn(work).map(widened))
+  if (clash === undefined) return null
+
+  const fault = `${clash.baseUris.join(' and ')} are one folder, so two sets with different sizes or contents have overwritten each other`
+  return new IoError('SAME_OBJECTS', `${fault}. Give each set its own folder`)
+}
+
+/** The URIs of the one folder that both lots are proven to be in. None without that proof. */
+function commonWays([one, other]: readonly [Lot, Lot], inventory: Inventory): string[] {
+  const others = provenWays(other.set, inventory)
+  return provenWays(one.set, inventory).filter((way) => others.includes(way))
+}
+
+/** Before a load. If no prepare has proved that twins are one, the agents would remove an object twice, or read one that is gone. */
+export async function doubleRemoval(
+  { ops, store }: ExecuteWork,
+  inventory: Inventory,
+  context: StageContext,
+  runtime: PlanRuntime,
+): Promise<IoError | null> {
+  const takers = ops.filter((op) => takesAway(op) && op.weight > 0)
+  const lots = takers.length === 0 ? [] : inventory.lots.filter((lot) => !isGone(lot))
+  const pairs = twinsAmong(lots, context).filter(([{ set }]) => takers.some((op) => mayMatch(op, set)))
+  const folders = [...new Set(pairs.flat().flatMap(({ set }) => set.baseUris.map(asFolder)))]
+
+  const { sameFolders, warnings } = await compare(folders, store, context, runtime)
+  const [warning] = warnings
+  // An endpoint may be down on purpose. That doesn't matter if a prepare has found the folders apart.
+  if (warning !== undefined && !folders.every((folder) => inventory.comparedFolders.includes(folder))) {
+    const fault = 'This stage may remove objects that belong to several sets'
+    return new IoError('SAME_OBJECTS', `${fault}. ${describeAgentCause(warning)}`)
+  }
+
+  // Large twins stay two sets even after a prepare has proved that they have one folder.
+  const proven = withSameFolders(inventory, sameFolders)
+  const same = pairs.map((pair) => commonWays(pair, proven)).find((ways) => ways.length > 0)
+  if (same === undefined) return null
+
+  const fault = `${same.join(' and ')} are one folder, so this stage would remove objects that belong to several sets`
+  const advice = 'Give each set its own folder, or keep only one of them'
+  return new IoError('SAME_OBJECTS', `${fault}. ${advice}`)
+}

@@ -1,0 +1,171 @@
+/** Prepares the operations of a log for a replay: in order of time, shared among the agents, with the places of their objects. */
+
+import type { ReplayLog } from '../../lanes/jobs.ts'
+import { IoError } from '../../shared/errors.ts'
+import { isWriting } from '../../shared/operations.ts'
+import { kindOf, schemeOf } from '../../shared/schemes.ts'
+import type { ReplaySpec } from '../../shared/types.ts'
+import { asFolder, parseUri } from '../../shared/uri.ts'
+import { inTurns, packNames } from '../listings/listing.ts'
+import { type ReplayRows, readReplayRows } from './log-rows.ts'
+
+/** Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects. */
+export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<ReplayLog> {
+  const rows = await readReplayRows(log)
+  const { uris, warnings } = rows
+  const objects = [...uris.keys()]
+  const { bases, names } = await (target === null ? placesOf(objects, log) : placesIn(target, objects, from, log))
+  const order = await sorted(rows.starts.subarray(0, rows.count))
+  const first = rows.starts[order[0] ?? 0] ?? 0
+  return { ...(await packed(rows, order, first)), names: await packNames(bases, names), warnings }
+}
+
+/** The log of operations that a stage has chosen itself. They are in order, and their objects are directly in `folders`. */
+export async function ownLog(rows: ReplayRows, folders: readonly string[]): Promise<ReplayLog> {
+  const names: { path: string; base: number }[] = []
+  await inTurns(rows.uris.keys(), (uri) => {
+    const cut = uri.lastIndexOf('/') + 1
+    names.push({ path: uri.slice(cut), base: folders.indexOf(uri.slice(0, cut)) })
+  })
+  const order = new Uint32Array(rows.count).map((_, at) => at)
+  return { ...(await packed(rows, order, 0)), names: await packNames(folders, names), warnings: [] }
+}
+
+const DIGIT_BITS = 16
+
+/** Positions in order of time. Sorts by microseconds, digit by digit, with pauses in between. */
+async function sorted(starts: Float64Array): Promise<Uint32Array> {
+  let [first, last] = [Number.POSITIVE_INFINITY, 0]
+  for (const start of starts) {
+    if (start < first) first = start
+    if (start > last) last = start
+  }
+  let order = Uint32Array.from({ length: starts.length }, (_, at) => at)
+  let next = new Uint32Array(starts.length)
+  for (let unit = 1; unit <= (last - first) * 1000; unit *= 2 ** DIGIT_BITS) {
+    const digitOf = (at: number): number =>
+      Math.floor(Math.floor(((starts[at] ?? 0) - first) * 1000) / unit) % 2 ** DIGIT_BITS
+    const places = new Uint32Array(2 ** DIGIT_BITS + 1)
+    await inTurns(order, (at) => {
+      const value = digitOf(at)
+      places[value + 1] = (places[value + 1] ?? 0) + 1
+    })
+    for (let value = 1; value < places.length; value++) places[value] = (places[value] ?? 0) + (places[value - 1] ?? 0)
+    const sortedSoFar = next
+    await inTurns(order, (at) => {
+      const value = digitOf(at)
+      sortedSoFar[places[value] ?? 0] = at
+      places[value] = (places[value] ?? 0) + 1
+    })
+    ;[order, next] = [next, order]
+  }
+  return order
+}
+
+/** In shared memory, with starts relative to `first`. */
+async function packed(
+  rows: ReplayRows,
+  order: Uint32Array,
+  first: number,
+): Promise<Omit<ReplayLog, 'names' | 'warnings'>> {
+  const { count } = rows
+  const words = (): SharedArrayBuffer => new SharedArrayBuffer(4 * count)
+  const doubles = (): SharedArrayBuffer => new SharedArrayBuffer(8 * count)
+  const log = {
+    count,
+    ops: new SharedArrayBuffer(count),
+    nameOf: words(),
+    bytes: doubles(),
+    starts: doubles(),
+    after: words(),
+    shares: words(),
+  }
+  const [ops, nameOf, after, shares] = [
+    new Uint8Array(log.ops),
+    new Uint32Array(log.nameOf),
+    new Uint32Array(log.after),
+    new Uint32Array(log.shares),
+  ]
+  const [bytes, starts] = [new Float64Array(log.bytes), new Float64Array(log.starts)]
+  const [all, writes] = [new Uint32Array(rows.uris.size), new Uint32Array(rows.uris.size)]
+  await inTurns(order, (from, to) => {
+    const [op, name] = [rows.ops[from] ?? 0, rows.names[from] ?? 0]
+    ops[to] = op
+    nameOf[to] = name
+    bytes[to] = rows.bytes[from] ?? 0
+    starts[to] = (rows.starts[from] ?? 0) - first
+    const isWrite = isWriting(op)
+    after[to] = (isWrite ? all[name] : writes[name]) ?? 0
+    all[name] = (all[name] ?? 0) + 1
+    if (isWrite) writes[name] = (writes[name] ?? 0) + 1
+  })
+  // One agent does everything on an object that changes, because only there the order is kept.
+  await inTurns(nameOf, (name, at) => {
+    shares[at] = (writes[name] ?? 0) > 0 ? name : at
+  })
+  return log
+}
+
+interface Places {
+  readonly bases: readonly string[]
+  /** Paths below one of the bases. */
+  readonly names: readonly { readonly path: string; readonly base: number }[]
+}
+
+/** Objects in another place: `target` stands for `from`, by default the folder that all have in common. */
+async function placesIn(target: string, uris: readonly string[], from: string | null, log: string): Promise<Places> {
+  let prefix = from ?? uris[0] ?? ''
+  if (from === null) {
+    await inTurns(uris, (uri) => {
+      prefix = inCommon(prefix, uri)
+    })
+  }
+  const names: { path: string; base: number }[] = []
+  await inTurns(uris, (uri) => {
+    const start = spelledLike(uri, prefix)
+    // An object can't be the folder that the target stands for.
+    if (!uri.startsWith(start) || (uri === start && !uri.endsWith('/'))) {
+      throw new IoError('BAD_LOG', `${log} has an object outside ${prefix}, which the target stands for: ${uri}`)
+    }
+    names.push({ path: uri.slice(start.length), base: 0 })
+  })
+  return { bases: [asFolder(target)], names }
+}
+
+/** A path names a folder, whether the log has reached it with file:// or with direct://. */
+function spelledLike(uri: string, from: string): string {
+  return from.startsWith('/') && kindOf(uri) === 'files' ? `${schemeOf(uri)}://${asFolder(from)}` : from
+}
+
+/** Objects where they were: on each storage, below the folder that they have in common. */
+async function placesOf(uris: readonly string[], log: string): Promise<Places> {
+  const roots = new Map<string, { readonly base: number; folder: string }>()
+  await inTurns(uris, (uri) => {
+    if (!/^\w+:\/\//.test(uri)) {
+      throw new IoError('BAD_LOG', `${log} doesn't say where ${uri} is: add a target, such as s3://bucket/`)
+    }
+    const root = rootOf(uri)
+    const known = roots.get(root)
+    if (known === undefined) roots.set(root, { base: roots.size, folder: inCommon(uri, uri) })
+    else known.folder = inCommon(known.folder, uri)
+  })
+  const names: { path: string; base: number }[] = []
+  await inTurns(uris, (uri) => {
+    const { base, folder } = roots.get(rootOf(uri)) ?? { base: 0, folder: '' }
+    names.push({ path: uri.slice(folder.length), base })
+  })
+  return { bases: [...roots.values()].map(({ folder }) => folder), names }
+}
+
+/** `file:///`, or the bucket. */
+function rootOf(uri: string): string {
+  const { scheme, path } = parseUri(uri)
+  return `${scheme}://${path.slice(0, path.indexOf('/') + 1)}`
+}
+
+/** The longest folder that both have in common: ends with a slash, or is empty. */
+function inCommon(one: string, other: string): string {
+  let common = one
+  while (!other.startsWith(common)) common = common.slice(0, -1)
+  return common.slice(0, common.lastIndexOf('/') + 1)
+}

@@ -1,0 +1,97 @@
+/** Turns a log, or operations that a kind has chosen before the start, into the work of one agent. */
+
+import { NOTED_LENGTH, type ReplayLog, type ReplayPart } from '../../lanes/jobs.ts'
+import { OPS } from '../../shared/operations.ts'
+import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../shared/types.ts'
+import type { LaneStage } from '../arming/lane-stage.ts'
+
+/** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded, or ended without an answer. */
+export type Times = (
+  position: number,
+) => { readonly begunAt: number; readonly endedAt: number; readonly isAnswered: boolean } | null
+
+/** A stage whose operations on this agent are chosen before its start. */
+export interface Scripted {
+  readonly work: ExecuteWork
+  readonly log: ReplayLog
+  /** Files whose cached pages must be dropped first. */
+  readonly cached: readonly string[]
+  /** Least time since the start of the previous workload, ms. Default: 0. */
+  readonly everyMs?: number
+  /** Its lanes do so few operations that their idle time says nothing about Paceline. */
+  readonly isBurst?: true
+  /** See `Job.variant`. */
+  readonly variant?: number | undefined
+  /** Adds the results that span several operations. */
+  measure(result: StageResult, times: Times): StageResult
+}
+
+/** A log of requests. Which operations they cause depends on the stage and its agents. */
+export interface Trace {
+  /** When each request arrives, ms after the first. */
+  readonly arrivals: Float64Array
+  script(work: ExecuteWork, stage: LaneStage): Promise<Scripted>
+}
+
+export interface TraceFormat {
+  /** Reads only the first lines. */
+  matches(file: string): Promise<boolean>
+  read(file: string): Promise<Trace>
+  /** Folders into which this stage may put objects with the names of puts. The plan owns these objects. */
+  putFolders(work: ExecuteWork): readonly string[]
+}
+
+/** `agentIndex` of `agents`. */
+export function partOf(log: ReplayLog, agentIndex: number, agents: number): ReplayPart {
+  // Plain loops, because this runs on the main thread for up to ten million rows.
+  const shares = new Uint32Array(log.shares)
+  let own = 0
+  for (let at = 0; at < shares.length; at++) if ((shares[at] as number) % agents === agentIndex) own++
+
+  const part = {
+    log,
+    own: new SharedArrayBuffer(4 * own),
+    sizes: new SharedArrayBuffer(8 * log.names.count),
+    ended: new SharedArrayBuffer(8 * log.names.count),
+    times: null,
+  }
+  const positions = new Uint32Array(part.own)
+  let next = 0
+  for (let at = 0; at < shares.length; at++) if ((shares[at] as number) % agents === agentIndex) positions[next++] = at
+  new Float64Array(part.sizes).fill(-1)
+  return part
+}
+
+/** All operations of a scripted stage, and how to read their times afterwards. */
+export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readonly times: Times } {
+  const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
+  const noted = new Float64Array(memory).fill(-1)
+  const times: Times = (position) => {
+    const [begunAt = -1, endedAt = -1, answered = -1] = noted.subarray(NOTED_LENGTH * position)
+    return endedAt < 0 || answered < 0 ? null : { begunAt, endedAt, isAnswered: answered === 1 }
+  }
+  return { part: { ...partOf(log, 0, 1), times: memory }, times }
+}
+
+/** The work with the kinds of operations and the places that the log names. */
+export function workOfLog(
+  work: ExecuteWork,
+  log: ReplayLog,
+  agents: number,
+  used: Iterable<number> = new Uint8Array(log.ops),
+): ExecuteWork {
+  const { bases: uris } = log.names
+  const kinds = new Set(used)
+  const ops = OPS.filter((_, kind) => kinds.has(kind)).map((op) => opOf(op, uris, log))
+  const { replay, rate } = work
+  const seconds = (new Float64Array(log.starts).at(-1) ?? 0) / 1000
+  const opsPerSecond = replay?.speed == null ? null : (log.count / agents / Math.max(0.001, seconds)) * replay.speed
+  return { ...work, ops, rate: { ...rate, opsPerSecond } }
+}
+
+function opOf(op: OpName, uris: readonly string[], log: ReplayLog): WorkloadOp {
+  const data = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
+  const max = op === 'put' ? new Float64Array(log.bytes).reduce((most, bytes) => Math.max(most, bytes), 0) : 0
+  const size = op === 'put' ? ({ kind: 'uniform', min: 0, max } as const) : null
+  return { op, weight: 1, uris, pattern: '', size, data, concurrency: null, rangeBytes: null, partBytes: null }
+}

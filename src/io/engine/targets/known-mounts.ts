@@ -1,0 +1,162 @@
+/**
+ * Remembers the mount that each target is on, so that no stage writes into an empty mount point. The next agents keep a copy for a
+ * process that comes back, and results keep one for `--resume`.
+ */
+
+import { z } from 'zod'
+import { resolvePath } from '../../shared/containment.ts'
+import { IoError, orElse } from '../../shared/errors.ts'
+import { mountSchema } from '../../shared/results/result-schema.ts'
+import type { Data } from '../../shared/results/result-values.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { StageContext, StageResult } from '../../shared/types.ts'
+import { parseUri } from '../../shared/uri.ts'
+import { mountOf } from '../../stores/mounts.ts'
+import { sleep } from '../../system/clock.ts'
+import type { Channel, Topic } from '../channel/channel.ts'
+import { nextAgents, WITNESSES } from '../channel/handover.ts'
+import { volumeMarks } from './volume-marks.ts'
+
+const TARGETS_MAX = 64
+/** The first stage may start before another agent listens, so news is sent again after this time, ms. */
+const AGAIN_MS = 1000
+
+type Known = Data<typeof mountSchema>
+const stateSchema = z.object({
+  agent: z.string().max(256),
+  sequence: z.int(),
+  all: z.array(mountSchema).max(TARGETS_MAX),
+})
+
+export const mountsTopic: Topic<Data<typeof stateSchema>> = {
+  name: 'mounts',
+  schema: stateSchema,
+  authorOf: ({ agent }) => agent,
+  state: { keyOf: ({ agent }) => agent, serialOf: ({ sequence }) => sequence },
+}
+
+export class KnownMounts {
+  readonly #channel: Channel
+  readonly #mountOf: typeof mountOf
+  readonly #takesMarks: boolean
+  readonly #known = new Map<string, Known>()
+  /** What a former process has found, until this one finds the same. */
+  #inherited: readonly Known[] = []
+  #isTold = true
+  #isReported = true
+
+  /** `takesMarks`: each look compares the marks. They are read from the device, so other plans only do that after a command. */
+  constructor(channel: Channel, find = mountOf, takesMarks = true) {
+    this.#takesMarks = takesMarks
+    this.#channel = channel
+    this.#mountOf = find
+  }
+
+  /** Only the first look at a target counts. */
+  note(uri: string, folder: string): void {
+    if (!this.#known.has(uri) && this.#known.size < TARGETS_MAX) this.#learn(this.#look(uri, folder))
+  }
+
+  /** For the folders of a stage, which may be outside the targets, or on a mount below one. Call it when they have answered. */
+  noteFolders(uris: readonly string[]): void {
+    for (const uri of uris) {
+      if (this.#known.size >= TARGETS_MAX / 2) return
+      if (this.#known.has(uri)) continue
+
+      const folder = folderOf(uri)
+      const mountPoint = folder === null ? undefined : this.#mountOf(folder)?.mountPoint
+      const isCovered = this.#known.values().some((one) => one.mountPoint === mountPoint && uri.startsWith(one.uri))
+      if (folder !== null && !isCovered) this.note(uri, folder)
+    }
+  }
+
+  /** A command of the plan may have mounted other volumes. */
+  noteCommand(): void {
+    this.fault([...this.#known.keys()], true)
+  }
+
+  /** Nothing once a final result has all that is known. */
+  forResult(isFinal: boolean): Pick<StageResult, 'mounts'> {
+    if (this.#isReported) return {}
+    this.#isReported = isFinal
+    return { mounts: [...this.#known.values()] }
+  }
+
+  /** For a resumed plan. Call it when the folders have answered. Throws IoError OTHER_STORAGE. */
+  checkSameAs(former: readonly Known[], isSameHost: boolean): void {
+    for (const known of former.filter(({ mountPoint }) => mountPoint !== '')) {
+      const found = this.#look(known.uri, folderOf(known.uri) ?? known.folder)
+      // A spare host has disks of its own, but must mount the same servers.
+      const marks = isSameHost ? known.marks : { source: known.marks.source ?? '' }
+      const change = found.mountPoint === '' ? "this agent can't read its mounts" : changeOf({ ...known, marks }, found)
+      if (change === undefined) continue
+
+      const advice = 'Mount the former volume, and resume again. To test another one, run the plan from its start'
+      throw new IoError('OTHER_STORAGE', `${known.folder} is not on its former storage: ${change}. ${advice}`)
+    }
+  }
+
+  #look(uri: string, folder: string, takesMarks = true): Known {
+    const mount = this.#mountOf(folder)
+    const { mountPoint = '', fileSystem = '' } = mount ?? {}
+    return { uri, folder, mountPoint, fileSystem, marks: mount && takesMarks ? volumeMarks(mount) : {} }
+  }
+
+  #learn(found: Known): void {
+    this.#known.set(found.uri, found)
+    this.#isReported = false
+    this.#isTold = false
+  }
+
+  /** Call it after the handover. It replaces what this process has found so far. */
+  inherit(agent: string): void {
+    this.#inherited = this.#channel.snapshot(mountsTopic).find((one) => one.agent === agent)?.all ?? []
+    for (const one of this.#inherited) this.#known.set(one.uri, one)
+    this.#isTold = false
+  }
+
+  /** Null if these targets are still on their mounts. It doesn't wait for the storage. */
+  fault(uris: readonly string[], takesMarks = this.#takesMarks): IoError | null {
+    for (const known of uris.flatMap((uri) => this.#known.get(uri) ?? [])) {
+      const { uri, folder, mountPoint } = known
+      const found = this.#look(uri, folder, takesMarks)
+      if (found.mountPoint === '') continue
+      const change = changeOf(known, found)
+      // A command of the plan may mount a volume, or another one in its place. After a restart, nobody has asked for that.
+      const isReplaced = found.mountPoint === mountPoint && !this.#inherited.includes(known)
+      if (change === undefined) this.#inherited = this.#inherited.filter((one) => one !== known)
+      else if (isReplaced || found.mountPoint.length > mountPoint.length) this.#learn(this.#look(uri, folder))
+      else {
+        const advice =
+          'The stage has written nothing. Mount the volume; after a restart, do that before the agent starts'
+        return new IoError('NOT_REACHABLE', `The volume of ${folder} is not mounted: ${change}. ${advice}`)
+      }
+    }
+    return null
+  }
+
+  /** Call it when a stage starts. */
+  tell(context: StageContext, closing: AbortSignal): void {
+    if (this.#isTold || !this.#channel.isDirect) return
+    this.#isTold = true
+    const state = { agent: context.agent, sequence: context.sequence, all: [...this.#known.values()] }
+    const send = (): void => this.#channel.send(mountsTopic, state, nextAgents(context, WITNESSES))
+    send()
+    sleep(AGAIN_MS, closing).then(send, () => {})
+  }
+}
+
+/** Without links. Null for object storage, and for a place about which the stage itself will complain. */
+function folderOf(uri: string): string | null {
+  return orElse(() => (kindOf(uri) === 'files' ? resolvePath(parseUri(uri).path) : null), null)
+}
+
+/** Undefined if nothing shows that these are two file systems. */
+function changeOf({ mountPoint, fileSystem, marks }: Known, found: Known): string | undefined {
+  if (found.mountPoint !== mountPoint || found.fileSystem !== fileSystem)
+    return `it was on ${fileSystem} at ${mountPoint}, and is now on ${found.fileSystem} at ${found.mountPoint}`
+  const name = Object.keys(marks).find((one) => marks[one] && found.marks[one] && marks[one] !== found.marks[one])
+  return (
+    name && `${mountPoint} has another file system, whose ${name} is ${found.marks[name]} instead of ${marks[name]}`
+  )
+}

@@ -1,0 +1,163 @@
+/** The block devices that a plan uses on this agent: which are held for writing, and what people are told about them. */
+
+import os from 'node:os'
+import { z } from 'zod'
+import { IoError, orElse } from '../../shared/errors.ts'
+import type { SeenDevice } from '../../shared/results/result-schema.ts'
+import { devicePath } from '../../shared/schemes.ts'
+import type { Containment, PastStage, StageContext, StageResult, WorkloadOp } from '../../shared/types.ts'
+import {
+  type Device,
+  describeDevice,
+  describeMarks,
+  isSameDevice,
+  lookAtDevice,
+  marksOf,
+} from '../../stores/device/device.ts'
+import {
+  allowedDevice,
+  checkUnused,
+  checkWritable,
+  type HeldDevice,
+  holdDevice,
+  type Writer,
+} from '../../stores/device/hold.ts'
+import type { Region } from '../../stores/device/partitions.ts'
+import { now } from '../../system/clock.ts'
+import type { Channel, Topic } from '../channel/channel.ts'
+
+const STABLE_NAMES = '/dev/disk/by-id'
+const TEXT_CHARS_MAX = 2000
+const newsSchema = z.object({
+  agent: z.string().max(200),
+  path: z.string().max(4096),
+  text: z.string().max(TEXT_CHARS_MAX),
+})
+
+/** What an agent found on a device before the plan used it. Only that agent's host can see this, so it tells the submitter. */
+export const deviceTopic: Topic<z.output<typeof newsSchema>> = {
+  name: 'device',
+  schema: newsSchema,
+  authorOf: ({ agent }) => agent,
+  state: { keyOf: ({ agent, path }) => `${agent} ${path}`, serialOf: () => 0 },
+}
+
+/** The whole blocks of an op on its device. */
+export interface OpRegion extends Region {
+  readonly op: WorkloadOp
+  readonly path: string
+}
+
+const nameOf = (uri: string): string => devicePath(uri) ?? uri
+
+export class PlanDevices {
+  readonly #containment: Containment
+  readonly #channel: Channel
+  /** By the device's number, because it may have several names. `sequence`: of the last stage that writes to it. */
+  readonly #held = new Map<string, { readonly held: HeldDevice; readonly sequence: number }>()
+  /** By path: the first description, or null once it has been sent. */
+  readonly #untold = new Map<string, string | null>()
+  /** By the name in the plan: the latest look at each device that is known to be the right one. */
+  readonly #seen = new Map<string, SeenDevice>()
+  /** The stages before this process came back. */
+  readonly #past: PastStage[] = []
+
+  constructor(containment: Containment, channel: Channel) {
+    this.#containment = containment
+    this.#channel = channel
+  }
+
+  recall(stages: readonly PastStage[]): void {
+    this.#past.push(...stages)
+    // A stage that was armed before the admission has taken its device on trust.
+    if (stages.length > 0) this.#seen.clear()
+  }
+
+  /** For a stage that only reads. Throws IoError if the device is missing, forbidden, in use, or not the one from before a restart. */
+  look(uri: string): Device {
+    return this.#admit(uri, allowedDevice(uri, this.#containment))
+  }
+
+  #admit(uri: string, device: Device): Device {
+    const name = nameOf(uri)
+    const seen = { name, ...marksOf(device) }
+    if (this.#seen.has(name) || this.#recognizes(device, seen)) this.#seen.set(name, seen)
+    checkUnused(device)
+    if (!this.#untold.has(device.path)) this.#untold.set(device.path, describeDevice(device))
+    return device
+  }
+
+  /** False if that is unknown. Throws IoError if a former process has found another device under this name. */
+  #recognizes(device: Device, seen: SeenDevice): boolean {
+    const { name } = seen
+    for (const stage of this.#past.toReversed()) {
+      const former = stage.ownResult()?.rawDevices?.find((one) => one.name === name)
+      if (former === undefined) continue
+      if (isSameDevice(former, seen)) return true
+      throw new IoError(
+        'NOT_REACHABLE',
+        `${name} is another device since this agent came back: it was "${describeMarks(former)}", and now ${describeDevice(device)}. ` +
+          `Use a name in ${STABLE_NAMES}, which survives a restart`,
+      )
+    }
+    const [first] = this.#past
+    const isSameBoot = first === undefined || 1000 * orElse(os.uptime, 0) > now() - first.startAt
+    return isSameBoot || name.startsWith(`${STABLE_NAMES}/`)
+  }
+
+  /** Call it after `hold`, unless something else shows that this is the device from before a restart. Throws IoError. */
+  checkRecognized(uri: string): void {
+    if (this.#seen.has(nameOf(uri))) return
+    throw new IoError(
+      'NOT_ALLOWED',
+      `This host has restarted, and no result says which disk ${nameOf(uri)} was before, so nothing is written to it. ` +
+        `Use a name in ${STABLE_NAMES}, or begin the plan with a validation stage`,
+    )
+  }
+
+  /** What a stage's result must carry for a later process. */
+  forResult(): Pick<StageResult, 'rawDevices'> {
+    return this.#seen.size === 0 ? {} : { rawDevices: [...this.#seen.values()] }
+  }
+
+  /** For a stage that writes. The device stays held until a stage starts that doesn't ask for it. Throws IoError. */
+  async hold(
+    uri: string,
+    { run, sequence }: StageContext,
+    writer: Writer = 'engine',
+  ): Promise<Omit<HeldDevice, 'release'>> {
+    // The fio job of a user's own plan may read any path, so its refusal may say what the device contains.
+    const mayRead = writer === 'fio' && this.#containment.mayDestroyIn !== undefined
+    const device = mayRead ? this.#admit(uri, lookAtDevice(uri)) : this.look(uri)
+    checkWritable(device, this.#containment, writer)
+    const held = this.#held.get(device.number)?.held ?? (await holdDevice(device, this.#containment, run, writer))
+    this.#held.set(device.number, { held, sequence })
+    held.lost.throwIfAborted()
+    return { device, lost: held.lost }
+  }
+
+  /** Sends what nobody has been told yet. Before the plan has started, nobody would hear it. */
+  tell(agent: string): void {
+    for (const [path, text] of this.#untold) {
+      if (text !== null) this.#channel.send(deviceTopic, { agent, path, text: text.slice(0, TEXT_CHARS_MAX) })
+      this.#untold.set(path, null)
+    }
+  }
+
+  /** Tells the submitter at once about another place that only this agent knows, unless it has done so. */
+  tellPlace(agent: string, path: string, text: string): void {
+    if (this.#untold.has(path)) return
+
+    this.#untold.set(path, null)
+    this.#channel.send(deviceTopic, { agent, path, text: text.slice(0, TEXT_CHARS_MAX) })
+  }
+
+  /** Releases what only earlier stages need. All agents have ended those, so none of them relies on this agent's hold any more. */
+  releaseBefore(next: number): void {
+    for (const [number, { held, sequence }] of this.#held) {
+      if (sequence >= next) continue
+      held.release()
+      this.#held.delete(number)
+    }
+  }
+}

@@ -1,0 +1,78 @@
+/** Controls lanes that have received their job: start, stop, or cancel. */
+
+import { now } from '../system/clock.ts'
+import { type Board, CONTROL, openBoard } from './counters/board.ts'
+import type { ErrorCount, Job, LaneSeat, ThreadFacts } from './jobs.ts'
+import type { OpLog } from './op-log.ts'
+import type { LaneThread } from './pool.ts'
+import { noteStop } from './stop-time.ts'
+
+export type LaunchedJob = Omit<Job, 'seats' | 'sentAt' | 'opLog'>
+
+/** Lanes that have received their job and wait for the start. */
+export class Launched {
+  readonly job: LaunchedJob
+  readonly seats: readonly LaneSeat[]
+  readonly threads: readonly LaneThread[]
+  readonly boards: readonly Board[]
+  readonly control: Int32Array
+  readonly done: readonly ReturnType<LaneThread['begin']>['done'][]
+  readonly #ready: readonly Promise<void>[]
+  onError: (lane: number, error: ErrorCount) => void = () => {}
+  onNews: (thread: number, facts: ThreadFacts) => void = () => {}
+
+  constructor(job: LaunchedJob, seats: readonly LaneSeat[], threads: readonly LaneThread[], opLog: OpLog | null) {
+    this.job = job
+    this.seats = seats
+    this.threads = threads
+    this.boards = seats.map((seat) => openBoard(seat, job.slots))
+    this.control = new Int32Array(job.control)
+    const begun = threads.map((thread, i) => {
+      const own = seats.filter((seat) => seat.index % threads.length === i)
+      const link = opLog?.link() ?? null
+      return thread.begin(
+        { ...job, seats: own, sentAt: now(), opLog: link },
+        {
+          onError: (lane, error) => this.onError(lane, error),
+          onNews: (facts) => this.onNews(i, facts),
+          onRows: (text) => (link === null ? undefined : opLog?.take(text, link)),
+        },
+      )
+    })
+    this.#ready = begun.map(({ ready }) => ready)
+    this.done = begun.map(({ done }) => done)
+  }
+
+  async ready(): Promise<void> {
+    await Promise.all(this.#ready)
+  }
+
+  /** `startAt`: by the engine's clock, ms. */
+  start(startAt: number): void {
+    const clock = new Float64Array(this.job.clock)
+    clock[0] = startAt
+    for (const { index } of this.seats) {
+      clock[1 + index] = this.threads[index % this.threads.length]?.toEngineClock ?? 0
+    }
+    this.#go(1)
+  }
+
+  #go(value: number): void {
+    Atomics.store(this.control, CONTROL.GO, value)
+    Atomics.notify(this.control, CONTROL.GO)
+  }
+
+  stop(): void {
+    noteStop(this.job, now())
+    Atomics.store(this.control, CONTROL.STOP, 1)
+    Atomics.notify(this.control, CONTROL.STOP)
+    for (const thread of this.threads) thread.stop(this.job.id)
+  }
+
+  /** Only before the start: lanes end without doing anything. */
+  async cancel(): Promise<void> {
+    if (Atomics.load(this.control, CONTROL.GO) !== 0) return
+    this.#go(2)
+    await Promise.allSettled(this.done)
+  }
+}
