@@ -109,7 +109,16 @@ export { isOnRawDevice, parsePattern, placesOf } from './shared/objects/glob.ts'
 export { type Claim, foldersOf } from './shared/objects/ownership.ts'
 export { largestOf, smallestOf } from './shared/objects/sizes.ts'
 export type { SkewSpec } from './shared/objects/skew.ts'
-export { countsInTotals, listsNames, MEASURED_OPS, OPERATIONS, OPS, traitsOf, transferOf } from './shared/operations.ts'
+export {
+  changesExisting,
+  countsInTotals,
+  listsNames,
+  MEASURED_OPS,
+  OPERATIONS,
+  OPS,
+  traitsOf,
+  transferOf,
+} from './shared/operations.ts'
 export { isMissingHere } from './shared/paths.ts'
 export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/progress.ts'
 export { bytesPerSecondOf, isFixedRate, opsPerSecondAt } from './shared/rates.ts'

@@ -1,5 +1,6 @@
 /** How long a plan may take, for launchers that must ask for a time limit. Pure. */
 
+import { OPERATIONS } from '../../io/mod.ts'
 import { kinds } from '../kinds/mod.ts'
 import type { Plan, PlanStage } from './types.ts'
 
@@ -42,7 +43,7 @@ export function timeNeeded(plan: Plan, agents: readonly string[]): TimeNeeded {
 type Work = ReturnType<PlanStage['workFor']>
 
 function createsObjects(work: Work): boolean {
-  return 'ops' in work && work.ops.some(({ op }) => op === 'put' || op === 'copy' || op === 'mkdir')
+  return 'ops' in work && work.ops.some(({ op }) => OPERATIONS[op].does === 'create')
 }
 
 function timeOf(

@@ -4,14 +4,27 @@
 export const GROUPS = ['get', 'put', 'meta'] as const
 export type OpGroup = (typeof GROUPS)[number]
 
+/** What an operation does to objects. The inventory has a case for each; add one if none fits, as for a change of sizes. */
+export type OpEffect =
+  | 'read'
+  /** It makes objects under names of the run, which a cleanup deletes. */
+  | 'create'
+  | 'remove'
+  /** It gives an object another name, and its own name back by the end of the stage. */
+  | 'rename'
+  /** It changes contents, but no size. */
+  | 'rewrite'
+  /** It changes no name, size or contents. */
+  | 'annotate'
+
 export interface OpTraits {
   readonly group: OpGroup
-  /** `create`: it makes objects under names of the run, which a cleanup deletes. `change`: it works on existing ones. */
-  readonly does: 'read' | 'create' | 'change'
+  /** Only an operation that the engine can't perform may say `unknown`. */
+  readonly does: OpEffect | 'unknown'
+  /** It needs nothing that exists: it makes up names. In a prepared tree, it replaces files instead. */
+  readonly makesNames?: true
   /** What it does to an existing object that can't be undone, as in "The workload deletes objects in …". It then needs `--allow`. */
   readonly destroys?: string
-  /** It changes objects, but neither their names nor their sizes, so listings stay right. */
-  readonly isInPlace?: true
   /** Only this kind of storage can do it. */
   readonly needs?: 'files' | 'objects'
   /** Its path names a folder, so prepared objects mean nothing to it. */
@@ -39,37 +52,29 @@ export interface OpTraits {
 const common = { isReported: true, isReplayed: true } as const
 const onObjects = { group: 'meta', needs: 'objects', isReported: true } as const
 const onBlocks = { isOnBlocks: true, fio: 'too', isReported: true } as const
-const ofFio = { group: 'meta', does: 'change', fio: 'only', isReported: true } as const
+const ofFio = { group: 'meta', does: 'unknown', fio: 'only', isReported: true } as const
 const onFiles = { group: 'meta', needs: 'files' } as const
 
 /** In the order in which results list them. */
 const TABLE = {
   get: { ...common, group: 'get', does: 'read', row: 'GET' },
-  put: { ...common, group: 'put', does: 'create', row: 'PUT', fio: 'too' },
+  put: { ...common, group: 'put', does: 'create', makesNames: true, row: 'PUT', fio: 'too' },
   stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD', fio: 'too', acceptsFolders: true },
   list: { ...common, group: 'meta', does: 'read', row: 'LIST', isOnFolders: true },
-  delete: { ...common, group: 'meta', does: 'change', destroys: 'deletes', row: 'REMOVE', maker: 'put', fio: 'too' },
+  delete: { ...common, group: 'meta', does: 'remove', destroys: 'deletes', row: 'REMOVE', maker: 'put', fio: 'too' },
   copy: { ...onObjects, does: 'create' },
-  tag: { ...onObjects, does: 'change', destroys: 'replaces the tags of', isInPlace: true },
+  tag: { ...onObjects, does: 'annotate', destroys: 'replaces the tags of' },
   versions: { ...onObjects, does: 'read', isOnFolders: true },
   // Lanes perform it as a get with a range.
   read: { ...onBlocks, group: 'get', does: 'read' },
-  write: {
-    ...onBlocks,
-    group: 'put',
-    does: 'change',
-    destroys: 'overwrites blocks of',
-    needs: 'files',
-    row: 'WRITE',
-    isInPlace: true,
-  },
+  write: { ...onBlocks, group: 'put', does: 'rewrite', destroys: 'overwrites blocks of', needs: 'files', row: 'WRITE' },
   trim: ofFio,
   sync: { ...ofFio, isPartOfWrites: true },
-  mkdir: { ...onFiles, does: 'create', row: 'MKDIR', isOnFolders: true, fio: 'too' },
+  mkdir: { ...onFiles, does: 'create', makesNames: true, row: 'MKDIR', isOnFolders: true, fio: 'too' },
   // It only removes empty folders that a mkdir of the same run has made.
-  rmdir: { ...onFiles, does: 'change', row: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
-  rename: { ...onFiles, does: 'change', destroys: 'renames', row: 'RENAME', acceptsFolders: true },
-  setattr: { ...onFiles, does: 'change', destroys: 'changes the times of', row: 'SETATTR', isInPlace: true },
+  rmdir: { ...onFiles, does: 'remove', row: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
+  rename: { ...onFiles, does: 'rename', destroys: 'renames', row: 'RENAME', acceptsFolders: true },
+  setattr: { ...onFiles, does: 'annotate', destroys: 'changes the times of', row: 'SETATTR' },
   truncate: ofFio,
   allocate: ofFio,
 } as const satisfies Readonly<Record<string, OpTraits>>
@@ -99,6 +104,16 @@ export function traitsOf(op: string): OpTraits | undefined {
 export function transferOf(op: string): 'get' | 'put' | undefined {
   const group = traitsOf(op)?.group
   return group === 'meta' ? undefined : group
+}
+
+/** This doesn't compile if an operation of the engine has an unknown effect. */
+export function effectOf({ op }: { readonly op: OpName }): OpEffect {
+  return TABLE[op].does
+}
+
+/** Whether it works on existing objects or folders, and leaves them different. */
+export function changesExisting(entry: { readonly op: OpName }): boolean {
+  return effectOf(entry) !== 'read' && effectOf(entry) !== 'create'
 }
 
 export function movesData(op: OpName): boolean {

@@ -1,6 +1,7 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
 import {
+  changesExisting,
   type ExecuteWork,
   isFixedRate,
   isOnRawDevice,
@@ -249,7 +250,7 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   const ops = stage.iterations.flat().flatMap(({ work }) => work.ops.filter(({ weight }) => weight > 0))
   const places = ops.filter(creates).flatMap((op) => patternsOf(op).map(({ folder }) => folder))
   const changing = Map.groupBy(
-    ops.filter((op) => OPERATIONS[op.op].does === 'change' && !isOnRawDevice(op)),
+    ops.filter((op) => changesExisting(op) && !isOnRawDevice(op)),
     ({ op }) => op,
   )
   const sentences = [...changing].flatMap(([op, own]) => {

@@ -13,7 +13,7 @@ import {
   union,
   without,
 } from '../../shared/objects/selection.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { effectOf, OPERATIONS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { placeOf } from '../../shared/uri.ts'
@@ -42,13 +42,14 @@ export interface Choice {
   readonly numbers: Selection
 }
 
-export const takesAway = ({ op }: WorkloadOp): boolean => op === 'delete' || op === 'rename'
+export const takesAway = (op: WorkloadOp): boolean =>
+  ['remove', 'rename'].includes(effectOf(op)) && !OPERATIONS[op.op].isOnFolders
 
 /** Whether an op uses the objects of a set that its path matches. */
 export function canUse({ op, uris }: WorkloadOp, set: PreparedSet): boolean {
   if (OPERATIONS[op].isOnFolders) return false
   // Puts write new objects beside prepared ones. Only in trees do they replace existing files.
-  return op !== 'put' || (!('count' in set) && uris.every((uri) => uri.endsWith('/')))
+  return !OPERATIONS[op].makesNames || (!('count' in set) && uris.every((uri) => uri.endsWith('/')))
 }
 
 /** The sets that a workload chooses from. */

@@ -3,7 +3,7 @@
 import type { PreparedSet } from '../../shared/objects/collections.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { intersection, NO_NUMBERS, type Selection, union, without } from '../../shared/objects/selection.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { effectOf, transferOf } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, Removals, WorkloadOp } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -50,7 +50,7 @@ export function damageOf(before: Inventory, { begun, isClean }: Ended, removals:
     // The repeated prepare creates whatever is missing.
     if (loads === undefined || begun[0]?.effects.prepares !== undefined) return []
     if (loads.replay != null) return removals.seen === 'some' ? ['has deleted objects that its log names'] : []
-    if (loads.ops.every((op) => OPERATIONS[op.op].does === 'read' || isOnRawDevice(op))) return []
+    if (loads.ops.every((op) => effectOf(op) === 'read' || isOnRawDevice(op))) return []
 
     const work = withCommonFolders(loads, before)
     const inventory = assuming(before, setsInUse(work))
@@ -72,10 +72,18 @@ function ofEntry(entry: Entry): (Piece | string)[] {
   const { op, crew, isClean } = entry
   if (performersAmong(crew.agents, op).length === 0 || op.uris.every((uri) => kindOf(uri) === 'nothing')) return []
 
-  if (OPERATIONS[op.op].maker !== undefined) return ofRemoval(entry)
-  if (op.op === 'put' && !op.uris.every(isRemote)) return ofReplacement(entry)
-  // A rename that is stopped in good order gives each file its name back.
-  return op.op === 'rename' && !isClean ? [`may have left files of ${op.uris[0]} with other names`] : []
+  switch (effectOf(op)) {
+    case 'read':
+    case 'annotate':
+    case 'rewrite':
+      return []
+    case 'create':
+      return transferOf(op.op) === 'put' && !op.uris.every(isRemote) ? ofReplacement(entry) : []
+    case 'remove':
+      return ofRemoval(entry)
+    case 'rename':
+      return isClean ? [] : [`may have left files of ${op.uris[0]} with other names`]
+  }
 }
 
 function ofRemoval(entry: Entry): (Piece | string)[] {

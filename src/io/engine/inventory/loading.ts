@@ -7,7 +7,7 @@ import { agentFolder, collectionOf, setsIn } from '../../shared/objects/collecti
 import { isWholeEpoch } from '../../shared/objects/epochs.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
 import { allBelow, intersection, NO_NUMBERS, type Selection, slice, union } from '../../shared/objects/selection.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { effectOf, OPERATIONS } from '../../shared/operations.ts'
 import type { LoggedChange } from '../../shared/results/result-schema.ts'
 import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
@@ -65,7 +65,7 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   )
 
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
-  const open = work.ops.filter(({ op, weight }) => op === 'write' && weight > 0 && !isWholeEpoch(work))
+  const open = work.ops.filter((op) => effectOf(op) === 'rewrite' && op.weight > 0 && !isWholeEpoch(work))
   const openWrites = distinct([...inventory.openWrites, ...open])
   const next: Inventory = { ...inventory, lots: joined(lots), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
@@ -75,13 +75,22 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
 function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
   const { op, choices, outcome } = entry
   if (choices.length === 0) return ofListed(entry, inventory)
-  if (op.op === 'delete') return ofDelete(entry)
-  if (op.op === 'put') return choices.map((choice) => ofPut(entry, choice))
-  if (op.op === 'write') return choices.flatMap((choice) => [ofWrite(entry, choice), ofTrails(entry, choice)])
 
-  // A rename that ends well gives each file its name back.
-  const renamed = choices.filter(({ performers }) => takesAway(op) && troubledAmong(performers, outcome).length > 0)
-  return renamed.map(({ lot, numbers }) => ({ lot, numbers, to: toUnsure }))
+  switch (effectOf(op)) {
+    case 'read':
+    case 'annotate':
+      return []
+    case 'create':
+      return OPERATIONS[op.op].makesNames ? choices.map((choice) => ofPut(entry, choice)) : []
+    case 'remove':
+      return ofDelete(entry)
+    case 'rewrite':
+      return choices.flatMap((choice) => [ofWrite(entry, choice), ofTrails(entry, choice)])
+    case 'rename':
+      return choices
+        .filter(({ performers }) => troubledAmong(performers, outcome).length > 0)
+        .map(({ lot, numbers }) => ({ lot, numbers, to: toUnsure }))
+  }
 }
 
 /** Only the agent that has listed unsure objects knows which ones it has taken. They stay unsure, unless an ideal epoch takes all. */
@@ -149,8 +158,8 @@ function ofTrails(entry: Ended, choice: Choice): Change {
 function* ofListed({ op, work, outcome }: Ended, { lots }: Inventory): Iterable<Change> {
   const { crew } = outcome
   const performers = performersAmong(crew.agents, op)
-  const mayRemove = op.op === 'delete' ? performers : op.op === 'rename' ? troubledAmong(performers, outcome) : []
-  if (mayRemove.length === 0) return
+  const mayRemove = effectOf(op) === 'rename' ? troubledAmong(performers, outcome) : performers
+  if (!takesAway(op) || mayRemove.length === 0) return
 
   for (const lot of lots.filter((one) => !isGone(one))) {
     const { bases } = collectionOf(lot.set, agentFolder(work.sharing, crew.agent))
@@ -165,23 +174,19 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
   if (performers.length === 0) return inventory
 
   const neighbours = all.filter((other) => other.op.weight > 0 && areNear(foldersOfOp(op), foldersOfOp(other.op)))
-  if (op.op === 'write') {
+  if (effectOf(op) === 'rewrite') {
     const forms = choices.length > 0 ? choices.map(({ lot }) => lot.forms) : [putForms(op, inventory, crew)]
-    return withWritten(
-      inventory,
-      op,
-      [],
-      forms.some(({ length }) => length > 1),
-    )
+    const hasSeveralForms = forms.some(({ length }) => length > 1)
+    return withWritten(inventory, op, [], hasSeveralForms)
   }
-  if (op.op === 'put' && choices.length > 0) {
-    const replacing = neighbours.filter((other) => other.op.op === 'put' && other.choices.length > 0)
+  if (OPERATIONS[op.op].makesNames && choices.length > 0) {
+    const replacing = neighbours.filter((other) => OPERATIONS[other.op.op].makesNames && other.choices.length > 0)
     return withWritten(inventory, op, [], mayTear(replacing.map((other) => other.op)))
   }
-  if (OPERATIONS[op.op].does === 'create') {
+  if (effectOf(op) === 'create') {
     return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: all.map(sizeOfNew) })
   }
-  if (OPERATIONS[op.op].maker === undefined || choices.some(({ lot }) => lot.state === 'there')) return inventory
+  if (effectOf(op) !== 'remove' || choices.some(({ lot }) => lot.state === 'there')) return inventory
 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
   const isComplete = isWholeEpoch(work) && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
@@ -249,7 +254,7 @@ function afterDeviceWrites(inventory: Inventory, work: ExecuteWork, outcome: Out
   const { agent, agents, agentsOnHost = 1, incarnation = 0 } = outcome.crew
   const fills = work.ops.filter((op) => {
     const writers = performersAmong(sharersIn(outcome.crew, work.sharing, op.device?.sharers), op)
-    if (op.op !== 'write' || !isWholeEpoch(work) || !writers.includes(agent)) return false
+    if (effectOf(op) !== 'rewrite' || !isWholeEpoch(work) || !writers.includes(agent)) return false
 
     // On another host, the same name may be another device.
     const isOneDevice = writers.length === 1 || op.device?.isShared === true || agentsOnHost >= agents.length
@@ -262,6 +267,6 @@ function afterDeviceWrites(inventory: Inventory, work: ExecuteWork, outcome: Out
     trails: [...inventory.devices.trails, ...trailsOnDevices(work, outcome)],
     variant: isExact ? outcome.variant : UNKNOWN_VARIANT,
   }
-  const writes = work.ops.filter(({ op }) => op === 'write')
+  const writes = work.ops.filter((op) => effectOf(op) === 'rewrite')
   return writes.reduce<Inventory>((known, op) => withWritten(known, op, [], false), { ...inventory, devices })
 }

@@ -3,13 +3,14 @@
 import { collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { matchesAny } from '../../shared/objects/matching.ts'
+import { listsNames, OPERATIONS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { canUse, matchesOf, setsInUse } from './choices.ts'
 
 /** Whether an op lists its objects if its path matches no prepared one. */
 export function needsNames({ op, uris }: WorkloadOp, { isEpoch }: ExecuteWork): boolean {
-  if (op === 'put' || op === 'mkdir' || op === 'list' || op === 'versions') return false
+  if (OPERATIONS[op].makesNames || listsNames(op)) return false
   return isEpoch === true || uris.some((uri) => kindOf(uri) !== 'nothing')
 }
 

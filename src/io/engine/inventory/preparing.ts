@@ -13,6 +13,7 @@ import {
 } from '../../shared/objects/selection.ts'
 import { modulo, type Share, shareOf, stretchOf } from '../../shared/objects/shares.ts'
 import { largestOf, smallestOf } from '../../shared/objects/sizes.ts'
+import { effectOf } from '../../shared/operations.ts'
 import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../../shared/types.ts'
 import { authorOfNew, keptOf } from './authors.ts'
 import { takesAway } from './choices.ts'
@@ -299,7 +300,7 @@ export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: O
   for (const set of setsIn(work)) lots = lots.flatMap((lot) => changed(lot, alsoIn(set, lot), cleaned))
 
   // Writes of blocks may have changed files that the plan doesn't own.
-  const written = inventory.written.filter(({ op }) => !isDone || op.op === 'write')
+  const written = inventory.written.filter(({ op }) => !isDone || effectOf(op) === 'rewrite')
   return {
     ...inventory,
     lots: joined(lots),

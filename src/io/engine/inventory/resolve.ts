@@ -5,7 +5,7 @@ import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { intersection, numberAt, type Selection } from '../../shared/objects/selection.ts'
-import { transferOf } from '../../shared/operations.ts'
+import { effectOf, listsNames, transferOf } from '../../shared/operations.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import { kindOf, schemeOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
@@ -112,7 +112,7 @@ class Resolver {
   }
 
   #sourceOf(op: WorkloadOp, choices: readonly Choice[]): Source {
-    if (op.op === 'list' || op.op === 'versions') return { kind: 'folders' }
+    if (listsNames(op.op)) return { kind: 'folders' }
     if (op.blocks === 'written') return this.#writtenBlocks(op, choices)
     if (choices.length === 0) {
       if (!needsNames(op, this.#work)) return this.#newNames(op)
@@ -155,7 +155,7 @@ class Resolver {
 
   /** Lanes divide the objects of other entries by their positions. */
   #sharesOf(op: WorkloadOp, choices: readonly Choice[]): readonly Choice[] {
-    if (op.op !== 'delete') return choices
+    if (effectOf(op) !== 'remove') return choices
     return dealsOf(op, choices, this.#work).map((deal) => ({ ...deal, numbers: dealtTo(this.#crew.agent, deal) }))
   }
 
@@ -244,7 +244,7 @@ class Resolver {
     const listing = this.#toList.push({ op, onlyPuts, hasEachMade, isThinned }) - 1
 
     const [ofBlocks = op.data] = work.verify ? putForms(op, inventory, crew) : []
-    const forms = op.op === 'write' ? [ofBlocks] : listedForms(op, inventory, work, crew)
+    const forms = effectOf(op) === 'rewrite' ? [ofBlocks] : listedForms(op, inventory, work, crew)
     return { forms, variant: this.#putsVariant, listing, sharers: op.sharers }
   }
 
@@ -262,7 +262,9 @@ class Resolver {
   #readsMixedFiles({ op, uris }: WorkloadOp, choices: readonly Choice[]): boolean {
     if (transferOf(op) !== 'get' || uris.every(isRemote)) return false
     if (choices.length > 0) return choices.some((choice) => choice.numbers.count > 0 && this.#isReplaced(choice))
-    return [...this.#inventory.written.map((one) => one.op), ...this.#work.ops].some((one) => one.op === 'write')
+    return [...this.#inventory.written.map((one) => one.op), ...this.#work.ops].some(
+      (one) => effectOf(one) === 'rewrite',
+    )
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { isOnRawDevice } from '../../shared/objects/glob.ts'
-import { transferOf } from '../../shared/operations.ts'
+import { effectOf, transferOf } from '../../shared/operations.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import type { Choice } from './choices.ts'
 import type { Effects } from './effects.ts'
@@ -19,7 +19,9 @@ export interface Rewritten {
 export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Choice[])[]): Rewritten {
   const writes = ops.flatMap((op, at) => (transferOf(op.op) === 'put' ? { op, own: choices[at] ?? [] } : []))
   const lots = writes.flatMap(({ own }) => own.map(({ lot }) => lot))
-  const writesListed = writes.some(({ op, own }) => op.op === 'write' && !own.some(({ lot }) => lot.state === 'there'))
+  const writesListed = writes.some(
+    ({ op, own }) => effectOf(op) === 'rewrite' && !own.some(({ lot }) => lot.state === 'there'),
+  )
   const mayBeAny = writesListed || lots.some(({ wereMissing }) => !wereMissing)
   const hasDevices = writes.some(({ op }) => isOnRawDevice(op))
 
@@ -36,7 +38,8 @@ export function mayRewrite({ prepares, loads }: Effects): boolean {
   if (loads.replay != null) return true
 
   return loads.ops.some((op) => {
-    if (op.op !== 'put') return op.op === 'write'
+    if (transferOf(op.op) !== 'put') return false
+    if (effectOf(op) === 'rewrite') return true
     return op.versions !== undefined || possibleSources(op, loads).sets.length > 0
   })
 }
@@ -53,7 +56,7 @@ export function withoutVariants(inventory: Inventory): Inventory {
 /** Whether it is an epoch that writes no block twice, so that one variant gives each block new bytes. */
 export function writesOnce({ isEpoch, ops, verify }: ExecuteWork): boolean {
   const writes = ops
-    .filter(({ op }) => op === 'write')
+    .filter((op) => effectOf(op) === 'rewrite')
     .map(({ uris, device, agents }) => JSON.stringify([uris, device, agents]))
   return verify && isEpoch === true && writes.length > 0 && new Set(writes).size === writes.length
 }

@@ -1,6 +1,7 @@
 /** Counts the objects of puts, so that a listing shows if the storage has lost some. In doubt, it expects fewer. Pure. */
 
 import { pathsOf, patternsOf, stateIn } from '../../shared/objects/glob.ts'
+import { effectOf } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
@@ -71,7 +72,7 @@ export function tallyAfter(
 
   const deleted = new Map(tally.deleted)
   let inAll = tally.deletedMax
-  for (const entry of takers.filter(({ op }) => op.op === 'delete')) {
+  for (const entry of takers.filter(({ op }) => effectOf(op) === 'remove')) {
     const counts = countsOf(entry, Number.POSITIVE_INFINITY)
     const path = entry.op.uris.join()
     deleted.set(path, summed([deleted.get(path) ?? new Map(), counts]))

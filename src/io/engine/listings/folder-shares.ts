@@ -4,7 +4,7 @@ import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { folderPatternsOf, namesFolders, parentOf } from '../../shared/objects/folder-paths.ts'
 import { placesOf } from '../../shared/objects/glob.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { changesExisting, OPERATIONS } from '../../shared/operations.ts'
 import { hashText } from '../../shared/random.ts'
 import { localPath } from '../../shared/schemes.ts'
 import type { WorkloadOp } from '../../shared/types.ts'
@@ -14,7 +14,7 @@ export function mayContestFolders(one: WorkloadOp, other: WorkloadOp): boolean {
   const both = [one, other]
   if (one === other || both.some(({ weight }) => weight === 0)) return false
   if (!both.every(({ op }) => op === 'rmdir' || OPERATIONS[op].acceptsFolders)) return false
-  return both.some(({ op }) => OPERATIONS[op].does === 'change') && havePlaceInCommon(one, other)
+  return both.some(changesExisting) && havePlaceInCommon(one, other)
 }
 
 function havePlaceInCommon(one: WorkloadOp, other: WorkloadOp): boolean {

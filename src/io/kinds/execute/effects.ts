@@ -3,7 +3,7 @@
 import type { Changes } from '../../engine/inventory/changes.ts'
 import type { Effects } from '../../engine/inventory/effects.ts'
 import { patternsOf, placesOf } from '../../shared/objects/glob.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { effectOf, OPERATIONS } from '../../shared/operations.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { TRACE_FORMATS } from '../traces.ts'
 
@@ -26,9 +26,7 @@ function changesOfWorkload({ ops, replay, sharing, prepared, trees }: ExecuteWor
   // A log may name any object.
   if (replay != null) return null
 
-  const folders = ops
-    .filter(({ op }) => OPERATIONS[op].does !== 'read' && OPERATIONS[op].isInPlace !== true)
-    .flatMap(placesOf)
+  const folders = ops.filter((op) => !['read', 'rewrite', 'annotate'].includes(effectOf(op))).flatMap(placesOf)
 
   // The path `data/d1_3/` may mean `data/AGENT/d1_3/` or `data/size-4KiB/d1_3/`.
   const bases = [...prepared, ...trees]

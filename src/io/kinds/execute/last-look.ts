@@ -7,7 +7,7 @@ import { HEAD } from '../../lanes/counters/board.ts'
 import { isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import { codeOf } from '../../shared/errors.ts'
 import { LAST_LOOK_MS } from '../../shared/limits.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
+import { effectOf, OPERATIONS } from '../../shared/operations.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { Operation, type Purpose } from '../../stores/operation.ts'
 
@@ -28,7 +28,7 @@ export class LastLook {
   constructor(lane: LaneContext, work: ExecuteWork) {
     this.#lane = lane
     this.#work = work
-    this.#removes = work.ops.some(({ op }) => op === 'delete' || op === 'rmdir' || op === 'rename')
+    this.#removes = work.ops.some((op) => ['remove', 'rename'].includes(effectOf(op)))
   }
 
   /** Reads and puts can be repeated any number of times; a delete or a rename can't. */

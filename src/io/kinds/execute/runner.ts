@@ -4,6 +4,7 @@ import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } fr
 import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import { watchTouches } from '../../engine/arming/touch-watch.ts'
 import { type WriteLayout, withReached } from '../../engine/inventory/blocks/receipt.ts'
+import { takesAway } from '../../engine/inventory/choices.ts'
 import type { Inventory } from '../../engine/inventory/inventory.ts'
 import { type Resolved, resolve } from '../../engine/inventory/resolve.ts'
 import { writesOnce } from '../../engine/inventory/rewrites.ts'
@@ -89,7 +90,7 @@ export const workload: Runner<ExecuteWork> = {
   losses: lossesOfWorkload,
   readsShared: ({ pathSelection, isEpoch, shift, ops }) =>
     (pathSelection !== 'exclusive' || isEpoch === true || shift !== undefined) &&
-    ops.some(({ op }) => op !== 'put' && op !== 'mkdir' && op !== 'rmdir'),
+    ops.some(({ op }) => !OPERATIONS[op].makesNames && op !== 'rmdir'),
   recall({ startAt }, runtime) {
     runtime.lastStart = startAt
   },
@@ -98,8 +99,9 @@ export const workload: Runner<ExecuteWork> = {
     // Nobody knows how far the former process has come, or which objects it has taken away.
     const hasOrder =
       (opsMax ?? versionedOpsMax) !== undefined || replay != null || isEpoch === true || pace !== undefined
-    const takesAway = ops.some(({ op }) => OPERATIONS[op].destroys === 'deletes' || op === 'rename')
-    return durationMs === null || hasOrder || takesAway ? null : forTimeLeft({ ...work, durationMs }, lateByMs)
+    return durationMs === null || hasOrder || ops.some(takesAway)
+      ? null
+      : forTimeLeft({ ...work, durationMs }, lateByMs)
   },
   timeLeft(work, missedMs) {
     const { durationMs } = work
