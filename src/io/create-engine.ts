@@ -2,7 +2,7 @@
 
 import { idle, untilCommonEnd } from './engine/arming/missed-start.ts'
 import { checkServers } from './engine/arming/needed-objects.ts'
-import { marksOf, withCommonFolders } from './engine/inventory/common-folders.ts'
+import { withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Inventory } from './engine/inventory/inventory.ts'
 import { withSameFolders } from './engine/inventory/twins.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
@@ -12,14 +12,13 @@ import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runti
 import { amending, beforeLoad, withEditions, withoutFigures } from './engine/running/editor.ts'
 import { onStageClock } from './engine/running/late-start.ts'
 import { withLease } from './engine/running/leased-stage.ts'
-import { clashOfTwins, compareTwins, doubleRemoval, NO_TWINS } from './engine/same-storage/twin-check.ts'
+import { compareTwins, doubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
 import { TargetLog } from './engine/targets/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
 import { Restorer } from './restorer.ts'
 import { IoError, isIoErrorCode } from './shared/errors.ts'
 import { describeAgentCause, withCauses } from './shared/results/causes.ts'
-import { failResult } from './shared/results/result.ts'
 import type {
   AgentEngine,
   ArmedStage,
@@ -229,13 +228,15 @@ class PlanEngine implements AgentEngine {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
       return { ...failing(error), run: onClock(failing(error)).run }
     }
-    runtime.locks.inherit(context.makeUp === undefined ? context : crewOf(context))
+    const { locks, markers } = runtime
+    locks.inherit(context.makeUp === undefined ? context : crewOf(context))
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
     const { prepares, loads, cleans } = effects
     // The agents of a cleanup needn't agree: one without the proof only tries its share of the twins too.
-    const beforeCleanup = cleans ? await compareTwins(effects, inventory, own, runtime) : NO_TWINS
-    inventory = withSameFolders(inventory, beforeCleanup.sameFolders)
-    const refusal = loads && (await doubleRemoval(loads, inventory, own, runtime))
+    const twins = cleans && (await compareTwins({ effects, inventory, context: own, markers }))
+    inventory = withSameFolders(inventory, twins?.sameFolders ?? [])
+    const proving = { effects, inventory, context: own, markers }
+    const refusal = loads && (await doubleRemoval(loads, proving))
     const armFor = async (part: StageWork): Promise<Armed> =>
       refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
     const armed = own.agentIndex < own.agents.length ? await armFor(work) : idle
@@ -267,27 +268,14 @@ class PlanEngine implements AgentEngine {
         if (context.makeUp !== undefined) return result
 
         const isMountDead = result.code === 'LANE_LOST'
-        const seesLocks =
-          usesObjects && !isMountDead && !options.signal.aborted && (await runtime.locks.lookOnce(context))
-        const mayMeet = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
-        const sees = mayMeet ? await runtime.locks.meet(marksOf(inventory, effects, own), own, runtime) : []
-        const twins = prepares ? await compareTwins(effects, inventory, own, runtime, mayMeet) : NO_TWINS
-        const { sameFolders, hasUnknownTwins } = twins
-        const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, [
-          ...beforeCleanup.warnings,
-          ...twins.warnings,
-        ])
-        const clash = prepares && clashOfTwins(prepares, inventory, sameFolders)
-        const proof = {
-          ...(seesLocks && { seesLocks }),
-          ...(sees.length > 0 && { sees }),
-          ...(sameFolders.length > 0 && { sameFolders }),
-          ...(hasUnknownTwins && { hasUnknownTwins }),
-        }
+        const mayLook = usesObjects && locks.haveFirstKeeper && !isMountDead && !options.signal.aborted
+        const seesLocks = mayLook && (await markers.findLocks(context))
+        const mayTry = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
+        const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, twins?.warnings ?? [])
+        const proven = await withProofs(warned, proving, { seesLocks, mayTry })
         if (effects.isUnknown && !isMountDead) runtime.knownMounts.noteCommand()
         const complete = {
-          ...this.#markResults(clash ? failResult(warned, clash) : warned),
-          ...(Object.keys(proof).length > 0 && { forInventory: { ...result.forInventory, ...proof } }),
+          ...this.#markResults(proven),
           ...runtime.devices.forResult(),
           ...runtime.knownMounts.forResult(true),
           storage: isMountDead ? [] : await describe(),

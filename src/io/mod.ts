@@ -36,6 +36,7 @@ export type { ReleasedStage } from './engine/plan/inventory-keeper.ts'
 export { memoryOf, type StageMemory } from './engine/plan/memory.ts'
 export { amending, beforeLoad, withEditions } from './engine/running/editor.ts'
 export { onStageClock } from './engine/running/late-start.ts'
+export { type DescribedAgent, haveStorageOf } from './engine/same-storage/descriptions.ts'
 export { deviceTopic } from './engine/targets/plan-devices.ts'
 export {
   type ConsistencyWork,

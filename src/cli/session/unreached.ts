@@ -1,12 +1,8 @@
 /** Says whose objects a finished cleanup may have missed. What is unknown counts as missed. Pure. */
 
-import { effectsOf, foldersOf } from '../../io/mod.ts'
+import { type DescribedAgent, effectsOf, foldersOf, haveStorageOf } from '../../io/mod.ts'
 import type { Plan } from '../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
-
-/** `server:/export`, `//server/share`, or the URL of an object storage. */
-const ON_SERVER = /:\/|^\/\//
-const ON_OWN_HOST = /(^|\/\/)(localhost|127\.[\d.]+|\[::1\])([:/]|$)/
 
 /** `cleanupAt`: the position of that cleanup in the summary's stages. */
 export function unreachedAgents(plan: Plan, summary: RunSummary, cleanupAt: number): string[] {
@@ -40,24 +36,12 @@ export function isReached(agent: string, others: readonly string[], plan: Plan, 
   const prepares = summary.stages.filter(({ sequence }) => !plan.stages[sequence - 1]?.cleans)
   if (prepares.some(({ madeUp }) => madeUp?.includes(agent))) return true
 
-  const placesOf = (name: string): string => foldersOf(plan.claimFor(name)).join()
-  const hostOf = (name: string): string | undefined => summary.machines.find((one) => one.name === name)?.host
-  const devicesOf = (name: string): string[] =>
-    summary.storage.filter(({ agents }) => agents.includes(name)).map(({ device }) => device)
-
-  // An agent that is lost in its first stage has described no storage. It has that of the others if they agree.
-  const alike = others.filter((other) => placesOf(other) === placesOf(agent))
-  const devices = devicesOf(agent).length > 0 ? devicesOf(agent) : alike.flatMap(devicesOf)
-  const areOnServers = devices.length > 0 && devices.every((one) => ON_SERVER.test(one) && !ON_OWN_HOST.test(one))
-  const isIsolated = plan.claimFor(agent).sharing === 'isolated'
-  const isFromAnyHost = areOnServers && !isIsolated
-
-  const reaches = (other: string): boolean => {
-    const own = devicesOf(other)
-    return devices.every((one) => own.includes(one)) && (isFromAnyHost || hostOf(other) === hostOf(agent))
-  }
-  // Any of them may have got a part of the agent's objects to delete.
-  return alike.length > 0 && alike.every(reaches) && (!isIsolated || alike.length === others.length)
+  const described = (name: string): DescribedAgent => ({
+    host: summary.machines.find((one) => one.name === name)?.host,
+    folders: foldersOf(plan.claimFor(name)),
+    devices: summary.storage.filter(({ agents }) => agents.includes(name)).map(({ device }) => device),
+  })
+  return haveStorageOf(described(agent), others.map(described), plan.claimFor(agent).sharing === 'isolated')
 }
 
 /** An agent has no report, or only an edition, so it may have done more than the results say. */

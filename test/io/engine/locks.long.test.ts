@@ -3,7 +3,9 @@
 import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { Markers } from '../../../src/io/engine/same-storage/markers.ts'
 import { Locks } from '../../../src/io/engine/targets/locks.ts'
+import { SignedFiles } from '../../../src/io/engine/targets/signed-files.ts'
 import { runnerOf } from '../../../src/io/kinds/table.ts'
 import { resolveContainment, type SharingMode, type StageWork } from '../../../src/io/mod.ts'
 import {
@@ -41,15 +43,14 @@ function claim(
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
-  const locks = new Locks(runnerOf)
+  const signed = new SignedFiles()
+  const access = { containment: allowing(folder), endpoint: null }
+  const locks = new Locks(signed, access, runnerOf)
+  const markers = new Markers(signed, access)
   onCleanup(() => locks.close())
   const signal = new AbortController().signal
-  const made = locks.make(
-    { works, isAlone },
-    agentOf(AGENTS, agentIndex, { run }),
-    { containment: allowing(folder), endpoint: null },
-    signal,
-  )
+  const context = agentOf(AGENTS, agentIndex, { run })
+  const made = locks.make({ works, isAlone }, context, signal, (one) => markers.findOthers(one, context, signal))
   made.catch(() => {})
   return { made, locks }
 }
@@ -193,19 +194,23 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     const base = bucket?.base ?? `file://${folder}/`
     const access = { containment: resolveContainment([base], false), endpoint: null }
     const sets = [objectSet(base)]
-    const open = (): Locks => {
-      const locks = new Locks(runnerOf)
+    const open = (signed = new SignedFiles()): Locks => {
+      const locks = new Locks(signed, access, runnerOf)
       onCleanup(() => locks.close())
       return locks
     }
     const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Locks> => {
-      const locks = open()
-      await locks.make({ works }, agentOf(agents, at, { run }), access, signal)
+      const signed = new SignedFiles()
+      const locks = open(signed)
+      const context = agentOf(agents, at, { run })
+      await locks.make({ works }, context, signal, (one) =>
+        new Markers(signed, access).findOthers(one, context, signal),
+      )
       return locks
     }
     const clean = async (run: string): Promise<void> => {
       const locks = open()
-      await (await locks.guard(cleanup(sets), agentOf(['x'], 0, { run }), access))(signal)
+      await (await locks.guard(cleanup(sets), agentOf(['x'], 0, { run })))(signal)
       await locks.close()
     }
     return { base, sets, lock, clean, names: async () => (bucket === null ? readdirSync(folder) : keysBelow(bucket)) }
@@ -239,7 +244,7 @@ it.skipIf(!hasBindfs)("a cleanup stops waiting for another run's lock if the mou
   const server = await bindfs(`${folder}/one`, `${folder}/mount`)
   const work = cleanup([objectSet(`file://${folder}/mount/data/`)], { opTimeoutMs: 1000 })
   const access = { containment: allowing(folder), endpoint: null }
-  const untilFree = await new Locks(runnerOf).guard(work, agentOf(['a'], 0), access)
+  const untilFree = await new Locks(new SignedFiles(), access, runnerOf).guard(work, agentOf(['a'], 0))
   await freeze(server)
 
   await expect(untilFree(new AbortController().signal)).rejects.toMatchObject({ code: 'NOT_REACHABLE' })

@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { twinsAmong } from '../../../src/io/engine/inventory/twins.ts'
-import { doubleRemoval } from '../../../src/io/engine/same-storage/twin-check.ts'
-import { Locks } from '../../../src/io/engine/targets/locks.ts'
+import { Markers } from '../../../src/io/engine/same-storage/markers.ts'
+import { doubleRemoval } from '../../../src/io/engine/same-storage/stage-proofs.ts'
+import { SignedFiles } from '../../../src/io/engine/targets/signed-files.ts'
 import {
   EMPTY_INVENTORY,
   effectsOf,
@@ -67,7 +68,7 @@ describe('a load that deletes', () => {
 
     const uris = crew.targets.map((target) => `${target}data/**`)
     const work = { ops: [{ op: 'delete', weight: 1, uris, pattern: 'data/**' }] }
-    return await doubleRemoval(work as never, inventory, crew, { locks: { findSame } } as never)
+    return await doubleRemoval(work as never, { inventory, context: crew, markers: { findSame } } as never)
   }
 
   it('is refused if a prepare has proved one folder for large sets, although its own marker fails', async () => {
@@ -92,11 +93,12 @@ describe('a load that deletes', () => {
 describe('a marker', () => {
   function findSame(root: string, names: string[], endpoint: string | null = null): Promise<string[][]> {
     const keepsAll = () => true
-    const locks = new Locks(() => ({}), keepsAll)
-    onCleanup(() => locks.close())
+    const signed = new SignedFiles(keepsAll)
+    onCleanup(() => signed.close())
 
     const bases = names.map((name) => `${root}${name}/`)
-    return locks.findSame(bases, undefined, context(), { containment: resolveContainment([root], false), endpoint })
+    const markers = new Markers(signed, { containment: resolveContainment([root], false), endpoint })
+    return markers.findSame(bases, undefined, context())
   }
 
   it('is also written to a storage that keeps everything, and skips a folder that is missing', async () => {

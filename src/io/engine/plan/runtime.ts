@@ -14,11 +14,13 @@ import type { Changes } from '../inventory/changes.ts'
 import type { Effects } from '../inventory/effects.ts'
 import type { Need } from '../inventory/interruption.ts'
 import type { Inventory } from '../inventory/inventory.ts'
+import { Markers } from '../same-storage/markers.ts'
 import { KnownMounts } from '../targets/known-mounts.ts'
 import { type LockRules, Locks } from '../targets/locks.ts'
 import { MissingMounts } from '../targets/missing-mounts.ts'
 import { PlanDevices } from '../targets/plan-devices.ts'
 import { Retention } from '../targets/retention.ts'
+import { SignedFiles } from '../targets/signed-files.ts'
 import { newPool } from '../tasks/run-task.ts'
 import { Attendance } from './attendance.ts'
 import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
@@ -132,6 +134,7 @@ export class PlanRuntime {
   /** Aborted when the plan is over. */
   readonly closing: AbortSignal
   readonly locks: Locks
+  readonly markers: Markers
   readonly devices: PlanDevices
   readonly inventory: InventoryKeeper
   readonly listings: KeptListings
@@ -169,7 +172,9 @@ export class PlanRuntime {
     this.runnerOf = runnerOf
     this.closing = closing
     // Engines without a common channel only know each other by the run ID.
-    this.locks = new Locks(runnerOf, (base) => this.retention.keeps(base), options.channel?.id)
+    const signed = new SignedFiles((base) => this.retention.keeps(base), options.channel?.id)
+    this.locks = new Locks(signed, this, runnerOf)
+    this.markers = new Markers(signed, this)
 
     const { stages, surroundings } = options
     const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null

@@ -28,7 +28,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   async arm(work, context, runtime, inventory) {
     const stage = new LaneStage(context, runtime)
     const { disarm, run } = await stage.arm(() => setUpLanes(stage, work, inventory))
-    const untilFree = await runtime.locks.guard(work, context, runtime)
+    const untilFree = await runtime.locks.guard(work, context)
     return {
       disarm,
       async run(options) {

@@ -41,7 +41,7 @@ export const validation: Runner<ValidationWork> = {
     if (isFinished) for (const one of works) if ('replay' in one) runtime.harmless.add(JSON.stringify(one.replay))
     // A storage that keeps all that is written has no locks.
     if (ownResult()?.diagnostics?.some(({ code }) => code === 'PROBE_LEFT')) return
-    await runtime.locks.resume(work, context, runtime, runtime.closing)
+    await runtime.locks.resume(work, context, runtime.closing)
   },
   arm: (work, context, runtime) => ({
     run: (options) => runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal)),
@@ -130,7 +130,8 @@ async function validate(
   }
   if (failures.length === 0) {
     const watched = { what: 'Locking the folders', uris, ms, stillMs, signal: runtime.closing }
-    await attempt(() => whileAnswering(watched, () => locks.make(work, context, runtime, signal)))
+    const lock = () => locks.make(work, context, signal, (one) => runtime.markers.findOthers(one, context, signal))
+    await attempt(() => whileAnswering(watched, lock))
   }
   // Deno may hide the size of the memory.
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))

@@ -1,19 +1,21 @@
-/** Finds out whether the twins of a stage are on one storage: see inventory/twins.ts. A stage without twins sends no request. */
+/** What markers must prove before and after one stage. Its receipt brings the answers to the inventories of all agents. */
 
 import { IoError, messageOf } from '../../shared/errors.ts'
 import { mayMatch } from '../../shared/objects/amounts.ts'
 import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
-import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
-import type { ExecuteWork, PrepareWork, StageContext, StoreOptions } from '../../shared/types.ts'
+import { type AgentCause, causeOf, describeAgentCause, withCauses } from '../../shared/results/causes.ts'
+import { failResult } from '../../shared/results/result.ts'
+import type { ExecuteWork, PrepareWork, StageContext, StageResult, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
 import { takesAway } from '../inventory/choices.ts'
+import { marksOf } from '../inventory/common-folders.ts'
 import type { Effects } from '../inventory/effects.ts'
 import { clashAmong } from '../inventory/foresight.ts'
 import { type Inventory, isGone, type Lot } from '../inventory/inventory.ts'
 import { foldersOfTwins, provenWays, twinsAmong, withSameFolders } from '../inventory/twins.ts'
-import type { PlanRuntime } from '../plan/runtime.ts'
+import type { Markers } from './markers.ts'
 
-export interface Comparison {
+interface Comparison {
   /** Groups of URIs that are one folder. */
   readonly sameFolders: string[][]
   /** There are twins, and no marker has told anything about them. */
@@ -21,32 +23,55 @@ export interface Comparison {
   readonly warnings: readonly AgentCause[]
 }
 
-export const NO_TWINS: Comparison = { sameFolders: [], hasUnknownTwins: false, warnings: [] }
+const NO_TWINS: Comparison = { sameFolders: [], hasUnknownTwins: false, warnings: [] }
 
-/** `mayTry`: false if the stage has failed or was cancelled, or if the agents can't tell each other the answer. */
-export async function compareTwins(
-  effects: Effects,
-  inventory: Inventory,
-  context: StageContext,
-  runtime: PlanRuntime,
-  mayTry = true,
-): Promise<Comparison> {
+export interface ProvingStage {
+  readonly effects: Effects
+  readonly inventory: Inventory
+  readonly context: StageContext
+  readonly markers: Markers
+}
+
+/** A stage without twins (inventory/twins.ts) sends no request. */
+export async function compareTwins(stage: ProvingStage, mayTry = true): Promise<Comparison> {
+  const { effects, inventory, context } = stage
   const folders = foldersOfTwins(inventory, effects, context)
   if (!mayTry) return { ...NO_TWINS, hasUnknownTwins: folders.length > 0 }
 
-  return await compare(folders, (effects.prepares ?? effects.cleans)?.store, context, runtime)
+  return await compare(folders, (effects.prepares ?? effects.cleans)?.store, stage)
+}
+
+/** `mayTry`: false if the stage has failed or was cancelled, or if the agents can't tell each other the answer. */
+export async function withProofs(
+  result: StageResult,
+  stage: ProvingStage,
+  { seesLocks, mayTry }: { readonly seesLocks: boolean; readonly mayTry: boolean },
+): Promise<StageResult> {
+  const { effects, inventory, context, markers } = stage
+  const sees = mayTry ? await markers.findNeighbours(marksOf(inventory, effects, context), context) : []
+  const { sameFolders, hasUnknownTwins, warnings } = effects.prepares ? await compareTwins(stage, mayTry) : NO_TWINS
+  const proof = {
+    ...(seesLocks && { seesLocks }),
+    ...(sees.length > 0 && { sees }),
+    ...(sameFolders.length > 0 && { sameFolders }),
+    ...(hasUnknownTwins && { hasUnknownTwins }),
+  }
+
+  const warned = withCauses(result, warnings)
+  const clash = effects.prepares && clashOfTwins(effects.prepares, inventory, sameFolders)
+  const judged = clash ? failResult(warned, clash) : warned
+  return Object.keys(proof).length === 0 ? judged : { ...judged, forInventory: { ...result.forInventory, ...proof } }
 }
 
 async function compare(
   folders: readonly string[],
   store: StoreOptions | undefined,
-  context: StageContext,
-  runtime: PlanRuntime,
+  { context, markers }: ProvingStage,
 ): Promise<Comparison> {
   // Each stage then uses the same markers, and words its warning alike.
   const sorted = folders.toSorted()
   try {
-    return { ...NO_TWINS, sameFolders: await runtime.locks.findSame(sorted, store, context, runtime) }
+    return { ...NO_TWINS, sameFolders: await markers.findSame(sorted, store, context) }
   } catch (error) {
     const values = { folders: sorted.slice(0, 2).join(' and '), reason: messageOf(error).replace(/\.$/, '') }
     return { sameFolders: [], hasUnknownTwins: true, warnings: [causeOf('SETS_NOT_COMPARED', values)] }
@@ -54,7 +79,7 @@ async function compare(
 }
 
 /** After a prepare. If it has written different twins to one folder, each object may be either, or a mix. */
-export function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolders: string[][]): IoError | null {
+function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolders: string[][]): IoError | null {
   if (sameFolders.length === 0) return null
 
   const proven = withSameFolders(inventory, sameFolders)
@@ -76,18 +101,14 @@ function commonWays([one, other]: readonly [Lot, Lot], inventory: Inventory): st
 }
 
 /** Before a load. If no prepare has proved that twins are one, the agents would remove an object twice, or read one that is gone. */
-export async function doubleRemoval(
-  { ops, store }: ExecuteWork,
-  inventory: Inventory,
-  context: StageContext,
-  runtime: PlanRuntime,
-): Promise<IoError | null> {
+export async function doubleRemoval({ ops, store }: ExecuteWork, stage: ProvingStage): Promise<IoError | null> {
+  const { inventory, context } = stage
   const takers = ops.filter((op) => takesAway(op) && op.weight > 0)
   const lots = takers.length === 0 ? [] : inventory.lots.filter((lot) => !isGone(lot))
   const pairs = twinsAmong(lots, context).filter(([{ set }]) => takers.some((op) => mayMatch(op, set)))
   const folders = [...new Set(pairs.flat().flatMap(({ set }) => set.baseUris.map(asFolder)))]
 
-  const { sameFolders, warnings } = await compare(folders, store, context, runtime)
+  const { sameFolders, warnings } = await compare(folders, store, stage)
   const [warning] = warnings
   // An endpoint may be down on purpose. That doesn't matter if a prepare has found the folders apart.
   if (warning !== undefined && !folders.every((folder) => inventory.comparedFolders.includes(folder))) {

@@ -1,0 +1,148 @@
+/** Finds out who has one storage, and which URIs are one folder: a marker that is written in one place shows in the other. */
+
+import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { seatAmong } from '../../shared/objects/shares.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { StageContext, StoreOptions } from '../../shared/types.ts'
+import type { StorageAccess } from '../../stores/remote.ts'
+import { now, sleep, within } from '../../system/clock.ts'
+import { neighboursOf } from '../inventory/common-folders.ts'
+import type { Mark } from '../inventory/effects.ts'
+import { type Folder, forEach, LOCK, LOOK_MS, markerOf, patiently, type SignedFiles } from '../targets/signed-files.ts'
+
+/** Time for another agent to write its marker, and for the storage to show it. */
+const FOUND_MS = 12_000
+
+export class Markers {
+  readonly #signed: SignedFiles
+  readonly #access: StorageAccess
+  #hasLookedForLocks = false
+
+  constructor(signed: SignedFiles, access: StorageAccess) {
+    this.#signed = signed
+    this.#access = access
+  }
+
+  /** For a folder in which agents read each other's files. Throws IoError NOT_SHARED if it shows no marker of any other agent. */
+  async findOthers(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { files, sharers } = folder
+    const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
+    if (seatAmong(sharers, context).agents === 1) return
+    await this.#signed.write(folder, markerOf(context.agent))
+    const giveUpAt = now() + FOUND_MS
+    for (;;) {
+      // One is enough: the others may be lost.
+      for (const other of others) if (await this.#signed.finds(folder, markerOf(other))) return
+      if (now() > giveUpAt) throw notShared(folder, context)
+      // A network file system reads a folder again after it has changed the folder itself.
+      const look = `${markerOf(context.agent)}-look`
+      await files.write(look, context.run)
+      await files.remove(look)
+      await sleep(LOOK_MS, signal)
+    }
+  }
+
+  /** An agent that finds all locks of shared objects has the storage of their keeper. Only the first call looks, and false proves nothing. */
+  async findLocks({ agents }: StageContext): Promise<boolean> {
+    const folders = [...this.#signed.folders.values()].filter(({ lock }) => lock === LOCK)
+    if (this.#hasLookedForLocks || folders.length === 0 || agents.length === 1) return false
+    this.#hasLookedForLocks = true
+
+    let found = 0
+    const look = async (folder: Folder): Promise<void> => {
+      if (await this.#signed.finds(folder, LOCK)) found++
+    }
+    await patiently(forEach(folders, look))
+    return found === folders.length
+  }
+
+  /** Writes this agent's marker into these folders, and gives the neighbours whose markers are in all of them. An error proves nothing. */
+  async findNeighbours(marks: readonly Mark[], context: StageContext): Promise<string[]> {
+    const signed = this.#signed
+    if (marks.length === 0 || marks.some(({ folder }) => kindOf(folder) === 'nothing' || signed.isKept(folder)))
+      return []
+
+    const look = async (): Promise<string[]> => {
+      const folders = new Set<Folder>()
+      for (const { folder: base, store } of marks)
+        folders.add(await signed.open({ base, store }, context, this.#access))
+      const own = markerOf(context.agent)
+      for (const folder of folders) if (!folder.own.has(own)) await signed.write(folder, own)
+
+      const seen = new Set(neighboursOf(context))
+      for (const folder of folders) {
+        for (const other of seen) if (!(await signed.finds(folder, markerOf(other)))) seen.delete(other)
+      }
+      return [...seen]
+    }
+    return await within(FOUND_MS, look()).catch(() => [])
+  }
+
+  /**
+   * Groups the URIs that are one folder: a marker that is written to one of them shows in the others. Throws if it can't tell.
+   * Unlike a lock, a marker that stays does no harm, so it is also written to a storage that keeps everything.
+   */
+  async findSame(
+    bases: readonly string[],
+    store: StoreOptions | undefined,
+    context: StageContext,
+  ): Promise<string[][]> {
+    const usable = bases.filter((base) => kindOf(base) !== 'nothing')
+    if (usable.length < 2) return []
+
+    const look = async (): Promise<string[][]> => {
+      const left = new Set<Folder>()
+      for (const base of usable) {
+        try {
+          left.add(await this.#signed.open({ base, store }, context, this.#access))
+        } catch (error) {
+          // A cleanup also names folders that don't exist yet.
+          if (codeOf(error) !== 'ENOENT') throw error
+        }
+      }
+
+      if (left.size < 2) return []
+
+      // A read that is forbidden finds nothing. So even the last folder is only apart if it shows a marker of its own.
+      const groups: string[][] = []
+      for (const first of left) {
+        left.delete(first)
+        const same = await this.#sameAs(first, left, context)
+        for (const folder of same) left.delete(folder)
+        if (same.length > 1) groups.push(same.map(({ base }) => base))
+      }
+      return groups
+    }
+    return await within(FOUND_MS, look())
+  }
+
+  /** The folders that show a marker of this one, including itself. */
+  async #sameAs(folder: Folder, others: Iterable<Folder>, { agent }: StageContext): Promise<Folder[]> {
+    // The agent's usual marker may be in each of the folders.
+    const marker = markerOf(`${agent} ${folder.base}`)
+    let current = folder
+    try {
+      await this.#signed.write(folder, marker)
+
+      const same: Folder[] = []
+      for (current of [folder, ...others]) {
+        const text = (await current.files.read(marker))?.text
+        if (text === this.#signed.signature) same.push(current)
+        else if (text === null || current === folder) throw new IoError('FAILED', "it can't be read")
+      }
+      return same
+    } catch (error) {
+      throw new IoError('FAILED', `${current.base}${LOCK}-*: ${messageOf(error)}`, { cause: error })
+    } finally {
+      // No heir would know its name. If this fails, the end of the plan tries again.
+      await folder.files.remove(marker).catch(() => {})
+    }
+  }
+}
+
+function notShared({ base }: Folder, { agent }: StageContext): IoError {
+  const what = `${agent} doesn't find the files of the other agents in ${base}`
+  const advice =
+    'If each host has its own storage, add "distributed: { shared_filesystem: false }" to the plan, or --not-shared to paceline load'
+  return new IoError('NOT_SHARED', `${what}. ${advice}`)
+}

@@ -1,0 +1,117 @@
+/** The small files by which a plan shows itself on its storage: locks and markers. Each has the plan's signature, and goes when it ends. */
+
+import { hashHex } from '../../shared/random.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import type { StageContext, StoreOptions } from '../../shared/types.ts'
+import type { StorageAccess } from '../../stores/remote.ts'
+import { openSmallFiles, type SmallFiles } from '../../stores/small-files.ts'
+import { within } from '../../system/clock.ts'
+
+export const LOCK = '.paceline-in-use'
+/** In `Folder.own`: every lock file and marker of this run, whichever plans and agents it had. */
+export const ALL = '*'
+/** The time between two looks at a file that another process may write. */
+export const LOOK_MS = 100
+/** A storage that hangs delays a stage, or the end of the plan, by at most this time. */
+export const PATIENCE_MS = 2000
+
+export const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
+
+export interface WantedFolder {
+  readonly base: string
+  /** The name of its lock. It needs none if the names of its objects contain the run, or if it only gets markers. */
+  readonly lock?: string | null
+  readonly sharers?: readonly string[] | undefined
+  readonly store?: StoreOptions | undefined
+}
+
+export interface Folder extends WantedFolder {
+  readonly lock: string | null
+  readonly files: SmallFiles
+  /** What this agent has written, or taken over from a lost one. */
+  readonly own: Set<string>
+  /** After a cleanup: the levels of empty folders that only these files keep from being removed. */
+  levels: number
+}
+
+export class SignedFiles {
+  /** By `keyOf`. */
+  readonly folders = new Map<string, Folder>()
+  /** Whether the storage keeps all that is written to a folder, so that no file could be removed. */
+  readonly isKept: (base: string) => boolean
+  /** The text of this plan's files: the run ID, and what tells the plan from others with that ID, such as its `--cleanup-run`. */
+  signature = ''
+  isClosed = false
+  /** With those of the earlier attempts of a resumed plan, whose files it removes too. */
+  #signatures: readonly string[] = []
+  readonly #planId: string
+
+  constructor(isKept: (base: string) => boolean = () => false, planId = '') {
+    this.isKept = isKept
+    this.#planId = planId
+  }
+
+  async open(wanted: WantedFolder, { run, attempts = [] }: StageContext, access: StorageAccess): Promise<Folder> {
+    const signatureOf = (id: string): string => (id === '' ? run : `${run} ${hashHex(id)}`)
+    this.signature = signatureOf(this.#planId)
+    this.#signatures = [this.signature, ...attempts.map(({ id }) => signatureOf(id))]
+
+    const known = this.folders.get(keyOf(wanted))
+    if (known !== undefined) return known
+    const files = await openSmallFiles(wanted.base, access, wanted.store)
+    const folder = { lock: null, ...wanted, files, own: new Set<string>(), levels: 0 }
+    this.folders.set(keyOf(wanted), folder)
+    return folder
+  }
+
+  async write(folder: Folder, name: string): Promise<void> {
+    if (this.isClosed) return
+    folder.own.add(name)
+    await folder.files.write(name, this.signature)
+  }
+
+  /** Whether this plan has written the file. */
+  async finds({ files }: Folder, name: string): Promise<boolean> {
+    return (await files.read(name))?.text === this.signature
+  }
+
+  /** `writing`: a write that is under way, and would bring a file back. */
+  async close(writing: Promise<unknown> | null = null): Promise<void> {
+    this.isClosed = true
+    const folders = [...this.folders.values()]
+    this.folders.clear()
+    await patiently(Promise.resolve(writing).then(() => forEach(folders, (folder) => this.#release(folder))))
+    for (const { files } of folders) files.close()
+  }
+
+  async #release({ files, own, levels }: Folder): Promise<void> {
+    const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
+    for (const name of names) {
+      const text = (await files.read(name))?.text ?? ''
+      const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.#signatures.includes(text)
+      if (isOwn) await files.remove(name)
+    }
+    if (names.length > 0) await files.removeBase(levels)
+  }
+}
+
+/** `file:` and `direct:` reach the same files. */
+export function keyOf({ base, lock = null }: WantedFolder): string {
+  return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
+}
+
+export function runIn(signature: string | null): string | null {
+  return /^[\w.-]+/.exec(signature ?? '')?.[0] ?? null
+}
+
+/** Ignores errors. Folders on file systems take turns: if a mount hangs, it then holds only one of the runtime's threads for files. */
+export async function forEach(folders: Iterable<Folder>, action: (folder: Folder) => Promise<void>): Promise<void> {
+  const groups = Map.groupBy(folders, (folder) => (kindOf(folder.base) === 'files' ? null : folder))
+  await Promise.all(
+    [...groups.values()].map(async (group) => {
+      for (const folder of group) await action(folder).catch(() => {})
+    }),
+  )
+}
+
+export const patiently = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})
