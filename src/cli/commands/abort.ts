@@ -8,7 +8,7 @@ import type { Options } from '../arguments/command-table.ts'
 import { type AskedMesh, askPeers, type PeerRow } from '../control/ask-peers.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { isDecided } from '../control/follow.ts'
-import { endedMembers } from '../control/leaderless.ts'
+import { FollowedPeers } from '../control/followed-peers.ts'
 import { AgentStopper, describeStop, hasStoppedAlone } from '../control/stop-agents.ts'
 import type { PeerFolder } from '../launch/remote/remote-peer.ts'
 import { loadRun, openRuns } from '../launch/remote/run-state.ts'
@@ -152,11 +152,12 @@ async function outcomeOf(rows: readonly PeerRow[], stopper: AgentStopper): Promi
   // A start that is only proposed would be tried again while its submission is waiting.
   if (!isUnderWay) members.unshift(...waiting)
 
-  const unanswered = new Set(rows.filter(({ status }) => status === null).map(({ peerId }) => peerId))
+  const peers = new FollowedPeers()
+  for (const { peerId, status } of rows) if (status !== null) peers.takeStatus(status.core, peerId)
   const ends: Finished[] = []
   for (const { peerId, address } of members) {
     const answer = await stopper.ask({ peerId, addrs: address === '' ? [] : [address] })
-    if (answer === null) unanswered.add(peerId)
+    if (answer === null) peers.of(peerId).isDone = false
     if (answer?.type === 'withdrawn') return { kind: 'withdrawn' }
     if (answer?.type === 'finished') ends.push(answer)
   }
@@ -165,25 +166,13 @@ async function outcomeOf(rows: readonly PeerRow[], stopper: AgentStopper): Promi
   if (end !== undefined) {
     const { plan, status, reason } = end
     if (!hasStoppedAlone(end)) return { kind: 'ended', plan: plan.number, status, reason }
-    return { kind: 'stopped', plan: plan.number, mayGoOn: goingOn(rows, unanswered) }
+    return { kind: 'stopped', plan: plan.number, mayGoOn: peers.mayGoOn() }
   }
 
   const silent = rows.filter(({ status, gone }) => status === null && !gone).map(({ name }) => name)
   // The plan may have ended since the members reported their status.
-  const isIdle = silent.length === 0 && ends.length === 0 && !members.some(({ peerId }) => unanswered.has(peerId))
+  const isIdle = silent.length === 0 && ends.length === 0 && members.every(({ peerId }) => peers.of(peerId).isDone)
   return isIdle ? { kind: 'idle' } : { kind: 'unknown', silent }
-}
-
-/** The members that haven't answered, unless another one knows that they have ended. */
-function goingOn(rows: readonly PeerRow[], unanswered: ReadonlySet<string>): string[] {
-  const cores = rows.flatMap(({ status }) => status?.core ?? [])
-  const ended = cores.flatMap(({ leaderless }) => (leaderless === null ? [] : endedMembers(leaderless)))
-  const answered = rows.flatMap(({ peerId }) => (unanswered.has(peerId) ? [] : peerId))
-
-  const unknown = cores
-    .flatMap(({ members }) => members)
-    .filter(({ peer, name }) => !answered.includes(peer) && !ended.includes(name))
-  return [...new Set(unknown.map(({ name }) => name))]
 }
 
 function describe(runId: string, outcome: AbortOutcome): string {

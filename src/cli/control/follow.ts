@@ -11,12 +11,14 @@ import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
-import { endedMembers } from './leaderless.ts'
+import { FollowedPeers } from './followed-peers.ts'
 import { AgentStopper, describeStop, hasStoppedAlone } from './stop-agents.ts'
 
 export interface FollowOptions {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
   readonly plan: FollowedPlan
+  /** Gets what is learned about each peer, for a caller that asks afterwards. */
+  readonly peers?: FollowedPeers
   /** How long to look for agents that are out of reach once the plan was accepted, ms: as long as it can run. Default: a minute. */
   readonly patienceMs?: number
   /** Once the plan was accepted, waits for agents until `isUnwanted`, even if all seem to have ended. */
@@ -109,18 +111,11 @@ class PlanFollower {
   /** The end that follows from the last decision, in case the peers exit before they report it. */
   #decidedEnd: Finished | null = null
   #accepted = false
-  readonly #asked = new Set<string>()
-  readonly #retryAt = new Map<string, number>()
-  /** Peers that last answered that they don't know the plan. */
-  readonly #strangers = new Set<string>()
-  /** Peers that last reported that they have no leader, or couldn't be reached. After a split, the others may continue. */
-  readonly #leaderless = new Set<string>()
+  readonly #peers: FollowedPeers
   /** When a peer last reported about the plan, and when a peer that may know it was last connected. */
   #heardAt = performance.now()
   #reachedAt = performance.now()
   #isSilenceTold = false
-  /** Names of the members that the last peer without a leader knew to have ended. */
-  #ended: readonly string[] = []
   /** The first member that continued alone, in case no other peer knows more. */
   #kept: { readonly source: Source; readonly since: number } | null = null
   /** Set while that member is followed: decisions of others don't fit its own. */
@@ -129,11 +124,10 @@ class PlanFollower {
   #overruling: Source | null = null
   /** After an abort: resolves when all agents have answered it, or have had their time. */
   #allTold: Promise<unknown> | null = null
-  /** Those that didn't answer it. */
-  readonly #untold = new Set<string>()
 
   constructor(options: FollowOptions) {
     this.#options = options
+    this.#peers = options.peers ?? new FollowedPeers()
     this.#accepted = options.plan.isAccepted ?? false
   }
 
@@ -171,41 +165,39 @@ class PlanFollower {
         await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
         continue
       }
-      if (source === null) this.#leaderless.add(asked.peerId)
+      const known = this.#peers.of(asked.peerId)
+      if (source === null) known.seemsCutOff = true
       const end = source === null ? null : await this.#listenUnlessOverruled(source)
       if (end === null && this.#decidedEnd !== null) return this.#decidedEnd
-      if (end === null) this.#retryAt.set(asked.peerId, performance.now() + RETRY_AFTER_MS)
-      else if (end.kind === 'alone') this.#asked.add(asked.peerId)
-      else if (end.kind === 'finished' && (end.status === 'excluded' || end.status === 'quorum_lost')) {
-        this.#asked.add(asked.peerId)
-        // An excluded peer doesn't know how the plan ended for the others.
-        if (end.status === 'quorum_lost') this.#quorumLost = end
-      } else if (end.kind === 'finished' && hasStoppedAlone(end)) {
+      if (end === null) known.retryAt = performance.now() + RETRY_AFTER_MS
+      // An excluded peer doesn't know how the plan ended for the others.
+      else if (end.kind === 'alone' || (end.kind === 'finished' && end.status === 'excluded')) known.isDone = true
+      else if (end.kind === 'finished' && (end.status === 'quorum_lost' || hasStoppedAlone(end))) {
         // A majority may still decide, or go on without this peer.
-        this.#asked.add(asked.peerId)
+        known.isDone = true
         this.#quorumLost = end
-        await this.#allTold
+        if (hasStoppedAlone(end)) await this.#allTold
       } else return end
     }
     return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
   }
 
   async #tellAll(over: AbortSignal): Promise<void> {
-    const { mesh, plan, abortPlan, onDocument } = this.#options
+    const { mesh, plan, abortPlan } = this.#options
     const request = { type: 'abort', reason: String(abortPlan.reason), submission: plan.submission } as const
     const stopper = new AgentStopper(mesh, request, STOPPED_AFTER_MS + this.#crowdedMs())
     over.addEventListener('abort', () => stopper.close())
 
     const tell = async (peer: PeerInfo): Promise<void> => {
-      const answer = await stopper.ask(peer, (editions) => onDocument(editions, peer))
-      if (answer === null) this.#untold.add(peer.peerId)
-      if (answer?.type === 'no_plan') this.#strangers.add(peer.peerId)
+      const answer = await stopper.ask(peer, (editions) => this.#passOn(editions, peer))
+      if (answer === null) this.#peers.of(peer.peerId).hasMissedAbort = true
+      if (answer?.type === 'no_plan') this.#peers.of(peer.peerId).isStranger = true
       if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return
 
       // Its process may end before it is asked again.
-      this.#asked.add(peer.peerId)
+      this.#peers.of(peer.peerId).isDone = true
       this.#quorumLost = { kind: 'finished', status: answer.status, reason: answer.reason, unilateral: true }
-      onDocument(answer, peer)
+      this.#passOn(answer, peer)
     }
     await Promise.all(this.#mayBeAlive().map(tell))
   }
@@ -213,7 +205,9 @@ class PlanFollower {
   /** All agents in reach have stopped without a decision. */
   #isStoppedEverywhere(): boolean {
     if (this.#quorumLost === null || !hasStoppedAlone(this.#quorumLost)) return false
-    return this.#candidates().every(({ peerId }) => this.#untold.has(peerId) || this.#strangers.has(peerId))
+    return this.#candidates().every(
+      ({ peerId }) => this.#peers.of(peerId).hasMissedAbort || this.#peers.of(peerId).isStranger,
+    )
   }
 
   #mayBeAlive(): PeerInfo[] {
@@ -240,7 +234,7 @@ class PlanFollower {
 
   /** Agents that may know of the plan, and aren't known to have ended. */
   #silent(): string[] {
-    const silent = this.#candidates().filter(({ peerId }) => !this.#strangers.has(peerId))
+    const silent = this.#candidates().filter(({ peerId }) => !this.#peers.of(peerId).isStranger)
     return silent.map(({ name }) => name)
   }
 
@@ -260,33 +254,30 @@ class PlanFollower {
 
   /** Peers that have gone may have completed the plan without those that were cut off. */
   #lostFor(end: Finished): Finished {
-    if (hasStoppedAlone(end)) {
-      const members = this.#only?.agreed.members ?? this.#members
-      const goingOn = members.filter(({ peer, name }) => !this.#asked.has(peer) && !this.#ended.includes(name))
-      return { ...end, reason: `${end.reason}; ${describeStop(goingOn.map(({ name }) => name))}` }
-    }
+    if (hasStoppedAlone(end)) return { ...end, reason: `${end.reason}; ${describeStop(this.#peers.mayGoOn())}` }
 
-    const unheard = this.#members.filter(({ peer }) => !this.#asked.has(peer)).map(({ name }) => name)
+    const unheard = this.#members.filter(({ peer }) => !this.#peers.of(peer).isDone).map(({ name }) => name)
     if (unheard.length === 0) return end
     return { ...end, reason: `${end.reason}; it is unknown how the plan ended for ${unheard.join(', ')}` }
   }
 
   #candidates(): PeerInfo[] {
     const candidates = agentsOf(this.#options.mesh).filter(({ connected, isSought, peerId }) => {
-      return (connected || isSought) && !this.#asked.has(peerId) && (this.#only?.peer ?? peerId) === peerId
+      return (connected || isSought) && !this.#peers.of(peerId).isDone && (this.#only?.peer ?? peerId) === peerId
     })
     // Those that can be asked at once come first, and of these the ones that may have a leader.
-    const place = ({ connected, peerId }: PeerInfo) => (connected ? 0 : 2) + (this.#leaderless.has(peerId) ? 1 : 0)
+    const place = ({ connected, peerId }: PeerInfo) =>
+      (connected ? 0 : 2) + (this.#peers.of(peerId).seemsCutOff ? 1 : 0)
     return candidates.sort((a, b) => place(a) - place(b))
   }
 
   #pickPeer(): PeerInfo | null {
     const candidates = this.#candidates()
-    const untried = candidates.find(({ peerId }) => !this.#retryAt.has(peerId))
+    const untried = candidates.find(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
     if (untried !== undefined) return untried
     if (this.#kept !== null && performance.now() - this.#kept.since >= ALONE_AFTER_MS) return null
     const now = performance.now()
-    const retryAt = ({ peerId }: PeerInfo): number => this.#retryAt.get(peerId) ?? 0
+    const retryAt = ({ peerId }: PeerInfo): number => this.#peers.of(peerId).retryAt
     // The one that has waited longest comes first: two silent peers would otherwise take turns, and hide all others.
     const due = candidates.filter((peer) => retryAt(peer) <= now)
     return due.sort((a, b) => Number(b.connected) - Number(a.connected) || retryAt(a) - retryAt(b))[0] ?? null
@@ -299,7 +290,7 @@ class PlanFollower {
     if (this.#candidates().length > 0 && performance.now() - since < ALONE_AFTER_MS) return null
     this.#kept = null
     this.#only = { peer: source.peer.peerId, agreed: { after: this.#after, members: this.#members } }
-    this.#asked.delete(this.#only.peer)
+    this.#peers.of(this.#only.peer).isDone = false
     return source
   }
 
@@ -325,7 +316,7 @@ class PlanFollower {
     source.backlog.stop()
     await ended
     this.#overruling = first
-    this.#asked.add(only.peer)
+    this.#peers.of(only.peer).isDone = true
     this.#only = null
     this.#after = only.agreed.after
     this.#members = only.agreed.members
@@ -339,12 +330,12 @@ class PlanFollower {
    * known to be running the plan.
    */
   async #seekOthers({ peer: alone, agreed }: Only, signal: AbortSignal, isLast: () => boolean): Promise<Source | null> {
-    const dismissed = new Set(this.#asked)
+    const dismissed = new Set([alone])
     const silent = new Set<string>()
     let isTold = false
     for (let turn = 0; !signal.aborted; turn += 1) {
       const others = agentsOf(this.#options.mesh).filter(
-        ({ connected, peerId }) => connected && peerId !== alone && !dismissed.has(peerId),
+        ({ connected, peerId }) => connected && !dismissed.has(peerId) && !this.#peers.of(peerId).isDone,
       )
       if (isLast() && others.every(({ peerId }) => silent.has(peerId))) return null
       const next = others[turn % Math.max(1, others.length)]
@@ -413,11 +404,8 @@ class PlanFollower {
     for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
       const end = this.#take(next, peer)
       // A peer that doesn't know the plan, after a restart for example, can't tell how it ends.
-      if (end === null) this.#strangers.add(peer.peerId)
-      else {
-        this.#strangers.delete(peer.peerId)
-        this.#heardAt = performance.now()
-      }
+      this.#peers.of(peer.peerId).isStranger = end === null
+      if (end !== null) this.#heardAt = performance.now()
       if (end === 'more' && !this.#isOnWrongSide(next, peer)) continue
       if (end === 'more') break
       if (end?.kind === 'alone' && this.#kept === null && this.#isMember(peer)) {
@@ -432,13 +420,14 @@ class PlanFollower {
 
   /** After a split this peer may be on the smaller side: true if it has no leader, and another one may have one. */
   #isOnWrongSide(document: NodeDocument, { peerId }: PeerInfo): boolean {
-    if (document.type === 'decision') this.#leaderless.clear()
+    if (document.type === 'decision') this.#peers.forgetCuts()
     if (document.type !== 'alive' || this.#only !== null) return false
-    this.#leaderless.delete(peerId)
+    const peer = this.#peers.of(peerId)
     // On a crowded host an election takes this long without any split.
-    if (document.leaderless === null || document.leaderless.sinceMs < this.#crowdedMs()) return false
-    this.#leaderless.add(peerId)
-    const mayLead = (other: PeerInfo) => !this.#leaderless.has(other.peerId) && !this.#strangers.has(other.peerId)
+    peer.seemsCutOff = document.leaderless !== null && document.leaderless.sinceMs >= this.#crowdedMs()
+    if (!peer.seemsCutOff) return false
+    const mayLead = (other: PeerInfo) =>
+      !this.#peers.of(other.peerId).seemsCutOff && !this.#peers.of(other.peerId).isStranger
     return this.#candidates().some((other) => other.connected && this.#isMember(other) && mayLead(other))
   }
 
@@ -450,7 +439,7 @@ class PlanFollower {
         return { kind: 'error', code: document.code, message: document.message, exit: document.exit }
       case 'outcome':
         if (document.outcome.status !== 'accepted') return { kind: 'rejected', outcome: document.outcome }
-        if (!this.#accepted) this.#options.onDocument(document, peer)
+        if (!this.#accepted) this.#passOn(document, peer)
         this.#accepted = true
         return this.#options.detach ? { kind: 'accepted' } : 'more'
       case 'decision':
@@ -460,28 +449,30 @@ class PlanFollower {
         this.#members = document.decision.members
         this.#keepMember()
         this.#noteEnd(document)
-        this.#options.onDocument(document, peer)
+        this.#passOn(document, peer)
         return 'more'
       case 'members':
         if (document.sequence !== this.#after + 1) return 'more'
         // A peer that was excluded may be back.
-        for (const { peer } of document.members) if (!this.#isMember({ peerId: peer })) this.#asked.delete(peer)
+        for (const { peer } of document.members)
+          if (!this.#isMember({ peerId: peer })) this.#peers.of(peer).isDone = false
         this.#members = document.members
-        this.#options.onDocument(document, peer)
-        return 'more'
-      case 'alive':
-        if (document.leaderless !== null) this.#ended = endedMembers(document.leaderless)
-        this.#options.onDocument(document, peer)
+        this.#passOn(document, peer)
         return 'more'
       case 'finished': {
         const { status, reason, unilateral } = document
-        this.#options.onDocument(document, peer)
+        this.#passOn(document, peer)
         return { kind: 'finished', status, reason, unilateral }
       }
       default:
-        this.#options.onDocument(document, peer)
+        this.#passOn(document, peer)
         return 'more'
     }
+  }
+
+  #passOn(document: NodeDocument, from: PeerInfo): void {
+    this.#peers.take(document, from.peerId)
+    this.#options.onDocument(document, from)
   }
 
   #noteEnd({ decision, unilateral }: Extract<NodeDocument, { type: 'decision' }>): void {

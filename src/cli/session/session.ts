@@ -5,6 +5,7 @@ import type { Mesh } from '../../mesh/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { Contact } from '../control/contact.ts'
 import { type FollowEnd, followPlan } from '../control/follow.ts'
+import { FollowedPeers } from '../control/followed-peers.ts'
 import { describeGathering, type Gathering } from '../control/gathering.ts'
 import { untilWritten } from '../control/members-written.ts'
 import {
@@ -57,7 +58,6 @@ import { deviceLine } from '../terminal/notices.ts'
 import { isWatched, say } from '../terminal/say.ts'
 import type { Killed } from './kill.ts'
 import { longestRunMs } from './longest-run.ts'
-import { LostQuorum } from './lost-quorum.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import type { StopSignals } from './signals.ts'
 
@@ -151,7 +151,7 @@ class Session {
   #editionJournal: EditionJournal | null = null
   readonly #toldReleases = new Set<string>()
   readonly #contact: Contact
-  readonly #lostQuorum: LostQuorum
+  readonly #peers = new FollowedPeers()
   readonly #commands: TimedCommands
   #decisions: Decided[] = []
   readonly #resumeCheck: ResumeCheck
@@ -174,7 +174,6 @@ class Session {
     this.#submission = options.attachedTo ?? newSubmission(process.env)
     this.#resumeCheck = new ResumeCheck(options.noted?.past)
     this.#contact = new Contact(options.mesh)
-    this.#lostQuorum = new LostQuorum(options.plan)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
     const isTerminal = isWatched(process.stderr)
@@ -195,6 +194,7 @@ class Session {
     const note = JSON.stringify(this.#options.noted?.note ?? { origin: { version: ownVersion() } })
     const following = followPlan({
       mesh,
+      peers: this.#peers,
       plan: { yaml: plan.yaml, note, agents, submission: this.#submission, isAccepted: attachedTo !== null },
       ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
       neverGivesUp: onHeard !== undefined,
@@ -262,7 +262,6 @@ class Session {
   #take(document: NodeDocument, from: PeerId): void {
     const now = Date.now()
     this.#contact.heard(from)
-    this.#lostQuorum.take(document, from)
     this.#options.onHeard?.()
     if (this.#isOutOfReach) this.#display.print('connected again')
     this.#isOutOfReach = false
@@ -507,7 +506,7 @@ class Session {
         const summary = await this.#finish(status, reason, unilateral)
         const exit = ofRefusal ?? exitOf(status, summary?.verdict ?? 'unfinished')
         const isWhole = this.#results !== null && this.#whyUnwritten === null
-        const isLostForAll = this.#lostQuorum.isFinal
+        const isLostForAll = this.#peers.isLostForAll(this.#options.plan)
         return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, isLostForAll, summary }
       }
     }

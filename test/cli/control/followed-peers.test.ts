@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { NodeDocument } from '../../../src/cli/control/client-protocol.ts'
+import { FollowedPeers } from '../../../src/cli/control/followed-peers.ts'
 import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { LostQuorum } from '../../../src/cli/session/lost-quorum.ts'
 import { planOf } from '../results/runs.ts'
 
 const without = (reason: string) => ({ type: 'alive', leaderless: { missing: [{ name: 'b', reason }] } })
@@ -18,13 +18,12 @@ it.each([
   ['it had a leader again after its work', 'abc', 'all_or_nothing', [CUT_OFF, WORKS, LED, CUT_OFF], false],
 ])('one agent loses the quorum, and %s', (_, names, policy, heard, isFinal) => {
   const yaml = planOf('type: execute').replace('stages:', `barrier_sync: { type: ${policy} }, stages:`)
-  const quorum = new LostQuorum(parsePlan(yaml))
+  const peers = new FollowedPeers()
   const start = {
     type: 'decision',
     decision: { sequence: 0, members: [...names].map((name) => ({ peer: name, name })) },
   }
 
-  for (const one of [start, ...heard, { type: 'finished', status: 'quorum_lost' }])
-    quorum.take(one as NodeDocument, 'a')
-  expect(quorum.isFinal).toBe(isFinal)
+  for (const one of [start, ...heard, { type: 'finished', status: 'quorum_lost' }]) peers.take(one as NodeDocument, 'a')
+  expect(peers.isLostForAll(parsePlan(yaml))).toBe(isFinal)
 })
