@@ -18,14 +18,13 @@ import { type CommandNews, type Containment, now } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { exitOf, NO_OUTLINE } from '../model/mod.ts'
 import {
-  EarlyPosts,
-  EditionJournal,
   inWholeRun,
   Journal,
   markOwner,
   type Observation,
   type Owner,
   observationOf,
+  Recorder,
   readEditions,
   removeEditions,
   takeOverFormer,
@@ -176,16 +175,14 @@ class PlanWork {
   readonly #start: StartDecision
   readonly #written = Promise.withResolvers<void>()
   readonly #runtime: AgentRuntime
-  readonly #results: Promise<Journal | null>
-  #editionJournal: EditionJournal | null = null
+  readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
+  readonly #opened: Promise<void>
   /** Set if this process asks to be admitted again. Resolves to whether it was. */
   #return: PromiseWithResolvers<boolean> | null = null
   /** Set if a later process may take over the result folder. */
   #owner: Owner | null = null
   /** Resolves to the exit code. */
   #finished: Promise<number> | null = null
-  /** Resolves when all decisions so far are written. */
-  #recorded: Promise<void> = Promise.resolve()
 
   /** `before`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
   constructor(options: AgentOptions, runtime: AgentRuntime, before: PlanWork | null) {
@@ -204,14 +201,18 @@ class PlanWork {
     this.exchange = exchange
     if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)
     observers.editions(runtime.start.plan, exchange.editions)
-    const keepWhole = (sequence: number, report: string): void => this.#keepWhole(sequence, report)
+    const keepWhole = (sequence: number, report: string): void =>
+      this.#recorder.write('a result that is too large to send', (results) =>
+        results?.folder.keepWhole(this.agent, sequence, report),
+      )
     this.stages = new OwnStages({ mesh, observers, kill, beforeReady, runtime, exchange, keepWhole })
 
-    this.#results = this.#open()
-    const kept = new EarlyPosts()
-    void this.#results.then((results) => kept.passTo(results?.folder ?? null))
+    this.#recorder.write('results', async () => {
+      await this.#recorder.use(() => this.#open()).catch((error) => this.#warn('Cannot write results', error))
+    })
+    this.#opened = this.#recorder.written
     runtime.channelEnd.onPost = (post) => {
-      kept.add(post)
+      this.#recorder.addPost(post)
       options.observers.post(runtime.start.plan, post)
     }
     runtime.logOperations((name) => this.#logFile(name))
@@ -220,30 +221,24 @@ class PlanWork {
   /** Null if results aren't written here. */
   async #logFile(name: string): Promise<string | null> {
     try {
-      return (await (await this.#results)?.folder.logFile(this.agent, name)) ?? null
+      await this.#opened
+      return (await this.#recorder.results?.folder.logFile(this.agent, name)) ?? null
     } catch (error) {
       this.#warn('Cannot write logs into the result folder', error)
       return null
     }
   }
 
-  async #open(): Promise<Journal | null> {
-    try {
-      const { out, runId, observers } = this.#options
-      const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
-      observers.outline(this.#start.plan, outline)
-      const journal = await Journal.open({ out, runId, start: this.#start, outline })
-      this.#editionJournal = new EditionJournal(journal.folder.dir, this.exchange.editions, (error) =>
-        this.#warn('Could not write the results of the running stage', error),
-      )
-      await this.#takeOver(journal).catch((error) =>
-        this.#warn("Could not take over the former process's results", error),
-      )
-      return journal
-    } catch (error) {
-      this.#warn('Cannot write results', error)
-      return null
-    }
+  async #open(): Promise<Journal> {
+    const { out, runId, observers } = this.#options
+    const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
+    observers.outline(this.#start.plan, outline)
+    const journal = await Journal.open({ out, runId, start: this.#start, outline })
+    this.#recorder.keepEditions(journal.folder.dir, this.exchange.editions)
+    await this.#takeOver(journal).catch((error) =>
+      this.#warn("Could not take over the former process's results", error),
+    )
+    return journal
   }
 
   async #takeOver({ folder }: Journal): Promise<void> {
@@ -272,27 +267,12 @@ class PlanWork {
     return held !== undefined && rankOf(held.report) > wanted.after ? wholeReport(held, this.#start) : undefined
   }
 
-  #keepWhole(sequence: number, report: string): void {
-    this.#write('a result that is too large to send', ({ folder }) => folder.keepWhole(this.agent, sequence, report))
-  }
-
-  /** Writes happen one after another, and no stage or barrier waits for them. */
-  #write(what: string, write: (results: Journal) => Promise<void>): void {
-    this.#recorded = this.#recorded.then(async () => {
-      const results = await this.#results
-      if (results !== null) await write(results).catch((error) => this.#warn(`Could not write ${what}`, error))
-    })
-  }
-
   record(decided: Event<'decided'>): void {
     const { decision } = decided
     if (decision.plan.uid !== this.#start.plan.uid) return
     this.#runtime.note(decision)
     this.exchange.note(decision)
-    this.#write(`decision ${decision.sequence}`, async (results) => {
-      await results.recordAll(inWholeRun(this.#start, decided))
-      this.#editionJournal?.recorded(decision.sequence)
-    })
+    this.#recorder.writeDecision(decision.sequence, (results) => results?.recordAll(inWholeRun(this.#start, decided)))
   }
 
   change({ change }: Event<'members_changed'>): void {
@@ -324,8 +304,7 @@ class PlanWork {
   }
 
   observe(observation: Observation | null): void {
-    if (observation === null || this.#finished !== null) return
-    void this.#results.then((results) => results?.observe(observation))
+    if (observation !== null && this.#finished === null) this.#recorder.observe(observation)
   }
 
   async leave(exit: number): Promise<number> {
@@ -351,8 +330,8 @@ class PlanWork {
     await this.stages.ended()
     const undelivered = editions.reports(this.#start)
     if (undelivered.length > 0) this.#options.observers.undelivered(this.#start.plan, undelivered)
-    await this.#recorded
-    await this.#editionJournal?.close()
+    await this.#recorder.written
+    await this.#recorder.closeEditions()
     const results = await this.#ownResults()
     const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
     const ending = {
@@ -377,7 +356,7 @@ class PlanWork {
 
   /** Null if there are none, or if the folder now belongs to the process that has replaced this one. */
   async #ownResults(): Promise<Journal | null> {
-    const results = await this.#results
+    const { results } = this.#recorder
     if (results === null || this.#owner === null) return results
     return (await wasTakenOver(results.folder, this.#owner)) ? null : results
   }

@@ -50,7 +50,7 @@ export {
 } from './folder/editions/editions.ts'
 export { reportsToJoin } from './folder/editions/join.ts'
 export { hasHeir, markOwner, OWN_FILES, type Owner, ownersIn, takeOverFormer, wasTakenOver } from './folder/former.ts'
-export { EarlyPosts, readHeard } from './folder/heard-log.ts'
+export { readHeard } from './folder/heard-log.ts'
 export { hasResultFiles, inspect } from './folder/inspect.ts'
 export {
   Journal,
@@ -64,6 +64,7 @@ export { untilDiskIsQuiet } from './folder/quiet-disk.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'
+export { Recorder } from './folder/recorder.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
 export type * from './folder/types.ts'
 export { openResults } from './folder/writer.ts'

@@ -28,16 +28,14 @@ import { writeReport } from '../report/mod.ts'
 import type { OpenFolder } from '../results/mod.ts'
 import {
   type Decided,
-  EarlyPosts,
-  EditionJournal,
   Editions,
   noteOf,
-  type Observation,
   openResults,
   type Past,
   type PlanEnd,
   type PlanNote,
   type PlanResults,
+  Recorder,
   ResultsSoFar,
   type RunSummary,
   removeEditions,
@@ -145,10 +143,8 @@ class Session {
   readonly #options: SessionOptions
   readonly #display: ProgressDisplay
   #view: PlanView
-  #results: OpenFolder | null = null
-  readonly #posts = new EarlyPosts()
+  readonly #recorder = new Recorder<OpenFolder>((_, error) => this.#unwritten('could not write the results', error))
   readonly #editions = new Editions()
-  #editionJournal: EditionJournal | null = null
   readonly #toldReleases = new Set<string>()
   readonly #contact: Contact
   readonly #peers = new FollowedPeers()
@@ -160,7 +156,6 @@ class Session {
   readonly #isOver = Promise.withResolvers<void>()
   /** Number of the plan; 0 until it is accepted. */
   #accepted = 0
-  #written: Promise<void> = Promise.resolve()
   /** Why the result folder isn't whole; null if it is. */
   #whyUnwritten: string | null = null
   /** What was shown last about missing agents. */
@@ -218,11 +213,11 @@ class Session {
       this.#isOver.resolve()
       if (typeof end === 'string') {
         // A folder without its first decision belongs to no plan, so the whole results would never replace it.
-        await atMost(QUIT_WRITES_MS, Promise.race([this.#written, signals.second]))
+        await atMost(QUIT_WRITES_MS, Promise.race([this.#recorder.written, signals.second]))
         return this.#quit()
       }
       await this.#commands.finish()
-      await this.#written
+      await this.#recorder.written
       const decisions = this.#decisions.map(({ decision }) => decision)
       const ofMembers = end.kind === 'lost' ? null : untilWritten(mesh, this.#submission, decisions)
       const closed = await this.#close(end)
@@ -232,13 +227,13 @@ class Session {
       hasEnded = true
       this.#commands.cancel()
       this.#display.close()
-      void this.#editionJournal?.close()
+      void this.#recorder.closeEditions()
     }
   }
 
   /** Doesn't wait for the plan. Data that it has lost so far still decides the exit code. */
   #quit(): SessionEnd {
-    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#results }
+    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results }
     const end = { status: 'aborted', reason: quit.reason, unilateral: false } as const
     if (this.#inMemory(end)?.verdict !== 'data_lost') return quit
     return { ...quit, reason: `${quit.reason}. The plan had found lost data by then`, exit: EXIT_DATA_LOST }
@@ -292,12 +287,12 @@ class Session {
         return this.#show(withLeaderless(this.#view, document.leaderless))
       case 'post':
         this.#tell(deviceLine(this.#options.plan, document.post))
-        return this.#posts.add(document.post)
+        return this.#recorder.addPost(document.post)
       case 'editions':
         for (const edition of document.editions) this.#keep(edition)
         return
       case 'observed':
-        return this.#observe(document.observation)
+        return this.#recorder.observe(document.observation)
       default:
         return
     }
@@ -321,10 +316,6 @@ class Session {
     if (this.#options.attachedTo === null) this.#commands.decided(decision)
     this.#show(withDecision(this.#view, decision, unilateral, now))
     for (const one of toRecord) this.#write(one)
-  }
-
-  #observe(observation: Observation): void {
-    this.#written = this.#written.then(() => this.#results?.observe(observation))
   }
 
   #tellRelease({ name, version }: { readonly name: string; readonly version: string }): void {
@@ -380,16 +371,12 @@ class Session {
     if (start?.decision.kind !== 'start') return
     const { out, runId, plan } = this.#options
     const init = { out, runId, start: start.decision, outline: describedOutline(plan, start.decision.members) }
-    this.#written = this.#written.then(async () => {
-      try {
-        if (this.#results === null) return
-        this.#posts.passTo(null)
-        await this.#results.saveHeard()
-        this.#results = await rewindResults(this.#results.dir, init, kept)
-      } catch (error) {
-        this.#unwritten('could not write the results', error)
-      }
-      this.#posts.passTo(this.#results)
+    this.#recorder.write('the results', async (results) => {
+      if (results === null) return
+      await this.#recorder.use(async () => {
+        await results.saveHeard()
+        return await rewindResults(results.dir, init, kept)
+      })
     })
   }
 
@@ -397,15 +384,10 @@ class Session {
     const { decision } = document
     const harmless = this.#untilHarmless(decision.sequence + 1)
     if (decision.kind === 'abort' || decision.sequence >= this.#options.plan.stages.length) this.#isOver.resolve()
-    this.#written = this.#written.then(async () => {
+    this.#recorder.writeDecision(decision.sequence, async (results) => {
       await harmless
-      try {
-        if (this.#results === null) await this.#open(decision.sequence)
-        else await record(this.#results, document)
-        this.#editionJournal?.recorded(decision.sequence)
-      } catch (error) {
-        this.#unwritten('could not write the results', error)
-      }
+      if (results === null) await this.#open(decision.sequence)
+      else await record(results, document)
     })
   }
 
@@ -416,9 +398,9 @@ class Session {
     // One sync can take most of a peak's step, or of a profile's stage. Elsewhere it matters more that a killed command leaves a whole folder.
     const { name, stages } = this.#options.plan.outline
     const stage = stages.find(({ iterations }) => iterations.some(({ sequence }) => sequence === next))
-    if (this.#results === null || (stage?.isPeak !== true && name !== 'profile')) return
+    if (this.#recorder.results === null || (stage?.isPeak !== true && name !== 'profile')) return
 
-    await Promise.race([untilDiskIsQuiet(this.#results.dir), this.#isOver.promise])
+    await Promise.race([untilDiskIsQuiet(this.#recorder.results.dir), this.#isOver.promise])
   }
 
   /** Also after an earlier attempt failed, for example because the disk was full: with all decisions up to `sequence`. */
@@ -427,11 +409,9 @@ class Session {
     const documents = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
     const start = documents[0]?.decision
     if (start?.kind !== 'start') return
-    const results = await openResults({ out, runId, start, outline: describedOutline(plan, start.members) })
-    this.#results = results
-    this.#posts.passTo(results)
-    const onFailure = (error: unknown) => this.#unwritten('could not write the results', error)
-    this.#editionJournal = new EditionJournal(results.dir, this.#editions, onFailure)
+    const outline = describedOutline(plan, start.members)
+    const results = await this.#recorder.use(() => openResults({ out, runId, start, outline }))
+    this.#recorder.keepEditions(results.dir, this.#editions)
     let failure: unknown = null
     for (const document of documents) {
       // Results that can't be written now are written with the next decision.
@@ -473,7 +453,7 @@ class Session {
   async #close(end: FollowEnd): Promise<SessionEnd> {
     const plan = this.#accepted
     const { unilateral } = this.#view
-    const nothing = { plan, unilateral, results: this.#results, isWhole: false, summary: null }
+    const nothing = { plan, unilateral, results: this.#recorder.results, isWhole: false, summary: null }
     const { refusal, lacksObjects, exit: ofRefusal } = this.#resumeCheck
     if (refusal !== null) return { ...nothing, status: 'rejected', reason: refusal, exit: ofRefusal ?? 1, lacksObjects }
 
@@ -505,9 +485,10 @@ class Session {
         this.#show(withEnd(this.#view, status, reason, unilateral))
         const summary = await this.#finish(status, reason, unilateral)
         const exit = ofRefusal ?? exitOf(status, summary?.verdict ?? 'unfinished')
-        const isWhole = this.#results !== null && this.#whyUnwritten === null
+        const { results } = this.#recorder
+        const isWhole = results !== null && this.#whyUnwritten === null
         const isLostForAll = this.#peers.isLostForAll(this.#options.plan)
-        return { plan, status, reason, unilateral, exit, results: this.#results, isWhole, isLostForAll, summary }
+        return { plan, status, reason, unilateral, exit, results, isWhole, isLostForAll, summary }
       }
     }
   }
@@ -525,17 +506,17 @@ class Session {
   }
 
   async #complete(end: PlanEnd): Promise<RunSummary | null> {
-    if (this.#results === null) {
+    if (this.#recorder.results === null) {
       await this.#open(Number.POSITIVE_INFINITY).catch((error) => {
         this.#unwritten('could not write the results', error)
         this.#tell('The results are not lost: every agent has them in its own result folder')
       })
     }
-    const results = this.#results
+    const results = this.#recorder.results
     if (results === null) return this.#inMemory(end)
     for (const report of this.#undelivered()) results.addUndelivered(report)
     try {
-      await this.#editionJournal?.close()
+      await this.#recorder.closeEditions()
       await results.finish(end)
       await removeEditions(results.dir)
       await writeReport(results.dir)

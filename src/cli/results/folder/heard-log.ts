@@ -36,24 +36,6 @@ export interface Heard extends z.infer<typeof actionsSchema> {
   journalOf<Message>(topic: Topic<Message>): readonly Message[]
 }
 
-/** Passes states on to a result folder. While there is none, the newest one of each key waits. */
-export class EarlyPosts {
-  readonly #waiting = new Map<string | null, Post>()
-  #folder: Pick<HeardLog, 'addPost'> | null = null
-
-  add(post: Post): void {
-    if (this.#folder === null) this.#waiting.set(stateKeyOf(post), post)
-    else this.#folder.addPost(post)
-  }
-
-  passTo(folder: Pick<HeardLog, 'addPost'> | null): void {
-    const posts = [...this.#waiting.values()]
-    this.#waiting.clear()
-    this.#folder = folder
-    for (const post of posts) this.add(post)
-  }
-}
-
 export class HeardLog {
   readonly #dir: string
   readonly #journal: HeardJournal

@@ -14,6 +14,7 @@ import {
   type StageReport,
   type StartDecision,
 } from '../../../barrier/mod.ts'
+import type { Post } from '../../../io/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
@@ -112,6 +113,10 @@ export class Journal {
     const ready = decision.kind === 'release' ? decision.ready.flatMap((peer) => this.#names.get(peer) ?? []) : []
     this.#journal.waiting.push({ decision: { ...line, ready } })
     this.#decisionLog.waiting.push(line)
+  }
+
+  addPost(post: Post): void {
+    this.folder.addPost(post)
   }
 
   /** It is written with the next decision, or at the end. */
