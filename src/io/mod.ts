@@ -55,7 +55,6 @@ export {
   countedRoundsAfter,
   countWays,
   ROUNDS_NEEDED,
-  roundKindsOf,
   waysApart,
 } from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
@@ -93,7 +92,6 @@ export { userEnvironment } from './shared/environment.ts'
 export { ERROR_CLASSES, type ErrorClass, isFull, isOverload, orElse } from './shared/errors.ts'
 export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
 export {
-  EDITION_MS,
   KEPT_LISTINGS_BYTES,
   LANES_MAX,
   PERF_SAMPLES_ALL_MAX,
@@ -155,7 +153,6 @@ export {
   localPath,
   SCHEMES,
   type ServiceTraits,
-  type StorageKind,
   schemeOf,
   schemesWith,
   serviceOf,

@@ -2,10 +2,10 @@
 
 import { randomBytes } from 'node:crypto'
 import type { Stream } from '@libp2p/interface'
-import type { Evidence } from '../barrier/mod.ts'
 import {
   barrierLimits,
   type CoreStatus,
+  type Evidence,
   type Member,
   type Message,
   type Output,

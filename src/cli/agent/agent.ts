@@ -8,7 +8,6 @@
 import {
   type Output,
   type PeerId,
-  type PlanStatus,
   rankOf,
   type StageReport,
   type StartDecision,
@@ -156,12 +155,7 @@ export function startAgent(options: AgentOptions): Agent {
   }
 }
 
-interface AgentEnd {
-  readonly status: PlanStatus
-  readonly reason: string
-  readonly unilateral: boolean
-  /** Reports of other peers that no decision contains. */
-  readonly reports: readonly StageReport[]
+interface AgentEnd extends Pick<Event<'plan_finished'>, 'status' | 'reason' | 'unilateral' | 'reports'> {
   readonly exit: number
 }
 

@@ -5,8 +5,7 @@
 
 import { isFinal, type ReleaseDecision, type StartDecision } from '../../barrier/mod.ts'
 import { type ArmedStage, plainResult } from '../../io/mod.ts'
-import type { IterationOutline, StageOutline } from '../model/mod.ts'
-import { describeOutside, outsideValues } from '../model/mod.ts'
+import { describeOutside, type IterationOutline, outsideValues, type StageOutline } from '../model/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
 import {
   isKilled,

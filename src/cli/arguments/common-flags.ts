@@ -97,6 +97,8 @@ export const pages = {
   ),
   linger: optional('SECONDS', seconds, lingering),
 }
+/** The last flags of each command that starts agents. */
+export const launching = { insecure, proxy, ...pages, out, json }
 export const lingerAlone = {
   given: ['linger'],
   without: ['http'],

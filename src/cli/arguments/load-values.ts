@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { OPS, type OpName } from '../../io/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
-import { binarySpelling, parseByteRate, parseCount, parseSize } from '../language/quantities.ts'
+import { binarySpelling, parseByteRate, parseCount, parseSize, within } from '../language/quantities.ts'
 import { wordsOfList } from '../language/ranges.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { path, url } from './flags.ts'
@@ -79,10 +79,6 @@ function listOf<T>(expected: string, read: (text: string) => T | undefined) {
     }
     return values.length > LIST_LENGTH_MAX ? refuse(context, `has more than ${LIST_LENGTH_MAX} values`) : values
   })
-}
-
-function within(value: number | undefined, min: number, max: number): number | undefined {
-  return value !== undefined && value >= min && value <= max ? value : undefined
 }
 
 const bytesOf = (text: string): number | undefined => parseSize(binarySpelling(text) ?? text)

@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util'
 import { binarySpelling, parseSize } from '../language/quantities.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { type PacelineError, usageError } from '../shared/errors.ts'
 import { formatCount } from '../shared/format.ts'
 import { nearestWord } from '../shared/nearest.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
@@ -12,10 +12,6 @@ import { adviceOnKeyFlag, faultOfSetting } from './set-keys.ts'
 
 type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
 type Environment = Readonly<Record<string, string | undefined>>
-
-function usageError(message: string): PacelineError {
-  return new PacelineError('USAGE', message, { exitCode: 2 })
-}
 
 export type CommandLine =
   Command | { readonly name: 'help'; readonly topic: Command['name'] | null } | { readonly name: 'version' }

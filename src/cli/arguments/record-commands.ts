@@ -10,13 +10,10 @@ import {
   file,
   hostRules,
   hosts,
-  insecure,
   json,
+  launching,
   lingerAlone,
-  out,
-  pages,
   port,
-  proxy,
   secretFile,
   setForRequests,
 } from './common-flags.ts'
@@ -40,7 +37,7 @@ export const accept = command({
     ...hosts,
     port,
     agents: agents('number of local agents or pods (default: as in each plan, else 3)'),
-    ...{ secretFile, envFile, endpoint, insecure, proxy, ...pages, out, json },
+    ...{ secretFile, envFile, endpoint, ...launching },
   },
   rules: [
     { given: ['list'], with: ['target', 'for', 'junit'], error: '--list: takes no TARGET, --for or --junit' },

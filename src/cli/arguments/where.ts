@@ -19,3 +19,7 @@ export function isSlurmTask(command: Where): boolean {
   const isStep = Number.parseInt(SLURM_STEP_ID, 10) < STEP_ID_MAX && SLURM_STEP_NODELIST !== undefined
   return isStep && SLURM_PTY_PORT === undefined && command.agents === null && !hasLauncher(command)
 }
+
+export function runsHere(command: Where): boolean {
+  return !hasLauncher(command) && !isSlurmTask(command)
+}

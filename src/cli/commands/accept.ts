@@ -14,7 +14,7 @@ import { describeLeftovers } from '../session/leftovers.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { PacelineError, usageError } from '../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { listed } from '../shared/format.ts'
@@ -98,7 +98,7 @@ async function fileOf(name: string): Promise<string> {
   if (!names.includes(name) && /^\w[\w-]*$/.test(name) && !existsSync(name)) {
     const near = nearestWord(name, names)
     const hint = near === undefined ? `Choose among ${names.join(', ')}, or name a plan` : `Did you mean "${near}"?`
-    throw new PacelineError('USAGE', `--for: there is no requirement or file "${name}". ${hint}`, { exitCode: 2 })
+    throw usageError(`--for: there is no requirement or file "${name}". ${hint}`)
   }
   return names.includes(name) ? shippedFile(name) : name
 }

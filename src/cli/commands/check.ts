@@ -4,13 +4,13 @@ import { isRemote } from '../../io/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { planOfCheck, promiseFault, timeOfCheck } from '../kinds/mod.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { waysOf } from './own-target.ts'
 
 export async function checkTarget(given: Options<'check'>): Promise<number> {
   const isObjects = isRemote(given.target)
   const [fault] = (given.promises ?? []).flatMap((name) => promiseFault(name, isObjects) ?? [])
-  if (fault !== undefined) throw new PacelineError('USAGE', `--promises: ${fault}`, { exitCode: 2 })
+  if (fault !== undefined) throw usageError(`--promises: ${fault}`)
   const ways = [given.target, ...(given.other === null ? [] : [given.other])]
   const { command, parents } = await waysOf('check', ways, given)
   const uris = parents.map((parent) => `${isObjects ? '' : 'file://'}${ownFolderIn(parent, command.runId)}/`)

@@ -16,7 +16,7 @@ import {
 } from '../../io/mod.ts'
 import { type Options, run } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
-import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { sizeText } from '../language/quantities.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { newRunId } from '../launch/own-folder.ts'
@@ -65,10 +65,6 @@ function ownRun(verb: string, given: Given, folders: readonly string[]): Ways['c
     allow: runsHere(given) || allow.length > 0 ? allow : folders,
     mount: given.mount ?? (given.kubernetes ? (folders[0] ?? null) : null),
   }
-}
-
-function runsHere(given: Given): boolean {
-  return !hasLauncher(given) && !isSlurmTask(given)
 }
 
 /** The one target of `profile` or `load`. */

@@ -3,7 +3,7 @@
 import { isRemote, schemeOf } from '../../io/mod.ts'
 import { durationText, sizeText } from '../language/quantities.ts'
 import { objectsMax } from '../language/schema-storage.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { listed } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { CLEANUP, deviceFill, type Keys, planText } from './own-plan.ts'
@@ -103,11 +103,11 @@ export function planOfProfile(settings: ProfileSettings): ProfilePlan {
 export function planOfDevice(settings: DeviceSettings): ProfilePlan {
   const { target, timeMs, bytes, writes, only } = settings
   checkSectors(settings)
-  if (only?.includes('small-files')) throw badFlags('A raw device has no small-files. Remove it from --only')
+  if (only?.includes('small-files')) throw usageError('A raw device has no small-files. Remove it from --only')
 
   const writing = writes ? undefined : only?.find((name) => !onlyReads(name))
   if (writing !== undefined) {
-    throw badFlags(`${writing} destroys the data on the device. To permit that, name the device with --allow`)
+    throw usageError(`${writing} destroys the data on the device. To permit that, name the device with --allow`)
   }
 
   const chosen = chosenStages(settings).filter((name) => name !== 'small-files' && (writes || onlyReads(name)))
@@ -307,7 +307,9 @@ function countOf({ size, share }: Filling, { target, bytes, files, only }: Profi
   const fitting = (share * bytes) / (isRemote(target) ? size : Math.max(size, 4 * KIB))
   if (fitting < 1) {
     const needed = sizeText(MIB * Math.ceil(size / share / MIB))
-    throw badFlags(`This --block-size doesn't fit into the space. Use a smaller one, or a --size of ${needed} or more`)
+    throw usageError(
+      `This --block-size doesn't fit into the space. Use a smaller one, or a --size of ${needed} or more`,
+    )
   }
 
   const countMax = size < MIB && only == null ? SMALL_FILES_MAX : objectsMax
@@ -329,7 +331,7 @@ function largeFileSize(settings: ProfileSettings): number {
 function checkSectors(load: ProfileLoad): void {
   const usesBlocks = chosenStages(load).some((name) => name !== 'small-files')
   if (usesBlocks && (load.blockSize ?? 0) % SECTOR_BYTES !== 0) {
-    throw badFlags(`Direct I/O needs a --block-size that is a multiple of ${SECTOR_BYTES} bytes, such as 8KiB`)
+    throw usageError(`Direct I/O needs a --block-size that is a multiple of ${SECTOR_BYTES} bytes, such as 8KiB`)
   }
 }
 
@@ -339,12 +341,8 @@ function notesOnTime(chosen: readonly StageName[], durations: Durations): string
   if (leftOut.length === 0) return []
 
   const reason = `--time is too short for ${listed(leftOut)}`
-  if (durations.size === 0) throw badFlags(`${reason}. Use a longer one, such as 30s`)
+  if (durations.size === 0) throw usageError(`${reason}. Use a longer one, such as 30s`)
   return [`the peaks are left out, because ${reason}. Use a longer one, such as 30s`]
-}
-
-function badFlags(message: string): PacelineError {
-  return new PacelineError('USAGE', message, { exitCode: 2 })
 }
 
 function profileText(keys: Keys, stages: readonly Keys[], durations: Durations): string {

@@ -13,7 +13,7 @@ import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/f
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { ownVersion } from '../shared/version.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
@@ -69,9 +69,7 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
   checkDetach(plan, command)
   if (plan.needsNames === true) {
     const advice = 'give each one an id in distributed.agents, or start the plan with "paceline run"'
-    throw new PacelineError('USAGE', `The agents of this plan take turns, so it needs their names: ${advice}`, {
-      exitCode: 2,
-    })
+    throw usageError(`The agents of this plan take turns, so it needs their names: ${advice}`)
   }
   const hasUnknownAgents = plan.wanted.kind === 'all' && command.agents === null
   const checked = hasUnknownAgents ? withAnyAgents(plan) : withAgents(plan, localPeerNames(plan, command.agents))
@@ -85,7 +83,7 @@ function checkDetach(plan: Plan, { detach }: Options<'submit'>): void {
   if (!detach || !hasOwnCommands(plan)) return
 
   const advice = 'leave out --detach, or name an agent for each with "on"'
-  throw new PacelineError('USAGE', `--detach: nobody would run the commands in "during": ${advice}`, { exitCode: 2 })
+  throw usageError(`--detach: nobody would run the commands in "during": ${advice}`)
 }
 
 async function resumedTask(mesh: Mesh, unfinished: Unfinished, command: Options<'submit'>): Promise<Task> {

@@ -11,7 +11,7 @@ import { checksFrom, type Damage, VERDICTS, verdictOf } from '../model/mod.ts'
 import { type Plan, parsePlan } from '../plan/mod.ts'
 import { checkLines, shownChecks, textLines } from '../report/mod.ts'
 import { damageCause, damageError, inspect, readDecisions, readHeard } from '../results/mod.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { printJson } from '../terminal/json.ts'
 import { lookOf, sayVerdict } from '../terminal/say.ts'
 
@@ -26,7 +26,7 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   const { dir, others, endpoint, insecure, proxy } = command
   const target = command.target === null ? null : uriOf(command.target)
   const fault = target === null ? null : uriFault(target)
-  if (fault !== null) throw new PacelineError('USAGE', `--target: ${fault}`, { exitCode: 2 })
+  if (fault !== null) throw usageError(`--target: ${fault}`)
   const first = await readFolder(dir)
   const folders = [first]
   for (const other of others) folders.push(await readFolder(other))

@@ -5,8 +5,7 @@
 
 import { z } from 'zod'
 import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
-import type { StageProgress } from '../../io/mod.ts'
-import { commandNewsSchema, postSchema, stateKeyOf, waitingSchema } from '../../io/mod.ts'
+import { commandNewsSchema, postSchema, type StageProgress, stateKeyOf, waitingSchema } from '../../io/mod.ts'
 import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
 import { observationSchema, toldEditionSchema } from '../results/mod.ts'
 import { gatheringSchema } from './gathering.ts'

@@ -5,9 +5,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Member, PlanStatus, SubmitOutcome } from '../../barrier/mod.ts'
+import type { Member, SubmitOutcome } from '../../barrier/mod.ts'
 import type { CommandNews } from '../../io/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
+import type { PlanEnd } from '../results/mod.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
@@ -54,16 +55,11 @@ export type FollowEnd =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'rejected'; readonly outcome: Exclude<SubmitOutcome, { status: 'accepted' }> }
   | { readonly kind: 'error'; readonly code: string; readonly message: string; readonly exit: number }
-  | {
-      readonly kind: 'finished'
-      readonly status: PlanStatus
-      readonly reason: string
-      readonly unilateral: boolean
-    }
+  | Finished
   /** No peer is left that knows of the plan; `silent`: names of those that may, and can't be reached. */
   | { readonly kind: 'lost'; readonly silent: readonly string[] }
 
-type Finished = Extract<FollowEnd, { kind: 'finished' }>
+type Finished = { readonly kind: 'finished' } & Pick<Extract<NodeDocument, { type: 'finished' }>, keyof PlanEnd>
 /** The peer continued without a quorum; the others may know more. */
 type Alone = { readonly kind: 'alone' }
 

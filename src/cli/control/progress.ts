@@ -234,12 +234,7 @@ const OVERTIME_SECONDS = 3
 const STILL_SECONDS = 10
 
 /** Totals over the agents in the running stage. */
-export interface Totals {
-  readonly ops: number
-  readonly bytes: number
-  readonly errors: number
-  readonly opsPerSecond: number
-  readonly bytesPerSecond: number
+export interface Totals extends Pick<StageProgress, 'ops' | 'bytes' | 'errors' | 'opsPerSecond' | 'bytesPerSecond'> {
   /** Highest p99 of any agent over its last interval, because percentiles can't be added up. */
   readonly p99NsMax: number
   /** "1,234 errors (2.1 %): does not exist (ENOENT)"; empty if there are none. */

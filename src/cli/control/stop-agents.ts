@@ -8,14 +8,8 @@ import type { ClientRequest, NodeDocument } from './client-protocol.ts'
 /** Null: the agent has died, or hasn't answered in time. */
 export type StopAnswer = Extract<NodeDocument, { type: 'finished' | 'no_plan' | 'withdrawn' }> | null
 
-export function hasStoppedAlone({
-  status,
-  unilateral,
-}: {
-  readonly status: string
-  readonly unilateral: boolean
-}): boolean {
-  return status === 'aborted' && unilateral
+export function hasStoppedAlone(end: { readonly status: string; readonly unilateral: boolean }): boolean {
+  return end.status === 'aborted' && end.unilateral
 }
 
 /** `goingOn`: the members that aren't known to have stopped or ended. */

@@ -119,3 +119,7 @@ export function binarySpelling(text: string): string | undefined {
   const [, amount, unit] = /^\s*([\d.]+)\s*([kmgtp])$/i.exec(text) ?? []
   return unit === undefined ? undefined : `${amount}${unit.toUpperCase()}iB`
 }
+
+export function within(value: number | undefined, min: number, max: number): number | undefined {
+  return value !== undefined && value >= min && value <= max ? value : undefined
+}

@@ -14,6 +14,7 @@ import {
   sizeText,
 } from '../language/quantities.ts'
 import { plainName } from '../shared/names.ts'
+import { within } from './quantities.ts'
 
 const DAY_MS = 86_400_000
 
@@ -235,8 +236,4 @@ export function target() {
 /** A URI, or a path below the target. */
 export function path() {
   return text('a path below the target, or a URI').overwrite(shortUri).meta({ storage: 'relative' })
-}
-
-function within(value: number | undefined, min: number, max: number): number | undefined {
-  return value !== undefined && value >= min && value <= max ? value : undefined
 }

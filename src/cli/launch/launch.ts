@@ -9,7 +9,7 @@ import type { Origin } from '../results/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { withNamesFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { ownVersion } from '../shared/version.ts'
 import { shellWord } from '../shared/width.ts'
 import { runWithLauncher } from './launchers.ts'
@@ -55,9 +55,9 @@ export async function launch(
 /** The rules for flags that depend on the environment. */
 export function checkFlags(command: Options<'run'>): void {
   const isTask = isSlurmTask(command)
-  if (isTask && command.kill !== null) throw usage('--kill: use "paceline run --slurm" instead of srun')
+  if (isTask && command.kill !== null) throw usageError('--kill: use "paceline run --slurm" instead of srun')
   if (!isTask && !hasLauncher(command) && command.port !== PORT_DEFAULT) {
-    throw usage('--port needs --hosts, --slurm or --kubernetes')
+    throw usageError('--port needs --hosts, --slurm or --kubernetes')
   }
 }
 
@@ -97,8 +97,4 @@ async function refuseTarget(plan: string): Promise<void> {
   if (!isFolder && !/^(file|direct|s3|az|gs):\/\//.test(plan)) return
   const advice = `name a plan in YAML. To measure this storage without a plan: paceline profile ${shellWord(plan)}`
   throw new PlanError('PLAN_UNREADABLE', `${plan} is not a file: ${advice}`)
-}
-
-function usage(message: string): PacelineError {
-  return new PacelineError('USAGE', message, { exitCode: 2 })
 }

@@ -3,7 +3,7 @@
 import { access, constants, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { type Options, QUICKSTART } from '../arguments/command-table.ts'
-import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { runsHere } from '../arguments/where.ts'
 import { readPlanText } from '../plan/read.ts'
 import { lookAtDisk } from './disk.ts'
 
@@ -20,10 +20,6 @@ export async function fittedExample(command: Options<'run'>): Promise<string | n
   if (folder === USUAL_FOLDER) return null
   const text = await readPlanText(command.plan)
   return text.includes(USUAL_FOLDER) ? text.replaceAll(USUAL_FOLDER, folder) : null
-}
-
-function runsHere(command: Options<'run'>): boolean {
-  return !hasLauncher(command) && !isSlurmTask(command)
 }
 
 /** The text of the example, with another place if /tmp isn't on a disk with direct I/O. */

@@ -10,7 +10,7 @@ import type { Mesh } from '../../mesh/mod.ts'
 import type { Log } from '../agent/log.ts'
 import type { BeforeReady } from '../agent/observer.ts'
 import { curveName, type Plan } from '../plan/mod.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { formatMilliseconds } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 
@@ -38,7 +38,7 @@ function partsOf(kill: string): { readonly who: string; readonly stage: string }
 /** The flag for the peers of a plan, with the stage as its position. Throws a PacelineError `USAGE`. */
 export function killOfPeers(kill: string | null, { stages, outline }: Plan, agents: readonly string[]): string | null {
   if (kill === null) return null
-  const refuse = (why: string) => new PacelineError('USAGE', printable(`--kill: ${why}`), { exitCode: 2 })
+  const refuse = (why: string) => usageError(printable(`--kill: ${why}`))
   const { who, stage } = partsOf(kill)
   if (agents.length < 2) throw refuse('this run has only one agent, so nobody could continue. Use 3 or more')
   if (who !== LEADER && !agents.includes(who)) {

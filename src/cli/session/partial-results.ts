@@ -57,6 +57,7 @@ async function whyNeeded(dir: string): Promise<string | null> {
   return hasLogs ? 'they have logs that were fetched from the hosts' : null
 }
 
-async function agreedIn(dir: string): Promise<number> {
+/** How many decisions of the group a result folder has. */
+export async function agreedIn(dir: string): Promise<number> {
   return (await readDecisions(dir)).filter(({ unilateral }) => unilateral !== true).length
 }

@@ -25,11 +25,11 @@ import { newSubmission } from '../control/trace-parent.ts'
 import { exitAfterSignal, exitOf } from '../model/mod.ts'
 import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
-import type { OpenFolder } from '../results/mod.ts'
 import {
   type Decided,
   Editions,
   noteOf,
+  type OpenFolder,
   openResults,
   type Past,
   type PlanEnd,

@@ -17,3 +17,7 @@ export class PacelineError extends Error {
 export function withLines({ code, message, exitCode }: PacelineError, lines: readonly string[]): PacelineError {
   return new PacelineError(code, [message, ...lines].join('\n'), { exitCode })
 }
+
+export function usageError(message: string): PacelineError {
+  return new PacelineError('USAGE', message, { exitCode: 2 })
+}

@@ -13,8 +13,7 @@ import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd } from './lane-lease.ts'
 import { showNothing, showRow } from './lane-progress.ts'
-import type { RunningLoad } from './load/running-load.ts'
-import { LoadReader } from './load/running-load.ts'
+import { LoadReader, type RunningLoad } from './load/running-load.ts'
 import { errorOf } from './row-errors.ts'
 
 /** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */

@@ -3,8 +3,8 @@
 import { localPath } from '../../../io/mod.ts'
 import { isBelow } from '../../language/storage.ts'
 import { localPeerNames, type Plan, PlanError, planOfText, withAgents } from '../../plan/mod.ts'
+import { usageError } from '../../shared/errors.ts'
 import { changesNothing, type Line, opsIn, type Site } from './line.ts'
-import { refusal } from './refusals.ts'
 import { settingsOf } from './settings.ts'
 import type { Stage } from './stages.ts'
 import { planOfLine } from './translate.ts'
@@ -19,7 +19,7 @@ export async function checkedPlan(line: Line, site: Site, stages: readonly Stage
     return plan
   } catch (error) {
     if (!(error instanceof PlanError)) throw error
-    throw refusal(asTyped(error.problems[0]?.message ?? error.message))
+    throw usageError(asTyped(error.problems[0]?.message ?? error.message))
   }
 }
 
@@ -35,9 +35,9 @@ function checkPlaces(plan: Plan, agents: readonly string[], line: Line, { kind, 
   const advice = 'For that, give the output of --print-plan to "paceline run"'
 
   for (const { uri, writes } of plan.alike(agents).flatMap(([agent = '']) => plan.placesFor(agent))) {
-    if (writes && isReadOnly) throw refusal(`--set would let this line write to ${uri}. ${advice}`)
+    if (writes && isReadOnly) throw usageError(`--set would let this line write to ${uri}. ${advice}`)
 
     const isInside = uris.some((own) => isBelow(plain(uri), plain(own))) && !uri.includes('/../')
-    if (!isInside) throw refusal(`--set would let this line use ${uri}, outside its own folder. ${advice}`)
+    if (!isInside) throw usageError(`--set would let this line use ${uri}, outside its own folder. ${advice}`)
   }
 }

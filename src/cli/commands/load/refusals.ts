@@ -6,7 +6,7 @@ import { flagName } from '../../arguments/flags.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { shortSizeText } from '../../language/quantities.ts'
 import { storageOfOp } from '../../language/schema-storage.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { usageError } from '../../shared/errors.ts'
 import { formatBytes, formatCount, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import {
@@ -73,15 +73,11 @@ export function checkLine(line: Line, site: Site, room: Room = {}): void {
   if (fault === null) return
 
   const cured = curedLine(line, site, room)
-  if (cured === null) throw refusal(fault.why)
+  if (cured === null) throw usageError(fault.why)
 
   const destroys = site.kind === 'device' && opsIn(...cured.phases).some(writesData)
   const offer = `This line would work${destroys ? ', and destroy the data on the device' : ''}:`
-  throw refusal([fault.why, offer, lineText(cured)].join('\n'))
-}
-
-export function refusal(message: string): PacelineError {
-  return new PacelineError('USAGE', message, { exitCode: 2 })
+  throw usageError([fault.why, offer, lineText(cured)].join('\n'))
 }
 
 function curedLine(given: Line, site: Site, room: Room): Line | null {

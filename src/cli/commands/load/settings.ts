@@ -5,9 +5,9 @@ import type { LoadOp } from '../../arguments/load-values.ts'
 import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
 import { opsOfKey } from '../../language/schema-storage.ts'
 import { noteOnSecret } from '../../plan/set/check-effects.ts'
+import { usageError } from '../../shared/errors.ts'
 import type { Keys } from '../own-plan.ts'
 import { type Line, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
-import { refusal } from './refusals.ts'
 import type { Stage } from './stages.ts'
 
 /** The line says these in its own words, and the translation depends on them. */
@@ -63,7 +63,7 @@ export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
     const places = stages.flatMap((stage) =>
       placesOf(first, stage).map((place) => `stages."${stage.keys.name}".${place}`),
     )
-    if (places.length === 0) throw refusal(`--set ${key}: has no effect, because no phase of this line takes it`)
+    if (places.length === 0) throw usageError(`--set ${key}: has no effect, because no phase of this line takes it`)
     return places.map((place) => place + word)
   })
 }
@@ -83,7 +83,7 @@ function placesOfParts({ phases }: Line, stages: readonly Stage[]): string[] {
 
 function checkSetting(key: string, word: string, { size, ioRate, existing }: Line): void {
   const refuse = (why: string): never => {
-    throw refusal(`--set ${key}: ${why}`)
+    throw usageError(`--set ${key}: ${why}`)
   }
 
   if (OWN_WORDS.has(key)) refuse(`in paceline load, use ${OWN_WORDS.get(key)}`)

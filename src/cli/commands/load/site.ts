@@ -10,9 +10,10 @@ import { readHostList } from '../../launch/remote/host-list.ts'
 import { askAboutJob } from '../../launch/slurm/ask.ts'
 import { listedHosts } from '../../launch/ssh/maker.ts'
 import { whileAnswering } from '../../session/mounts.ts'
+import { usageError } from '../../shared/errors.ts'
 import { badTarget, deviceUri, type Target, usableDevice, writableDisk } from '../own-target.ts'
 import { changesNothing, type Line, lineText, opsIn, type Site } from './line.ts'
-import { type Room, refusal } from './refusals.ts'
+import type { Room } from './refusals.ts'
 
 /** Of Slurm and Kubernetes. */
 const USUAL_AGENTS = 3
@@ -68,12 +69,12 @@ export function siteOf(line: Line, target: Target, agents: number): Site {
 /** A URI only has the host and the port of its gateway. The agents take http or https from the first endpoint. */
 function throughEach(uri: string, gateways: readonly string[]): string[] {
   if (!supports(uri, 'hosts') || /^s3:\/\/([^/]*:|(\d+\.){3}\d+\/)/.test(uri)) {
-    throw refusal('--endpoint: several gateways need a target such as s3://bucket, without a host')
+    throw usageError('--endpoint: several gateways need a target such as s3://bucket, without a host')
   }
 
   const urls = gateways.map((one) => new URL(one))
   if (urls.some(({ protocol, origin, href }) => protocol !== urls[0]?.protocol || href !== `${origin}/`)) {
-    throw refusal('--endpoint: several gateways must all use http or all https, and have only a host and a port')
+    throw usageError('--endpoint: several gateways must all use http or all https, and have only a host and a port')
   }
   return urls.map(({ protocol, hostname, port }) =>
     uri.replace('://', `://${hostname}:${port || (protocol === 'https:' ? 443 : 80)}/`),

@@ -18,7 +18,7 @@ import {
   verifyLedgers,
 } from '../../../io/mod.ts'
 import { type Check, causeOf, checksFrom, describeCause, type Verdict, verdictOf } from '../../model/mod.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError, usageError } from '../../shared/errors.ts'
 import {
   auditCoverage,
   auditFindings,
@@ -103,7 +103,7 @@ export function joinRuns(runs: readonly [PastRun, ...PastRun[]]): PastRun {
   const stranger = runs.find((one) => startOf(one) !== startOf(first))
   if (stranger !== undefined) {
     const message = `${first.dir} and ${stranger.dir} are results of different runs: verify them one by one`
-    throw new PacelineError('USAGE', message, { exitCode: 2 })
+    throw usageError(message)
   }
   // After a network split one side has given up, and the other one may have gone on to a cleanup.
   const progress = ({ decisions }: PastRun): number =>

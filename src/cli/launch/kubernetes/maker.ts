@@ -4,7 +4,7 @@ import path from 'node:path'
 import { localPath } from '../../../io/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { hasRejoin, localPeerNames, type Plan } from '../../plan/mod.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { usageError } from '../../shared/errors.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { KubernetesLauncher } from './kubernetes.ts'
 import { peerOf, readPodTemplate } from './pod-template.ts'
@@ -58,11 +58,11 @@ function volumeOf(
   if (source === null) {
     if (allBelow('/tmp')) return null
     const text = `The plan uses ${folders[0]}, but the pods have no volume: add --claim NAME or --storage-class NAME, or mount one with --pod-template FILE`
-    throw new PacelineError('USAGE', text, { exitCode: 2 })
+    throw usageError(text)
   }
   let top = mount === null ? (allBelow(USUAL_MOUNT) ? USUAL_MOUNT : (folders[0] ?? '/')) : path.resolve(mount)
   while (mount === null && top !== '/' && !allBelow(top)) top = path.dirname(top)
   if (top !== '/') return { ...source, path: top }
   const text = "The plan's folders have no common parent: say where the pods mount the volume with --mount PATH"
-  throw new PacelineError('USAGE', text, { exitCode: 2 })
+  throw usageError(text)
 }

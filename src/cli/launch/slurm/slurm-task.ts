@@ -8,11 +8,12 @@ import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../arguments/env-file.ts'
 import { REPEATS_MAX } from '../../arguments/flags.ts'
 import { hasRejoin, timeNeeded, withAgents } from '../../plan/mod.ts'
-import { newFolder, readDecisions } from '../../results/mod.ts'
+import { newFolder } from '../../results/mod.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import { checkOut } from '../../session/mounts.ts'
+import { agreedIn } from '../../session/partial-results.ts'
 import { watchSignals } from '../../session/signals.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { tellNotices } from '../../terminal/notices.ts'
@@ -101,11 +102,6 @@ async function keyIsThere(file: string): Promise<void> {
   throw new PacelineError('SECRET_UNREADABLE', text, { exitCode: 2 })
 }
 
-/** How many decisions of the group a result folder has. */
-async function agreedIn(dir: string): Promise<number> {
-  return (await readDecisions(dir).catch(() => [])).filter(({ unilateral }) => unilateral !== true).length
-}
-
 /** Runs a peer until the plan ends. If the first task's agent was lost, the first remaining one writes the results instead. */
 async function takePart(
   command: Options<'run'> & { runId: string; secretFile: string },
@@ -143,7 +139,8 @@ async function takePart(
       tell({ ...end, results: { dir } }, runId, command)
     }
     const { status, unilateral } = end.summary ?? end
-    const [own, first] = [await agreedIn(folder), dir === null ? 0 : await agreedIn(dir)]
+    const own = await agreedIn(folder).catch(() => 0)
+    const first = dir === null ? 0 : await agreedIn(dir).catch(() => 0)
     const { exit, keeps } = endOfOtherTask({ status, unilateral, own, first })
     if (dir !== null) isNeeded = !(await keepLogs(peers, [task.name], { ...end, results: { dir } })) || keeps
     return { exit: isWriter ? end.exit : exit, isFirstLost: remaining[0] !== task.all[0] }

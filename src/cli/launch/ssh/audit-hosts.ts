@@ -8,7 +8,7 @@ import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../arguments/env-file.ts'
 import { type AuditHosts, answerAudit, hostNamesOf, type OwnHost, type PastRun } from '../../kinds/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError, usageError } from '../../shared/errors.ts'
 import { listed } from '../../shared/format.ts'
 import { jsonIn } from '../../shared/json-in.ts'
 import { say } from '../../terminal/say.ts'
@@ -143,5 +143,5 @@ export async function auditForCaller(): Promise<object> {
   void lines.next().then(() => closed.abort())
   const answer = answerAudit(data?.request, closed.signal)
   if (answer !== null) return await answer
-  throw new PacelineError('USAGE', '--on-host: only "paceline verify --hosts" uses this flag', { exitCode: 2 })
+  throw usageError('--on-host: only "paceline verify --hosts" uses this flag')
 }

@@ -1,6 +1,6 @@
 /** Sorts runs into groups by their labels and settings, names the groups, and chooses what is compared with what. Pure. */
 
-import { PacelineError } from '../../shared/errors.ts'
+import { usageError } from '../../shared/errors.ts'
 import { listed } from '../../shared/format.ts'
 import { isSound, type MeasuredRun } from './table/runs.ts'
 import {
@@ -49,9 +49,7 @@ export function groupsOf(runs: readonly MeasuredRun[], baseline: string | null):
     groups.map(({ name }) => `"${name}"`),
     12,
   )
-  throw new PacelineError('USAGE', `--baseline: no run has the label "${baseline}". Choose one of ${names}`, {
-    exitCode: 2,
-  })
+  throw usageError(`--baseline: no run has the label "${baseline}". Choose one of ${names}`)
 }
 
 function gathered(runs: readonly MeasuredRun[]): Gathered[] {

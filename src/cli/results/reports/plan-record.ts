@@ -13,8 +13,7 @@ import {
   schemas,
 } from '../../../barrier/mod.ts'
 import type { Action } from '../../../io/mod.ts'
-import type { Outline } from '../../model/mod.ts'
-import { FORMAT, KIND_FILES } from '../../model/mod.ts'
+import { FORMAT, KIND_FILES, type Outline } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'

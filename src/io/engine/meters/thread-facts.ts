@@ -3,6 +3,7 @@
 import { ADDRESSES_MAX, type CountedEndpoint, type CountedTimes } from '../../lanes/counters/details.ts'
 import type { ErrorCount, ThreadFacts } from '../../lanes/jobs.ts'
 import { encodeRounded, scratchCounts } from '../../shared/results/histogram.ts'
+import { addEndpointCounts, byEndpoint } from '../../shared/results/stats.ts'
 import type { EndpointTotals, StageResult, Times } from '../../shared/types.ts'
 
 const NO_FACTS: ThreadFacts = {
@@ -60,10 +61,7 @@ export class FactsOfThreads {
       const own = this.#facts.flatMap((facts) => facts.firstByte).filter((one) => one.op === op)
       return own.length === 0 ? [] : { op, ...addTimes(own, bits) }
     })
-    const groupsOf = (field: 'endpoints' | 'addresses'): CountedEndpoint[][] => {
-      const all = this.#facts.flatMap((facts) => facts[field])
-      return [...Map.groupBy(all, ({ uri, address, request }) => `${uri} ${address} ${request}`).values()]
-    }
+    const groupsOf = (field: 'endpoints' | 'addresses') => byEndpoint(this.#facts.flatMap((facts) => facts[field]))
     const endpoints = groupsOf('endpoints').map((group) => addEndpoint(group, bits))
     const addresses = groupsOf('addresses')
       .slice(0, ADDRESSES_MAX)
@@ -79,18 +77,8 @@ export class FactsOfThreads {
 
 /** It has latencies only if every thread has sent them. */
 function addEndpoint(group: readonly CountedEndpoint[], bits: number): EndpointTotals {
-  const { times: _, ...first } = group[0] as CountedEndpoint
-  const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number =>
-    group.reduce((total, one) => total + (one[key] ?? 0), 0)
+  const totals = addEndpointCounts(group)
   const times = group.flatMap((one) => one.times ?? [])
-  const totals = {
-    ...first,
-    ops: sum('ops'),
-    bytes: sum('bytes'),
-    errors: sum('errors'),
-    ...(sum('retries') > 0 && { retries: sum('retries') }),
-  }
-
   return times.length < group.length ? totals : { ...totals, times: addTimes(times, bits) }
 }
 

@@ -127,23 +127,27 @@ export function summarize(stats: OpStats, seconds: number): Summary {
   }
 }
 
+type EndpointCounts = Omit<EndpointTotals, 'times'>
+
+export function byEndpoint<One extends EndpointCounts>(all: readonly One[]): One[][] {
+  return [...Map.groupBy(all, ({ uri, address, request }) => `${uri} ${address} ${request}`).values()]
+}
+
+/** For one endpoint. It leaves out the latencies. */
+export function addEndpointCounts(group: readonly EndpointCounts[]): EndpointCounts {
+  const { times: _, ...first } = group[0] as EndpointTotals
+  const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number =>
+    group.reduce((total, one) => total + (one[key] ?? 0), 0)
+  const retries = sum('retries')
+  return { ...first, ops: sum('ops'), bytes: sum('bytes'), errors: sum('errors'), ...(retries > 0 && { retries }) }
+}
+
 /** Adds up totals, endpoint by endpoint. */
 export function addEndpoints(all: readonly (readonly EndpointTotals[])[]): EndpointTotals[] {
-  return [...Map.groupBy(all.flat(), ({ uri, address, request }) => `${uri} ${address} ${request}`).values()].map(
-    (group) => {
-      const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number =>
-        group.reduce((total, one) => total + (one[key] ?? 0), 0)
-      const times = group.flatMap((one) => one.times ?? [])
-      return {
-        ...(group[0] as EndpointTotals),
-        ops: sum('ops'),
-        bytes: sum('bytes'),
-        errors: sum('errors'),
-        ...(sum('retries') > 0 && { retries: sum('retries') }),
-        ...(times.length === 0 ? {} : { times: addTimes(times) }),
-      }
-    },
-  )
+  return byEndpoint(all.flat()).map((group) => {
+    const times = group.flatMap((one) => one.times ?? [])
+    return { ...addEndpointCounts(group), ...(times.length > 0 && { times: addTimes(times) }) }
+  })
 }
 
 export function addFirstBytes(all: readonly FirstByte[]): FirstByte[] {
