@@ -33,7 +33,7 @@ import type {
 } from './shared/types.ts'
 import { untilAnswering } from './system/answering.ts'
 import { failedNow, runStage } from './system/begin.ts'
-import { now, sleep } from './system/clock.ts'
+import { now, sleep, within } from './system/clock.ts'
 
 /** A host that has restarted may mount its volumes after it has started the agent, ms. */
 const MOUNT_WAIT_MS = 30_000
@@ -140,12 +140,8 @@ class PlanEngine implements AgentEngine {
   }
 
   async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const stage = await this.#armInTurn(work, context)
+    const stage = await this.#inTurn(() => this.#arm(work, context))
     return { ...stage, run: (options) => withEditions(options, stage.run) }
-  }
-
-  #armInTurn(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    return this.#inTurn(() => this.#arm(work, context))
   }
 
   async loadAfterMs(work: StageWork, context: StageContext): Promise<number> {
@@ -287,7 +283,7 @@ class PlanEngine implements AgentEngine {
     if (!usesObjects) return stage
 
     const isOutdated = (): boolean => this.#armed === armed && runtime.inventory.hasGuessedWrong(context)
-    return armedAgainIf(isOutdated, stage, () => this.#armInTurn(whole, context))
+    return armedAgainIf(isOutdated, stage, () => this.#inTurn(() => this.#arm(whole, context)))
   }
 
   /** For a running stage that this process can't take up. The next stage learns what the former process may have left. */
@@ -338,17 +334,9 @@ function armedAgainIf(isOutdated: () => boolean, first: ArmedStage, arm: () => P
 }
 
 /** Arming may wait for a mount, but a cancelled stage must end at once. */
-async function unlessCancelled(arming: Promise<ArmedStage>, signal: AbortSignal): Promise<ArmedStage> {
-  const { promise, resolve } = Promise.withResolvers<ArmedStage>()
-  const cancel = (): void => resolve(failing(new IoError('CANCELLED', 'The stage was cancelled before it started')))
-  signal.addEventListener('abort', cancel)
-  if (signal.aborted) cancel()
-
-  try {
-    return await Promise.race([arming, promise]).catch(failing)
-  } finally {
-    signal.removeEventListener('abort', cancel)
-  }
+function unlessCancelled(arming: Promise<ArmedStage>, signal: AbortSignal): Promise<ArmedStage> {
+  const cancelled = new IoError('CANCELLED', 'The stage was cancelled before it started')
+  return within(Number.POSITIVE_INFINITY, arming, signal).catch((error) => failing(signal.aborted ? cancelled : error))
 }
 
 function failing(error: unknown): Required<ArmedStage> {

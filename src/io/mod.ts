@@ -43,7 +43,6 @@ export {
   PROMISES,
   type PromiseName,
   promisesOn,
-  type Report,
   ROUND_KINDS,
   type RoundKind,
   type Tally,
@@ -122,13 +121,7 @@ export { isMissingHere } from './shared/paths.ts'
 export { givenTimeoutMs, onlyRaised, onlySilence, patienceOf } from './shared/progress.ts'
 export { bytesPerSecondOf, isFixedRate, opsPerSecondAt } from './shared/rates.ts'
 export * from './shared/results/cause-row.ts'
-export {
-  type AgentCause,
-  causeOf,
-  describeAgentCause,
-  IO_CAUSES,
-  withCauses,
-} from './shared/results/causes.ts'
+export { causeOf, IO_CAUSES, withCauses } from './shared/results/causes.ts'
 export { type Edition, toldSamplesSchema, withSamples } from './shared/results/editions.ts'
 export * from './shared/results/evidence.ts'
 export { type Burst, type Failing, failingSchema, GAPS_KEPT } from './shared/results/failing.ts'
@@ -136,7 +129,7 @@ export { coarsened, coarsenedShare, isCapped, readPercentiles, totalOf } from '.
 export { halved } from './shared/results/measuring.ts'
 export { classOfOldText, failuresInOldSamples } from './shared/results/old-errors.ts'
 export { outageSchema } from './shared/results/outages.ts'
-export { type Waiting, waitingSchema } from './shared/results/pauses.ts'
+export { waitingSchema } from './shared/results/pauses.ts'
 export { checkResult } from './shared/results/result-codec.ts'
 export { FAILURES_MAX, hostSettingsSchema, mountSchema, resultSchema } from './shared/results/result-schema.ts'
 export type { Data } from './shared/results/result-values.ts'
@@ -167,13 +160,12 @@ export type * from './shared/types.ts'
 export type { SizeDistribution } from './shared/types.ts'
 export { waysTo } from './shared/uri.ts'
 export { agentOfWriter } from './shared/writers.ts'
-export { type Device, describeDevice, lookAtDevice } from './stores/device/device.ts'
+export { describeDevice, lookAtDevice } from './stores/device/device.ts'
 export { checkUnclaimed, checkWritable } from './stores/device/hold.ts'
 export { whyNotDirect } from './stores/direct.ts'
 export { serversOf } from './stores/remote.ts'
 export { bucketFault, lacksBucket } from './stores/s3/place.ts'
 export { untilAnswering } from './system/answering.ts'
-export { usableCpus } from './system/cpu.ts'
 export { diskCountersOf } from './system/disk-counters.ts'
 export { Lease } from './system/lease.ts'
 export { native } from './system/native.ts'

@@ -67,9 +67,7 @@ async function checkJunit(file: string): Promise<void> {
   await checkOut(path.dirname(file)).catch((error: unknown) => {
     if (!(error instanceof PacelineError) || error.code !== 'RESULTS_UNWRITABLE') throw error
     const why = describeFailure(error.cause).message
-    throw new PacelineError(error.code, `Cannot write ${file} (${why}): choose another file with --junit`, {
-      exitCode: 2,
-    })
+    throw usageError(`Cannot write ${file} (${why}): choose another file with --junit`, error.code)
   })
 }
 

@@ -258,9 +258,8 @@ class PlanFollower {
   }
 
   #candidates(): PeerInfo[] {
-    const candidates = agentsOf(this.#options.mesh).filter(({ connected, isSought, peerId }) => {
-      return (connected || isSought) && !this.#peers.of(peerId).isDone && (this.#only?.peer ?? peerId) === peerId
-    })
+    const isWanted = (peerId: string) => !this.#peers.of(peerId).isDone && (this.#only?.peer ?? peerId) === peerId
+    const candidates = this.#mayBeAlive().filter(({ peerId }) => isWanted(peerId))
     // Those that can be asked at once come first, and of these the ones that may have a leader.
     const place = ({ connected, peerId }: PeerInfo) =>
       (connected ? 0 : 2) + (this.#peers.of(peerId).seemsCutOff ? 1 : 0)

@@ -6,7 +6,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { type Gate, isLoopback, judge } from './access.ts'
 import { newToken, readToken } from './token.ts'
@@ -89,10 +89,7 @@ async function listen(server: Server, host: string, port: number): Promise<Addre
   } catch (error) {
     const why = describeFailure(error).message
     const hint = 'choose another address with --http HOST:PORT, or port 0 for any free port'
-    throw new PacelineError('HTTP_UNAVAILABLE', `Cannot serve the live view at ${host}:${port} (${why}): ${hint}`, {
-      exitCode: 2,
-      cause: error,
-    })
+    throw usageError(`Cannot serve the live view at ${host}:${port} (${why}): ${hint}`, 'HTTP_UNAVAILABLE', error)
   }
   // Errors of single connections don't matter to the node.
   server.on('error', () => {})

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readText } from '../../io/mod.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { usageError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 
 /** Shorter tokens can be guessed. */
@@ -15,8 +15,7 @@ export function newToken(): string {
 
 /** Throws PacelineError HTTP_TOKEN. */
 export async function readToken(file: string): Promise<string> {
-  const refuse = (why: string) =>
-    new PacelineError('HTTP_TOKEN', `The token in ${file} cannot be used: ${why}`, { exitCode: 2 })
+  const refuse = (why: string) => usageError(`The token in ${file} cannot be used: ${why}`, 'HTTP_TOKEN')
   let token: string
   try {
     token = (await readText(file)).trim()

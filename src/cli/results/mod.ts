@@ -38,7 +38,6 @@ export {
   wasCarried,
 } from './figures/step-load.ts'
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
-export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/atomic-files.ts'
 export { damageCause, damageError, withDamage, withUnwritten } from './folder/damage.ts'
 export { EditionJournal, readEditions, removeEditions, tornEditionFiles } from './folder/editions/edition-journal.ts'
 export {
@@ -49,6 +48,8 @@ export {
   wholeReport,
 } from './folder/editions/editions.ts'
 export { reportsToJoin } from './folder/editions/join.ts'
+export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/files/atomic-files.ts'
+export { untilDiskIsQuiet } from './folder/files/quiet-disk.ts'
 export { hasHeir, markOwner, OWN_FILES, type Owner, ownersIn, takeOverFormer, wasTakenOver } from './folder/former.ts'
 export { readHeard } from './folder/heard-log.ts'
 export { hasResultFiles, inspect } from './folder/inspect.ts'
@@ -60,7 +61,6 @@ export {
 } from './folder/journal.ts'
 export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './folder/observed.ts'
 export { outlineIn } from './folder/old-formats.ts'
-export { untilDiskIsQuiet } from './folder/quiet-disk.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'

@@ -36,6 +36,7 @@ import {
   type PlanNote,
   type PlanResults,
   Recorder,
+  type ResultsInit,
   ResultsSoFar,
   type RunSummary,
   removeEditions,
@@ -367,10 +368,8 @@ class Session {
     let view = newPlanView(this.#options.runId, this.#view.stages, now)
     for (const { decision, unilateral } of kept) view = withDecision(view, decision, unilateral, now)
     this.#show(view)
-    const [start] = kept
-    if (start?.decision.kind !== 'start') return
-    const { out, runId, plan } = this.#options
-    const init = { out, runId, start: start.decision, outline: describedOutline(plan, start.decision.members) }
+    const init = this.#init()
+    if (init === null) return
     this.#recorder.write('the results', async (results) => {
       if (results === null) return
       await this.#recorder.use(async () => {
@@ -387,7 +386,7 @@ class Session {
     this.#recorder.writeDecision(decision.sequence, async (results) => {
       await harmless
       if (results === null) await this.#open(decision.sequence)
-      else await record(results, document)
+      else await results.recordDecision(document.decision, document)
     })
   }
 
@@ -405,21 +404,25 @@ class Session {
 
   /** Also after an earlier attempt failed, for example because the disk was full: with all decisions up to `sequence`. */
   async #open(sequence: number): Promise<void> {
-    const { out, runId, plan } = this.#options
+    const init = this.#init()
+    if (init === null) return
     const documents = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
-    const start = documents[0]?.decision
-    if (start?.kind !== 'start') return
-    const outline = describedOutline(plan, start.members)
-    const results = await this.#recorder.use(() => openResults({ out, runId, start, outline }))
+    const results = await this.#recorder.use(() => openResults(init))
     this.#recorder.keepEditions(results.dir, this.#editions)
     let failure: unknown = null
     for (const document of documents) {
       // Results that can't be written now are written with the next decision.
-      await record(results, document).catch((error: unknown) => {
+      await results.recordDecision(document.decision, document).catch((error: unknown) => {
         failure = error
       })
     }
     if (failure !== null) throw failure
+  }
+
+  #init(): ResultsInit | null {
+    const { out, runId, plan } = this.#options
+    const start = this.#decisions[0]?.decision
+    return start?.kind === 'start' ? { out, runId, start, outline: describedOutline(plan, start.members) } : null
   }
 
   get planId(): string | undefined {
@@ -433,9 +436,9 @@ class Session {
 
   /** The same results without a folder. */
   #inMemory(end: PlanEnd): RunSummary | null {
-    const start = this.#decisions[0]?.decision
-    if (start?.kind !== 'start') return null
-    const results = new ResultsSoFar(this.#options.runId, start, describedOutline(this.#options.plan, start.members))
+    const init = this.#init()
+    if (init === null) return null
+    const results = new ResultsSoFar(init.runId, init.start, init.outline)
     for (const { decision, unilateral, waitedMs } of this.#decisions) results.add(decision, unilateral, waitedMs)
     for (const report of this.#undelivered()) results.addUndelivered(report)
     return results.summary(end)
@@ -527,8 +530,4 @@ class Session {
     }
     return results.summary(end)
   }
-}
-
-async function record(results: PlanResults, { decision, unilateral, waitedMs }: Decided): Promise<void> {
-  await results.recordDecision(decision, { unilateral, waitedMs })
 }

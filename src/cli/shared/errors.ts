@@ -18,6 +18,7 @@ export function withLines({ code, message, exitCode }: PacelineError, lines: rea
   return new PacelineError(code, [message, ...lines].join('\n'), { exitCode })
 }
 
-export function usageError(message: string): PacelineError {
-  return new PacelineError('USAGE', message, { exitCode: 2 })
+/** For a flag, a file or an address that the user has to change. */
+export function usageError(message: string, code = 'USAGE', cause?: unknown): PacelineError {
+  return new PacelineError(code, message, { exitCode: 2, cause })
 }

@@ -8,7 +8,7 @@ import type { Random } from '../shared/random.ts'
 import type { AgentCause } from '../shared/results/causes.ts'
 import type { OutageTracker } from '../shared/results/outages.ts'
 import type { Failure, OpName } from '../shared/types.ts'
-import type { Operation } from '../stores/operation.ts'
+import type { Operation, Purpose } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
 import { type Board, CONTROL, HEAD, type Recorder } from './counters/board.ts'
 import type { EndpointCounts, FirstBytes } from './counters/details.ts'
@@ -191,4 +191,15 @@ export function recordFailure(
   if (isMissing(error)) lane.recorder.add(HEAD.MISSING, 1)
   if (failed.measured && codeOf(error) === 'TIMED_OUT') lane.recorder.add(HEAD.TIMED_OUT, 1)
   lane.errors.add(failed.name, error, store, ref, origin)
+}
+
+/** An op as a lane of a workload uses it: chosen from weights, or repeated from a log. */
+export interface LaneAction extends Purpose {
+  readonly weight: number
+  /** Null if all lanes may perform this op at the same time. */
+  readonly gate: { tryEnter(op: Operation): boolean; leave(op: Operation): void; readonly isAhead: boolean } | null
+  /** True if there may be more objects later. */
+  readonly refills: boolean
+  /** Chooses the next object, and what to do with it. False if there are no more. */
+  next(op: Operation): boolean
 }

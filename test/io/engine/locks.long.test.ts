@@ -43,10 +43,9 @@ function claim(
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
-  const signed = new SignedFiles()
-  const access = { containment: allowing(folder), endpoint: null }
-  const locks = new Locks(signed, access, runnerOf)
-  const markers = new Markers(signed, access)
+  const signed = new SignedFiles({ containment: allowing(folder), endpoint: null })
+  const locks = new Locks(signed, runnerOf)
+  const markers = new Markers(signed)
   onCleanup(() => locks.close())
   const signal = new AbortController().signal
   const context = agentOf(AGENTS, agentIndex, { run })
@@ -194,18 +193,16 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     const base = bucket?.base ?? `file://${folder}/`
     const access = { containment: resolveContainment([base], false), endpoint: null }
     const sets = [objectSet(base)]
-    const open = (signed = new SignedFiles()): Locks => {
-      const locks = new Locks(signed, access, runnerOf)
+    const open = (signed = new SignedFiles(access)): Locks => {
+      const locks = new Locks(signed, runnerOf)
       onCleanup(() => locks.close())
       return locks
     }
     const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Locks> => {
-      const signed = new SignedFiles()
+      const signed = new SignedFiles(access)
       const locks = open(signed)
       const context = agentOf(agents, at, { run })
-      await locks.make({ works }, context, signal, (one) =>
-        new Markers(signed, access).findOthers(one, context, signal),
-      )
+      await locks.make({ works }, context, signal, (one) => new Markers(signed).findOthers(one, context, signal))
       return locks
     }
     const clean = async (run: string): Promise<void> => {
@@ -244,7 +241,7 @@ it.skipIf(!hasBindfs)("a cleanup stops waiting for another run's lock if the mou
   const server = await bindfs(`${folder}/one`, `${folder}/mount`)
   const work = cleanup([objectSet(`file://${folder}/mount/data/`)], { opTimeoutMs: 1000 })
   const access = { containment: allowing(folder), endpoint: null }
-  const untilFree = await new Locks(new SignedFiles(), access, runnerOf).guard(work, agentOf(['a'], 0))
+  const untilFree = await new Locks(new SignedFiles(access), runnerOf).guard(work, agentOf(['a'], 0))
   await freeze(server)
 
   await expect(untilFree(new AbortController().signal)).rejects.toMatchObject({ code: 'NOT_REACHABLE' })

@@ -93,12 +93,11 @@ describe('a load that deletes', () => {
 describe('a marker', () => {
   function findSame(root: string, names: string[], endpoint: string | null = null): Promise<string[][]> {
     const keepsAll = () => true
-    const signed = new SignedFiles(keepsAll)
+    const signed = new SignedFiles({ containment: resolveContainment([root], false), endpoint }, keepsAll)
     onCleanup(() => signed.close())
 
     const bases = names.map((name) => `${root}${name}/`)
-    const markers = new Markers(signed, { containment: resolveContainment([root], false), endpoint })
-    return markers.findSame(bases, undefined, context())
+    return new Markers(signed).findSame(bases, undefined, context())
   }
 
   it('is also written to a storage that keeps everything, and skips a folder that is missing', async () => {

@@ -9,6 +9,7 @@ import {
   type StageSummary,
   SUBMITTER,
 } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
 /** The commands whose outcomes the reports contain, with `atMs` from the start of the first agent's load. */
@@ -112,17 +113,14 @@ function loadBetween(
       const middleMs = 1000 * (sample.second - seconds / 2)
       return sample.warm || middleMs < fromMs || middleMs >= toMs ? [] : { ...sample, seconds }
     })
-    const sum = (key: 'ops' | 'seconds'): number => samples.reduce((total, sample) => total + sample[key], 0)
+    const total = (key: 'ops' | 'seconds'): number => sum(samples, (sample) => sample[key])
     const p99Ns = samples.reduce((most, sample) => Math.max(most, sample.p99Ns), 0)
-    return sum('seconds') > 0 ? { ops: sum('ops'), seconds: sum('seconds'), partial, p99Ns } : []
+    return total('seconds') > 0 ? { ops: total('ops'), seconds: total('seconds'), partial, p99Ns } : []
   })
   if (loads.length === 0) return undefined
   const p99Ns = Math.max(...loads.map((load) => load.p99Ns))
   // The time after the loss of an agent has no samples, and counts all the same.
   const longest = Math.max(...loads.map(({ seconds }) => seconds))
-  const opsPerSecond = loads.reduce(
-    (total, { ops, seconds, partial }) => total + ops / (partial ? longest : seconds),
-    0,
-  )
+  const opsPerSecond = sum(loads, ({ ops, seconds, partial }) => ops / (partial ? longest : seconds))
   return { opsPerSecond, p99Us: p99Ns === 0 ? null : p99Ns / 1000 }
 }

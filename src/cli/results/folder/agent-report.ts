@@ -4,8 +4,8 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { describeFailure } from '../../shared/failure.ts'
-import { agentFolder, stagePrefix } from './atomic-files.ts'
 import { ResultsError } from './errors.ts'
+import { agentFolder, stagePrefix } from './files/atomic-files.ts'
 import { checkJson, readText } from './reader.ts'
 
 export interface AgentReport {

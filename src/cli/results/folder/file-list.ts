@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { summarySchema } from '../../model/mod.ts'
-import { unwritable, writeWhole } from './atomic-files.ts'
+import { unwritable, writeWhole } from './files/atomic-files.ts'
 import { checkJson, readText, sizeOf } from './reader.ts'
 
 export const FILE_LIST = 'files.json'

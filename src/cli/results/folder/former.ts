@@ -8,7 +8,7 @@ import path from 'node:path'
 import { z } from 'zod'
 import { TOPICS } from '../../../io/mod.ts'
 import { jsonIn } from '../../shared/json-in.ts'
-import { agentFolder, makeFolder, writeWhole } from './atomic-files.ts'
+import { agentFolder, makeFolder, writeWhole } from './files/atomic-files.ts'
 import { readHeard } from './heard-log.ts'
 import type { OpenFolder } from './types.ts'
 

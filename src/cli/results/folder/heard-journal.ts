@@ -9,8 +9,8 @@ import path from 'node:path'
 import { type Post, postSchema } from '../../../io/mod.ts'
 import { Packer, Unpacker } from '../../shared/differences.ts'
 import { jsonIn } from '../../shared/json-in.ts'
+import { SyncedFile, syncFolder } from './files/synced-file.ts'
 import { linesIn } from './reader.ts'
-import { SyncedFile, syncFolder } from './synced-file.ts'
 
 const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
 export const ARCHIVE = 'failover-0.jsonl'

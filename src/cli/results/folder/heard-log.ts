@@ -7,8 +7,8 @@
 import path from 'node:path'
 import { z } from 'zod'
 import { actionSchema, type Post, type StageResult, States, stateKeyOf, TOPICS, type Topic } from '../../../io/mod.ts'
-import { writeWhole } from './atomic-files.ts'
 import { ResultsError } from './errors.ts'
+import { writeWhole } from './files/atomic-files.ts'
 import { ARCHIVE, HeardJournal, readHeardJournal } from './heard-journal.ts'
 import { readText } from './reader.ts'
 

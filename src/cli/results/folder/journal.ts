@@ -18,9 +18,9 @@ import type { Post } from '../../../io/mod.ts'
 import { type RunSummary, summarySchema } from '../../model/mod.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
-import { writeWhole } from './atomic-files.ts'
 import { readEditions } from './editions/edition-journal.ts'
-import { JsonLog } from './growing-file.ts'
+import { writeWhole } from './files/atomic-files.ts'
+import { JsonLog } from './files/growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import {
   checkJson,

@@ -25,6 +25,7 @@ import { totalLines } from '../tables/perf-total.ts'
 import { safeName } from '../tables/safe-name.ts'
 import { resultsTsv } from '../tables/tsv.ts'
 import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
+import { writeFileList } from './file-list.ts'
 import {
   agentFolder,
   type FileToWrite,
@@ -33,9 +34,8 @@ import {
   stagePrefix,
   writeAllWhole,
   writeWhole,
-} from './atomic-files.ts'
-import { writeFileList } from './file-list.ts'
-import { GrowingFile, JsonLog } from './growing-file.ts'
+} from './files/atomic-files.ts'
+import { GrowingFile, JsonLog } from './files/growing-file.ts'
 import { HeardLog } from './heard-log.ts'
 import type { Observation } from './observed.ts'
 import { ResultsSoFar } from './so-far.ts'

@@ -4,12 +4,12 @@ import type { IoErrorCode } from '../../../io/mod.ts'
 import { kinds } from '../../kinds/mod.ts'
 import type { RunSummary } from '../../model/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError, usageError } from '../../shared/errors.ts'
 import { shellWord } from '../../shared/width.ts'
 import { damagesOf, interruptedIn } from './restoring.ts'
 
 export function cannotResume(dir: string, why: string): PacelineError {
-  return new PacelineError('NOT_RESUMABLE', `Cannot resume ${dir}: ${why}`, { exitCode: 2 })
+  return usageError(`Cannot resume ${dir}: ${why}`, 'NOT_RESUMABLE')
 }
 
 /** `sign`: what shows it. `abort`: the command that stops it. */

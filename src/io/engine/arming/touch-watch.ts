@@ -5,6 +5,7 @@ import { isOwnOp, urisOf } from '../../lanes/lane-plan.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
+import { total } from '../../shared/total.ts'
 import type { Touch } from '../../shared/touches.ts'
 import type { ExecuteWork, StageResult, WorkloadOp } from '../../shared/types.ts'
 import { within } from '../../system/clock.ts'
@@ -53,10 +54,6 @@ export async function watchTouches(
     const touches = groups.flatMap((group) => touchesOf(group, shares.get(group.spec) ?? 0, isDropped, result))
     return withTouches(result, work.dynamicPutPool === true ? withOwnPuts(touches, result) : touches)
   }
-}
-
-function total<Item>(items: readonly Item[], of: (item: Item) => number): number {
-  return items.reduce((sum, item) => sum + of(item), 0)
 }
 
 function filesToVisit({ sources, listings, replay }: LoadFiles): number {

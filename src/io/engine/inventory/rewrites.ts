@@ -12,7 +12,6 @@ import { possibleSources } from './outlook.ts'
 export interface Rewritten {
   has(lot: Lot): boolean
   readonly hasPuts: boolean
-  readonly hasDevices: boolean
 }
 
 /** Two paths may lead to the same file. So a write to files that the plan hasn't created counts as a rewrite of all. */
@@ -28,7 +27,6 @@ export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Ch
   return {
     has: (lot) => !hasDevices && (mayBeAny || lots.includes(lot)),
     hasPuts: !hasDevices && (writesListed || writes.some(({ op }) => op.versions !== undefined)),
-    hasDevices,
   }
 }
 

@@ -15,6 +15,7 @@ import { binsByOp } from '../../shared/results/latency-bins.ts'
 import type { Activity } from '../../shared/results/pauses.ts'
 import type { SoFar } from '../../shared/results/so-far.ts'
 import { addCounts, byOpAndBucket, mergeStats, unansweredIn } from '../../shared/results/stats.ts'
+import { total } from '../../shared/total.ts'
 import type { LatencyBins, Measuring, OpName, OpStats } from '../../shared/types.ts'
 
 /** Buffers take the first bytes of an operation even while the storage pauses. Only progress after this many ms speaks against a pause. */
@@ -45,10 +46,7 @@ export function headSum(boards: readonly Board[], position: number): number {
 
 /** The share of `count` objects that a prepare or a cleanup has dealt with, 0..1. */
 export function objectsDone(boards: readonly Board[], count: number): number {
-  const done = [HEAD.CREATED, HEAD.EXISTED, HEAD.DELETED, HEAD.MISSING].reduce(
-    (sum, at) => sum + headSum(boards, at),
-    0,
-  )
+  const done = total([HEAD.CREATED, HEAD.EXISTED, HEAD.DELETED, HEAD.MISSING], (at) => headSum(boards, at))
   return count === 0 ? 1 : Math.min(1, done / count)
 }
 
@@ -148,10 +146,7 @@ export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
       if (slot === 0) return []
       const lanes = threads.get(fine.buffer) ?? []
       const at = (slot - 1) * SUM.LENGTH
-      const totalNs = lanes.reduce(
-        (sum, { sums }) => sum + (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0),
-        0,
-      )
+      const totalNs = total(lanes, ({ sums }) => (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0))
       const counts = fine.subarray((slot - 1) * HISTOGRAM_LENGTH, slot * HISTOGRAM_LENGTH)
       return [{ op: OPS[rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? '', totalNs, counts }]
     }),

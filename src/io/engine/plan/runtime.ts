@@ -172,9 +172,9 @@ export class PlanRuntime {
     this.runnerOf = runnerOf
     this.closing = closing
     // Engines without a common channel only know each other by the run ID.
-    const signed = new SignedFiles((base) => this.retention.keeps(base), options.channel?.id)
-    this.locks = new Locks(signed, this, runnerOf)
-    this.markers = new Markers(signed, this)
+    const signed = new SignedFiles(this, (base) => this.retention.keeps(base), options.channel?.id)
+    this.locks = new Locks(signed, runnerOf)
+    this.markers = new Markers(signed)
 
     const { stages, surroundings } = options
     const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null

@@ -4,7 +4,6 @@ import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { seatAmong } from '../../shared/objects/shares.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { StageContext, StoreOptions } from '../../shared/types.ts'
-import type { StorageAccess } from '../../stores/remote.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { neighboursOf } from '../inventory/common-folders.ts'
 import type { Mark } from '../inventory/effects.ts'
@@ -15,12 +14,10 @@ const FOUND_MS = 12_000
 
 export class Markers {
   readonly #signed: SignedFiles
-  readonly #access: StorageAccess
   #hasLookedForLocks = false
 
-  constructor(signed: SignedFiles, access: StorageAccess) {
+  constructor(signed: SignedFiles) {
     this.#signed = signed
-    this.#access = access
   }
 
   /** For a folder in which agents read each other's files. Throws IoError NOT_SHARED if it shows no marker of any other agent. */
@@ -64,8 +61,7 @@ export class Markers {
 
     const look = async (): Promise<string[]> => {
       const folders = new Set<Folder>()
-      for (const { folder: base, store } of marks)
-        folders.add(await signed.open({ base, store }, context, this.#access))
+      for (const { folder: base, store } of marks) folders.add(await signed.open({ base, store }, context))
       const own = markerOf(context.agent)
       for (const folder of folders) if (!folder.own.has(own)) await signed.write(folder, own)
 
@@ -94,7 +90,7 @@ export class Markers {
       const left = new Set<Folder>()
       for (const base of usable) {
         try {
-          left.add(await this.#signed.open({ base, store }, context, this.#access))
+          left.add(await this.#signed.open({ base, store }, context))
         } catch (error) {
           // A cleanup also names folders that don't exist yet.
           if (codeOf(error) !== 'ENOENT') throw error

@@ -11,7 +11,6 @@ import { patienceOf } from '../../shared/progress.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { CleanupWork, PrepareWork, StageContext, StageWork, ValidationWork } from '../../shared/types.ts'
 import { asFolder, levelsBelow } from '../../shared/uri.ts'
-import type { StorageAccess } from '../../stores/remote.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import {
@@ -76,7 +75,6 @@ export class Locks {
   /** After a restart or a second validation, another agent may have written a lock. To find it then proves nothing about the storage. */
   haveFirstKeeper = false
   readonly #signed: SignedFiles
-  readonly #access: StorageAccess
   readonly #rulesOf: (work: StageWork) => LockRules
   /** This agent has seen that no other plan holds their locks. */
   readonly #ours = new Set<Folder>()
@@ -88,9 +86,8 @@ export class Locks {
   /** The IN_USE of the last validation. */
   #refusal: IoError | null = null
 
-  constructor(signed: SignedFiles, access: StorageAccess, rulesOf: (work: StageWork) => LockRules) {
+  constructor(signed: SignedFiles, rulesOf: (work: StageWork) => LockRules) {
     this.#signed = signed
-    this.#access = access
     this.#rulesOf = rulesOf
   }
 
@@ -116,7 +113,7 @@ export class Locks {
     await settleAll(
       this.#wantedBy(works, context).map(async (wanted) => {
         try {
-          const folder = await this.#signed.open(wanted, context, this.#access)
+          const folder = await this.#signed.open(wanted, context)
           await this.#lock(folder, context, signal)
           if (wanted.needsOthers && !isAlone) await onShared?.(folder)
         } catch (error) {
@@ -218,7 +215,7 @@ export class Locks {
     }
     const contested: Folder[] = []
     const looks = this.#wantedBy([work], context).map(async (wanted) => {
-      const folder = await this.#signed.open(wanted, context, this.#access)
+      const folder = await this.#signed.open(wanted, context)
       folder.levels = levelsToRemove(folder.base, work, context)
       if (this.#ours.has(folder)) return
 

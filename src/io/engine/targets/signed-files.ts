@@ -44,21 +44,23 @@ export class SignedFiles {
   isClosed = false
   /** With those of the earlier attempts of a resumed plan, whose files it removes too. */
   #signatures: readonly string[] = []
+  readonly #access: StorageAccess
   readonly #planId: string
 
-  constructor(isKept: (base: string) => boolean = () => false, planId = '') {
+  constructor(access: StorageAccess, isKept: (base: string) => boolean = () => false, planId = '') {
+    this.#access = access
     this.isKept = isKept
     this.#planId = planId
   }
 
-  async open(wanted: WantedFolder, { run, attempts = [] }: StageContext, access: StorageAccess): Promise<Folder> {
+  async open(wanted: WantedFolder, { run, attempts = [] }: StageContext): Promise<Folder> {
     const signatureOf = (id: string): string => (id === '' ? run : `${run} ${hashHex(id)}`)
     this.signature = signatureOf(this.#planId)
     this.#signatures = [this.signature, ...attempts.map(({ id }) => signatureOf(id))]
 
     const known = this.folders.get(keyOf(wanted))
     if (known !== undefined) return known
-    const files = await openSmallFiles(wanted.base, access, wanted.store)
+    const files = await openSmallFiles(wanted.base, this.#access, wanted.store)
     const folder = { lock: null, ...wanted, files, own: new Set<string>(), levels: 0 }
     this.folders.set(keyOf(wanted), folder)
     return folder

@@ -9,6 +9,7 @@ import {
   endLane,
   forEachDeleted,
   isStopped,
+  type LaneAction,
   type LaneContext,
   type LoadEnd,
   logOperation,
@@ -31,7 +32,7 @@ import { ReplayScript } from '../replay/lane.ts'
 import { ErrorLimits } from './error-limits.ts'
 import { LanePace } from './lane-pace.ts'
 import { LastLook } from './last-look.ts'
-import { buildActions, type LaneAction } from './op-actions.ts'
+import { buildActions } from './op-actions.ts'
 import { hasWrongData, originOf } from './origins.ts'
 import { noteOutcome } from './outcomes.ts'
 import { retryPause } from './retries.ts'

@@ -1,23 +1,12 @@
 /** The ops of a workload, as a lane performs them if JavaScript chooses each operation. */
 
-import type { LaneContext } from '../../lanes/lane.ts'
+import type { LaneAction, LaneContext } from '../../lanes/lane.ts'
 import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
-import type { Operation, Purpose } from '../../stores/operation.ts'
+import type { Operation } from '../../stores/operation.ts'
 import { LeastConnections } from './least-connections.ts'
 import { type Choose, type Chooser, specialChoice } from './object-ops.ts'
-
-/** An op as a lane of a workload uses it: chosen from weights, or repeated from a log. */
-export interface LaneAction extends Purpose {
-  readonly weight: number
-  /** Null if all lanes may perform this op at the same time. */
-  readonly gate: { tryEnter(op: Operation): boolean; leave(op: Operation): void; readonly isAhead: boolean } | null
-  /** True if there may be more objects later. */
-  readonly refills: boolean
-  /** Chooses the next object, and what to do with it. False if there are no more. */
-  next(op: Operation): boolean
-}
 
 class Action implements LaneAction {
   readonly name: OpName

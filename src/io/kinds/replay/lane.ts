@@ -4,14 +4,13 @@
  */
 
 import { NOTED_LENGTH, type ReplayPart } from '../../lanes/jobs.ts'
-import { isUnanswered, type LaneContext } from '../../lanes/lane.ts'
+import { isUnanswered, type LaneAction, type LaneContext } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { anyVariant, UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { isWriting, OPS } from '../../shared/operations.ts'
 import type { DataSpec, ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
-import type { LaneAction } from '../execute/op-actions.ts'
 
 /** The operations of one lane. Their positions in the log are in `Operation.turn`. */
 export class ReplayScript {

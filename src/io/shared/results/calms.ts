@@ -6,6 +6,7 @@
  * failed before and after them, they lie between two faults. So a gap is compared with its neighbours on both sides.
  */
 
+import { total } from '../total.ts'
 import { endOf, isMostlyIn, PAUSE_MS_MIN, type Span, TOLERANCE_MS } from './spans.ts'
 
 /** A gap is the number of successes between two failures. It is compared with this many gaps before it, and this many after it. */
@@ -196,7 +197,7 @@ function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: C
   if (hasRecovery && chance < CHANCE_MAX_OTHER_SIDE && edgeChance < EDGE.chanceMax) return { ...gap, alone: 'calm' }
 
   // All puts fail, then 40 succeed, and then one in 20 fails. These errors are too rare to carry the wave on.
-  if (successes + sumOf(otherSide) > WAVE_GAP_MAX * (otherSide.length + 1)) return { ...gap, alone: 'too rare' }
+  if (successes + total(otherSide) > WAVE_GAP_MAX * (otherSide.length + 1)) return { ...gap, alone: 'too rare' }
   return unsure
 }
 
@@ -204,7 +205,7 @@ function calmOf({ fromMs, ms, successes, hasRecovery, gapsBefore, gapsAfter }: C
 function standsOut(successes: number, gaps: readonly number[]): boolean {
   // The largest gap is left out, because it may be another calm.
   const others = gaps.toSorted((a, b) => a - b).slice(0, Math.max(1, gaps.length - 1))
-  const succeeded = sumOf(others)
+  const succeeded = total(others)
   const share = succeeded / Math.max(1, succeeded + others.length)
   return share ** successes < CHANCE_MAX
 }
@@ -214,14 +215,10 @@ function standsOut(successes: number, gaps: readonly number[]): boolean {
  * also holds for few gaps: 9 successes beside one gap of 1 have a chance of 2 in 11.
  */
 function chanceOf(successes: number, gaps: readonly number[]): number {
-  const succeeded = sumOf(gaps)
+  const succeeded = total(gaps)
   let chance = 1
   for (let count = 1; count <= gaps.length; count++) chance *= (succeeded + count) / (succeeded + successes + count)
   return chance
-}
-
-function sumOf(gaps: readonly number[]): number {
-  return gaps.reduce((sum, gap) => sum + gap, 0)
 }
 
 /** The parts of a span between the calms, which must be in order. Seconds 2 to 11, with a calm from 6 to 10, are 2 to 6 and 10 to 11. */

@@ -1,6 +1,7 @@
 /** Merges statistics of lanes, agents and stages exactly, and computes rates and percentiles from them. Pure. */
 
 import { MEASURED_OPS } from '../operations.ts'
+import { total } from '../total.ts'
 import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
 import { addHistogram, type Counts, encodeHistogram, readPercentiles, scratchCounts } from './histogram.ts'
 
@@ -17,8 +18,7 @@ function mergeGroup(group: readonly OpStats[]): OpStats {
   const [first, ...rest] = group
   if (first === undefined) throw new RangeError('Nothing to merge')
   if (rest.length === 0) return first
-  const sum = (key: 'count' | 'bytes' | 'errors' | 'unanswered'): number =>
-    group.reduce((total, one) => total + (one[key] ?? 0), 0)
+  const sum = (key: 'count' | 'bytes' | 'errors' | 'unanswered'): number => total(group, (one) => one[key] ?? 0)
   const { names: _, ...labels } = first
   return {
     ...labels,
@@ -136,8 +136,7 @@ export function byEndpoint<One extends EndpointCounts>(all: readonly One[]): One
 /** For one endpoint. It leaves out the latencies. */
 export function addEndpointCounts(group: readonly EndpointCounts[]): EndpointCounts {
   const { times: _, ...first } = group[0] as EndpointTotals
-  const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number =>
-    group.reduce((total, one) => total + (one[key] ?? 0), 0)
+  const sum = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number => total(group, (one) => one[key] ?? 0)
   const retries = sum('retries')
   return { ...first, ops: sum('ops'), bytes: sum('bytes'), errors: sum('errors'), ...(retries > 0 && { retries }) }
 }

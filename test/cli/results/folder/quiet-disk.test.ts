@@ -1,7 +1,7 @@
 /** The syncs of result folders must not slow down a load that writes to their disk. */
 
 import { afterEach, expect, it, vi } from 'vitest'
-import { untilFewWrites } from '../../../../src/cli/results/folder/quiet-disk.ts'
+import { untilFewWrites } from '../../../../src/cli/results/folder/files/quiet-disk.ts'
 
 const START = 3000
 

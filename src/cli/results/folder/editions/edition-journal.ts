@@ -12,10 +12,10 @@ import path from 'node:path'
 import type { StageReport, StartDecision } from '../../../../barrier/mod.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
-import { unwritable } from '../atomic-files.ts'
-import { untilDiskIsQuiet } from '../quiet-disk.ts'
+import { unwritable } from '../files/atomic-files.ts'
+import { untilDiskIsQuiet } from '../files/quiet-disk.ts'
+import { SyncedFile } from '../files/synced-file.ts'
 import { linesIn, sizeOf, unreadable } from '../reader.ts'
-import { SyncedFile } from '../synced-file.ts'
 import {
   EditionCursor,
   Editions,

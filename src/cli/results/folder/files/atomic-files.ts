@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { Yielder } from '../../shared/yielding.ts'
-import { safeName } from '../tables/safe-name.ts'
-import { ResultsError } from './errors.ts'
+import { Yielder } from '../../../shared/yielding.ts'
+import { safeName } from '../../tables/safe-name.ts'
+import { ResultsError } from '../errors.ts'
 
 /** `text`: all of it, or parts, between which other work can run. Throws ResultsError. */
 export async function writeWhole(file: string, text: string | Iterable<string>): Promise<void> {
