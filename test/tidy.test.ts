@@ -86,6 +86,37 @@ const subfolders: Record<string, Record<string, readonly string[]>> = {
   },
 }
 
+/** From the bottom up. These folders have nothing else. */
+const ORDERED_PARTS = {
+  'src/cli/results': [
+    'reports',
+    'figures',
+    'timeline',
+    'checks',
+    'diagnosis',
+    'verdict',
+    'record',
+    'tables',
+    'folder',
+    'resume',
+    'mod.ts',
+  ],
+  'src/io/engine': [
+    'channel',
+    'running',
+    'commands',
+    'inventory',
+    'listings',
+    'targets',
+    'same-storage',
+    'meters',
+    'tasks',
+    'plan',
+    'arming',
+    'scripts',
+  ],
+}
+
 describe('imports go down only', () => {
   for (const [folder, below] of Object.entries(allowed)) {
     it(`src/${folder} imports ${below.length === 0 ? 'nothing of ours' : below.join(', ')}`, () => {
@@ -122,21 +153,8 @@ describe('imports go down only', () => {
     })
   }
 
-  it('each step of src/cli/results imports only earlier steps', () => {
-    const steps = [
-      'reports',
-      'figures',
-      'timeline',
-      'checks',
-      'diagnosis',
-      'verdict',
-      'record',
-      'tables',
-      'folder',
-      'resume',
-      'mod.ts',
-    ]
-    const stepOf = (name: string): string | undefined => /^src\/cli\/results\/([^/]+)/.exec(name)?.[1]
+  it.each(Object.entries(ORDERED_PARTS))('each part of %s imports only earlier parts', (folder, steps) => {
+    const stepOf = (name: string): string | undefined => new RegExp(`^${folder}/([^/]+)`).exec(name)?.[1]
     const placeOf = (name: string): number => steps.indexOf(stepOf(name) ?? '')
 
     const files = source.filter(({ name }) => stepOf(name) !== undefined)
@@ -148,6 +166,20 @@ describe('imports go down only', () => {
         .map((target) => `${file.name} imports ${target}`),
     )
     expect(wrong).toEqual([])
+  })
+
+  it('a kind of src/io imports only the kinds that it is built on, or checks', () => {
+    const kindOf = (name: string): string | undefined => /^src\/io\/kinds\/([^/]+)\//.exec(name)?.[1]
+    const pairs = source.flatMap((file) => ownImports(file).map((target) => [kindOf(file.name), kindOf(target)]))
+    const across = pairs.filter(([from, to]) => from && to && from !== to).map((pair) => pair.join(' -> '))
+
+    expect([...new Set(across)].sort()).toEqual([
+      'checkpoint -> execute',
+      'execute -> accelerators',
+      'execute -> replay',
+      'validation -> fio',
+      'validation -> replay',
+    ])
   })
 
   it('only src/mesh knows libp2p', () => {

@@ -60,7 +60,7 @@ export const lookupCauses = { LOOKED_UP: { severity: 'note', text: 'Looked up {p
   'src/io/kinds/lookup/runner.ts': `
 import { existsSync } from 'node:fs'
 import { statsOfReported } from '../../engine/commands/reported.ts'
-import type { Runner } from '../../engine/runtime.ts'
+import type { Runner } from '../../engine/plan/runtime.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
