@@ -170,7 +170,7 @@ class PlanWork {
   readonly #written = Promise.withResolvers<void>()
   readonly #runtime: AgentRuntime
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
-  readonly #opened: Promise<void>
+  readonly #opened: Promise<unknown>
   /** Set if this process asks to be admitted again. Resolves to whether it was. */
   #return: PromiseWithResolvers<boolean> | null = null
   /** Set if a later process may take over the result folder. */
@@ -201,10 +201,8 @@ class PlanWork {
       )
     this.stages = new OwnStages({ mesh, observers, kill, beforeReady, runtime, exchange, keepWhole })
 
-    this.#recorder.write('results', async () => {
-      await this.#recorder.use(() => this.#open()).catch((error) => this.#warn('Cannot write results', error))
-    })
-    this.#opened = this.#recorder.written
+    this.#opened = this.#recorder.use(() => this.#open()).catch((error) => this.#warn('Cannot write results', error))
+    this.#recorder.write('results', () => this.#opened)
     runtime.channelEnd.onPost = (post) => {
       this.#recorder.addPost(post)
       options.observers.post(runtime.start.plan, post)

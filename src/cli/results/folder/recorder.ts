@@ -10,7 +10,7 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
   /** Null until the folder is open. */
   results: Results | null = null
   /** Resolves when all writes so far have ended. It never rejects. */
-  written: Promise<void> = Promise.resolve()
+  written: Promise<unknown> = Promise.resolve()
   readonly #onFailure: (what: string, error: unknown) => void
   #editionJournal: EditionJournal | null = null
   /** While no folder takes states, the newest one of each key waits here. */
@@ -20,7 +20,7 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
     this.#onFailure = onFailure
   }
 
-  /** Call it in a write. `make` opens the folder, or rewrites it. If it throws, the former results stay in use. */
+  /** `make` opens the folder, or rewrites it, so no write may run meanwhile. If it throws, the former results stay in use. */
   async use(make: () => Promise<Results>): Promise<Results> {
     const waiting = this.#waiting ?? new Map()
     this.#waiting = waiting
@@ -38,12 +38,12 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
     this.#editionJournal = new EditionJournal(dir, editions, onFailure)
   }
 
-  write(what: string, write: (results: Results | null) => Promise<void> | void): void {
+  write(what: string, write: (results: Results | null) => unknown): void {
     this.written = this.written.then(() => write(this.results)).catch((error) => this.#onFailure(what, error))
   }
 
   /** The editions of a stage stay until its decision is on the disk. */
-  writeDecision(sequence: number, write: (results: Results | null) => Promise<void> | void): void {
+  writeDecision(sequence: number, write: (results: Results | null) => unknown): void {
     this.write(`decision ${sequence}`, async (results) => {
       await write(results)
       this.#editionJournal?.recorded(sequence)
