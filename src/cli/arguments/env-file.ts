@@ -2,7 +2,7 @@
 
 import { parseEnv } from 'node:util'
 import { readText } from '../../io/mod.ts'
-import { usageError } from '../shared/errors.ts'
+import { inputError } from '../shared/errors.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>
 
@@ -32,7 +32,7 @@ export async function setEnvironment(file: string): Promise<void> {
 /** Throws a PacelineError `ENV_FILE`, also for a line that sets nothing: without it, the load could go to another account. */
 export async function readEnvironment(file: string): Promise<Variables> {
   const content = await readText(file).catch((error: Error) => {
-    throw usageError(`Cannot read the file for --env-file: ${error.message}`, 'ENV_FILE', error)
+    throw inputError('ENV_FILE', `Cannot read the file for --env-file: ${error.message}`, error)
   })
   const text = content.replace(/\r\n?/g, '\n')
   const variables = {}
@@ -42,9 +42,9 @@ export async function readEnvironment(file: string): Promise<Variables> {
     if (entry === null) {
       // The line itself isn't shown: it may contain a secret.
       const line = text.slice(0, at).split('\n').length
-      throw usageError(
-        `${file}:${line}: this line sets no variable. Write it as NAME=value, or start it with #`,
+      throw inputError(
         'ENV_FILE',
+        `${file}:${line}: this line sets no variable. Write it as NAME=value, or start it with #`,
       )
     }
     Object.assign(variables, entry.variables)

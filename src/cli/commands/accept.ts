@@ -14,7 +14,7 @@ import { describeLeftovers } from '../session/leftovers.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
-import { PacelineError, usageError } from '../shared/errors.ts'
+import { inputError, PacelineError, usageError } from '../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { listed } from '../shared/format.ts'
@@ -67,7 +67,7 @@ async function checkJunit(file: string): Promise<void> {
   await checkOut(path.dirname(file)).catch((error: unknown) => {
     if (!(error instanceof PacelineError) || error.code !== 'RESULTS_UNWRITABLE') throw error
     const why = describeFailure(error.cause).message
-    throw usageError(`Cannot write ${file} (${why}): choose another file with --junit`, error.code)
+    throw inputError(error.code, `Cannot write ${file} (${why}): choose another file with --junit`)
   })
 }
 

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
-import { usageError } from '../shared/errors.ts'
+import { inputError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 
 const KEY_BYTES = 32
@@ -16,9 +16,9 @@ export async function makeKey(command: { readonly file: string | null }): Promis
   try {
     await writeFile(command.file, key, { mode: 0o600, flag: 'wx' })
   } catch (error) {
-    throw usageError(
-      `Cannot write the key: ${describeFailure(error).message}. Name a new file in a folder you can write to`,
+    throw inputError(
       'KEY_NOT_WRITTEN',
+      `Cannot write the key: ${describeFailure(error).message}. Name a new file in a folder you can write to`,
     )
   }
   process.stderr.write(`Wrote ${command.file}. Copy it to every host of the run and start peers with --secret-file.\n`)

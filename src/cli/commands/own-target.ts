@@ -22,7 +22,7 @@ import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { newRunId } from '../launch/own-folder.ts'
 import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
-import { type PacelineError, usageError } from '../shared/errors.ts'
+import { inputError, type PacelineError } from '../shared/errors.ts'
 
 export interface Ways {
   /** The run that works in them. */
@@ -111,7 +111,7 @@ export function usableDevice(place: string, allow: readonly string[]): ReturnTyp
     if (allow.length > 0) checkWritable(device, resolveContainment(allow, false))
     return device
   } catch (error) {
-    throw error instanceof IoError ? usageError(error.message, 'BAD_TARGET') : error
+    throw error instanceof IoError ? inputError('BAD_TARGET', error.message) : error
   }
 }
 
@@ -157,5 +157,5 @@ export async function writableDisk(verb: string, folder: string, ofFile: string)
 }
 
 export function badTarget(verb: string, target: string, why: string): PacelineError {
-  return usageError(`Cannot ${verb} ${target}: ${why}`, 'BAD_TARGET')
+  return inputError('BAD_TARGET', `Cannot ${verb} ${target}: ${why}`)
 }

@@ -6,7 +6,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import { usageError } from '../shared/errors.ts'
+import { inputError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { type Gate, isLoopback, judge } from './access.ts'
 import { newToken, readToken } from './token.ts'
@@ -89,7 +89,7 @@ async function listen(server: Server, host: string, port: number): Promise<Addre
   } catch (error) {
     const why = describeFailure(error).message
     const hint = 'choose another address with --http HOST:PORT, or port 0 for any free port'
-    throw usageError(`Cannot serve the live view at ${host}:${port} (${why}): ${hint}`, 'HTTP_UNAVAILABLE', error)
+    throw inputError('HTTP_UNAVAILABLE', `Cannot serve the live view at ${host}:${port} (${why}): ${hint}`, error)
   }
   // Errors of single connections don't matter to the node.
   server.on('error', () => {})

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readText } from '../../io/mod.ts'
-import { usageError } from '../shared/errors.ts'
+import { inputError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 
 /** Shorter tokens can be guessed. */
@@ -15,7 +15,7 @@ export function newToken(): string {
 
 /** Throws PacelineError HTTP_TOKEN. */
 export async function readToken(file: string): Promise<string> {
-  const refuse = (why: string) => usageError(`The token in ${file} cannot be used: ${why}`, 'HTTP_TOKEN')
+  const refuse = (why: string) => inputError('HTTP_TOKEN', `The token in ${file} cannot be used: ${why}`)
   let token: string
   try {
     token = (await readText(file)).trim()

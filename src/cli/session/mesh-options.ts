@@ -7,7 +7,7 @@ import { readText } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import type { ClientFlags } from '../arguments/command-table.ts'
 import { waitForAgent } from '../control/follow.ts'
-import { usageError } from '../shared/errors.ts'
+import { inputError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { ownVersion } from '../shared/version.ts'
 import { say } from '../terminal/say.ts'
@@ -37,9 +37,9 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
     }
     return new TextEncoder().encode(await readText(file))
   } catch (error) {
-    throw usageError(
-      `Cannot read the secret file: ${describeFailure(error).message}. "paceline keygen ${file}" creates one`,
+    throw inputError(
       'SECRET_UNREADABLE',
+      `Cannot read the secret file: ${describeFailure(error).message}. "paceline keygen ${file}" creates one`,
     )
   }
 }

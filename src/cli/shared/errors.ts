@@ -19,6 +19,8 @@ export function withLines({ code, message, exitCode }: PacelineError, lines: rea
 }
 
 /** For a flag, a file or an address that the user has to change. */
-export function usageError(message: string, code = 'USAGE', cause?: unknown): PacelineError {
+export function inputError(code: string, message: string, cause?: unknown): PacelineError {
   return new PacelineError(code, message, { exitCode: 2, cause })
 }
+
+export const usageError = (message: string): PacelineError => inputError('USAGE', message)

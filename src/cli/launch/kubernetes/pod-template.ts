@@ -3,7 +3,7 @@
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { readText } from '../../../io/mod.ts'
-import { usageError } from '../../shared/errors.ts'
+import { inputError } from '../../shared/errors.ts'
 import { printable } from '../../shared/width.ts'
 
 export const RUN_LABEL = 'paceline/run'
@@ -73,7 +73,7 @@ export async function readPodTemplate(file: string): Promise<PodTemplate> {
     return parsePodTemplate(await readText(file))
   } catch (error) {
     const why = printable((error as Error).message.replace(/:?\n.*/s, ''))
-    throw usageError(`Cannot use --pod-template ${file}: ${why}`, 'BAD_POD_TEMPLATE')
+    throw inputError('BAD_POD_TEMPLATE', `Cannot use --pod-template ${file}: ${why}`)
   }
 }
 

@@ -15,7 +15,7 @@ import { hasRejoin, type Plan } from '../../plan/mod.ts'
 import { makeFolder } from '../../results/mod.ts'
 import { rendezvousDir } from '../../session/mesh-options.ts'
 import { atMost } from '../../shared/at-most.ts'
-import { usageError } from '../../shared/errors.ts'
+import { inputError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { PARENT_OUT_VARIABLE } from '../../shared/parent.ts'
 import { say } from '../../terminal/say.ts'
@@ -292,9 +292,9 @@ async function makeScratch(folder: string): Promise<void> {
     await makeFolder(folder)
   } catch (error) {
     const why = describeFailure(error).message
-    throw usageError(
-      `Cannot create a folder for the logs of the local peers (${why}): set TMPDIR to a folder you can write to`,
+    throw inputError(
       'SCRATCH_UNWRITABLE',
+      `Cannot create a folder for the logs of the local peers (${why}): set TMPDIR to a folder you can write to`,
       error,
     )
   }

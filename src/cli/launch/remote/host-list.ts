@@ -1,7 +1,7 @@
 /** Which hosts a run uses, and the names of their agents. Pure. */
 
 import { expandRanges, wordsOfList } from '../../plan/mod.ts'
-import { type PacelineError, usageError } from '../../shared/errors.ts'
+import { inputError, type PacelineError } from '../../shared/errors.ts'
 import { plainName } from '../../shared/names.ts'
 
 export interface PlannedHost {
@@ -91,5 +91,5 @@ export function agentNameOf(target: string): string {
 }
 
 function badHosts(what: string): PacelineError {
-  return usageError(`Cannot use this list of hosts: ${what}`, 'BAD_HOSTS')
+  return inputError('BAD_HOSTS', `Cannot use this list of hosts: ${what}`)
 }

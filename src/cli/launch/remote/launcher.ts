@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { type Options, OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { usageError } from '../../shared/errors.ts'
+import { inputError } from '../../shared/errors.ts'
 import { shellWord } from '../../shared/width.ts'
 import type { PodOptions } from '../kubernetes/pods.ts'
 import { type Host, type Output, outputOf } from './host.ts'
@@ -114,6 +114,6 @@ export async function runClient(
     return client.killed ? { ...output, stderr: `${program} got no answer within ${CLIENT_MS / 1000} s` } : output
   } catch (error) {
     const text = `Cannot run ${program}: install it, or add its folder to PATH`
-    throw usageError(text, 'NO_CLIENT', error)
+    throw inputError('NO_CLIENT', text, error)
   }
 }

@@ -15,7 +15,7 @@ import { readSecret } from '../../session/mesh-options.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { agreedIn } from '../../session/partial-results.ts'
 import { watchSignals } from '../../session/signals.ts'
-import { PacelineError, usageError } from '../../shared/errors.ts'
+import { inputError, PacelineError } from '../../shared/errors.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
 import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
@@ -99,7 +99,7 @@ async function keyIsThere(file: string): Promise<void> {
     if (await readFile(file).then(Boolean, () => false)) return
   }
   const text = `The key ${file} did not appear. If the nodes don't share a home, make one with "paceline keygen", copy it to each node and add --secret-file`
-  throw usageError(text, 'SECRET_UNREADABLE')
+  throw inputError('SECRET_UNREADABLE', text)
 }
 
 /** Runs a peer until the plan ends. If the first task's agent was lost, the first remaining one writes the results instead. */

@@ -8,7 +8,7 @@ import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../arguments/env-file.ts'
 import { type AuditHosts, answerAudit, hostNamesOf, type OwnHost, type PastRun } from '../../kinds/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { usageError } from '../../shared/errors.ts'
+import { inputError, usageError } from '../../shared/errors.ts'
 import { listed } from '../../shared/format.ts'
 import { jsonIn } from '../../shared/json-in.ts'
 import { say } from '../../terminal/say.ts'
@@ -55,7 +55,7 @@ export function hostsOfAgents(
     .filter((target) => !found.values().some((own) => own.target === target))
   if (strangers.length === 0 || targets.length === 1) return found
   const advice = `List the hosts as for the run, or by the names of their agents: ${listed([...hostNames.keys()])}`
-  throw usageError(`No agent of this run is known to have run on ${listed(strangers)}. ${advice}`, 'BAD_HOSTS')
+  throw inputError('BAD_HOSTS', `No agent of this run is known to have run on ${listed(strangers)}. ${advice}`)
 }
 
 export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run: PastRun): Promise<HostAudits> {

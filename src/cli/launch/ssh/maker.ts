@@ -2,7 +2,7 @@
 
 import { readText } from '../../../io/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import { usageError } from '../../shared/errors.ts'
+import { inputError } from '../../shared/errors.ts'
 import { readHostList, readHostsFile } from '../remote/host-list.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { sshLauncher, USUAL_SSH } from './ssh.ts'
@@ -12,7 +12,7 @@ export const ssh: LauncherMaker = {
     const targets = (await listedHosts(command)) ?? plan.hosts
     if (command.ssh && targets.length === 0) {
       const text = 'The plan has no agents with an address: list the hosts with --hosts'
-      throw usageError(text, 'BAD_HOSTS')
+      throw inputError('BAD_HOSTS', text)
     }
     return sshLauncher(targets, plan.ssh ?? USUAL_SSH)
   },
@@ -30,7 +30,7 @@ export async function listedHosts({
   if (hosts !== null) return readHostList(hosts)
   if (hostsFile === null) return null
   const text = await readText(hostsFile).catch((error: Error) => {
-    throw usageError(`Cannot read the list of hosts: ${error.message}`, 'BAD_HOSTS')
+    throw inputError('BAD_HOSTS', `Cannot read the list of hosts: ${error.message}`)
   })
   return readHostsFile(text)
 }

@@ -4,12 +4,12 @@ import type { IoErrorCode } from '../../../io/mod.ts'
 import { kinds } from '../../kinds/mod.ts'
 import type { RunSummary } from '../../model/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { PacelineError, usageError } from '../../shared/errors.ts'
+import { inputError, PacelineError } from '../../shared/errors.ts'
 import { shellWord } from '../../shared/width.ts'
 import { damagesOf, interruptedIn } from './restoring.ts'
 
 export function cannotResume(dir: string, why: string): PacelineError {
-  return usageError(`Cannot resume ${dir}: ${why}`, 'NOT_RESUMABLE')
+  return inputError('NOT_RESUMABLE', `Cannot resume ${dir}: ${why}`)
 }
 
 /** `sign`: what shows it. `abort`: the command that stops it. */
