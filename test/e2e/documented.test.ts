@@ -71,8 +71,9 @@ describe('documented commands', () => {
     await cluster?.[Symbol.asyncDispose]()
   })
 
-  /** Replaces the documented run IDs, plans, folders and ports by those of this test. */
+  /** Replaces the documented run IDs, plans, sizes, folders and ports by those of this test. */
   async function inPlace(word: string): Promise<string> {
+    if (word === '1g') return '256k'
     if (word === 'demo') return cluster.runId
     if (word === 'examples/quickstart.yaml') return 'plan.yaml'
     if (/^DIR\d?$/.test(word))
@@ -103,7 +104,10 @@ describe('documented commands', () => {
       const node = cluster.command([...words, '--no-mdns', '--allow', 'null://'], { env })
       return await untilListening(node)
     }
-    const command = cluster.command(words, { env: { ...env, ...CREDENTIALS } })
+    if (words[0] === 'load') words.push('--count', '2', '--duration', '1s')
+    // A line without --endpoint would otherwise go to AWS.
+    const endpoint = { AWS_ENDPOINT_URL: `http://127.0.0.1:${storage.port}` }
+    const command = cluster.command(words, { env: { ...env, ...CREDENTIALS, ...endpoint } })
     expect((await command.ended).code, command.stderr).toBe(0)
   })
 })
