@@ -1,7 +1,7 @@
 /** Files stay open between operations, which saves calls. There are never more open files than the process may have. */
 
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -17,26 +17,18 @@ async function callsOf(
   text: string,
   isOfLane = false,
 ): Promise<number[]> {
-  const trace = `${tempFolder()}/trace`
+  const traces = tempFolder()
   const file = fileURLToPath(new URL(script, import.meta.url))
-  await promisify(execFile)('strace', [
-    '-f',
-    '-y',
-    '-o',
-    trace,
-    '-e',
-    `trace=${names}`,
-    process.execPath,
-    file,
-    ...args,
-  ])
-  const lines = readFileSync(trace, 'utf8')
-    .split('\n')
-    .filter((line) => line.includes(text))
-  const [ofLane = []] = [...Map.groupBy(lines, (line) => line.split(' ')[0]).values()].sort(
-    (a, b) => b.length - a.length,
-  )
-  return names.split(',').map((name) => (isOfLane ? ofLane : lines).filter((line) => line.includes(`${name}(`)).length)
+  // With one file for all threads, strace splits a call that overlaps another, and only the second half has an opened path.
+  const flags = ['-ff', '-y', '-o', `${traces}/thread`, '-e', `trace=${names}`]
+  await promisify(execFile)('strace', [...flags, process.execPath, file, ...args])
+
+  const threads = readdirSync(traces)
+    .map((name) => readFileSync(`${traces}/${name}`, 'utf8').split('\n'))
+    .map((lines) => lines.filter((line) => line.includes(text)))
+    .sort((a, b) => b.length - a.length)
+  const lines = (isOfLane ? threads.slice(0, 1) : threads).flat()
+  return names.split(',').map((name) => lines.filter((line) => line.includes(`${name}(`)).length)
 }
 
 const canTrace = existsSync('/usr/bin/strace') && native() !== null
