@@ -36,9 +36,7 @@ stages:
   it('check finds the limits of a default mount, and that its locks hold', async () => {
     const ran = await check('append,read_after_write,flock')
     expect(answersOf(ran, 'append'), ran.output).toEqual(['broken NFS_APPEND'])
-    // If a name is deleted and written again within milliseconds, the client may open the deleted file. No cached miss explains that.
-    const cause = JSON.stringify(ran.summary).includes('read old data') ? 'PROMISE_BROKEN' : 'NFS_CACHED_MISS'
-    expect(answersOf(ran, 'read_after_write'), ran.output).toEqual([`broken ${cause}`])
+    expect(answersOf(ran, 'read_after_write'), ran.output).toEqual(['broken NFS_CACHED_MISS'])
     expect(answersOf(ran, 'flock'), ran.output).toEqual(['held PROMISE_HELD'])
     expect(ran.code).toBe(7)
   })

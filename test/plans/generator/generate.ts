@@ -141,8 +141,8 @@ function withImpossibleStage(random: Prng, given: Case): Case {
   // A command may create any object.
   if (stages.slice(0, at).some(({ type }) => type === 'custom')) return given
   // An epoch with a time limit may leave objects, so no plan is refused for what it deletes.
-  if (stages.slice(0, at).some(({ epochs, max_duration }) => epochs !== undefined && max_duration !== undefined))
-    return given
+  const limited = stages.slice(0, at).filter((stage) => stage.epochs !== undefined && stage.max_duration !== undefined)
+  if (limited.some(({ workload }) => workload?.some(({ op }) => op.includes('delete')))) return given
 
   const reads: Stage = { name: 'impossible', type: 'hybrid', expected_tasks: 5, workload: [{ op: 'get', path }] }
   const deletes: Stage = { name: 'delete-all', type: 'execute', epochs: 1, workload: [{ op: 'delete', path }] }

@@ -36,8 +36,8 @@ export function mayRewrite({ prepares, loads }: Effects): boolean {
   if (loads.replay != null) return true
 
   return loads.ops.some((op) => {
-    if (transferOf(op.op) !== 'put') return false
     if (effectOf(op) === 'rewrite') return true
+    if (transferOf(op.op) !== 'put') return false
     return op.versions !== undefined || possibleSources(op, loads).sets.length > 0
   })
 }
