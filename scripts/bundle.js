@@ -1,5 +1,5 @@
 // Bundles all sources and dependencies into a few files. Starting from these instead of nine hundred takes a third of the CPU
-// time. scripts/setup.js makes the bundle, and bin/paceline.js uses it until a source changes. The package contains one too.
+// time. scripts/setup.cjs makes the bundle, and bin/paceline.js uses it until a source changes. The package contains one too.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -15,7 +15,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { cacheFolder, findNode, root } from './runtime.js'
+import { cacheFolder, findNode, root } from './runtime.cjs'
 
 const PREFIX = 'bundle-'
 

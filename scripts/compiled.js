@@ -21,7 +21,7 @@ import { isMainThread, threadId } from 'node:worker_threads'
 
 const THREAD_KEEPS_MS = 100
 
-/** If set, the process saves its compiled functions; see scripts/setup.js. */
+/** If set, the process saves its compiled functions; see scripts/setup.cjs. */
 export const KEEP_VARIABLE = 'PACELINE_KEEP_COMPILED'
 
 /** Runs `main` and the CommonJS files beside it that it requires. `keepsMissing`: saves the code of files that have none yet. */

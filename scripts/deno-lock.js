@@ -3,7 +3,7 @@
 // systems.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { root, run } from './runtime.js'
+import { root, run } from './runtime.cjs'
 
 const MODULES = 'node_modules/'
 

@@ -4,12 +4,9 @@ import { cpSync, existsSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { makePackageBundle } from './bundle.js'
 import { made, platforms } from './native.js'
-import { root, run } from './runtime.js'
+import { isInstalled, root, run } from './runtime.cjs'
 
 const dist = path.join(root, 'dist')
-
-/** Whether npm installed this as a package. */
-export const isInstalled = () => root.split(path.sep).includes('node_modules')
 
 /** The file to start in an installed package, in dist/cli or dist/bundle; undefined in a checkout, even if it has a dist/. */
 export function installedMain(folder) {

@@ -20,8 +20,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { fingerprint, THREADS, withPageScript } from './bundle.js'
+import { download } from './local-node.cjs'
 import { made, parts as nativeParts, platforms as PLATFORMS } from './native.js'
-import { cacheFolder, root, run } from './runtime.js'
+import { cacheFolder, LOCAL_HOME, LOCAL_NODE, root } from './runtime.cjs'
 
 const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
 /** Node of all executables; the registry has it as one package for each platform. */
@@ -50,7 +51,7 @@ export async function makeExecutables(platforms) {
 async function makeExecutable(platform, work) {
   const home = path.join(work, 'home')
   mkdirSync(home, { recursive: true })
-  const packages = fetchNode(platform)
+  const node = readFileSync(nodeFor(platform))
   await bundle('cli/main.ts', path.join(home, 'dist/cli/main.cjs'))
   // Threads are started from these names. Each thread has its own globals.
   for (const entry of THREADS.map(({ entry }) => `io/${entry}`)) {
@@ -72,7 +73,6 @@ async function makeExecutable(platform, work) {
   const modules = path.resolve(createRequire(import.meta.url).resolve(PACKAGE_FILES[0]), '../..')
   for (const file of PACKAGE_FILES) copyPackage(modules, file, home)
   cpSync(made('src/io/native', platform), path.join(home, `dist/io/native/${platform}.node`))
-  const node = readFileSync(path.join(packages, `node-${platform}`, 'bin', 'node'))
   writeFileSync(path.join(home, 'paceline'), withoutSymbols(node))
   mkdirSync(path.join(home, 'lib'))
   cpSync(made('scripts/libatomic', platform), path.join(home, 'lib/libatomic.so.1'))
@@ -87,9 +87,16 @@ async function makeExecutable(platform, work) {
 const copyPackage = (from, name, home) =>
   cpSync(path.join(from, name), path.join(home, 'node_modules', name), { recursive: true })
 
-function fetchNode(platform) {
+/** The Node that the setup has installed saves a download. */
+function nodeFor(platform) {
+  if (existsSync(LOCAL_NODE)) {
+    const { name, version } = JSON.parse(readFileSync(path.join(LOCAL_HOME, 'package.json'), 'utf8'))
+    if (name === `node-${platform}` && version === NODE_VERSION) return LOCAL_NODE
+  }
+
   const [os, cpu] = platform.split('-')
-  return fetchPackages([`node-${platform}@${NODE_VERSION}`], ['--os', os, '--cpu', cpu])
+  const packages = fetchPackages([`node-${platform}@${NODE_VERSION}`], ['--os', os, '--cpu', cpu])
+  return path.join(packages, `node-${platform}`, 'bin', 'node')
 }
 
 /** Gets packages from the registry, once per version. Returns their folder. */
@@ -97,8 +104,7 @@ export function fetchPackages(wanted, options = []) {
   const folder = path.join(cacheFolder(), 'platforms', hashOf(wanted).slice(0, 16))
   if (!existsSync(folder)) {
     const draft = `${folder}.${process.pid}`
-    const quiet = ['--no-audit', '--no-fund', '--loglevel=error', '--no-package-lock', '--ignore-scripts', '--force']
-    run('npm', ['install', '--prefix', draft, ...options, ...quiet, ...wanted])
+    download(wanted, draft, [...options, '--force'])
     // Another process may have been faster.
     if (existsSync(folder)) rmSync(draft, { recursive: true })
     else renameSync(draft, folder)
@@ -244,7 +250,13 @@ if (process.argv[1] === import.meta.filename) {
   const named = words.filter((word) => word !== '--if-changed')
   const all = named.length === 0 ? [`${process.platform}-${process.arch}`] : named
   const platforms = words.includes('--if-changed') ? all.filter((platform) => !isFresh(platform)) : all
-  for (const file of platforms.length === 0 ? [] : await makeExecutables(platforms)) {
-    process.stdout.write(`${path.relative(root, file)}: ${(statSync(file).size / 2 ** 20).toFixed(0)} MiB\n`)
+  try {
+    for (const file of platforms.length === 0 ? [] : await makeExecutables(platforms)) {
+      process.stdout.write(`${path.relative(root, file)}: ${(statSync(file).size / 2 ** 20).toFixed(0)} MiB\n`)
+    }
+  } catch (error) {
+    // A run on other hosts shows this text.
+    process.stderr.write(`${error.message}\n`)
+    process.exitCode = 1
   }
 }

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { root, run } from './runtime.js'
+import { root, run } from './runtime.cjs'
 import { compilerEnvironment, fetchMusl, MUSL_FOLDER, toolchainProblem } from './toolchain.js'
 
 /** `own` and `cross`: the compiler on the platform itself, and elsewhere. */
@@ -35,7 +35,8 @@ const PARTS = {
       `${muslOf(cpu)}/crt1.o ${muslOf(cpu)}/libc.a -lgcc ${muslOf(cpu)}/libc.a`,
   },
   'scripts/libatomic': {
-    ending: '.so',
+    // In a folder for LD_LIBRARY_PATH.
+    ending: '/libatomic.so.1',
     words: (sources) =>
       `${LIBRARY} -Wl,-soname=libatomic.so.1,--version-script=scripts/libatomic/versions.map ${sources}`,
   },

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeDist } from './dist.js'
-import { root, run } from './runtime.js'
+import { root, run } from './runtime.cjs'
 import { speedUp } from './warm-up.js'
 
 const lock = path.join(root, 'package-lock.json')
@@ -12,6 +12,8 @@ const manifest = path.join(root, 'package.json')
 const PREPARE = 'node scripts/package.js prepare'
 
 const steps = {
+  // The last step of scripts/setup.cjs.
+  'speed-up': speedUp,
   prepare: async () => {
     // A checkout runs its sources: it needs no dist/ for itself.
     const { npm_command: command, npm_config_local_prefix: project } = process.env
@@ -31,7 +33,7 @@ const steps = {
 
 /** Makes dist/, and first installs the compiler if it is missing. */
 async function makeComplete() {
-  if (!existsSync(path.join(root, 'node_modules', 'typescript'))) run(process.execPath, ['scripts/setup.js'])
+  if (!existsSync(path.join(root, 'node_modules', 'typescript'))) run(process.execPath, ['scripts/setup.cjs'])
   await makeDist()
 }
 

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import path from 'node:path'
 import { artifacts, makeExecutables, missingLibraries } from './executable.js'
 import { platforms } from './native.js'
-import { root, run } from './runtime.js'
+import { root, run } from './runtime.cjs'
 
 const OWN = /^(paceline-.*|Containerfile|SHA256SUMS)$/
 

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { cacheFolder, root, run } from './runtime.js'
+import { cacheFolder, root, run } from './runtime.cjs'
 
 /** A version without a hyphen accepts each of Debian's revisions. */
 const PINNED = {

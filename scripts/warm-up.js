@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { freshBundle, makeBundle } from './bundle.js'
 import { isKept, KEEP_VARIABLE } from './compiled.js'
-import { findNode, root } from './runtime.js'
+import { findNode, root } from './runtime.cjs'
 
 const TIMEOUT_MS = 60_000
 const PLAN = 'target: null://warm-up/\nduration: 1s\nworkload: [{ op: put, path: x, size: 4KiB }]\n'

@@ -1,9 +1,10 @@
 // node scripts/with-node.js FILE [ARG ...]: runs a script on a Node that is new enough.
-import { become, findNode } from './runtime.js'
+// After a setup, package.json starts this with `env node`, because the shell would remember the old Node.
+import { become, findNode } from './runtime.cjs'
 
 const node = findNode()
 if (node === undefined) {
-  process.stderr.write(`Node ${process.versions.node} is too old: run "node scripts/setup.js" first\n`)
+  process.stderr.write(`Node ${process.versions.node} is too old: run "node scripts/setup.cjs" first\n`)
   process.exit(2)
 }
 become(node, process.argv.slice(2))

@@ -17,7 +17,7 @@ if (problem !== null) {
 
 /** The part that compiles fastest. */
 const SMALL_PART = 'scripts/libatomic'
-const SMALL_BINARY = `${SMALL_PART}/linux-arm64.so`
+const SMALL_BINARY = `${SMALL_PART}/linux-arm64/libatomic.so.1`
 
 /** The copy has another path and other file times, so a build that depends on them fails. */
 function copyWith(...more: readonly string[]): string {
@@ -65,7 +65,7 @@ describe.skipIf(problem !== null)('with the pinned toolchain', () => {
 
     expect(check(copy, [SMALL_PART])).toMatchObject({
       status: 1,
-      stdout: `${SMALL_PART}/linux-x64.so: identical\n${SMALL_BINARY}: DIFFERS\n`,
+      stdout: `${SMALL_PART}/linux-x64/libatomic.so.1: identical\n${SMALL_BINARY}: DIFFERS\n`,
     })
     expect(readFileSync(file).equals(changed)).toBe(true)
   })

@@ -1,30 +1,17 @@
 /** A project installs the package from Git, or from the folder of a clone. */
 
-import { cp, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { root } from '../docs/pages.ts'
 import { install, makeProject, run, VERSION } from './projects.ts'
+import { makeRepository } from './repository.ts'
 
 let folder: string
 beforeAll(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'paceline-installs-'))
 })
 afterAll(async () => await rm(folder, { recursive: true, force: true }))
-
-/** A fresh clone of what is here, changes included. */
-async function makeRepository(name: string): Promise<string> {
-  const repository = path.join(folder, name)
-  for (const file of run(root, 'git', 'ls-files', '-z').split('\0').filter(Boolean)) {
-    await cp(path.join(root, file), path.join(repository, file))
-  }
-  run(repository, 'git', 'init', '--quiet')
-  run(repository, 'git', 'add', '--all')
-  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com']
-  run(repository, 'git', ...author, 'commit', '--quiet', '--message', 'All')
-  return repository
-}
 
 /** Copies of the package whose types and classes all parts of libp2p must share. */
 async function copiesOfInterface(modules: string): Promise<string[]> {
@@ -33,7 +20,7 @@ async function copiesOfInterface(modules: string): Promise<string[]> {
 }
 
 it('installs from Git, with the tested versions of libp2p', async () => {
-  const repository = await makeRepository('repository')
+  const repository = await makeRepository(folder, 'repository')
   const project = await makeProject(folder, 'from-git')
   run(project, 'npm', ...install, `git+file://${repository}`)
   expect(run(project, path.join('node_modules', '.bin', 'paceline'), '--version')).toMatch(VERSION)
@@ -41,7 +28,7 @@ it('installs from Git, with the tested versions of libp2p', async () => {
 })
 
 it('a project can depend on the folder of a fresh clone', { tags: ['soak'] }, async () => {
-  const checkout = await makeRepository('checkout')
+  const checkout = await makeRepository(folder, 'checkout')
   const project = await makeProject(folder, 'dependent')
   run(project, 'npm', ...install, `file:${checkout}`)
   expect(run(project, path.join('node_modules', '.bin', 'paceline'), '--version')).toMatch(VERSION)

@@ -68,7 +68,7 @@ it.runIf(process.platform === 'linux').each(LAUNCHERS)(
 )
 
 it('a launcher ends by the same signal as its program', async () => {
-  const runtime = JSON.stringify(path.join(root, 'scripts/runtime.js'))
+  const runtime = JSON.stringify(path.join(root, 'scripts/runtime.cjs'))
   const program = "process.kill(process.pid, 'SIGINT'); setTimeout(() => {}, 2 ** 30)"
   const script = `import { become } from ${runtime}; become(process.execPath, ['-e', ${JSON.stringify(program)}])`
   const launcher = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: 'ignore' })
@@ -82,7 +82,7 @@ it('one SIGINT to the whole process group aborts a run and keeps its results', a
   await writeFile(plan, "target: null:///x/\nduration: 60s\nworkload: [{ op: put, path: 'a/', size: 4KiB }]\n")
   const command = ['src/cli/main.ts', 'run', plan, '--agents', '1', '--out', path.join(folder, 'out')]
   // As bin/paceline.js does if Node is too old.
-  const script = `import { become } from './scripts/runtime.js'; become(process.execPath, ${JSON.stringify(command)}, { ignoresCopies: true })`
+  const script = `import { become } from './scripts/runtime.cjs'; become(process.execPath, ${JSON.stringify(command)}, { ignoresCopies: true })`
   const launcher = spawn(process.execPath, ['--input-type=module', '-e', script], {
     cwd: root,
     detached: true,

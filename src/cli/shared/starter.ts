@@ -1,5 +1,5 @@
 /**
- * The other half of `become` in scripts/runtime.js: if the machine's own Node is too old, the launcher starts this process
+ * The other half of `become` in scripts/runtime.cjs: if the machine's own Node is too old, the launcher starts this process
  * in its place. The launcher can't pass on SIGKILL and SIGSTOP, so this process watches the launcher's state.
  */
 

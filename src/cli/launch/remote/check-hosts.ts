@@ -51,11 +51,15 @@ export async function checkHosts(
     return host
   }
   const listings = new Map<PlannedHost, Listing>()
+  let noProgram: PacelineError | undefined
   const checked = await Promise.all(
     hosts.map((planned) =>
       connect(planned.target)
         .then((host) => checkHost(planned, host, needs, (listing) => listings.set(planned, listing)))
-        .catch((error: unknown) => [problemIn(error, planned.target)]),
+        .catch((error: unknown) => {
+          if (isNoProgram(error)) noProgram = error
+          return [problemIn(error, planned.target)]
+        }),
     ),
   )
   const rows = checked.flatMap((one, at) =>
@@ -65,6 +69,9 @@ export async function checkHosts(
   const running = nameRunning(joined(hosts.flatMap((planned) => listings.get(planned) ?? [])), launcher)
 
   try {
+    // A missing program is this machine's problem, so it doesn't belong in the table of hosts.
+    if (noProgram !== undefined) throw withLines(noProgram, running)
+
     const { grant, problems } = await tryRights(ready, needs.writtenBy)
     if (rows.length + problems.length > 0) throw withLines(hostsNotReady([...rows, ...problems], hosts.length), running)
     if (running.length > 0)
@@ -75,6 +82,10 @@ export async function checkHosts(
     await Promise.all(connected.map((host) => host.close()))
     throw error
   }
+}
+
+function isNoProgram(error: unknown): error is PacelineError {
+  return error instanceof PacelineError && error.code === 'NO_PROGRAM'
 }
 
 /** The message of an error, without the host's name. */
@@ -90,7 +101,10 @@ export function hostsNotReady(rows: readonly Problem[], hostCount: number): Pace
   return new PacelineError('HOSTS_NOT_READY', text)
 }
 
-/** Returns the host's problems if it has any. With `onListed`, a host that seems to have another run is asked for it. */
+/**
+ * Returns the host's problems if it has any. With `onListed`, a host that seems to have another run is asked for it.
+ * Throws a PacelineError `NO_PROGRAM` if this machine has no executable for it.
+ */
 export async function checkHost(
   planned: PlannedHost,
   host: Host,
@@ -122,6 +136,7 @@ export async function checkHost(
     const mounts = await mountsOn(host, needs.mountsOf(planned.name))
     return { ...planned, host, facts: { ...facts, ...home }, program, grant: null, storage, mounts }
   } catch (error) {
+    if (isNoProgram(error)) throw error
     return [...problems, problemIn(error, planned.target)]
   }
 }

@@ -68,11 +68,12 @@ async function builtFor(platform: string): Promise<string> {
     // The first line only repeats the command.
     const why = describeFailure(error)
       .message.replace(/^Command failed.*\n/, '')
+      .trim()
       .split('\n')
       .slice(0, 2)
       .join(' ')
-    const advice = `Run "npm run build:executable -- ${platform}" in ${root}; the first build needs the npm registry`
-    throw new PacelineError('NO_PROGRAM', `Cannot build the program for ${platform}: ${why}. ${advice}`, {
+    const advice = `Run "npm run build:executable -- ${platform}" in ${root}; the first build may need the npm registry`
+    throw new PacelineError('NO_PROGRAM', `This machine cannot build the program for ${platform}: ${why}. ${advice}`, {
       cause: error,
     })
   }

@@ -1,0 +1,117 @@
+// Finds and starts a Node that can run the TypeScript sources. Node 12.0 runs this file, so it has no `import`, `?.` or `??`.
+const { spawn, spawnSync } = require('child_process')
+const { existsSync, readFileSync, realpathSync } = require('fs')
+const { constants } = require('os')
+const path = require('path')
+
+const root = path.resolve(__dirname, '..')
+
+/** Whether npm installed this as a package. */
+const isInstalled = () => root.split(path.sep).includes('node_modules')
+
+/** Inside the project, so that no other user can place code there. */
+const cacheFolder = (project = root) => path.join(project, 'node_modules', '.cache', 'paceline')
+
+/** Oldest Node that runs TypeScript without a flag, and libp2p 3. */
+const NODE_MIN = [22, 18]
+
+/** Where the setup puts a Node with its npm, if this machine's Node is unfit. */
+const LOCAL_HOME = path.join(root, 'node_modules', 'node')
+const LOCAL_NODE = path.join(LOCAL_HOME, 'bin', process.platform === 'win32' ? 'node.exe' : 'node')
+
+/** Our substitute for the library. Node 26 needs it, and minimal systems lack it. */
+const LIBATOMIC_FOLDER = path.join(root, 'scripts', 'libatomic', `${process.platform}-${process.arch}`)
+
+/** @param {string} version such as "20.11.1" */
+function isNewEnough(version) {
+  const [major, minor] = version.split('.').map(Number)
+  return major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])
+}
+
+/** Whether this process can run the sources. Node 23 before 23.6, and the builds of some distributions, lack TypeScript. */
+function runsSources() {
+  if (!isNewEnough(process.versions.node)) return false
+  return process.versions.deno !== undefined || Boolean(process.features.typescript)
+}
+
+/** The Node to use: the current one if it is fit, else the one in node_modules; undefined if there is neither. */
+function findNode() {
+  // The current one may be in node_modules, and npm may just have removed it.
+  const isUsable = isNewEnough(process.versions.node) && existsSync(process.execPath)
+  if (isUsable && runsSources()) return process.execPath
+  if (existsSync(LOCAL_NODE)) return realpathSync(LOCAL_NODE)
+  // A bundle needs no TypeScript.
+  return isUsable ? process.execPath : findNodeBeside()
+}
+
+/** The npm package `node` in a project that has installed Paceline. */
+function findNodeBeside() {
+  const home = path.resolve(root, '..', 'node')
+  const [manifest, node] = [path.join(home, 'package.json'), path.join(home, 'bin', path.basename(LOCAL_NODE))]
+  if (path.basename(path.dirname(root)) !== 'node_modules' || !existsSync(manifest) || !existsSync(node))
+    return undefined
+  return isNewEnough(JSON.parse(readFileSync(manifest, 'utf8')).version) ? node : undefined
+}
+
+/** The variables with which `node` starts here. Each start checks that, because machines may share a clone. */
+function environmentFor(node) {
+  const { env } = process
+  if (node === process.execPath) return env
+
+  const { stderr } = spawnSync(node, ['--version'], { encoding: 'utf8' })
+  if (!String(stderr).includes('libatomic.so')) return env
+  return { ...env, LD_LIBRARY_PATH: [env.LD_LIBRARY_PATH, LIBATOMIC_FOLDER].filter(Boolean).join(':') }
+}
+
+/** Runs a command and shows its output. Throws if it fails. */
+function run(command, args, { cwd = root, env = process.env } = {}) {
+  const result = spawnSync(command, args, { cwd, env, stdio: 'inherit' })
+  if (result.error !== undefined) throw result.error
+  if (result.status !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${result.status || result.signal}`)
+}
+
+/**
+ * Runs `node ...args` in place of this process, as closely as Node allows: signals are passed on, a stopped launcher
+ * stops the program, and a killed one ends it (the program watches the channel). `ignoresCopies`: the program takes a
+ * SIGINT that arrives twice for one, so that every one can be passed on.
+ */
+function become(node, args, { ignoresCopies = false } = {}) {
+  const child = spawn(node, args, {
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    env: { ...environmentFor(node), PACELINE_STARTER_PID: String(process.pid) },
+  })
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR2', 'SIGWINCH']) {
+    process.on(signal, () => {
+      // A terminal has sent it to the program as well.
+      const isCopy = signal === 'SIGINT' && (process.stdin.isTTY || process.stderr.isTTY)
+      if (!isCopy || ignoresCopies) child.kill(signal)
+    })
+  }
+  process.on('SIGCONT', () => child.kill('SIGCONT'))
+  child.on('error', (error) => {
+    process.stderr.write(`Cannot start ${node}: ${error.message}\n`)
+    process.exit(1)
+  })
+  child.on('exit', (code, signal) => {
+    if (signal !== null) {
+      // The signal must end this process, so nothing may catch it any more.
+      process.removeAllListeners(signal)
+      process.kill(process.pid, signal)
+      setTimeout(() => process.exit(128 + constants.signals[signal]), 1000)
+    } else process.exit(code)
+  })
+}
+
+module.exports = {
+  become,
+  cacheFolder,
+  environmentFor,
+  findNode,
+  isInstalled,
+  LIBATOMIC_FOLDER,
+  LOCAL_HOME,
+  LOCAL_NODE,
+  root,
+  run,
+  runsSources,
+}

@@ -1,0 +1,43 @@
+// Starts the fastest form of Paceline that is here. bin/paceline.js loads this on a Node that is new enough.
+import { spawnSync } from 'node:child_process'
+import module from 'node:module'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { freshBundle } from './bundle.js'
+import { runCompiled } from './compiled.js'
+import { installedMain } from './dist.js'
+import { cacheFolder, root } from './runtime.cjs'
+
+keepCompiled()
+const installed = installedMain('cli')
+if (installed === undefined) setUp()
+// Deno runs the modules of an installed package, which it caches itself.
+const isModules = installed !== undefined && process.versions.deno !== undefined
+const bundle = installed === undefined ? freshBundle() : installedMain('bundle')
+// Only these commands call enough functions for their compiled code to be worth keeping.
+if (bundle !== undefined && !isModules) runCompiled(bundle, ['run', 'node'].includes(process.argv[2]))
+else if (installed !== undefined) await import(pathToFileURL(installed).href)
+else await import('../src/cli/main.ts')
+
+/**
+ * Caches compiled sources, if this Node can: that saves half the CPU time of a start, and of starting a thread. Has no effect
+ * if the folder can't be written.
+ */
+function keepCompiled() {
+  // Also applies to threads and to peers started by this process.
+  process.env.NODE_COMPILE_CACHE ??= cacheFolder()
+  module.enableCompileCache?.(process.env.NODE_COMPILE_CACHE)
+}
+
+/** Installs the dependencies of a checkout if it has none: npm only links a folder that a project depends on. */
+function setUp() {
+  try {
+    import.meta.resolve('libp2p')
+  } catch {
+    // Standard output is for the command itself.
+    const { status } = spawnSync(process.execPath, [path.join(root, 'scripts', 'setup.cjs')], {
+      stdio: ['ignore', 2, 2],
+    })
+    if (status !== 0) process.exit(2)
+  }
+}
