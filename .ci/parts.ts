@@ -29,7 +29,7 @@ export const GATE_SUITES = {
     'cli/results/folder/less-evidence.long',
     'cli/report/compare/known-truth.long',
   ],
-  clusters: ['hosts/readme', 'hosts/untidy-site'],
+  clusters: ['hosts/readme', 'hosts/old-node', 'hosts/untidy-site'],
   timed: [
     'e2e/failover',
     'lines/exact.long',
