@@ -22,8 +22,9 @@ function listed(flags: string, variables = ''): string[] {
 /** The suites whose untagged tests run. */
 function suitesOf(scope: string): string[] {
   const { scripts } = JSON.parse(read('package.json'))
+  const shortTests = `npm run test:all -- ${scripts.test.split(scripts['test:all'])[1]}`
   return commandsOf([scope]).flatMap((command) => {
-    const [variables, flags] = command.replace('npm test --', scripts.test.split('&&')[1]).split('npm run test:all -- ')
+    const [variables, flags] = command.replace('npm test --', shortTests).split('npm run test:all -- ')
     return flags?.includes('!soak') ? listed(flags, variables) : []
   })
 }
