@@ -69,7 +69,7 @@ export class Signer {
 
   /**
    * Returns the headers of a request, names and values in turn. `path` and `query` are encoded, with the query's keys sorted.
-   * `extra`: one more header, whose value may differ in each request; it is signed if it starts with `x-amz-`.
+   * `extra`: one more header, whose value may differ in each request.
    * `more`: any others, with names in small letters. The same list is faster than a new one, and must not change.
    * `payloadHash`: SHA-256 of the body in hex, to sign that too.
    */
@@ -85,10 +85,9 @@ export class Signer {
     const second = Math.floor(at / 1000)
     if (second !== this.#second) this.#moveTo(second)
     this.#key ??= this.#keyFor(this.#day)
-    const signed = extra?.[0].startsWith(this.#names.prefix) === true ? extra : null
     const payload = payloadHash === undefined ? UNSIGNED : HASH_GAP
-    const { before, after, authorization } = this.#templateFor(signed?.[0] ?? '', payload, more)
-    const text = `${method}\n${path}\n${query}${before}${signed?.[1] ?? ''}${after}`
+    const { before, after, authorization } = this.#templateFor(extra?.[0] ?? '', payload, more)
+    const text = `${method}\n${path}\n${query}${before}${extra?.[1] ?? ''}${after}`
     const canonical = hash('sha256', payloadHash === undefined ? text : text.replaceAll(HASH_GAP, payloadHash), 'hex')
     const signature = this.#key.of(this.#preamble + canonical, 'hex')
     const headers = [
