@@ -95,6 +95,7 @@ export {
   LANES_MAX,
   PERF_SAMPLES_ALL_MAX,
   PERF_SAMPLES_MAX,
+  S3_SINGLE_PUT_BYTES_MAX,
   THREAD_BYTES,
   THREADS_MAX,
 } from './shared/limits.ts'

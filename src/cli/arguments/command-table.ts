@@ -36,6 +36,7 @@ import {
   set,
   skips,
   skipsPrepare,
+  vmIdentity,
 } from './common-flags.ts'
 import {
   address,
@@ -210,6 +211,7 @@ export const node = command({
     // This command's --insecure is about the mesh, and neither flag may imply the other.
     insecureTls: insecure,
     proxy,
+    vmIdentity,
     out,
     ...pages,
     results: optional(
@@ -390,6 +392,7 @@ export const verify = command({
     hostsFile: hosts.hostsFile,
     onHost: toggle('internal, used by --hosts: audit the objects that standard input lists'),
     endpoint,
+    vmIdentity,
     insecure,
     proxy,
     envFile,

@@ -84,6 +84,9 @@ export const insecure = toggle(
 export const proxy = toggle(
   'reach object storage through the proxy in HTTPS_PROXY or HTTP_PROXY of each agent, and measure it too (default: directly)',
 )
+export const vmIdentity = toggle(
+  "use the identity of each agent's machine or pod at AWS, Azure or Google instead of keys: its IAM role, managed identity or service account",
+)
 export const lingering = 'keep serving --http this long after the plan, and as long as a page is open'
 export const pages = {
   http: optional(
@@ -98,7 +101,7 @@ export const pages = {
   linger: optional('SECONDS', seconds, lingering),
 }
 /** The last flags of each command that starts agents. */
-export const launching = { insecure, proxy, ...pages, out, json }
+export const launching = { vmIdentity, insecure, proxy, ...pages, out, json }
 export const lingerAlone = {
   given: ['linger'],
   without: ['http'],

@@ -26,7 +26,7 @@ const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}
   Traces: ['cacheBlocks', 'replay.blockSize'],
   'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],
   'Finding peers': ['peer', 'listen', 'wait', 'node.insecure', 'noMdns', 'noRendezvous'],
-  Storage: ['endpoint', 'envFile', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],
+  Storage: ['endpoint', 'envFile', 'vmIdentity', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],
   Results: ['label', 'out', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
   'Live view': ['http', 'httpTokenFile', 'linger', 'metrics'],
   'Other hosts': ['hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],

@@ -51,11 +51,12 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   // Fail now rather than after an hour of work.
   await checkOut(command.out)
   await checkAllowed(command.allow)
-  const { insecureTls: insecure, proxy } = command
+  const { insecureTls: insecure, proxy, vmIdentity } = command
   const containment = {
     ...resolveContainment(command.allow, command.allowExec),
     insecure,
     proxy,
+    vmIdentity,
     ...(command.workHere && { currentFolder: process.cwd() }),
   }
   const look = await startLook(command)

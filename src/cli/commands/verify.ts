@@ -23,7 +23,7 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
     printJson(await (await import('../launch/ssh/audit-hosts.ts')).auditForCaller())
     return 0
   }
-  const { dir, others, endpoint, insecure, proxy } = command
+  const { dir, others, endpoint, insecure, proxy, vmIdentity } = command
   const target = command.target === null ? null : uriOf(command.target)
   const fault = target === null ? null : uriFault(target)
   if (fault !== null) throw usageError(`--target: ${fault}`)
@@ -33,7 +33,7 @@ export async function verifyResults(command: Options<'verify'>): Promise<number>
   const run = joinRuns(folders.map((one) => one.run) as [PastRun, ...PastRun[]])
   const hosts = await hostsFor(command, first.plan, run)
   if (hosts === undefined && command.envFile !== null) await setEnvironment(command.envFile)
-  const options = { target, endpoint, insecure, proxy, patienceMs: command.wait, hosts }
+  const options = { target, endpoint, insecure, proxy, vmIdentity, patienceMs: command.wait, hosts }
   const verified = await verifyRun(run, options).finally(() => hosts?.close())
   const ofFolder = checksFrom(
     null,

@@ -214,6 +214,8 @@ export interface Whole {
   readonly puts: readonly OpTemplate[]
   readonly mayPut: readonly OpTemplate[]
   readonly cleans: boolean
+  /** No stage of this run creates objects, as with `--cleanup-run`. */
+  readonly cleansEarlierRun: boolean
   /** The part of `prepared` that the stages of this run create. */
   readonly prepares: readonly PrepareTemplate[]
   /** What the `prepares` of a stage create, with the sets for steps over the size. */

@@ -264,7 +264,17 @@ function cleanupWords(plan: string, end: SessionEnd, runId: string, command: Sta
 }
 
 /** The flags that choose the hosts and the storage of a run, and give access to them. */
-const PLACE_FLAGS = [...Object.keys(hosts), 'ssh', 'secretFile', 'envFile', 'allow', 'endpoint', 'insecure', 'proxy']
+const PLACE_FLAGS = [
+  ...Object.keys(hosts),
+  'ssh',
+  'secretFile',
+  'envFile',
+  'allow',
+  'endpoint',
+  'insecure',
+  'proxy',
+  'vmIdentity',
+]
 
 /** The flags with which another run gets to the same storage, from any folder of this machine. */
 export function placeFlags(command: Options<'run'>): Parameters<typeof flagWords>[0] {

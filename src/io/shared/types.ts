@@ -319,6 +319,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly putShards?: number
   /** The plan puts into no other subfolders than these shards, so the others needn't be listed. Default: they are listed. */
   readonly putsAreShallow?: boolean
+  /** The run that may have begun multipart uploads of these objects. Default: none. */
+  readonly uploadsBy?: 'this run' | 'an earlier run'
   /** Only the puts of these stages are deleted, each named by `stageMark`. The folders of other puts stay. Default: all. */
   readonly onlyStages?: readonly string[]
   /** Agents that put into the same folders, including this one. Default: all. */
@@ -473,6 +475,8 @@ export interface Containment {
   readonly insecure?: boolean
   /** `--proxy`: requests to object storage go through the proxy that the environment names. */
   readonly proxy?: boolean
+  /** `--vm-identity`: requests to object storage use the identity of this cloud machine or pod. */
+  readonly vmIdentity?: boolean
   /** `allow` only contains the folders of this plan, as they were when it first used them. */
   readonly ownOnly?: boolean
   /** `allow` is the default, because the operator has named nothing. */

@@ -50,14 +50,18 @@ export async function readSettings(
   uris: readonly string[],
   endpoint: string | null,
   options: StoreOptions = {},
-  { insecure = false, proxy: isUsed = false }: Pick<Containment, 'insecure' | 'proxy'> = {},
+  {
+    insecure = false,
+    proxy: isUsed = false,
+    vmIdentity = false,
+  }: Pick<Containment, 'insecure' | 'proxy' | 'vmIdentity'> = {},
 ): Promise<RemoteSettings> {
   const settings: RemoteSettings[number][] = []
   for (const scheme of schemesOf(uris)) {
     const { service } = await CLIENTS[scheme]()
     const proxy = readProxySettings(isUsed)
     const own = uris.filter((uri) => schemeOf(uri) === scheme)
-    for (const choice of choicesFor(own, endpoint, options).map((one) => ({ ...one, proxy })))
+    for (const choice of choicesFor(own, endpoint, options).map((one) => ({ ...one, proxy, vmIdentity })))
       settings.push({
         scheme,
         choice,
@@ -100,15 +104,21 @@ export interface StorageAccess {
   readonly containment: Containment
   /** For object storage without a host in its URI. Null: from the environment. */
   readonly endpoint: string | null
+  /**
+   * One counter in shared memory: the multipart uploads that this agent has begun in the plan, and neither completed nor aborted.
+   * A cleanup needs it if it may not list uploads.
+   */
+  readonly openUploads?: Int32Array
 }
 
 /** `readSettings` for this node. */
 export async function settingsFor(
   uris: readonly string[],
-  { containment, endpoint }: StorageAccess,
+  { containment, endpoint, openUploads }: StorageAccess,
   options: StoreOptions = {},
 ): Promise<RemoteSettings> {
-  return await readSettings(uris, endpoint, options, containment)
+  const settings = await readSettings(uris, endpoint, options, containment)
+  return settings.map((one) => ({ ...one, access: { ...one.access, openUploads } }))
 }
 
 /** Warnings about the way to the servers of these URIs: certificates that this node doesn't check, and proxies. */
@@ -140,7 +150,9 @@ export function storeNeeds(uris: readonly string[], { credentials, encryption }:
   return schemesOf(uris).map((scheme) => {
     const { name, credentials: usual } = SERVICES[scheme]
     const what =
-      credentials === undefined || !hasProfiles(scheme) ? usual : `the profiles ${credentials.join(', ')} in ~/.aws`
+      credentials === undefined || !hasProfiles(scheme)
+        ? `${usual}; or --vm-identity`
+        : `the profiles ${credentials.join(', ')} in ~/.aws`
     return `credentials for ${name} on each agent: ${what}${encryption === 'sse-c' ? '; a key in PACELINE_SSE_C_KEY' : ''}`
   })
 }

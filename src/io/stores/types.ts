@@ -107,6 +107,10 @@ export interface Store {
   /** Whether folders exist by themselves, so that a cleanup removes them. */
   readonly hasFolders?: boolean
   abortUploads?(owned: Owned): Promise<void>
+  /** Whether this process has begun a multipart upload in this plan that it could neither complete nor abort. */
+  readonly hasOpenUploads?: boolean
+  /** Puts and deletes an empty object of this name. True if the answers show that the bucket keeps no versions. */
+  isUnversioned?(probe: string): Promise<boolean>
   /** Deletes what listings don't show: old versions, delete markers, uncommitted blocks and empty folders. */
   removeHidden?(owned: Owned): Promise<void>
   /** Removes the base's own folder and those above it, `levels` in all, if the service has folders and they are empty. */

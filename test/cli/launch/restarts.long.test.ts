@@ -38,7 +38,7 @@ async function startTwo(mounts?: readonly string[]) {
 target: file://${top}/storage/
 barrier: { type: majority, rejoin: 1m }
 stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 }] }]`)
-  const command = { port: 1, allow: [], endpoint: null, insecure: false, proxy: false }
+  const command = { port: 1, allow: [], endpoint: null, insecure: false, proxy: false, vmIdentity: false }
   const input = { secret: 'key\nb\nc\n', started: '{}', environment: { a: 'variable' } }
   const settings = { runId: 'run', command, plan, ownFolders: [], ...input }
   const launcher = Object.assign(new FakeLauncher(top), { replace: vi.fn(async () => {}) })

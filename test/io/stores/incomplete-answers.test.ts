@@ -35,10 +35,19 @@ function untilClose(textFor: (url: string, count: number) => string): Answer {
 describe('an answer of 10 MB', () => {
   const keys = Array.from({ length: 200_000 }, (_, at) => `<Key>dir/${'a'.repeat(30)}${at}</Key>`).join('')
 
-  it('is read if it lists all objects at once', async () => {
+  it('is too long for a page of objects', async () => {
     const store = await storeAt(
       S3,
       untilClose(() => `<ListBucketResult>${keys}</ListBucketResult>`),
+    )
+
+    await expect(listObjects(store, undefined)).rejects.toThrow('the limit is 8 MiB')
+  })
+
+  it('is read with as many names if they are short', async () => {
+    const store = await storeAt(
+      S3,
+      untilClose(() => `<ListBucketResult>${keys.replaceAll('a', '')}</ListBucketResult>`),
     )
 
     const names = await listObjects(store, undefined)
@@ -51,7 +60,7 @@ describe('an answer of 10 MB', () => {
     expect(dealt.join() === names.join()).toBe(true)
   })
 
-  it('is otherwise called too long', async () => {
+  it('is too long for a page of versions', async () => {
     const store = await storeAt(
       S3,
       untilClose(() => `<ListVersionsResult>${keys}</ListVersionsResult>`),

@@ -1,6 +1,13 @@
 /** Cleanup stages delete the objects that the plan's prepare names, and those that the run has put. */
 
-import { type Claim, type CleanupWork, devicePath, isRemote } from '../../../io/mod.ts'
+import {
+  type Claim,
+  type CleanupWork,
+  devicePath,
+  isRemote,
+  S3_SINGLE_PUT_BYTES_MAX,
+  type SizeSpec,
+} from '../../../io/mod.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { flag } from '../../language/schema-values.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
@@ -104,6 +111,23 @@ function allPutUris(whole: Whole, place: Place): string[] {
   return [...putUrisOf(whole, place), ...urisOf(whole.mayPut, place)]
 }
 
+function uploadsOf(plan: PlanContext, whole: Whole): Pick<CleanupWork, 'uploadsBy'> {
+  const needsParts = (size: SizeSpec | null, partBytes?: number | null): boolean => {
+    const largest = size?.kind === 'fixed' ? size.bytes : (size?.max ?? 0)
+    return largest > S3_SINGLE_PUT_BYTES_MAX || (partBytes ?? plan.settings.store?.partBytes) !== undefined
+  }
+
+  const sets = whole.prepared.flatMap(({ objects, tree }) => [...objects.map(({ set }) => set), tree])
+  const usesParts =
+    // The plan doesn't say how these are put.
+    whole.mayPut.length > 0 ||
+    whole.entries.some(({ op }) => op.op === 'put' && needsParts(op.size, op.partBytes)) ||
+    sets.some((set) => set !== null && needsParts(set.size))
+  if (!usesParts) return {}
+
+  return { uploadsBy: whole.cleansEarlierRun ? 'an earlier run' : 'this run' }
+}
+
 /** A resumed plan uses it to delete what its interrupted stage has put, even if it has no cleanup stage. */
 export function cleanupOf(on: Pick<Scene, 'plan' | 'whole' | 'place' | 'steps'>, ownLanes?: number): CleanupWork {
   const { plan, whole, place } = on
@@ -116,6 +140,7 @@ export function cleanupOf(on: Pick<Scene, 'plan' | 'whole' | 'place' | 'steps'>,
     ...(plan.endpointsShared && { isShared: true }),
     ...(putSharers === undefined ? {} : { putSharers }),
     ...(whole.puts.length > 0 && whole.mayPut.length === 0 && { putsAreShallow: true }),
+    ...uploadsOf(plan, whole),
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
     silenceMs: on.plan.settings.silenceMs,

@@ -58,6 +58,7 @@ export interface VerifyOptions {
   readonly endpoint: string | null
   readonly insecure?: boolean
   readonly proxy?: boolean
+  readonly vmIdentity?: boolean
   /** How long to wait for storage that doesn't answer. */
   readonly patienceMs: number
   /** Default: this process reads, as far as it reaches the storage. */

@@ -19,9 +19,25 @@ declare const Deno: {
 
 const NAMES = ['read', 'write', 'net', 'env', 'sys', 'run', 'ffi'] as const
 
+/** What `--vm-identity` uses. */
+const VM_IDENTITY = {
+  hosts: ['169.254.169.254', '169.254.170.2', '169.254.170.23', 'metadata.google.internal'],
+  variables: [
+    ...['SERVICE_ENDPOINT', 'SERVICE_ENDPOINT_MODE', 'DISABLED', 'V1_DISABLED'].map(
+      (name) => `AWS_EC2_METADATA_${name}`,
+    ),
+    ...['AWS_CONTAINER_CREDENTIALS_FULL_URI', 'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'],
+    ...['AWS_CONTAINER_AUTHORIZATION_TOKEN', 'AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE'],
+    ...['AWS_WEB_IDENTITY_TOKEN_FILE', 'AWS_ROLE_ARN', 'AWS_ROLE_SESSION_NAME', 'AWS_ENDPOINT_URL_STS'],
+    ...['AZURE_POD_IDENTITY_AUTHORITY_HOST', 'IDENTITY_ENDPOINT', 'IDENTITY_HEADER', 'MSI_ENDPOINT'],
+    ...['AZURE_FEDERATED_TOKEN_FILE', 'AZURE_AUTHORITY_HOST', 'AZURE_TENANT_ID', 'AZURE_CLIENT_ID'],
+    ...['GCE_METADATA_HOST', 'GCE_METADATA_ROOT', 'GCE_METADATA_IP'],
+  ],
+} as const
+
 /** What a peer may ask for apart from folders. Deno can't list its permissions; it only answers questions. */
 const ASKED: Readonly<Record<'net' | 'env' | 'sys' | 'run', readonly string[]>> = {
-  net: ['127.0.0.1', '0.0.0.0'],
+  net: ['127.0.0.1', '0.0.0.0', ...VM_IDENTITY.hosts],
   env: [
     ...node.flags.flatMap(({ env }) => env ?? []),
     ...['HOME', 'PATH', 'TMPDIR', 'NO_COLOR', 'FORCE_COLOR'],
@@ -30,6 +46,7 @@ const ASKED: Readonly<Record<'net' | 'env' | 'sys' | 'run', readonly string[]>> 
     ...['CONNECTION_STRING', 'ACCOUNT', 'KEY', 'ACCOUNT_KEY', 'SAS_TOKEN'].map((name) => `AZURE_STORAGE_${name}`),
     ...['AZURE_STORAGE_SERVICE_ENDPOINT', 'AZURE_STORAGE_ENDPOINT', 'GCS_ENDPOINT_URL', 'STORAGE_EMULATOR_HOST'],
     ...['GS_ACCESS_KEY_ID', 'GS_SECRET_ACCESS_KEY', 'GOOGLE_APPLICATION_CREDENTIALS', 'GOOGLE_CLOUD_PROJECT'],
+    ...VM_IDENTITY.variables,
     ...['BOTO_CONFIG', 'PACELINE_SSE_C_KEY', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'DENO_CERT'],
     ...['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'HTTP_PROXY', 'all_proxy', 'ALL_PROXY', 'no_proxy', 'NO_PROXY'],
     ...['AWS_SHARED_CREDENTIALS_FILE', 'OTEL_EXPORTER_OTLP_ENDPOINT', 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'],

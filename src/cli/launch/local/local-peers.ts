@@ -251,6 +251,7 @@ export class LocalPeers {
       ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
       insecureTls: command.insecure,
       proxy: command.proxy,
+      vmIdentity: command.vmIdentity,
       kill: this.#processes.has(name) ? null : command.kill,
       results: 'reports',
       ...(task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }),

@@ -31,6 +31,8 @@ export interface RunPlanOptions {
   readonly insecure?: boolean | undefined
   /** Reach object storage through the proxy in HTTPS_PROXY or HTTP_PROXY. */
   readonly proxy?: boolean | undefined
+  /** Reach object storage with the identity of this cloud machine or pod. */
+  readonly vmIdentity?: boolean | undefined
   /** Aborts the plan. `runPlan` rejects with its reason once the results so far are written. */
   readonly signal?: AbortSignal | undefined
   /** Called when a stage starts and when an agent reports. If it throws, the plan is aborted with that error. */
@@ -71,11 +73,11 @@ export class RunError extends PacelineError {
   }
 }
 
-const { out, runId, label, allow, endpoint, insecure, proxy } = run.schema.in.shape
+const { out, runId, label, allow, endpoint, insecure, proxy, vmIdentity } = run.schema.in.shape
 const argumentsSchema = z.object({
   file: path,
   options: z.strictObject({
-    ...{ out, runId, label, allow, endpoint, insecure, proxy },
+    ...{ out, runId, label, allow, endpoint, insecure, proxy, vmIdentity },
     agents: z.int().min(1).max(AGENTS_MAX).optional(),
     signal: z.instanceof(AbortSignal).optional(),
     onProgress: z.instanceof(Function).optional(),

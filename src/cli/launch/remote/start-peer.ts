@@ -14,7 +14,7 @@ import { type PeerInput, RemotePeer } from './remote-peer.ts'
 /** What all peers of a run get. */
 export interface PeerSettings extends PeerInput {
   readonly runId: string
-  readonly command: Pick<Options<'run'>, 'port' | 'allow' | 'endpoint' | 'insecure' | 'proxy'>
+  readonly command: Pick<Options<'run'>, 'port' | 'allow' | 'endpoint' | 'insecure' | 'proxy' | 'vmIdentity'>
   readonly plan: Plan
 }
 
@@ -28,7 +28,7 @@ interface OnePeer {
 export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, others, kill }: OnePeer): RemotePeer {
   const { host, name, facts } = ready
   const { runId, plan } = settings
-  const { port, allow, endpoint, insecure, proxy } = settings.command
+  const { port, allow, endpoint, insecure, proxy, vmIdentity } = settings.command
   const named = others.flatMap((ips) => ips.slice(0, 1))
   const options = nodeArguments({
     runId,
@@ -45,6 +45,7 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
     endpoint,
     insecureTls: insecure,
     proxy,
+    vmIdentity,
   })
   return new RemotePeer({ host, name, folder }, [...agentWords(ready), ...options], settings)
 }

@@ -68,6 +68,7 @@ export class Schedule {
       puts: [...new Set(ops)].filter(({ op }) => OPERATIONS[op.op].does === 'create'),
       mayPut: written.flatMap(({ mayPut }) => mayPut ?? []),
       cleans: stages.some(({ cleans }) => cleans),
+      cleansEarlierRun: stages.every(({ ops, prepares, mayPut }) => (ops ?? prepares ?? mayPut) === undefined),
       needs: (place) => {
         const all =
           this.#needs.get(place) ??

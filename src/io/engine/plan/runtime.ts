@@ -139,6 +139,8 @@ export class PlanRuntime {
   readonly inventory: InventoryKeeper
   readonly listings: KeptListings
   readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
+  /** See `StorageAccess`. */
+  readonly openUploads: Int32Array = new Int32Array(new SharedArrayBuffer(4))
   readonly pool = newPool()
   readonly mounts = new MissingMounts()
   readonly attendance = new Attendance()

@@ -15,6 +15,7 @@ import type { CleanupWork } from '../../shared/types.ts'
 import { asFolder, isRemote, levelsBelow } from '../../shared/uri.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
+import { mayHideUploads, mayHideVersions } from './denied-listings.ts'
 import { type Listed, objectsOf, wasFound } from './listing.ts'
 import { preparedShareOf, rangeOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
@@ -96,27 +97,37 @@ async function removeHidden(
   work: CleanupWork,
   { store, named, owned, abortsUploads, ranges }: Place,
 ): Promise<void> {
-  const warned = new Set<string>()
+  const { context } = lane.job
   // A missing bucket has been reported, and some servers have no list of uploads.
-  const warn = (what: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED') => (error: unknown) => {
-    if (isMissing(error) || warned.has(what)) return
-    warned.add(what)
+  const warn = (what: 'UPLOADS_LEFT' | 'VERSIONS_LEFT' | 'FOLDER_NOT_REMOVED', error: unknown): void => {
+    if (isMissing(error)) return
     lane.warn(causeOf(what, { folder: store.base, reason: describeOpError('clean up', store.base, error) }))
   }
 
-  if (abortsUploads) await store.abortUploads?.(owned).catch(warn('UPLOADS_LEFT'))
+  if (abortsUploads || store.hasOpenUploads === true) {
+    await store.abortUploads?.(owned).catch((error) => {
+      if (mayHideUploads(error, store, work, context)) warn('UPLOADS_LEFT', error)
+    })
+  }
+
+  let failure: unknown
   await atOnce(lane, ranges, lane.job.lanes, async (range) => {
-    await store.removeHidden?.(range).catch(warn('VERSIONS_LEFT'))
+    await store.removeHidden?.(range).catch((error) => {
+      if (!isMissing(error)) failure ??= error
+    })
   })
+  if (failure !== undefined && (await mayHideVersions(failure, store, context))) warn('VERSIONS_LEFT', failure)
 
   // The user may have made the folders of a file system, so they only go if the plan says so.
   if ((store.hasFolders === true && work.removesFolders !== true) || work.onlyStages !== undefined) return
 
   // On a file system, the subfolders are gone by now.
   const outer = store.hasFolders === true && named !== undefined ? lane.openStore(named) : store
-  const { targets = [] } = lane.job.context
+  const { targets = [] } = context
   const hasTarget = work.removesFolders === true && targets.some((target) => outer.base.startsWith(asFolder(target)))
-  await outer.removeBase?.(levelsBelow(outer.base, targets) + Number(hasTarget)).catch(warn('FOLDER_NOT_REMOVED'))
+  await outer
+    .removeBase?.(levelsBelow(outer.base, targets) + Number(hasTarget))
+    .catch((error) => warn('FOLDER_NOT_REMOVED', error))
 }
 
 /** Only on object storage: the answer of a file system to a delete can be trusted. */

@@ -15,15 +15,16 @@ interface StageFolder extends Pick<ConsistencyWork, 'bases' | 'opTimeoutMs' | 's
   readonly folder: string
 }
 
-type Runtime = Pick<PlanRuntime, 'containment' | 'endpoint' | 'lease'>
+type Runtime = Pick<PlanRuntime, 'containment' | 'endpoint' | 'openUploads' | 'lease'>
 
 export async function openWays(
   { bases, folder, opTimeoutMs: timeoutMs, store = {} }: StageFolder,
-  { containment, endpoint }: Runtime,
+  { containment, endpoint, openUploads }: Runtime,
 ): Promise<Access[]> {
   const accesses: Access[] = []
   try {
-    for (const base of bases) accesses.push(await openAccess({ base, folder, timeoutMs, store, containment, endpoint }))
+    for (const base of bases)
+      accesses.push(await openAccess({ base, folder, timeoutMs, store, containment, endpoint, openUploads }))
     return accesses
   } catch (error) {
     for (const access of accesses) access.close()

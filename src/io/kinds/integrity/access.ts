@@ -54,6 +54,8 @@ export interface PlaceOptions {
   /** For whole requests; undefined: only their silence is limited. Calls on files can't be interrupted. */
   readonly timeoutMs: number | undefined
   readonly containment: Containment
+  /** See `StorageAccess`. */
+  readonly openUploads?: Int32Array
   readonly endpoint: string | null
   readonly store: StoreOptions | undefined
   /** For a raw device: where the objects of a writer are. */
@@ -90,11 +92,12 @@ export async function openPlace(options: PlaceOptions): Promise<Place> {
   return { ...objects, ...files, lanes, close }
 }
 
-async function openObjects({ bases, lanes, timeoutMs, containment, endpoint, store }: PlaceOptions): Promise<Place> {
+async function openObjects(options: PlaceOptions): Promise<Place> {
+  const { bases, lanes, timeoutMs, containment, store } = options
   for (const base of bases) checkAllowed(base, containment)
   let signs = 0
   // The first of two attempts could land after the next version, and make an honest store look like a liar.
-  const remote = await openMeasuredRemote(await settingsFor(bases, { containment, endpoint }, store), {
+  const remote = await openMeasuredRemote(await settingsFor(bases, options, store), {
     timeoutMs: timeoutMs ?? null,
     onSign: (sign) => {
       if (sign === 'answered') signs++

@@ -201,7 +201,7 @@ class IntegrityStages {
   #open(work: IntegrityWork, lanes: number): Promise<Place> {
     const { bases, size, syncs, store } = work
     const timeoutMs = givenTimeoutMs(work)
-    const { containment, endpoint } = this.#runtime
+    const { containment, endpoint, openUploads } = this.#runtime
     const heard = new Map<string, Region | undefined>()
     const find = (run: string, writer: string): Region | undefined => {
       const known = this.#loadOf(run)?.regionOf(writer) ?? heard.get(`${run} ${writer}`)
@@ -209,7 +209,18 @@ class IntegrityStages {
       for (const one of this.#channel.snapshot(ledgerTopic)) heard.set(`${one.run} ${one.writer}`, one.home?.region)
       return heard.get(`${run} ${writer}`)
     }
-    return openPlace({ bases, lanes, size, syncs, timeoutMs, store, containment, endpoint, regionOf: find })
+    return openPlace({
+      bases,
+      lanes,
+      size,
+      syncs,
+      timeoutMs,
+      store,
+      containment,
+      endpoint,
+      openUploads,
+      regionOf: find,
+    })
   }
 
   /** `unused`: the load that was announced. If no time is left, its final ledger tells the audit that nothing was written. */

@@ -35,6 +35,8 @@ export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settl
   readonly insecure?: boolean
   /** Use the proxy that the environment names. */
   readonly proxy?: boolean
+  /** Use the identity of this cloud machine or pod. */
+  readonly vmIdentity?: boolean
   readonly signal: AbortSignal
 }
 
@@ -48,7 +50,15 @@ export async function verifyLedgers(
   given: VerifyOptions,
 ): Promise<{ readonly audited: readonly Audited[]; readonly folder: string; readonly isCached: boolean }> {
   const { bases, mayBeCleaned, isCopy, isTheirHost = false, all = ledgers, journal = [], ...rest } = given
-  const { endpoint, insecure = false, proxy = false, store, opTimeoutMs: timeoutMs, ...options } = rest
+  const {
+    endpoint,
+    insecure = false,
+    proxy = false,
+    vmIdentity = false,
+    store,
+    opTimeoutMs: timeoutMs,
+    ...options
+  } = rest
   // The checks of paths are synchronous, so a dead mount would hold this thread for good.
   try {
     await untilAnswering(bases, Math.max(options.patienceMs, ANSWER_MS_MIN), options.signal)
@@ -56,7 +66,7 @@ export async function verifyLedgers(
     return unreadLedgers(ledgers, given, "the file system doesn't answer. Check its server, or raise --wait")
   }
   const [{ run, size }] = ledgers
-  const containment = { ...resolveContainment(bases.map(withoutDeviceSlash), false), insecure, proxy }
+  const containment = { ...resolveContainment(bases.map(withoutDeviceSlash), false), insecure, proxy, vmIdentity }
   const lanes = Math.max(LANES, bases.length)
   const regionOf = (_run: string, name: string) => ledgers.find(({ writer }) => writer === name)?.home?.region
   const place = await openPlace({ bases, lanes, size, syncs: false, timeoutMs, containment, endpoint, store, regionOf })

@@ -5,11 +5,13 @@ import { isIP } from 'node:net'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import type { Access } from '../http/endpoint.ts'
-import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/issuer.ts'
+import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/identity/issuer.ts'
+import { vmIdentityHint } from '../http/identity/vm-identity.ts'
 import { checkEndpoint } from '../http/keys.ts'
 import { proxyVariable } from '../http/proxy.ts'
 import type { Choice } from '../http/service.ts'
 import { Variables } from '../http/variables.ts'
+import { azureVmToken } from './vm-identity.ts'
 
 export interface AzureConnection {
   /** The account that the credentials are for; null if nothing says so. */
@@ -78,6 +80,11 @@ export async function readAzureSettings(choice: Choice): Promise<AzureSettings> 
     caFile: null,
     expiresAt: null,
   }
+  if (choice.vmIdentity === true) {
+    const { token, expiresAt } = await azureVmToken(env, choice)
+    return { ...common, kind: 'token', secret: token, expiresAt }
+  }
+
   const inText = values.get('sharedaccesssignature')
   const key =
     values.get('accountkey') ??
@@ -103,7 +110,7 @@ async function askEntra(env: Variables, way: IssuerWay): Promise<{ secret: strin
     const keys = 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN'
     throw new IoError(
       'NO_CREDENTIALS',
-      `There are no Azure credentials: set ${keys}; or after az login, AZURE_TOKEN_CREDENTIALS=AzureCliCredential`,
+      `There are no Azure credentials: set ${keys}; or after az login, AZURE_TOKEN_CREDENTIALS=AzureCliCredential. ${vmIdentityHint('Azure')}`,
     )
   }
   try {
@@ -118,7 +125,8 @@ async function askEntra(env: Variables, way: IssuerWay): Promise<{ secret: strin
     const { token, expiresOnTimestamp } = await credential.getToken('https://storage.azure.com/.default')
     return { secret: token, expiresAt: expiresOnTimestamp }
   } catch (error) {
-    throw new IoError('NO_CREDENTIALS', `Cannot get a token from Entra ID: ${messageOf(error)}`, { cause: error })
+    const message = `Cannot get a token from Entra ID: ${messageOf(error)}. ${vmIdentityHint('Azure')}`
+    throw new IoError('NO_CREDENTIALS', message, { cause: error })
   }
 }
 

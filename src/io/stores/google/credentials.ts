@@ -1,8 +1,9 @@
-/** HMAC keys and accounts, from the places that Google's own tools use. Google's metadata service is never asked. */
+/** HMAC keys and accounts, from the places that Google's own tools use. */
 
 import { IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { readTextSync } from '../../shared/text.ts'
-import type { IssuerWay } from '../http/issuer.ts'
+import type { IssuerWay } from '../http/identity/issuer.ts'
+import { vmIdentityHint } from '../http/identity/vm-identity.ts'
 import type { Variables } from '../http/variables.ts'
 import type { S3Credentials } from '../s3/credentials.ts'
 import { sectionsIn } from '../s3/profile.ts'
@@ -25,7 +26,7 @@ export async function findGoogleCredentials(env: Variables, way: IssuerWay): Pro
   if (ofAws !== null) return ofAws
   const advice =
     'set GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY to an HMAC key, or GOOGLE_APPLICATION_CREDENTIALS to the file of a service account'
-  throw new IoError('NO_CREDENTIALS', `There are no Google credentials: ${advice}`)
+  throw new IoError('NO_CREDENTIALS', `There are no Google credentials: ${advice}. ${vmIdentityHint('Google')}`)
 }
 
 function keyOf(accessKeyId?: string | null, secretAccessKey?: string | null): S3Credentials | null {
@@ -42,6 +43,7 @@ async function tokenFor(file: string, env: Variables, way: IssuerWay): Promise<T
     const found = await tokenOfAccount(textIn(file), way)
     return { ...found, project: env.get('GOOGLE_CLOUD_PROJECT') ?? found.project }
   } catch (error) {
-    throw new IoError('NO_CREDENTIALS', `Cannot get a Google token with ${file}: ${messageOf(error)}`, { cause: error })
+    const message = `Cannot get a Google token with ${file}: ${messageOf(error)}. ${vmIdentityHint('Google')}`
+    throw new IoError('NO_CREDENTIALS', message, { cause: error })
   }
 }

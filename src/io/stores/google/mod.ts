@@ -9,7 +9,7 @@ import type { HttpRequest } from '../http/operation.ts'
 import type { Choice, Server, Service } from '../http/service.ts'
 import type { StoreParts } from '../http/store.ts'
 import { Variables } from '../http/variables.ts'
-import { findCredentials } from '../s3/credentials.ts'
+import { findCredentials, type S3Credentials } from '../s3/credentials.ts'
 import { service as s3, withAddressing } from '../s3/mod.ts'
 import type { S3Settings } from '../s3/settings.ts'
 import { type Dialect, S3Store } from '../s3/store.ts'
@@ -17,6 +17,7 @@ import { findGoogleCredentials } from './credentials.ts'
 import { keyAuthorizer } from './key-authorizer.ts'
 import { JsonStore } from './store.ts'
 import type { Token } from './tokens.ts'
+import { googleVmToken } from './vm-identity.ts'
 
 type GoogleSettings = S3Settings | (Token & Access & { readonly endpoint: string })
 
@@ -27,10 +28,18 @@ function serverFor({ endpoint }: Choice): Server {
   return { url: checkEndpoint(named ?? 'https://storage.googleapis.com'), isImplied: named === undefined }
 }
 
+function credentialsFor(choice: Choice): Promise<S3Credentials | Token> {
+  if (choice.profile !== null) return findCredentials(process.env, choice.profile, choice)
+
+  const env = new Variables(process.env)
+  if (choice.vmIdentity === true) return googleVmToken(env, choice.options.createBucket !== undefined)
+  return findGoogleCredentials(env, choice)
+}
+
 export const service: Service<GoogleSettings> = {
   serverOf: (_uri, choice) => serverFor(choice),
   async read(choice) {
-    const { profile, options } = choice
+    const { options } = choice
     const common = {
       endpoint: serverFor(choice).url,
       attempts: 4,
@@ -38,9 +47,7 @@ export const service: Service<GoogleSettings> = {
       throttledBackoffMs: 1000,
       caFile: null,
     }
-    const found = await (profile === null
-      ? findGoogleCredentials(new Variables(process.env), choice)
-      : findCredentials(process.env, profile, choice))
+    const found = await credentialsFor(choice)
     if ('token' in found) return { ...common, ...found }
     // Google refuses the checksums of AWS.
     const checksum = options.checksum === 'md5' ? 'md5' : 'none'

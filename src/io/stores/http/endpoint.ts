@@ -32,6 +32,8 @@ export interface Access extends RepeatRules, Trust {
   /** They come from a file, which may be rewritten at any time. */
   readonly isFromFile?: boolean | undefined
   readonly proxy?: ProxySettings
+  /** See `StorageAccess`. */
+  readonly openUploads?: Int32Array | undefined
 }
 
 export interface Authorizer {

@@ -50,6 +50,8 @@ export interface HttpRequest {
   readonly onData?: ((data: Buffer) => void) | undefined
   /** Gets a successful answer before its body. If it throws, the request fails, and `onData` gets nothing. */
   readonly onHead?: (answer: HttpResponse) => void
+  /** Is called for each attempt that the storage may have carried out, although its answer was lost. */
+  readonly onLostAnswer?: () => void
   /** For cleaning up: is sent even after everything else was cancelled. */
   readonly isLast?: boolean
   /** The storage may work on much data before it answers. Default: as its kind says. */
@@ -127,8 +129,6 @@ const RETRY_AFTER_MS_MAX = 60_000
 const UNSENT_PAUSE_MS = 100
 /** Longest text that is kept. A page of a listing has up to 1000 keys of up to 1024 bytes, encoded. */
 const TEXT_BYTES_MAX = 8 * 1024 * 1024
-/** A simple server may send all keys as one page. This holds a million or two. */
-const LISTING_BYTES_MAX = 256 * 1024 * 1024
 
 const LONG_CALLS: ReadonlySet<RequestKind> = new Set([
   'completeUpload',
@@ -248,6 +248,7 @@ export class Operation implements Receiver {
 
   /** Ends the operation now, and closes its connection. */
   cut(error: IoError): void {
+    if (this.#connection !== null) this.request.onLostAnswer?.()
     this.#fail(error)
     this.#release(false)
   }
@@ -275,7 +276,7 @@ export class Operation implements Receiver {
 
     if (answer.status >= 300 || this.request.kind !== 'get') {
       this.#text ??= []
-      if (answer.bytes <= this.#textBytesMax(answer)) this.#text.push(Buffer.from(bytes.subarray(from, to)))
+      if (answer.bytes <= TEXT_BYTES_MAX) this.#text.push(Buffer.from(bytes.subarray(from, to)))
     } else if (this.request.onData !== undefined && this.#wrong === null) {
       try {
         this.request.onData(bytes.subarray(from, to))
@@ -284,10 +285,6 @@ export class Operation implements Receiver {
         this.#wrong = error
       }
     }
-  }
-
-  #textBytesMax({ status }: HttpResponse): number {
-    return status < 300 && this.request.kind === 'list' ? LISTING_BYTES_MAX : TEXT_BYTES_MAX
   }
 
   onEnd(): void {
@@ -307,9 +304,12 @@ export class Operation implements Receiver {
       const error = answerError(answer, (words) => this.#host.redact(words))
       if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
       else this.#fail(error)
-    } else if (text !== '' && answer.bytes > this.#textBytesMax(answer)) {
-      this.#fail(new IoError('TRUNCATED', `the answer is too long to be read: it has ${answer.bytes} bytes`, NO_ANSWER))
+    } else if (text !== '' && answer.bytes > TEXT_BYTES_MAX) {
+      const limit = `the limit is ${TEXT_BYTES_MAX / 2 ** 20} MiB. Check that the server sends its listings in pages`
+      const message = `the answer is too long to be read: it has ${answer.bytes} bytes, and ${limit}`
+      this.#fail(new IoError('TRUNCATED', message, NO_ANSWER))
     } else if (text !== '' && status < 300 && breaksOff(text)) {
+      this.request.onLostAnswer?.()
       // As with a lost connection, only a POST is repeated.
       if (this.request.method === 'POST' && this.#repeat(false, false, 0)) return
       this.#fail(
@@ -331,6 +331,7 @@ export class Operation implements Receiver {
 
   onError(error: unknown): void {
     this.#release(false)
+    if (!isUnconnected(error)) this.request.onLostAnswer?.()
     // A POST that was answered in part may have done its work, just like one whose answer was lost.
     if (this.#answer !== null && this.request.method !== 'POST' && !(error instanceof UnsentBody)) {
       const what = error instanceof MalformedAnswer ? `${error.message},` : 'the connection was closed'

@@ -14,6 +14,8 @@ export interface Choice {
   readonly options: StoreOptions
   /** For the requests for credentials. Default: they are direct. */
   readonly proxy?: ProxySettings
+  /** `--vm-identity`. It replaces all other credentials, except for a `profile`. */
+  readonly vmIdentity?: boolean
 }
 
 export interface Server {

@@ -380,7 +380,11 @@ export abstract class HttpStore implements Store {
    * object stays. Returns the error if only a version stays, else null.
    */
   async erase(name: string, id?: string): Promise<IoError | null> {
-    const answer = await this.deleteOne(name)
+    return await this.eraseVersions(name, id, await this.deleteOne(name))
+  }
+
+  /** The second half of `erase`. `answer`: to the delete of the object. */
+  protected async eraseVersions(name: string, id: string | undefined, answer: HttpResponse): Promise<IoError | null> {
     try {
       // The delete marker goes last, so that it hides a version that has to stay.
       if (id !== undefined) for (const one of [id, versionIn(answer)]) await this.removeVersion(name, one)

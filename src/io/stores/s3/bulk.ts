@@ -1,7 +1,8 @@
 /** Requests of a cleanup about many objects: deletes, versions, unfinished uploads. */
 
-import { codeOf, type IoError } from '../../shared/errors.ts'
+import { codeOf, type IoError, messageOf } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
+import { DeniedListing } from '../http/bulk/listing.ts'
 import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { answerError, isPassing } from '../http/faults.ts'
@@ -146,7 +147,7 @@ export class Bulk {
   async *keysWithHistory(prefix: string): AsyncIterable<string[]> {
     // A page continues after a whole key: the caller may have deleted the version at which the last page ended.
     for await (const { text } of pagesOf(
-      (markers) => this.versionPage(prefix, markers),
+      (markers) => this.versionPage(prefix, markers).catch(failForLackOf('s3:ListBucketVersions')),
       markersCalled('NextKeyMarker'),
     )) {
       yield versionsIn(text).flatMap(({ key, state }) => (state === 'old' || state === 'marker' ? key : []))
@@ -187,7 +188,9 @@ export class Bulk {
     const seen = { found: 0, server: '' }
     const ask = ([key = '', id = '']: readonly string[]) => {
       const query = queryOf({ 'key-marker': key, 'max-uploads': PAGE, prefix, 'upload-id-marker': id, uploads: null })
-      return this.#endpoint.getText('listUploads', this.#bucketPath, query)
+      return this.#endpoint
+        .getText('listUploads', this.#bucketPath, query)
+        .catch(failForLackOf('s3:ListBucketMultipartUploads'))
     }
     for await (const { text, headers } of pagesOf(ask, markersCalled('NextKeyMarker', 'NextUploadIdMarker'))) {
       seen.server = String(headers.server)
@@ -208,6 +211,16 @@ export class Bulk {
       // Another agent was faster.
       if (codeOf(error) !== 'NOT_FOUND') throw error
     }
+  }
+}
+
+/** For `catch` of a listing that needs this right. */
+function failForLackOf(right: string): (error: unknown) => never {
+  return (error) => {
+    if (codeOf(error) !== 'FORBIDDEN') throw error
+
+    const reason = messageOf(error).replace(/\.$/, '')
+    throw new DeniedListing('FORBIDDEN', `${reason}; on S3, this listing needs the right ${right}`)
   }
 }
 

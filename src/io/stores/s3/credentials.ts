@@ -1,11 +1,12 @@
 /**
- * Credentials, found like AWS's own clients do, with one difference: metadata services are only asked if the profile says so
- * (`credential_source`). By default, Paceline never sends a request to an address such as 169.254.169.254.
+ * Credentials, found like AWS's own clients do, with one difference: metadata services are only asked with `--vm-identity`, or if the
+ * profile has a `credential_source`. By default, Paceline never sends a request to an address such as 169.254.169.254.
  */
 
 import { stringify } from 'node:querystring'
 import { IoError, messageOf } from '../../shared/errors.ts'
-import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/issuer.ts'
+import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/identity/issuer.ts'
+import { noVmIdentity, vmIdentityHint } from '../http/identity/vm-identity.ts'
 import { type Environment, Variables } from '../http/variables.ts'
 import { Profile } from './profile.ts'
 
@@ -45,6 +46,11 @@ const ASKING_KEYS = [
   'login_session',
 ]
 
+const HINT = vmIdentityHint('AWS')
+
+/** Each stage asks again, so one failed attempt must not end a long run. By default, the library makes one attempt of 1 s. */
+const INSTANCE_PATIENCE = { timeout: 2000, maxRetries: 3 } as const
+
 /** `name`: only this profile counts. Throws IoError NO_CREDENTIALS. */
 export async function findCredentials(
   environment: Environment,
@@ -58,7 +64,7 @@ export async function findCredentials(
     if (found !== null) return found
     throw new IoError(
       'NO_CREDENTIALS',
-      `The plan names the profile "${name}", which has no credentials: add it to ~/.aws/credentials`,
+      `The plan names the profile "${name}", which has no credentials: add it to ~/.aws/credentials. --vm-identity doesn't replace a profile that the plan names`,
     )
   }
   return (
@@ -66,8 +72,26 @@ export async function findCredentials(
   )
 }
 
+/** For `--vm-identity`: the role of the pod, the container or the instance, in the order of AWS's clients. Throws IoError NO_CREDENTIALS. */
+export async function findVmCredentials(environment: Environment, way: IssuerWay): Promise<S3Credentials> {
+  const env = new Variables(environment)
+  const take = (identity: Promise<Identity>, advice: string): Promise<S3Credentials> =>
+    identity.then(credentialsOf, (error) => Promise.reject(noVmIdentity('AWS', error, advice)))
+
+  if (hasWebIdentity(env)) return await take(webIdentity(way), 'Check that the role in AWS_ROLE_ARN trusts the pod')
+
+  const container = env.get('AWS_CONTAINER_CREDENTIALS_RELATIVE_URI') ?? env.get('AWS_CONTAINER_CREDENTIALS_FULL_URI')
+  if (container !== null) return await take(fromSource('EcsContainer', env), 'Give the task or pod a role')
+
+  if (env.get('AWS_EC2_METADATA_DISABLED')?.toLowerCase() === 'true') {
+    throw noVmIdentity('AWS', 'AWS_EC2_METADATA_DISABLED forbids asking the metadata service', 'Unset that variable')
+  }
+  const advice = 'Give the instance a role (a container on it also needs a hop limit of 2)'
+  return await take(fromSource('Ec2InstanceMetadata', env), advice)
+}
+
 function fail(profile: Profile): never {
-  throw new IoError('NO_CREDENTIALS', profile.describeLack())
+  throw new IoError('NO_CREDENTIALS', `${profile.describeLack()}. ${HINT}`)
 }
 
 function fromVariables(env: Variables): S3Credentials | null {
@@ -76,7 +100,7 @@ function fromVariables(env: Variables): S3Credentials | null {
   if (accessKeyId === null && secretAccessKey === null) return null
   if (accessKeyId === null || secretAccessKey === null) {
     const missing = accessKeyId === null ? 'AWS_ACCESS_KEY_ID' : 'AWS_SECRET_ACCESS_KEY'
-    throw new IoError('NO_CREDENTIALS', `The S3 credentials are incomplete: ${missing} is not set`)
+    throw new IoError('NO_CREDENTIALS', `The S3 credentials are incomplete: ${missing} is not set. ${HINT}`)
   }
   return { accessKeyId, secretAccessKey, sessionToken: env.get('AWS_SESSION_TOKEN'), expiresAt: null }
 }
@@ -110,20 +134,25 @@ async function fromSource(source: string, env: Variables): Promise<Identity> {
   }
   if (source === 'Ec2InstanceMetadata') {
     const { fromInstanceMetadata } = await import('@smithy/credential-provider-imds')
-    return await fromInstanceMetadata()()
+    return await fromInstanceMetadata(INSTANCE_PATIENCE)()
   }
   const own = source === 'Environment' ? fromVariables(env) : null
   if (own === null) throw new Error(`credential_source ${source} has none`)
   return { ...own, sessionToken: own.sessionToken ?? '' }
 }
 
-/** As set in Kubernetes for service accounts with a role. */
 async function fromTokenFile(env: Variables, way: IssuerWay): Promise<S3Credentials | null> {
-  if (env.get('AWS_WEB_IDENTITY_TOKEN_FILE') === null || env.get('AWS_ROLE_ARN') === null) return null
-  return await ask(null, async () => {
-    const { fromTokenFile } = await import('@aws-sdk/credential-provider-web-identity')
-    return await fromTokenFile(clientsFor(way))()
-  })
+  return hasWebIdentity(env) ? await ask(null, () => webIdentity(way)) : null
+}
+
+/** As set in Kubernetes for service accounts with a role. */
+function hasWebIdentity(env: Variables): boolean {
+  return env.get('AWS_WEB_IDENTITY_TOKEN_FILE') !== null && env.get('AWS_ROLE_ARN') !== null
+}
+
+async function webIdentity(way: IssuerWay): Promise<Identity> {
+  const { fromTokenFile } = await import('@aws-sdk/credential-provider-web-identity')
+  return await fromTokenFile(clientsFor(way))()
 }
 
 /** Options for the library's clients of STS and single sign-on. Metadata services have other clients, which stay direct. */
@@ -141,11 +170,15 @@ function clientsFor(way: IssuerWay) {
 /** Throws IoError NO_CREDENTIALS. */
 async function ask(profile: Profile | null, provider: () => Promise<Identity>): Promise<S3Credentials> {
   try {
-    const { accessKeyId, secretAccessKey, sessionToken = '', expiration } = await provider()
-    const expiresAt = expiration === undefined ? null : expiration.getTime()
-    return { accessKeyId, secretAccessKey, sessionToken: sessionToken === '' ? null : sessionToken, expiresAt }
+    return credentialsOf(await provider())
   } catch (error) {
     const where = profile === null ? 'with AWS_WEB_IDENTITY_TOKEN_FILE' : `for profile "${profile.name}"`
-    throw new IoError('NO_CREDENTIALS', `Cannot get S3 credentials ${where}: ${messageOf(error)}`, { cause: error })
+    const reason = messageOf(error).replace(/\.$/, '')
+    throw new IoError('NO_CREDENTIALS', `Cannot get S3 credentials ${where}: ${reason}. ${HINT}`, { cause: error })
   }
+}
+
+function credentialsOf({ accessKeyId, secretAccessKey, sessionToken = '', expiration }: Identity): S3Credentials {
+  const expiresAt = expiration === undefined ? null : expiration.getTime()
+  return { accessKeyId, secretAccessKey, sessionToken: sessionToken === '' ? null : sessionToken, expiresAt }
 }

@@ -7,7 +7,7 @@ import type { Access } from '../http/endpoint.ts'
 import { checkEndpoint } from '../http/keys.ts'
 import type { Choice } from '../http/service.ts'
 import { type Environment, Variables } from '../http/variables.ts'
-import { findCredentials, type S3Credentials } from './credentials.ts'
+import { findCredentials, findVmCredentials, type S3Credentials } from './credentials.ts'
 import { Profile } from './profile.ts'
 
 /** Plain data, which is only passed to lane threads. */
@@ -36,7 +36,11 @@ const REGION_DEFAULT = 'us-east-1'
 /** Throws IoError NO_CREDENTIALS or BAD_URI. */
 export async function readS3Settings(choice: Choice): Promise<S3Settings> {
   const connection = connectionFor(choice)
-  const credentials = await findCredentials(process.env, choice.profile, { ...choice, caFile: connection.caFile })
+  const way = { ...choice, caFile: connection.caFile }
+  const credentials =
+    choice.vmIdentity === true && choice.profile === null
+      ? await findVmCredentials(process.env, way)
+      : await findCredentials(process.env, choice.profile, way)
   const customerKey = choice.options.encryption === 'sse-c' ? readCustomerKey() : null
   return {
     ...connection,

@@ -146,6 +146,22 @@ export class S3Store extends HttpStore {
     return headers['x-amz-delete-marker'] === 'true' || this.#bulk.hasVersions().then(Boolean)
   }
 
+  async isUnversioned(probe: string): Promise<boolean> {
+    if ((await this.#bulk.hasVersions()) === true) return false
+
+    const id = await this.write(probe, Buffer.alloc(0))
+    const deleted = await this.deleteOne(probe)
+    if (id === undefined && !(await this.mayKeepVersions(deleted))) return true
+
+    await this.eraseVersions(probe, id, deleted)
+    return false
+  }
+
+  get hasOpenUploads(): boolean {
+    const { openUploads } = this.#settings
+    return openUploads !== undefined && Atomics.load(openUploads, 0) > 0
+  }
+
   async abortUploads({ start, hasObject }: Owned): Promise<void> {
     const { prefix } = this.layout
     for await (const { key, id } of this.#bulk.uploads(prefix + start)) {

@@ -3,6 +3,7 @@
 import { codeOf, IoError } from '../../shared/errors.ts'
 import type { Header } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
+import { isMissingObject } from '../http/faults.ts'
 import { encodePart } from '../http/keys.ts'
 import { type HttpResponse, sizeIn } from '../http/operation.ts'
 import { payloadHashOf, sendParts, type Upload } from '../http/parts.ts'
@@ -34,7 +35,10 @@ export async function upload(
     creates: true,
     deadline,
     call,
+    onLostAnswer: () => countOpen(endpoint, 1),
   })
+  countOpen(endpoint, 1)
+
   const id = encodePart(parseUploadId(begun.text))
   const common = { path, headers, deadline, call }
   try {
@@ -63,13 +67,26 @@ export async function upload(
         if (found === null || !isComplete(found, sent.length, parts.size)) throw error
       },
     )
+    countOpen(endpoint, -1)
   } catch (error) {
     // The parts take up space until the upload is aborted. If that fails too, a cleanup stage tries again.
     await endpoint
-      .request({ kind: 'delete', method: 'DELETE', path, query: `uploadId=${id}`, isLast: true })
+      .request({
+        kind: 'delete',
+        method: 'DELETE',
+        path,
+        query: `uploadId=${id}`,
+        isLast: true,
+        tolerates: isMissingObject,
+      })
+      .then(() => countOpen(endpoint, -1))
       .catch(() => {})
     throw error
   }
+}
+
+function countOpen({ rules: { openUploads } }: Endpoint, change: 1 | -1): void {
+  if (openUploads !== undefined) Atomics.add(openUploads, 0, change)
 }
 
 /** Whether the object has all its parts: their number is the end of its ETag. */

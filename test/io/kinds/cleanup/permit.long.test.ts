@@ -24,7 +24,12 @@ it('removes no file without a lease, and does not take that wait for silence', a
 
   const lease = new Lease()
   const { signal } = new AbortController()
-  const runtime = { containment: resolveContainment([top], true), endpoint: null, lease }
+  const runtime = {
+    containment: resolveContainment([top], true),
+    endpoint: null,
+    openUploads: new Int32Array(1),
+    lease,
+  }
   const bases = [`file://${top}/`]
   const place = await openPlace({ ...runtime, bases, lanes: 1, size: 1, syncs: false, timeoutMs: 1000, store: {} })
   onTestFinished(place.close)

@@ -83,5 +83,7 @@ export interface AccessOptions extends OnStores {
   readonly folder: string
   readonly timeoutMs: number
   readonly containment: Containment
+  /** See `StorageAccess`. */
+  readonly openUploads?: Int32Array
   readonly endpoint: string | null
 }

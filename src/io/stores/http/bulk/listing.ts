@@ -1,6 +1,10 @@
 /** What a listing of object storage asks for, and what its pages contain. Pure. */
 
+import { IoError } from '../../../shared/errors.ts'
 import type { Call } from '../../types.ts'
+
+/** The credentials may not list versions or uploads. Unlike a denied delete, that doesn't show that there are any. */
+export class DeniedListing extends IoError {}
 
 /** What a caller wants to have listed. Paths are relative to the store's base. */
 export interface ListQuery {

@@ -1,12 +1,12 @@
 /** Requests to services that issue credentials. They use the proxy and the certificates of the storage, but ignore `--insecure`. */
 
-import { codeOf, IoError } from '../../shared/errors.ts'
-import { headersIn } from './answer-parser.ts'
-import { tlsOptionsAdding, whyRefused } from './certificates.ts'
-import { Connections } from './connections.ts'
-import { HungUp, transportError } from './faults.ts'
-import { type ProxySettings, routeTo } from './proxy.ts'
-import { HeadWriter } from './request-head.ts'
+import { codeOf, IoError } from '../../../shared/errors.ts'
+import { headersIn } from '../answer-parser.ts'
+import { tlsOptionsAdding, whyRefused } from '../certificates.ts'
+import { Connections } from '../connections.ts'
+import { HungUp, transportError } from '../faults.ts'
+import { type ProxySettings, routeTo } from '../proxy.ts'
+import { HeadWriter } from '../request-head.ts'
 
 const ANSWER_MS = 30_000
 const ANSWER_BYTES_MAX = 2 ** 20
@@ -24,6 +24,8 @@ export interface IssuerRequest {
   readonly method: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array | undefined
+  /** How long the answer may take. Default: 30 s. */
+  readonly answerMs?: number
 }
 
 /** Sends the request once, and follows no redirect. */
@@ -50,7 +52,7 @@ export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }
     onEnd: resolve,
     onError: reject,
   })
-  const timer = setTimeout(() => reject(new IoError('TIMED_OUT', 'no answer in time')), ANSWER_MS)
+  const timer = setTimeout(() => reject(new IoError('TIMED_OUT', 'no answer in time')), request.answerMs ?? ANSWER_MS)
   try {
     await promise
     return answer

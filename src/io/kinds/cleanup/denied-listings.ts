@@ -1,0 +1,31 @@
+/**
+ * The usual rights on a bucket don't include the listings of uploads and versions. Such a denial only matters if the run may have left
+ * something that they would show.
+ */
+
+import { probeName } from '../../engine/targets/retention.ts'
+import type { CleanupWork, StageContext } from '../../shared/types.ts'
+import { DeniedListing } from '../../stores/http/bulk/listing.ts'
+import type { Store } from '../../stores/types.ts'
+
+/** `error`: why the uploads couldn't be listed or aborted. */
+export function mayHideUploads(error: unknown, store: Store, work: CleanupWork, context: StageContext): boolean {
+  if (!(error instanceof DeniedListing) || store.hasOpenUploads === true) return true
+  if (work.uploadsBy === undefined) return false
+
+  return work.uploadsBy === 'an earlier run' || hasLostProcess(context)
+}
+
+/** `error`: why the old versions couldn't be listed or deleted. */
+export async function mayHideVersions(error: unknown, store: Store, context: StageContext): Promise<boolean> {
+  if (!(error instanceof DeniedListing)) return true
+
+  const isUnversioned = await store.isUnversioned?.(probeName(context)).catch(() => false)
+  return isUnversioned !== true
+}
+
+/** Each process counts its own open uploads, so nobody knows those of a lost one. */
+function hasLostProcess({ gone = [], incarnation = 0, incarnations = {}, attempts, makeUp }: StageContext): boolean {
+  const hasSuccessor = [incarnation, ...Object.values(incarnations)].some((number) => number > 0)
+  return gone.length > 0 || hasSuccessor || attempts !== undefined || makeUp !== undefined
+}
