@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { defaultExclude, defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/** Suites with many processes, hosts, browsers or servers, and those that take more than a few seconds; see CONTRIBUTING.md. */
+/** Suites with many processes, hosts, browsers or servers, and those that take more than a few seconds; see test/README.md. */
 const long = ['test/{e2e,hosts,clusters}/**/*.test.ts', 'test/**/*.long.test.ts']
 /** Of these, what shows quickly that all parts work together. */
 const smoke = ['test/e2e/policies.test.ts']

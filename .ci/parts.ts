@@ -131,14 +131,14 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'chaos',
-      gate: [script('chaos -- --seed 1 --rounds 3'), script('chaos:net -- --seed 5 --rounds 1')],
+      gate: [script('chaos -- --seed 1 --rounds 3'), script('chaos -- --outages --seed 5 --rounds 1')],
       rest: [
         script('chaos -- --seed 4 --rounds 6'),
-        script('chaos:net -- --seed 1 --rounds 4'),
-        script('chaos:groups -- --seed 1 --rounds 1'),
+        script('chaos -- --outages --seed 1 --rounds 4'),
+        script('chaos -- --groups --seed 1 --rounds 1'),
         script(`chaos -- --seed ${seed} --rounds 2`),
-        script(`chaos:net -- --seed ${seed} --rounds 1`),
-        script(`chaos:groups -- --seed ${seed} --rounds 1`),
+        script(`chaos -- --outages --seed ${seed} --rounds 1`),
+        script(`chaos -- --groups --seed ${seed} --rounds 1`),
       ],
     },
     {
@@ -207,7 +207,7 @@ export function partsWith(seed: number): Part[] {
         script(`sim -- --groups --from ${seed} --runs 10000 --telling`),
         script(`verdicts -- --from ${seed} --runs 10000`),
         script(`chaos -- --seed ${seed} --rounds 30`),
-        script(`chaos:net -- --seed ${seed} --rounds 14`),
+        script(`chaos -- --outages --seed ${seed} --rounds 14`),
       ],
     },
   ]

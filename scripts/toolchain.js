@@ -35,7 +35,7 @@ export function toolchainProblem() {
   })
   if (differences.length === 0) return null
 
-  const heading = 'This machine lacks the pinned toolchain (see "Rebuilding the binaries" in CONTRIBUTING.md):'
+  const heading = 'This machine lacks the pinned toolchain (see "Rebuilding the binaries" in scripts/README.md):'
   return [heading, ...differences].join('\n')
 }
 

@@ -1,4 +1,4 @@
-/** Other projects' files that tests read. They aren't in the repository; CONTRIBUTING.md lists them. */
+/** Other projects' files that tests read. They aren't in the repository; .ci/README.md lists them. */
 
 import process from 'node:process'
 

@@ -1,7 +1,7 @@
 /**
  * Compares barriers of Paceline, a 3-member etcd and a Redis counter, with N processes each on this host.
  *
- *   npm run bench:barrier -- [--members 3,8,16,32] [--blocks 4] [--rounds 15] [--only paceline,etcd,redis] [--json FILE]
+ *   npm run bench -- barrier [--members 3,8,16,32] [--blocks 4] [--rounds 15] [--only paceline,etcd,redis] [--json FILE]
  *
  * The members of all systems run at the same time, and the systems take turns, each with a block of rounds. In a round
  * every member waits 0 to 20 ms at random, arrives, and records when it was released and when it started to work.

@@ -1,7 +1,7 @@
 /**
  * Compares the peaks of `paceline profile` with the known limits of the reference storage. Each case takes under a minute.
  *
- *   npm run bench:peaks -- [--only PATTERN] [--size 512MiB] [--agents 1] [--out DIR]
+ *   npm run bench -- peaks [--only PATTERN] [--size 512MiB] [--agents 1] [--out DIR]
  */
 
 import { execFile } from 'node:child_process'

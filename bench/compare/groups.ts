@@ -1,7 +1,7 @@
 /**
  * How often a comparison of groups is right about generated runs, and how its time grows with their number.
  *
- *   npm run bench:groups -- [--trials 1000] [--runs 50]
+ *   npm run bench -- groups [--trials 1000] [--runs 50]
  *
  * The time is that of `paceline report --compare` for `runs` result folders, and for ten times as many. `--trials 0` only measures that.
  */

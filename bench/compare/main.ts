@@ -1,7 +1,7 @@
 /**
  * How often `paceline report --compare --fail-above 10%` is right, on a server with a fixed service time.
  *
- *   npm run bench:compare -- [--pairs 50] [--seconds 15] [--service 50] [--slower 20] [--together 10]
+ *   npm run bench -- compare [--pairs 50] [--seconds 15] [--service 50] [--slower 20] [--together 10]
  *
  * Runs are stages of long plans, because starting Paceline takes longer than they do. Each is compared with the next equal one, and
  * with one on a server that needs `slower` percent longer. `service` is in ms, `together` the number of plans at the same time.

@@ -2,7 +2,7 @@
  * Compares `paceline profile` on a raw device with fio. They take turns on a loop device that this program makes. Needs root and gcc.
  * Both run without transparent huge pages, because only Paceline asks for those; `--huge-pages` permits them.
  *
- *   npm run bench:device -- [--repeat 7] [--seconds 2] [--folder DIR] [--huge-pages]
+ *   npm run bench -- device [--repeat 7] [--seconds 2] [--folder DIR] [--huge-pages]
  */
 
 import { execFileSync } from 'node:child_process'

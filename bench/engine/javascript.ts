@@ -1,7 +1,7 @@
 /**
  * Measures the CPU time that an agent needs beside its lanes, during cached 4 KiB reads at full speed and at a low rate.
  *
- *   npm run bench:javascript -- [--seconds 20] [--lanes 16]
+ *   npm run bench -- javascript [--seconds 20] [--lanes 16]
  */
 
 import { readdirSync, readFileSync } from 'node:fs'

@@ -2,7 +2,7 @@
  * Compares `paceline run` with bare system calls (limit.c), fio and elbencho. They take turns with the same threads, files and block
  * sizes.
  *
- *   npm run bench:engine -- [--repeat 3] [--seconds 1.5] [--warmup 1] [--threads 1,4,16] [--runtimes node,deno,confined]
+ *   npm run bench -- engine [--repeat 3] [--seconds 1.5] [--warmup 1] [--threads 1,4,16] [--runtimes node,deno,confined]
  *                           [--only REGEX] [--folder DIR] [--small-folder DIR] [--json FILE] [--huge-pages]
  *                           [--peers REGEX] [--against CHECKOUT]
  *

@@ -2,7 +2,7 @@
  * One lane of large direct writes, as in a backup or a log: how much of its time does it spend in operations? It takes turns with fio
  * in the same file. All run without transparent huge pages; `--huge-pages` permits them. Needs gcc.
  *
- *   npm run bench:stream -- [--repeat 7] [--seconds 2] [--folder DIR] [--against CHECKOUT] [--huge-pages]
+ *   npm run bench -- stream [--repeat 7] [--seconds 2] [--folder DIR] [--against CHECKOUT] [--huge-pages]
  */
 
 import { execFileSync } from 'node:child_process'

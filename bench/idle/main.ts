@@ -1,7 +1,7 @@
 /**
  * Measures the CPU time and memory of idle nodes: three connected peers on each runtime.
  *
- *   npm run bench:idle -- [--seconds 30] [--peers 3] [--runtimes node,deno]
+ *   npm run bench -- idle [--seconds 30] [--peers 3] [--runtimes node,deno]
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'

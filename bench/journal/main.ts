@@ -2,7 +2,7 @@
  * How much of what a server has acknowledged `paceline verify` doesn't know after all processes of a run were killed, and the rate of
  * the stage beside that of another checkout.
  *
- *   npm run bench:journal -- [--turns 20] [--agents 2] [--writes 1000] [--against FOLDER] [--pairs 6]
+ *   npm run bench -- journal [--turns 20] [--agents 2] [--writes 1000] [--against FOLDER] [--pairs 6]
  */
 
 import { execFileSync, spawn } from 'node:child_process'

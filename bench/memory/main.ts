@@ -2,7 +2,7 @@
  * Checks whether the engine's memory grows with the work: in a prepare of many objects and a long workload on
  * `null://`, then with a bucket of many objects, which a list, gets and a cleanup have to go through.
  *
- *   npm run bench:memory -- [--objects 10000000] [--seconds 60] [--listed 10000000] [--deleted 1000000] [--grow-mib 48]
+ *   npm run bench -- memory [--objects 10000000] [--seconds 60] [--listed 10000000] [--deleted 1000000] [--grow-mib 48]
  *
  * Prints one line of JSON per stage, with the work done and the highest resident memory (MiB) in each half of its time.
  * The exit code is 1 if the second half needs over --grow-mib more than the first.

@@ -1,7 +1,7 @@
 /**
  * Starts many peers on this machine. They meet, run ten stages, and lose some peers at once. Measures the time and CPU time of each part.
  *
- *   npm run bench:mesh -- [--peers 128] [--lose 20] [--seconds 1] [--runtime node] [--results reports] [--events FILE]
+ *   npm run bench -- mesh [--peers 128] [--lose 20] [--seconds 1] [--runtime node] [--results reports] [--events FILE]
  */
 
 import { execFileSync } from 'node:child_process'

@@ -1,7 +1,7 @@
 /**
  * Measures `paceline report` on a result folder, in this checkout and in another one. They take turns.
  *
- *   npm run bench:report -- RESULT_FOLDER [--against CHECKOUT] [--turns 7]
+ *   npm run bench -- report RESULT_FOLDER [--against CHECKOUT] [--turns 7]
  *
  * `node bench/memory/long-runs.ts --keep DIR` makes the folder of a long run.
  */

@@ -1,7 +1,7 @@
 /**
  * What ten times the objects cost in a prepare, a read of existing names and a cleanup of puts. See README.md.
  *
- *   npm run bench:scale -- [--n 100000] [--only files|s3] [--dir FOLDER]
+ *   npm run bench -- scale [--n 100000] [--only files|s3] [--dir FOLDER]
  */
 
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'

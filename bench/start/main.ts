@@ -2,7 +2,7 @@
  * The time that `paceline run` takes for a plan of 0.1 s. Other installations, such as a package or an older checkout, take turns
  * with this one.
  *
- *   npm run bench:start -- [--agents 1,3] [--runs 5] [FOLDER ...]
+ *   npm run bench -- start [--agents 1,3] [--runs 5] [FOLDER ...]
  */
 
 import { spawnSync } from 'node:child_process'

@@ -1,7 +1,7 @@
 /**
  * How busy accelerators are on an S3 server with a fixed service time and number of slots, beside the calculated share.
  *
- *   npm run bench:training
+ *   npm run bench -- training
  */
 
 import { execFile } from 'node:child_process'

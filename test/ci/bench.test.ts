@@ -4,20 +4,16 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { BENCHMARKS } from '../../bench/table.ts'
-import { read, root } from '../docs/pages.ts'
+import { root } from '../docs/pages.ts'
 import { tempFolder } from '../io/helpers.ts'
 
 const bench = (cwd: string, ...args: string[]) =>
   spawnSync(process.execPath, ['bench/main.ts', ...args], { cwd, encoding: 'utf8' })
 
-it('its table has each folder of bench, and each script bench:NAME', () => {
+it('its table has each folder of bench', () => {
   expect(BENCHMARKS.map(({ file }) => file)).toEqual(
     expect.arrayContaining(globSync('*/main.ts', { cwd: `${root}/bench` })),
   )
-
-  const scripts = Object.entries(JSON.parse(read('package.json')).scripts).filter(([name]) => name.startsWith('bench:'))
-  const rows = BENCHMARKS.map(({ name, file }) => [`bench:${name}`, `node scripts/with-node.js bench/${file}`])
-  expect(rows).toEqual(expect.arrayContaining(scripts))
 })
 
 it('lists the benchmarks without a name, and after a wrong one', () => {

@@ -13,8 +13,7 @@ const { scripts }: { scripts: Record<string, string> } = JSON.parse(
 it('CONTRIBUTING.md lists every script', () => {
   const text = readFileSync(path.join(root, 'CONTRIBUTING.md'), 'utf8')
   const listed = [...text.matchAll(/(?:npm run |npm |`)(?!npm |run )([\w:]+)/g)].map(([, name]) => name)
-  // `npm run bench` lists the benchmarks.
-  expect(Object.keys(scripts).filter((name) => !listed.includes(name) && !name.startsWith('bench:'))).toEqual([])
+  expect(Object.keys(scripts).filter((name) => !listed.includes(name))).toEqual([])
 })
 
 describe.each(pages)('%s', (page) => {

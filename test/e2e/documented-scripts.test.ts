@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { BENCHMARKS } from '../../bench/table.ts'
 import { pages, root, shellLines } from '../docs/pages.ts'
 
 /** Including pages beside the code. */
@@ -31,12 +32,16 @@ function linesOf(page: string): string[] {
 /** npm adds the flags to the last command of a script. */
 function commandsOf(line: string): string[] {
   const [, name = '', flags = ''] = /^npm run ([\w:-]+)(?: -- (.*))?$/.exec(line) ?? []
+  const [first, ...rest] = flags.split(' ')
+  const benchmark = name === 'bench' ? BENCHMARKS.find((one) => one.name === first) : undefined
+  if (benchmark !== undefined) return [`node scripts/with-node.js bench/${benchmark.file} ${rest.join(' ')}`]
+
   return `${scripts[name] ?? ''} ${flags}`.split(' && ')
 }
 
 /** Null unless it runs a script of this repository that reads options. */
 function wordsOf(command: string): string[] | null {
-  const script = /^node scripts\/with-node\.js (.*)$/.exec(command)?.[1]
+  const script = /^(?:env )?node scripts\/with-node\.js (.*)$/.exec(command)?.[1]
   if (script === undefined) return null
   const words = [...script.matchAll(/(["'])(.*?)\1|\S+/g)].map((word) => word[2] ?? word[0])
   return readFileSync(path.join(root, words[0] ?? ''), 'utf8').includes('parseArgs') ? words : null

@@ -43,7 +43,7 @@ async function expectQuietStarts(cluster: Cluster, names: readonly string[], sta
   }
 }
 
-/** Generous, because other processes use the CPU during tests. `npm run bench:barrier` measures the real value. */
+/** Generous, because other processes use the CPU during tests. `npm run bench -- barrier` measures the real value. */
 const START_SPREAD_MAX_MS = 300
 
 /** All agents start a stage together, on the leader's clock. */

@@ -1,4 +1,4 @@
-/** Adds the row and the call of CONTRIBUTING.md to a copy of the sources, and runs a plan that has the new cause. */
+/** Adds the row and the call of EXTENDING.md to a copy of the sources, and runs a plan that has the new cause. */
 
 import { execFile } from 'node:child_process'
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -21,8 +21,7 @@ it('a cause takes one row and one call', { timeout: 180_000 }, async () => {
   symlinkSync(path.join(root, 'node_modules'), path.join(copy, 'node_modules'))
   writeFileSync(path.join(copy, 'plan.yaml'), PLAN)
 
-  const [recipe = ''] =
-    /## Adding a cause\n.*?\n## /s.exec(readFileSync(path.join(root, 'CONTRIBUTING.md'), 'utf8')) ?? []
+  const [recipe = ''] = /## Adding a cause\n.*?\n## /s.exec(readFileSync(path.join(root, 'EXTENDING.md'), 'utf8')) ?? []
   const steps = [...recipe.matchAll(/`(src\S+)`:\n\n```text\n(.*?)```/gs)]
   expect(steps).toHaveLength(PLACES.length)
   for (const [at, [, name = '', code]] of steps.entries()) {

@@ -1,4 +1,4 @@
-/** Adds a kind to a copy of the sources, in the files that CONTRIBUTING.md lists, and runs the new stage. */
+/** Adds a kind to a copy of the sources, in the files that EXTENDING.md lists, and runs the new stage. */
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -23,8 +23,8 @@ function addLookup(copy: string): void {
   }
 }
 
-it('CONTRIBUTING.md lists exactly the files that a new kind takes', () => {
-  const guide = readFileSync(path.join(root, 'CONTRIBUTING.md'), 'utf8')
+it('EXTENDING.md lists exactly the files that a new kind takes', () => {
+  const guide = readFileSync(path.join(root, 'EXTENDING.md'), 'utf8')
   const [section = ''] = /## Adding a kind of stage\n.*?\n## /s.exec(guide) ?? []
   const listed = section
     .split('\n')

@@ -1,4 +1,4 @@
-/** One row and a value from the engine bring a metric everywhere. CONTRIBUTING.md describes both ways to report the value. */
+/** One row and a value from the engine bring a metric everywhere. EXTENDING.md describes both ways to report the value. */
 
 import { describe, expect, it, vi } from 'vitest'
 import type { LiveOptions } from '../../../src/cli/live/live-report.ts'

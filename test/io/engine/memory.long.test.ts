@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 
 /** There are millions of operations, so even a byte kept for each of them would show. */
-it('memory does not grow with objects and operations (longer test: npm run bench:memory)', async () => {
+it('memory does not grow with objects and operations (longer test: npm run bench -- memory)', async () => {
   const script = fileURLToPath(new URL('../../../bench/memory/main.ts', import.meta.url))
   const listings = ['--listed', '100000', '--deleted', '5000']
   const flags = ['--objects', '500000', '--seconds', '3', '--grow-mib', '40', ...listings]

@@ -23,8 +23,8 @@ it('no source has a list of operations of its own', () => {
   expect(sourcesWith(new RegExp(`('(${MEASURED_OPS.join('|')})',?\\s*){4}`))).toEqual(others)
 })
 
-it('CONTRIBUTING.md names every source that knows its example of an operation', () => {
-  const section = read('CONTRIBUTING.md').split('## Adding an operation')[1]?.split('By default')[0] ?? ''
+it('EXTENDING.md names every source that knows its example of an operation', () => {
+  const section = read('EXTENDING.md').split('## Adding an operation')[1]?.split('By default')[0] ?? ''
   expect(sourcesWith(/\bsetattr\b/i)).toEqual(section.match(/src\/[\w/.-]+/g)?.sort())
 })
 

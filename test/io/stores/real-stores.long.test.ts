@@ -1,4 +1,4 @@
-/** Whole plans on servers that check signatures. CONTRIBUTING.md says how to install them. */
+/** Whole plans on servers that check signatures. test/README.md says how to install them. */
 
 import { createHmac, randomUUID } from 'node:crypto'
 import { expect, it } from 'vitest'
