@@ -19,6 +19,8 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
   if (note !== null) say(`note: ${note}`)
 
   try {
+    if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
+
     const exit = await dispatch(parseCommandLine(argv, process.env))
     repeatVerdict()
     return exit

@@ -47,7 +47,11 @@ export const USES: readonly Use[] = [
   { script: 'paceline completion bash', prints: /complete /, loads: ['cli/arguments/completion/mod.ts'] },
   { script: 'paceline validate null.yaml', prints: /hybrid/, loads: commands('validate') },
   { script: 'paceline meet group hello --size 1', prints: /"hello"/, loads: commands('meet') },
-  { script: 'paceline load . put get --once --count 16 --size 4k', prints: VERDICT, loads: commands('load/load') },
+  {
+    script: 'paceline load . put get --once --count 16 --size 4k',
+    prints: VERDICT,
+    loads: commands('load/load', 'load/fio/offer'),
+  },
   { script: 'paceline replay log.csv --agents 1', prints: VERDICT, loads: commands('replay') },
   {
     script: 'paceline accept . --for limits.yaml --agents 1',

@@ -1,0 +1,106 @@
+/** The values of a fio job, read as fio reads them. Pure. */
+
+import { type PacelineError, usageError } from '../../../shared/errors.ts'
+import { printable } from '../../../shared/width.ts'
+import { OFF_VALUES } from './options.ts'
+import type { FioOption } from './words.ts'
+
+export type Direction = 'read' | 'write'
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  us: 0.001,
+  usec: 0.001,
+  ms: 1,
+  msec: 1,
+  s: 1000,
+  sec: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
+
+/** `what`: the options for which we have no flags, or their meaning. */
+export function noLineFor(what: string): PacelineError {
+  return usageError(
+    `These are fio's flags, and no line of ours can stand for ${printable(what)}\n` +
+      'Leave that out, or save the options as a job file, which runs through fio itself: paceline run job.fio',
+  )
+}
+
+/** The constructor and all methods throw PacelineError USAGE. */
+export class FioJob {
+  readonly #options: readonly FioOption[]
+
+  constructor(options: readonly FioOption[]) {
+    this.#options = options
+
+    const others = options.filter(({ name, value }) => !name || OFF_VALUES.get(name)?.includes(value) === false)
+    if (others.length > 0) throw noLineFor(others.map(({ typed }) => typed).join(', '))
+
+    const jobs = options.filter(({ name, value }) => name === 'name' && value !== 'global')
+    if (jobs.length > 1) throw noLineFor(`several jobs: ${jobs.map(({ typed }) => typed).join(', ')}`)
+  }
+
+  /** Of options that set the same thing, the last one counts. */
+  last(...names: readonly string[]): FioOption | undefined {
+    return this.#options.findLast(({ name = '' }) => names.includes(name))
+  }
+
+  text(name: string): string | undefined {
+    const value = this.last(name)?.value
+    if (value === '') throw this.wrong(name, 'needs a value')
+    return value
+  }
+
+  typed(name: string): string {
+    return printable(this.last(name)?.typed ?? `--${name}`)
+  }
+
+  wrong(name: string, why: string): PacelineError {
+    return usageError(`fio's ${this.typed(name)} ${why}`)
+  }
+
+  isOn(name: string): boolean {
+    return (this.number(name) ?? 0) > 0
+  }
+
+  /** At least 1, which is also the default. */
+  count(name: string): number {
+    const count = this.number(name) ?? 1
+    if (count < 1) throw this.wrong(name, 'must be at least 1')
+    return count
+  }
+
+  number(name: string): number | undefined {
+    const text = this.text(name)
+    return text === undefined ? undefined : this.#numberIn(text, name)
+  }
+
+  /** "4k" is for both directions, "4k,8k" for reads and writes, and ",8k" only for writes. */
+  numberFor(name: string, direction: Direction): number | undefined {
+    const [ofReads = '', ofWrites = ofReads] = (this.text(name) ?? '').split(',')
+    const text = direction === 'read' ? ofReads : ofWrites
+    return text === '' ? undefined : this.#numberIn(text, name)
+  }
+
+  /** Undefined also for 0, which means no limit. */
+  ms(name: string): number | undefined {
+    const [, digits, unit] = /^(\d+)([a-z]*)$/.exec(this.text(name)?.toLowerCase() ?? '0') ?? []
+    const ms = Number(digits) * (UNIT_MS[unit || 's'] ?? Number.NaN)
+    if (Number.isNaN(ms)) throw this.wrong(name, 'must be a whole time, such as 60, 500ms or 2m')
+    return Math.ceil(ms) || undefined
+  }
+
+  /** In fio, 4k, 4KB and 4Ki are 4,096, but 4KiB is 4,000. `kb_base=1000` swaps the two. */
+  #numberIn(text: string, name: string): number {
+    if (/^0x[\da-f]{1,13}$/i.test(text)) return Number(text)
+    if (/\w[-:*+]\d/.test(text)) throw noLineFor(this.typed(name))
+
+    const [, digits, prefix = ' ', ending] = /^(\d+)([kmgtp])?(ib|i|b)?(?:\/s)?$/.exec(text.toLowerCase()) ?? []
+    const isDecimal = (ending === 'ib') !== (this.text('kb_base') === '1000')
+    const number = Number(digits) * (isDecimal ? 1000 : 1024) ** ' kmgtp'.indexOf(prefix)
+    if (!Number.isSafeInteger(number)) throw this.wrong(name, 'must be a whole number, such as 1, 64 or 4k')
+    return number
+  }
+}

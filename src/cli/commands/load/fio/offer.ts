@@ -1,0 +1,40 @@
+/** `paceline load` with fio's flags: runs nothing, and offers our line for that job. */
+
+import { parseCommandLine } from '../../../arguments/parse-arguments.ts'
+import { commandLine } from '../../../session/leftovers.ts'
+import { usageError } from '../../../shared/errors.ts'
+import { printable } from '../../../shared/width.ts'
+import { FioJob } from './job.ts'
+import { placeOf } from './place.ts'
+import { requestsOf } from './requests.ts'
+import { translateJob } from './translate.ts'
+import { fioLineIn } from './words.ts'
+
+const OF_AGENTS = ['--agents', '--hosts', '--hosts-file', '--slurm', '--kubernetes']
+
+/** `argv`: the words after "load". Throws PacelineError USAGE if they are fio's. */
+export async function refuseFioFlags(argv: readonly string[]): Promise<void> {
+  const given = fioLineIn(argv)
+  if (given === null) return
+
+  const { options, operands, ownWords } = given
+  const job = new FioJob(options)
+  const place = await placeOf(job, operands[0])
+  const { words, notes } = translateJob(job, place)
+  const ours = ['load', ...words, ...ownWords]
+  // This throws for a value beyond our limits, such as a runtime of a year.
+  parseCommandLine(ours, {})
+
+  const lines = [
+    "These are fio's flags, so nothing was run. This is our line for that job:",
+    commandLine(['paceline', ...ours]),
+  ]
+  if (place.kind === 'device' && requestsOf(job).writes) {
+    lines.push(`It destroys the data on ${printable(place.target)}, so it only runs if --allow names that device.`)
+  }
+  if (words.includes('--count') && ownWords.some((word) => OF_AGENTS.includes(word))) {
+    lines.push('--count is for all agents together. Multiply it by their number if each should have its own files.')
+  }
+  if (notes.length > 0) lines.push('Where the loads still differ:', ...notes.map((note) => `- ${note}`))
+  throw usageError(lines.join('\n'))
+}

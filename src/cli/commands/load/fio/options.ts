@@ -1,0 +1,80 @@
+/** The options of fio that a line of `paceline load` can stand for. Pure. */
+
+const namesIn = (text: string): string[] => text.trim().split(/\s+/)
+
+/** Options that change the line. */
+const TRANSLATED = namesIn(`
+  name directory filename nrfiles size filesize offset offset_increment kb_base
+  rw rwmixread rwmixwrite bs numjobs iodepth ioengine direct buffered invalidate zero_buffers readonly
+  runtime time_based ramp_time loops rate rate_iops rate_process fsync fdatasync sync end_fsync fsync_on_close`)
+
+/** Options for fio's output. */
+const OF_OUTPUT = namesIn(`
+  output output-format minimal terse-version append-terse eta eta-newline eta-interval status-interval bandwidth-log debug
+  description group_reporting new_group stats unified_rw_reporting unit_base significant_figures disk_util clocksource
+  gtod_reduce gtod_cpu disable_lat disable_clat disable_slat disable_bw_measurement
+  clat_percentiles lat_percentiles slat_percentiles percentile_list per_job_logs bwavgtime iopsavgtime
+  write_bw_log write_lat_log write_iops_log write_hist_log
+  log_avg_msec log_hist_msec log_hist_coarseness log_max_value log_offset log_unix_epoch`)
+
+/** Options that leave the measured requests of a single job as they are, or ask for what Paceline does anyway. */
+const WITHOUT_EFFECT = namesIn(`
+  thread stonewall startdelay max-jobs alloc-size warnings-fatal exitall_on_error
+  norandommap softrandommap randrepeat allrandrepeat randseed random_generator refill_buffers scramble_buffers
+  create_serialize create_fsync allow_file_create allow_mounted_write unlink
+  do_verify verify_fatal verify_dump verify_state_save`)
+
+/** Options that set how many requests fio sends or collects with one call. */
+export const BATCHES: readonly string[] = namesIn(
+  'iodepth_batch iodepth_batch_complete_min iodepth_batch_complete_max iodepth_low',
+)
+
+/** Options that tune fio or its files. The line is still the same job without them, but a note names them. */
+export const TUNINGS: readonly string[] = namesIn(`
+  cpus_allowed cpus_allowed_policy cpumask numa_cpu_nodes numa_mem_policy nice mem iomem_align
+  hipri fixedbufs registerfiles sqthread_poll userspace_reap
+  exitall fallocate fadvise_hint overwrite create_on_open file_service_type openfiles filename_format`)
+
+/** Options that a line can only stand for if they have one of these values, which turn them off. */
+export const OFF_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
+  ['verify', ['0', 'none']],
+  ['random_distribution', ['random']],
+  ['percentage_random', ['100']],
+  ['continue_on_error', ['0', 'none']],
+  ['thinktime', ['0']],
+  ['create_only', ['0']],
+  ['buffer_compress_percentage', ['0']],
+  ['dedupe_percentage', ['0']],
+])
+
+/** Options that may stand without a value. */
+export const SWITCHES: readonly string[] = namesIn(`
+  time_based direct buffered invalidate end_fsync fsync_on_close zero_buffers readonly minimal group_reporting new_group
+  thread stonewall exitall norandommap refill_buffers`)
+
+const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['readwrite', 'rw'],
+  ['blocksize', 'bs'],
+  ['nr_files', 'nrfiles'],
+  ['fileoffset', 'offset'],
+  ['timeout', 'runtime'],
+  ['iomem', 'mem'],
+  ['mem_align', 'iomem_align'],
+  ['disable_bw', 'disable_bw_measurement'],
+  ['wait_for_previous', 'stonewall'],
+  ['iodepth_batch_submit', 'iodepth_batch'],
+  ['iodepth_batch_complete', 'iodepth_batch_complete_min'],
+])
+
+const KNOWN = [...TRANSLATED, ...OF_OUTPUT, ...WITHOUT_EFFECT, ...BATCHES, ...TUNINGS, ...OFF_VALUES.keys()]
+/** A shorter word may be the start of an option that isn't listed here, or a flag of another tool. */
+const ABBREVIATION_MIN = 6
+
+/** The option's main name; undefined if it is unknown. Like fio, it takes the start of a name, such as `numjob`. */
+export function knownName(typed: string): string | undefined {
+  const name = ALIASES.get(typed) ?? typed
+  if (KNOWN.includes(name)) return name
+
+  const longer = KNOWN.filter((known) => known.startsWith(name))
+  return longer.length === 1 && name.length >= ABBREVIATION_MIN ? longer[0] : undefined
+}

@@ -1,0 +1,202 @@
+/** Our line for a fio job, and where the two loads still differ. Pure. */
+
+import { LANES_MAX } from '../../../../io/mod.ts'
+import { durationText, shortSizeText } from '../../../language/quantities.ts'
+import { formatCount } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { USUAL_DURATION_MS } from '../stages.ts'
+import { type FioJob, noLineFor } from './job.ts'
+import { layoutOf } from './layout.ts'
+import { BATCHES, TUNINGS } from './options.ts'
+import type { FioPlace } from './place.ts'
+import { type Requests, requestsOf, type Translated } from './requests.ts'
+
+/** The C library performs the requests of posixaio on one file one after another. */
+const BLOCKING_ENGINES = ['sync', 'psync', 'vsync', 'pvsync', 'pvsync2', 'posixaio']
+const QUEUEING_ENGINES = ['libaio', 'aio', 'io_uring', 'windowsaio', 'solarisaio']
+const SECTOR_BYTES = 512
+const REPEAT_MAX = 100
+const NOTHING: Translated = { words: [], notes: [] }
+
+/** Its words follow "paceline load". Throws PacelineError USAGE. */
+export function translateJob(job: FioJob, place: FioPlace): Translated {
+  const requests = requestsOf(job)
+  const parts = [
+    targetOf(place, requests),
+    phaseOf(job, requests),
+    layoutOf(job, place, requests),
+    blocksOf(job, place, requests),
+    queueOf(job, requests),
+    endOf(job, place, requests),
+    rateOf(job, requests),
+    syncOf(job, requests),
+    cacheOf(job, place, requests),
+    tuningsOf(job),
+  ]
+  return { words: parts.flatMap(({ words }) => words), notes: parts.flatMap(({ notes }) => notes) }
+}
+
+function targetOf({ kind, target }: FioPlace, { isDirect }: Requests): Translated {
+  if (isDirect) return { words: [target], notes: [] }
+  if (kind === 'files') return { words: [`file://${target}`], notes: [] }
+  return {
+    words: [target],
+    notes: ['Without --direct=1, fio uses the page cache. On a device, we only use direct I/O.'],
+  }
+}
+
+function phaseOf(job: FioJob, requests: Requests): Translated {
+  const { shares, isRandom } = requests
+  const ops = shares.map(({ direction }) => (isRandom ? `rand${direction}` : direction))
+  if (ops.length === 1) return { words: ops, notes: [] }
+
+  const rates = ratesOf(job, requests)
+  const percents = rates?.map((rate) => Math.max(0.001, Number(((100 * rate) / sum(rates)).toFixed(3))))
+  const phase = shares.map(({ percent }, at) => `${ops[at]}:${percents?.[at] ?? percent}`).join(',')
+  const note =
+    "fio limits reads and writes separately, so their rates set the shares. If the storage can't keep up, fio's shares differ."
+  return { words: [phase], notes: rates === null ? [] : [note] }
+}
+
+function blocksOf(job: FioJob, { kind }: FioPlace, { blockBytes, isDirect, writes }: Requests): Translated {
+  if ((isDirect || kind === 'device') && blockBytes % SECTOR_BYTES !== 0) {
+    const why = `is ${formatCount(blockBytes)} bytes, but direct I/O needs a multiple of ${SECTOR_BYTES}, such as 4k`
+    throw job.wrong('bs', why)
+  }
+
+  const zeros = writes && job.isOn('zero_buffers') ? ['--set', 'fill=zero'] : []
+  return { words: ['--block-size', shortSizeText(blockBytes), ...zeros], notes: [] }
+}
+
+function queueOf(job: FioJob, { isDirect }: Requests): Translated {
+  const engine = job.text('ioengine') ?? 'psync'
+  const isBlocking = BLOCKING_ENGINES.includes(engine)
+  if (!isBlocking && !QUEUEING_ENGINES.includes(engine)) throw noLineFor(job.typed('ioengine'))
+
+  const jobs = job.count('numjobs')
+  if (jobs > LANES_MAX) throw noLineFor(`more than ${formatCount(LANES_MAX)} jobs: ${job.typed('numjobs')}`)
+
+  const asked = job.count('iodepth')
+  const reached = isBlocking || !isDirect ? 1 : asked
+  const depth = Math.min(reached, Math.floor(LANES_MAX / jobs))
+  const notes: string[] = []
+
+  if (reached < asked) notes.push(`The depth is 1 despite ${job.typed('iodepth')}: ${whyNoDepth(engine)}.`)
+  if (depth < reached) {
+    notes.push(
+      `fio has ${formatCount(jobs * reached)} requests in flight, but one agent can have at most ${formatCount(LANES_MAX)}.`,
+    )
+  }
+  if (depth > 1 && BATCHES.some((name) => (job.number(name) ?? 1) !== 1)) {
+    notes.push('fio sends or collects its requests in batches, so its queue may be less full than ours.')
+  }
+  return { words: ['--jobs', String(jobs), '--depth', String(depth)], notes }
+}
+
+function whyNoDepth(engine: string): string {
+  if (BLOCKING_ENGINES.includes(engine)) return `fio's engine ${engine} performs one request at a time`
+  if (engine === 'io_uring')
+    return 'our buffered requests block, whereas io_uring may overlap those that miss the cache'
+  return 'without --direct=1, each request blocks, in fio too'
+}
+
+function endOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
+  const { reads, writes } = requests
+  const runtime = job.ms('runtime')
+  const ramp = job.ms('ramp_time')
+  // fio ignores time_based without a runtime.
+  const isTimed = job.isOn('time_based') && runtime !== undefined
+  if (!isTimed && !(reads && writes)) return passesOf(job, place, requests)
+
+  const words = ['--duration', durationText(runtime ?? USUAL_DURATION_MS)]
+  const notes: string[] = []
+  if (ramp !== undefined) words.push('--warmup', durationText(ramp))
+  if (!isTimed) notes.push('fio ends when it has moved its size. Our mix runs for the whole duration.')
+  if (!reads && place.kind === 'files' && !job.isOn('overwrite')) {
+    notes.push(
+      "This line fills its files first, and measures overwrites. fio's first pass over a new file writes new blocks.",
+    )
+  }
+  return { words, notes }
+}
+
+function passesOf(job: FioJob, { kind }: FioPlace, { writes }: Requests): Translated {
+  const runtime = job.ms('runtime')
+  const loops = job.count('loops')
+  const words = ['--once']
+  const notes: string[] = []
+
+  if (runtime !== undefined) words.push('--duration', durationText(runtime))
+  if (job.ms('ramp_time') !== undefined)
+    notes.push(`A single pass has no warm-up, so ${job.typed('ramp_time')} is left out.`)
+  if (loops === 1) return { words, notes }
+
+  words.push('--repeat', String(Math.min(loops, REPEAT_MAX)))
+  if (loops > REPEAT_MAX) notes.push(`A line can have ${REPEAT_MAX} passes, fewer than ${job.typed('loops')}.`)
+  if (runtime !== undefined) notes.push("fio's runtime limits all loops together, and our duration each of them.")
+  if (writes && kind === 'files')
+    notes.push("fio's loops overwrite the same files. Each of our passes writes new ones.")
+  return { words, notes }
+}
+
+/** The limit of one job for each of its directions, in the unit of the option. Null if it has none. */
+function ratesOf(job: FioJob, { shares }: Requests): number[] | null {
+  if (job.last('rate') && job.last('rate_iops')) throw job.wrong('rate', "can't be combined with --rate_iops")
+
+  const name = job.last('rate') ? 'rate' : 'rate_iops'
+  const rates = shares.map(({ direction }) => job.numberFor(name, direction) ?? 0)
+  if (sum(rates) === 0) return null
+  if (rates.includes(0)) throw noLineFor(`a mix that limits only one direction: ${job.typed(name)}`)
+  return rates
+}
+
+function rateOf(job: FioJob, requests: Requests): Translated {
+  const rates = ratesOf(job, requests)
+  if (rates === null) return NOTHING
+
+  const total = sum(rates) * job.count('numjobs')
+  const isInBytes = job.last('rate') !== undefined
+  const words = ['--io-rate', isInBytes ? `${shortSizeText(total)}/s` : String(total)]
+
+  if (job.text('rate_process') === 'poisson') words.push('--set', 'io_rate.distribution=exponential')
+  else if (!isInBytes) words.push('--set', 'io_rate.distribution=fixed')
+  return { words, notes: ["Our latency counts from when a request was due, and fio's from when it was sent."] }
+}
+
+function syncOf(job: FioJob, { writes }: Requests): Translated {
+  if (!writes) return NOTHING
+
+  const mode = job.text('sync') ?? '0'
+  if (!['0', 'none', '1', 'sync', 'dsync'].includes(mode)) throw job.wrong('sync', 'must be 0, 1, sync or dsync')
+  if (mode !== '0' && mode !== 'none') {
+    return {
+      words: ['--sync'],
+      notes: ['fio opens its files for synchronous writes. We call fdatasync after each write.'],
+    }
+  }
+
+  const [call] = ['fsync', 'fdatasync'].filter((name) => job.isOn(name))
+  if (call === undefined) {
+    return job.isOn('end_fsync') || job.isOn('fsync_on_close') ? { words: ['--sync', 'end'], notes: [] } : NOTHING
+  }
+  if (job.count(call) > 1) throw noLineFor(`a sync after several writes: ${job.typed(call)}`)
+
+  const notes = ['Our latency of a write includes its sync. fio shows the two separately.']
+  if (call === 'fsync') notes.push("We call fdatasync, which doesn't wait for the file's times as fsync does.")
+  if (job.count('iodepth') > 1) notes.push('With a depth, fio may send more syncs than writes. We send one for each.')
+  return { words: ['--sync'], notes }
+}
+
+function cacheOf(job: FioJob, { kind }: FioPlace, { reads, isDirect }: Requests): Translated {
+  if (isDirect || !reads || kind === 'device') return NOTHING
+  if (job.number('invalidate') === 0) return { words: ['--set', 'cache=keep'], notes: [] }
+
+  const note =
+    'fio drops the cache before each pass. We drop it once, so blocks that are read again may come from memory.'
+  return { words: [], notes: job.isOn('time_based') ? [note] : [] }
+}
+
+function tuningsOf(job: FioJob): Translated {
+  const given = TUNINGS.filter((name) => job.last(name) !== undefined).map((name) => job.typed(name))
+  return { words: [], notes: given.length === 0 ? [] : [`This line has nothing for ${given.join(', ')}.`] }
+}
