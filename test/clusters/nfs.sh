@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# A real NFS: Linux's own server and clients. It has the commands of guest.sh, and one more:
+# A real NFS: Linux's own server and clients. It has the commands of guest.sh, and two more:
 #   export OPTIONS     exports again: async or root_squash or ro. Default: rw,sync,no_root_squash
+#   export-mount NAME  also exports what is mounted on /mnt/server/NAME, which may be a FUSE storage
 # Mount options to try: vers=3,nolock or vers=4.1,soft,timeo=10,retrans=1 or nconnect=4. Default: vers=4.2
 # GRACE (for `up`) is the server's grace period, and the time after which a client that is cut off loses its locks. Default: 15 s; Linux has 90.
 set -euo pipefail
@@ -12,7 +13,7 @@ settings=(grace)
 source "$(dirname "$(realpath "$0")")/guest.sh"
 
 set_up() {
-  modprobe -d "$programs" -a nfsd nfsv3 nfsv4
+  modprobe -d "$programs" -a nfsd nfsv3 nfsv4 fuse
   mkdir -p /var/lib/nfs
   echo '_rpc:x:199:65534::/:/bin/false' >>/etc/passwd
 
@@ -78,6 +79,9 @@ mount_client() {
 if [ "${1:-}" = export ]; then
   enter_guest "$@"
   export_with "${2:-}"
+elif [ "${1:-}" = export-mount ]; then
+  enter_guest "$@"
+  on 0 exportfs -i -o "rw,sync,no_root_squash,no_subtree_check,fsid=$$" "10.78.0.0/24:/mnt/server/$2"
 else
   main "$@"
 fi
