@@ -218,8 +218,6 @@ class PlanEngine implements AgentEngine {
       await runtime.checkConsent(work, context, false)
       await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
       inventory = await runtime.inventory.before(context)
-      const crew = crewOf(context)
-      if (crew.agentIndex >= crew.agents.length) await runner.beforeIdle?.(work, context, runtime, inventory)
     } catch (error) {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
       return { ...failing(error), run: onClock(failing(error)).run }

@@ -231,6 +231,8 @@ export interface Job {
   readonly shares?: readonly SetShare[]
   /** In shared memory, for each set of a prepare: see counters/kept-objects.ts. */
   readonly keptCounts?: BigInt64Array
+  /** A prepare syncs each file that has data. Default: no. */
+  readonly syncsFiles?: boolean
   readonly sources: readonly Source[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean

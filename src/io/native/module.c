@@ -208,6 +208,12 @@ static napi_value ask_to_drop(napi_env env, napi_callback_info info) {
   return number(env, lists_to_drop());
 }
 
+/** syncFileSystem(fd): waits until the file system of an open file has written all its data. Returns 0 or -errno. */
+static napi_value sync_file_system(napi_env env, napi_callback_info info) {
+  int fd = read_arguments(env, info).number[0];
+  return number(env, syscall(SYS_syncfs, fd) == 0 ? 0 : -errno);
+}
+
 /** lock(fd, takes, bytes): see lock_range, or lock_file if `bytes` is 0. */
 static napi_value lock(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
@@ -235,7 +241,8 @@ NAPI_MODULE_INIT() {
     EXPORT("clock", read_clock), EXPORT("clockCost", clock_cost), EXPORT("urgency", set_urgency),
     EXPORT("setBase", set_base), EXPORT("fill", fill),
     EXPORT("placeOf", place_of), EXPORT("entries", read_entries), EXPORT("directUnit", direct_unit), EXPORT("blockUnit", block_unit),
-    EXPORT("drop", drop), EXPORT("toDrop", ask_to_drop), EXPORT("lock", lock), EXPORT("claim", claim), EXPORT("unclaim", unclaim),
+    EXPORT("drop", drop), EXPORT("toDrop", ask_to_drop), EXPORT("syncFileSystem", sync_file_system),
+    EXPORT("lock", lock), EXPORT("claim", claim), EXPORT("unclaim", unclaim),
   };
   // Otherwise glibc raises this limit by itself, and the heap keeps growing with each stage.
   mallopt(M_MMAP_THRESHOLD, 128 << 10);

@@ -42,6 +42,8 @@ export interface FileSystemKind {
   readonly sendsStatsWith?: readonly string[]
   /** Its number in statfs, if it sends unaligned direct I/O through a cache instead of refusing it. Also in `guess_unit` of native/files.c. */
   readonly buffersUnaligned?: number
+  /** A sync of the whole file system may end in the client. Only that of a file reaches the server. */
+  readonly needsFileSyncs?: true
   /** By default, a file is on one of its storage targets. */
   readonly hasOneStripe?: true
   /** The first one that fits counts. Results keep their keys. */
@@ -64,8 +66,14 @@ export const FILE_SYSTEMS = {
   overlay: { types: /^overlay$/, home: 'host', hiddenBy: 'HIDDEN_BY_OVERLAY' },
   memory: { types: /^(tmpfs|ramfs|hugetlbfs)$/, home: 'memory' },
   system: { types: /^(devtmpfs|proc)$/, home: 'memory' },
-  FUSE: { types: /^fuse/, home: 'program', hiddenBy: 'HIDDEN_BY_FUSE', alwaysSends: ['direct stat', 'setattr'] },
-  virtiofs: { types: /^(virtiofs|9p)/, hiddenBy: 'HIDDEN_BY_FUSE' },
+  FUSE: {
+    types: /^fuse/,
+    home: 'program',
+    hiddenBy: 'HIDDEN_BY_FUSE',
+    alwaysSends: ['direct stat', 'setattr'],
+    needsFileSyncs: true,
+  },
+  virtiofs: { types: /^(virtiofs|9p)/, hiddenBy: 'HIDDEN_BY_FUSE', needsFileSyncs: true },
   CephFS: { types: /^ceph$/, alwaysSends: ['direct stat'] },
   GPFS: { types: /^gpfs$/, hiddenBy: 'HIDDEN_BY_OWN_CACHE', ownCache: 'the pagepool', buffersUnaligned: 0x47504653 },
 
@@ -112,6 +120,7 @@ export const FILE_SYSTEMS = {
   SMB: {
     types: /^(cifs|smb3)$/,
     counters: 'SMB',
+    needsFileSyncs: true,
     alwaysSends: ['direct stat'],
     sendsStatsWith: ['actimeo=0'],
     limits: {

@@ -15,6 +15,11 @@ export function mountOf(path: string): Mount | null {
   return orElse(() => findMount(path, readFileSync(MOUNT_TABLE, 'utf8')), null)
 }
 
+/** As in the table of mounts. Empty if the system doesn't say. */
+export function fileSystemOf(path: string): string {
+  return mountOf(resolvePath(path))?.fileSystem ?? ''
+}
+
 /** `8:16` if the path names a block device. */
 export function rawNumberOf(path: string): string | null {
   return isBlockDevice(path) ? deviceNumberAt(path) : null

@@ -37,6 +37,7 @@ export interface Native {
   latencies(key: number, into: Float64Array): number
   drop(paths: Uint8Array): number
   toDrop(): number
+  syncFileSystem(fd: number): number
   lock(fd: number, takes: 0 | 1, bytes: number): number
   claim(writes: 0 | 1, path: Uint8Array): number
   unclaim(fd: number): void

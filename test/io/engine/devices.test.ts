@@ -1,17 +1,16 @@
 /** Whether the load reached the devices: the kernel's counters, and cached files that are dropped. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { deviceShares } from '../../../src/cli/results/figures/device-shares.ts'
 import { devicesOf, diskCalled } from '../../../src/io/engine/meters/devices.ts'
 import { bytesByDisk, countersByMount, movedByDisk } from '../../../src/io/engine/meters/traffic.ts'
-import type { ExecuteWork, StageResult } from '../../../src/io/mod.ts'
+import { type ExecuteWork, now, type StageResult } from '../../../src/io/mod.ts'
 import { native } from '../../../src/io/system/native.ts'
 import {
-  agentOf,
   allowing,
   context,
   objectSet,
@@ -176,11 +175,12 @@ describe.skipIf(!onDisk)('on a disk', () => {
       expect(deviceShares([await runStage(engine, work)]).fromDevice).toBeLessThan(0.02)
     }
 
-    // The agent that has written the files has no work in this step.
+    // Another agent of this host still reads the file when this one is armed.
     const read = operations(get, 1, { prepared: [set] })
-    await runStage(engine, prepare([set], { forceOverwrite: true }))
-    await runStage(engine, { ...read, dropsCache: true }, agentOf(['other', context().agent], 1, { working: 1 }))
-    expect(deviceShares([await runStage(engine, read)]).fromDevice).toBeGreaterThan(0.98)
+    const armed = await engine.arm({ ...read, dropsCache: true }, context())
+    readFileSync(`${folder}/prepared-00000000.dat`)
+    const result = await armed.run({ startAt: now(), signal: new AbortController().signal })
+    expect(deviceShares([result]).fromDevice).toBeGreaterThan(0.98)
   })
 })
 

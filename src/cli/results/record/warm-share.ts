@@ -47,9 +47,10 @@ function covered({ order }: Touch, passes: number): number {
   return order === 'random' ? -Math.expm1(-passes) : Math.min(1, passes)
 }
 
-/** A drop only covers the files that its stage reads through the cache, and it leaves their names there. */
+/** A drop only covers the files that its agent reads through the cache, and it leaves their names there. */
 function dropsFor(other: Touch, reader: Touch): boolean {
-  const hasSameFiles = other.list === reader.list && other.prefix === reader.prefix
+  const hasPieceOfReader = Object.entries(other.pieces).every(([division, piece]) => reader.pieces[division] === piece)
+  const hasSameFiles = other.list === reader.list && other.prefix === reader.prefix && hasPieceOfReader
   return other.isDropped && !other.skipsCache && readsData(other) && readsData(reader) && hasSameFiles
 }
 

@@ -1,23 +1,23 @@
 /** Drops the cached pages of files before a stage, so that its first reads come from the storage. */
 
 import { dirname } from 'node:path'
-import type { Listing, Source } from '../../lanes/jobs.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { IoError } from '../../shared/errors.ts'
 import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
-import { numberAt } from '../../shared/objects/selection.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { onlyRaised, patienceOf } from '../../shared/progress.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
-import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { encodeName } from '../../system/names.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { afterDrop } from '../meters/own-caches.ts'
+import { numbersIn, type ReadFiles, type ReadLoad } from '../tasks/read-files.ts'
+import { compute, type Threads } from '../tasks/run-task.ts'
 
 /** Files that the C module gets at once. */
 const FILES = 10_000
@@ -73,41 +73,32 @@ export function dropForWorkload(
   return whileAnswering(watched, (stop) => dropCache(counted, stop))
 }
 
-/** Paths of the prepared files that a workload reads through the page cache. */
-export function* preparedToRead(
-  { ops, sharing }: ExecuteWork,
-  sources: readonly Source[],
-  agent: string,
-): Iterable<string> {
-  for (const [position, source] of sources.entries()) {
-    if (source.kind !== 'objects' || !isRead(ops[position])) continue
-    for (const { set, numbers } of source.prepared) {
-      const all = collectionOf(set, agentFolder(sharing, agent))
-      const bases = all.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null))
-      if (bases.every((base) => base === null)) continue
-      for (let at = 0; at < numbers.count; at++) {
-        const number = numberAt(numbers, at)
-        const base = bases[all.baseOf(number)] ?? null
-        if (base !== null) yield base + all.pathOf(number)
-      }
-    }
+/** Paths of the files that this agent will read through the page cache. Files that the plan has made empty are left out. */
+export async function pathsToRead(load: ReadLoad, work: ExecuteWork, threads: Threads): Promise<Iterable<string>> {
+  return pathsOf(await compute(threads, 'readFiles', load, work), load, work)
+}
+
+function* pathsOf(files: ReadFiles, { sources, listings, context }: ReadLoad, work: ExecuteWork): Iterable<string> {
+  const prepared = sources.flatMap((source) => (source.kind === 'objects' ? source.prepared : []))
+  for (const [index, set] of new Map(prepared.map((part) => [part.index, part.set]))) {
+    const collection = collectionOf(set, agentFolder(work.sharing, context.agent))
+    yield* cachedPaths(collection.bases, collection, files.numbered.get(index))
+  }
+
+  for (const [index, listing] of listings.entries()) {
+    yield* cachedPaths(listing.bases, new ListedNames(listing), files.listed.get(index))
   }
 }
 
-/** Whether an op reads through the page cache. */
-export function readsCached(op: WorkloadOp): boolean {
-  return isRead(op) && op.uris.some((uri) => supports(uri, 'pageCache'))
-}
-
-/** Paths of the listed files that may be in the page cache. */
-export function* listedToRead(listings: Iterable<Listing>): Iterable<string> {
-  for (const listing of listings) {
-    const names = new ListedNames(listing)
-    const bases = listing.bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null))
-    for (let number = 0; number < listing.count; number++) {
-      const base = bases[names.baseOf(number)] ?? null
-      if (base !== null) yield base + names.pathOf(number)
-    }
+function* cachedPaths(
+  bases: readonly string[],
+  names: Pick<ListedNames, 'baseOf' | 'pathOf'>,
+  bits: Uint8Array = new Uint8Array(),
+): Iterable<string> {
+  const folders = bases.map((base) => (supports(base, 'pageCache') ? parseUri(base).path : null))
+  for (const number of numbersIn(bits)) {
+    const folder = folders[names.baseOf(number)] ?? null
+    if (folder !== null) yield folder + names.pathOf(number)
   }
 }
 

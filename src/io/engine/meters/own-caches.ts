@@ -1,13 +1,12 @@
 /** File systems on which `cache: drop` or `direct://` doesn't keep reads from coming out of memory. */
 
-import { resolvePath } from '../../shared/containment.ts'
 import { fileSystemKind, isFuse } from '../../shared/file-systems.ts'
 import { transferOf } from '../../shared/operations.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { supports } from '../../shared/schemes.ts'
 import type { StageResult } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
-import { mountOf } from '../../stores/mounts.ts'
+import { fileSystemOf } from '../../stores/mounts.ts'
 import { textOf } from '../../system/cpu.ts'
 import { ownReadBytes } from './traffic.ts'
 
@@ -15,8 +14,6 @@ import { ownReadBytes } from './traffic.ts'
 const JUDGED_BYTES_MIN = 2 ** 20
 /** btrfs also uses the page cache for the first read into each buffer. */
 const REACHED_MIN = 0.5
-
-const fileSystemOf = (path: string): string => mountOf(resolvePath(path))?.fileSystem ?? ''
 
 /** What to say after the page cache was dropped for files in these folders. */
 export function afterDrop(folders: Iterable<string>): AgentCause | null {

@@ -14,7 +14,9 @@ import { foreignBases, hasForeignMatch, hasForeignObject } from '../listings/for
 import { makeLaneFolders } from '../listings/lane-folders.ts'
 import { listAll } from '../listings/op-listing.ts'
 import { fileGroups } from '../meters/touches/load-groups.ts'
+import { syncFileSystems } from './file-system-sync.ts'
 import { checkFolder } from './folder-check.ts'
+import { readFiles } from './read-files.ts'
 import { checkSpace, checkSpaceForRepairs } from './space.ts'
 
 /** A task is cancelled by ending its thread. */
@@ -28,6 +30,8 @@ export const TASKS = {
   makeLaneFolders,
   measureEpoch,
   fileGroups,
+  readFiles,
+  syncFileSystems,
   renewAccess,
   after,
   afterInterruption,

@@ -1,6 +1,6 @@
 /** Runs workloads: operations that lanes choose, and those of a log or a script. */
 
-import { dropForWorkload, isRead, listedToRead, preparedToRead, readsCached } from '../../engine/arming/drop-cache.ts'
+import { dropForWorkload, isRead, pathsToRead } from '../../engine/arming/drop-cache.ts'
 import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import { watchTouches } from '../../engine/arming/touch-watch.ts'
 import { type WriteLayout, withReached } from '../../engine/inventory/blocks/receipt.ts'
@@ -29,6 +29,7 @@ import type { Armed, Runner } from '../../engine/plan/runtime.ts'
 import { amending } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
+import { readsCached } from '../../engine/tasks/read-files.ts'
 import { compute, inThread } from '../../engine/tasks/run-task.ts'
 import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
@@ -106,13 +107,6 @@ export const workload: Runner<ExecuteWork> = {
   timeLeft(work, missedMs) {
     const { durationMs } = work
     return durationMs === null ? work : forTimeLeft({ ...work, durationMs }, missedMs)
-  },
-  // It may have filled the cache of its host after the agents that work there have dropped theirs.
-  async beforeIdle(work, context, runtime, inventory) {
-    if (work.dropsCache !== true || work.replay != null || work.ops.some(isOnRawDevice)) return
-
-    const { sources } = await compute(runtime, 'resolve', inventory, work, context)
-    await dropForWorkload(preparedToRead(work, sources, context.agent), work, runtime.closing)
   },
   arm: (work, context, runtime, inventory) => armWorkload(work, new LaneStage(context, runtime), inventory),
 }
@@ -195,15 +189,11 @@ class Workload {
     warnings.push(...(resolved?.warnings ?? []))
     for (const agent of resolved?.unfinished ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
     const cached = this.#script?.cached ?? []
-    if (work.dropsCache === true && this.#devices === null && (resolved !== null || cached.length > 0)) {
-      const files = resolved === null ? cached : preparedToRead(work, resolved.sources, context.agent)
-      const warning = await dropForWorkload(files, work, runtime.closing)
-      if (warning !== null) warnings.push(warning)
-    }
-    // All ops of the workload may be for other agents. They may share this one's cache, so it has dropped what it had written.
+    if (work.dropsCache === true && cached.length > 0) await this.#drop(cached, runtime.closing)
+    // All ops of the workload may be for other agents.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
     const laneFolders = laneFoldersOf(work, context, this.#sources)
-    if (resolved === null || (resolved.toList.length === 0 && laneFolders.length === 0)) {
+    if (resolved === null || (resolved.toList.length === 0 && laneFolders.length === 0 && !this.#dropsFiles)) {
       if (resolved !== null) warnings.push(...checkSupply(work, context, resolved, null))
       const launched = await this.#launch(this.#devices?.listings ?? [])
       return async (options) => this.#run(launched, await this.#whenDue(options))
@@ -235,7 +225,7 @@ class Workload {
       : await compute(runtime, 'resolve', inventory, work, context)
   }
 
-  /** Other agents may change the names until the stage before has ended, so this can't be done ahead. */
+  /** Other agents may change the names, and fill this host's cache, until the stage before has ended, so this can't be done ahead. */
   async #listAndLaunch(
     resolved: Resolved,
     laneFolders: readonly LaneFolder[],
@@ -253,24 +243,32 @@ class Workload {
     options.onAllListed?.()
     warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
 
-    const cached = new Set<Listing>()
     for (const wanted of toList.filter(({ op }) => isOwnOp(op, context))) {
       const { op } = wanted
       const all = listed.objects.get(listingKey(wanted, work))?.listing
       if (all === undefined) continue
       const folders = foldersFor(wanted, work, listed.objects)
       if (!('set' in wanted)) await checkListed(op, { listing: all, ...(folders && { folders }) }, context, runtime)
-      if (readsCached(op)) cached.add(all)
     }
 
-    if (work.dropsCache === true && cached.size > 0) {
-      const warning = await dropForWorkload(listedToRead(cached), work, options.signal)
-      if (warning !== null && !warnings.some(({ code }) => code === warning.code)) warnings.push(warning)
+    if (this.#dropsFiles) {
+      const load = { context, sources: this.#sources, listings: listed.listings }
+      await this.#drop(await pathsToRead(load, work, runtime), options.signal)
     }
 
     if (laneFolders.length > 0) await this.#makeFolders(laneFolders, options.signal)
     const launched = await this.#launch(listed.listings)
     return async (options) => this.#run(launched, await this.#whenDue(options))
+  }
+
+  get #dropsFiles(): boolean {
+    const { dropsCache, ops } = this.#work
+    return dropsCache === true && ops.some((op) => readsCached(op) && isOwnOp(op, this.#stage.context))
+  }
+
+  async #drop(files: Iterable<string>, signal: AbortSignal): Promise<void> {
+    const warning = await dropForWorkload(files, this.#work, signal)
+    if (warning !== null) this.#stage.warnings.push(warning)
   }
 
   async #makeFolders(folders: readonly LaneFolder[], signal: AbortSignal): Promise<void> {

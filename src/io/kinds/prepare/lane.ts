@@ -72,9 +72,9 @@ function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; who
 
 const SHUFFLE_SEED = 0
 
-/** None if the objects are assumed to exist. */
+/** None if the objects are assumed to exist, or if the script chooses them because it decides about their syncs. */
 export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
-  if (work.skipVerification && !work.forceOverwrite) return []
+  if ((work.skipVerification && !work.forceOverwrite) || job.syncsFiles === true) return []
   const { collections, whole } = sharesOf(job, work)
   const parts = loadParts(collections, whole)
   const order = {
@@ -106,6 +106,7 @@ export class PrepareLane implements Script {
   #failuresInARow = 0
   /** Objects that the lane had created at its last failure. */
   #createdBefore = 0
+  readonly takesOne: boolean
   readonly resumeAt = 0
   readonly deadline = Number.POSITIVE_INFINITY
   wait: Promise<void> | null = null
@@ -118,12 +119,13 @@ export class PrepareLane implements Script {
     const { whole, large } = sharesOf(job, work)
     this.#parts = ownParts(stores, whole)
     this.#count = objectsIn(whole)
-    this.#large =
-      largeFilesOf.get(job) ?? new LargeFiles(ownParts(stores, large), !work.forceOverwrite, job.variant ?? 0)
+    this.#large = largeFilesOf.get(job) ?? new LargeFiles(ownParts(stores, large), !work.forceOverwrite, job)
     largeFilesOf.set(job, this.#large)
     const isRemote = lane.job.remote !== null
     // Requests take long: with several objects at once, some lanes would end long before others.
     this.#taken = isRemote ? 1 : CHOSEN_AT_ONCE
+    // Otherwise a few files would wait in the queues of some lanes, while other lanes are idle.
+    this.takesOne = job.syncsFiles === true
     this.#isLooking = isRemote && !work.forceOverwrite && !work.skipVerification
     this.#survey = this.#isLooking ? (surveyOf.get(job) ?? new Survey(lane, this.#parts)) : null
     if (this.#survey !== null) surveyOf.set(job, this.#survey)
@@ -170,6 +172,7 @@ export class PrepareLane implements Script {
       op.turn = turn
       op.range = 0
       if (op.ref.collection?.isHollow === true) op.hollow = op.size
+      op.syncs = this.#lane.job.syncsFiles === true && op.size > 0 && op.hollow < 0
       return 'ready'
     }
     return 'over'

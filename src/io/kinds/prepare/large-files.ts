@@ -3,6 +3,7 @@
  * last: only a complete file has the size by which a later prepare recognizes it.
  */
 
+import type { Job } from '../../lanes/jobs.ts'
 import type { Next } from '../../lanes/lane.ts'
 import { type OwnPart, pointIn } from '../../lanes/load/parts.ts'
 import { PAGE_BYTES } from '../../shared/limits.ts'
@@ -35,7 +36,7 @@ export class LargeFiles {
   readonly #files: readonly LargeFile[]
   #turn = 0
 
-  constructor(parts: readonly OwnPart[], keeps: boolean, variant: number) {
+  constructor(parts: readonly OwnPart[], keeps: boolean, { variant = 0, syncsFiles = false }: Job) {
     const length = parts.reduce((sum, { count }) => sum + count, 0)
     this.#files = Array.from({ length }, (_, turn) => {
       const put = new Operation()
@@ -46,6 +47,7 @@ export class LargeFiles {
         step: 'put',
         size,
         keeps,
+        syncs: syncsFiles,
         variant,
         data: collection?.data ?? null,
       })
@@ -73,12 +75,13 @@ export class LargeFiles {
     file.running++
     if (file.state === 'new') {
       file.state = 'creating'
-      Object.assign(op, { step: 'put', hollow: file.tail, range: 0 })
+      Object.assign(op, { step: 'put', hollow: file.tail, range: 0, syncs: false })
       return true
     }
     if (file.taken === file.tail) file.state = 'finishing'
     const end = file.state === 'finishing' ? size : Math.min(file.tail, file.taken + PIECE_BYTES)
     Object.assign(op, { step: 'write', offset: file.taken, range: end - file.taken })
+    op.syncs = file.state === 'finishing' && file.put.syncs && 'end'
     file.taken = end
     return true
   }

@@ -17,6 +17,7 @@ import { asMadeUp, failResult } from '../../shared/results/result.ts'
 import type { PrepareWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { surveyMemory } from './survey.ts'
+import { needsFileSyncs, syncPrepared } from './sync.ts'
 import { watchPrepared } from './touches.ts'
 
 export const prepare: Runner<PrepareWork> = {
@@ -52,14 +53,16 @@ export const prepare: Runner<PrepareWork> = {
       const addTouches = watchPrepared(work, collectionsIn(work, context), shares)
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
       const keptCounts = newKeptCounts(setsIn(work).length)
-      const launched = await stage.launch(work, () => ({ variant, cursors, shares, keptCounts }))
+      const syncsFiles = needsFileSyncs(work)
+      const launched = await stage.launch(work, () => ({ variant, cursors, shares, keptCounts, syncsFiles }))
       const complete = (result: StageResult): StageResult => {
         const { created, existed } = result.objects
         return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
       }
       return async (options) => {
         const done = (): number | null => objectsDone(launched.boards, count)
-        const result = complete(await stage.watch(launched, amending(options, complete), { done }))
+        const written = complete(await stage.watch(launched, amending(options, complete), { done }))
+        const result = syncsFiles ? written : await syncPrepared(written, work, runtime, options)
         // This gives the storage time to show new objects, and isn't included in the results.
         if (result.status === 'ok' && result.objects.created > 0)
           await sleep(work.postDelayMs, options.signal).catch(() => {})

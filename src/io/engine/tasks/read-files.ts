@@ -1,0 +1,105 @@
+/** Finds the files that one agent of a workload may read through the page cache. Pure. Its time grows with their number. */
+
+import type { Job } from '../../lanes/jobs.ts'
+import { blockAt } from '../../lanes/load/block-runs.ts'
+import { type LoadEntry, type LoadPart, type Naming, turnsOf } from '../../lanes/load/load.ts'
+import { describeWorkload } from '../../lanes/load/workload-load.ts'
+import { Permutation } from '../../shared/objects/permutation.ts'
+import { numberAt } from '../../shared/objects/selection.ts'
+import type { Share } from '../../shared/objects/shares.ts'
+import { transferOf } from '../../shared/operations.ts'
+import { supports } from '../../shared/schemes.ts'
+import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+
+export type ReadLoad = Pick<Job, 'context' | 'sources' | 'listings'>
+
+/** For each prepared set and each listing, by its index: a bit for the number of each file. */
+export type ReadFiles = Record<'numbered' | 'listed', Map<number, Uint8Array>>
+
+export function readsCached({ op, uris }: WorkloadOp): boolean {
+  return transferOf(op) === 'get' && uris.some((uri) => supports(uri, 'pageCache'))
+}
+
+export function readFiles(load: ReadLoad, work: ExecuteWork): ReadFiles {
+  const files: ReadFiles = { numbered: new Map(), listed: new Map() }
+
+  for (const entry of describeWorkload({ ...load, lanes: 1 }, work)) {
+    if (entry.spec === null || !readsCached(entry.spec)) continue
+
+    let turnsBefore = 0
+    for (const part of entry.parts) {
+      mark(files, part, positionsOf(entry, part, turnsBefore))
+      turnsBefore += part.turns
+    }
+  }
+  return files
+}
+
+/** The numbers whose bits are set. */
+export function* numbersIn(bits: Uint8Array): Iterable<number> {
+  for (let at = 0; at < bits.length; at++) {
+    for (let byte = bits[at] ?? 0, bit = 0; byte > 0; byte >>= 1, bit++) if (byte & 1) yield 8 * at + bit
+  }
+}
+
+function mark(files: ReadFiles, { naming, numbers }: LoadPart, positions: Iterable<number>): void {
+  if (naming.kind !== 'numbered' && naming.kind !== 'listed') return
+
+  const { count } = naming.kind === 'numbered' ? naming.collection : naming.listing
+  const bits = files[naming.kind].get(naming.index) ?? new Uint8Array(Math.ceil(count / 8))
+  files[naming.kind].set(naming.index, bits)
+
+  for (const position of positions) {
+    const number = numbers === null ? position : numberAt(numbers, position)
+    const at = Math.floor(number / 8)
+    if (!isKnownEmpty(naming, number)) bits[at] = (bits[at] ?? 0) | (1 << (number % 8))
+  }
+}
+
+function isKnownEmpty(naming: Naming, number: number): boolean {
+  return naming.kind === 'numbered' && naming.isSized && naming.collection.sizeOf(number) === 0
+}
+
+/** The positions in a part that this agent's lanes can choose, as in picker.ts. `turnsBefore`: those of the entry's earlier parts. */
+function positionsOf(entry: LoadEntry, part: LoadPart, turnsBefore: number): Iterable<number> {
+  if (entry.order === 'random') return inPartition(part)
+
+  const takesAllTurns = entry.order === 'once' || entry.order === 'skewed'
+  const turns = takesAllTurns ? { first: 0, step: 1, count: turnsOf(entry) } : entry.stretchOf(0, 1)
+  return withTurns(part, { ...turns, first: turns.first - turnsBefore })
+}
+
+function* inPartition({ first, step, count, low, end, run, foreign }: LoadPart): Iterable<number> {
+  if (foreign > 0) {
+    for (let position = low; position < end; position++) yield position
+    return
+  }
+  for (let unit = 0; unit < count; unit++) {
+    const from = (first + unit * step) * run
+    for (let position = Math.max(low, from); position < Math.min(end, from + run); position++) yield position
+  }
+}
+
+/** The files that have one of `turns`, which count from the start of the part. */
+function* withTurns(part: LoadPart, turns: Share): Iterable<number> {
+  const { written, starts, blocks, first, step, count } = part
+  if (written !== undefined) {
+    for (let turn = 0; turn < part.turns; turn++)
+      if (hasAny(turns, turn, turn + 1)) yield blockAt(written, turn).position
+    return
+  }
+
+  const order = part.shuffle < 0 ? null : new Permutation(part.all, part.shuffle)
+  const firstTurnOf = (file: number): number =>
+    starts === null ? file * Math.max(1, blocks) : (starts[file] ?? part.turns)
+  for (let file = 0; file < count; file++) {
+    const position = first + file * step
+    if (hasAny(turns, firstTurnOf(file), firstTurnOf(file + 1))) yield order?.at(position) ?? position
+  }
+}
+
+/** Whether a share has a number from `low` to before `end`. */
+function hasAny({ first, step, count }: Share, low: number, end: number): boolean {
+  const index = Math.max(0, Math.ceil((low - first) / step))
+  return index < count && first + index * step < end
+}

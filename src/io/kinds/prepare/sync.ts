@@ -1,0 +1,68 @@
+/** A prepare of files ends when the device has the data. Otherwise the next stage would pay for writing it. */
+
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
+import { inThread } from '../../engine/tasks/run-task.ts'
+import { urisOf } from '../../lanes/lane-plan.ts'
+import { IoError } from '../../shared/errors.ts'
+import { fileSystemKind } from '../../shared/file-systems.ts'
+import { onlyRaised, patienceOf } from '../../shared/progress.ts'
+import { failResult } from '../../shared/results/result.ts'
+import { localPath } from '../../shared/schemes.ts'
+import type { PrepareWork, RunOptions, StageProgress, StageResult } from '../../shared/types.ts'
+import { fileSystemOf } from '../../stores/mounts.ts'
+import { now } from '../../system/clock.ts'
+import { native } from '../../system/native.ts'
+
+const PROGRESS_MS = 1000
+
+function foldersOf(work: PrepareWork): string[] {
+  return [...new Set(urisOf(work))].flatMap((uri) => localPath(uri) ?? [])
+}
+
+/** Whether the lanes have to sync each file that they write. One sync at the end is much cheaper, but isn't possible everywhere. */
+export function needsFileSyncs(work: PrepareWork): boolean {
+  return foldersOf(work).some((folder) => native() === null || fileSystemKind(fileSystemOf(folder)).needsFileSyncs)
+}
+
+/** Call it when the lanes have ended. Returns their result, which has failed if the sync has. The wait isn't in its figures. */
+export async function syncPrepared(
+  result: StageResult,
+  work: PrepareWork,
+  { pool }: PlanRuntime,
+  { signal, onProgress, progressIntervalMs = PROGRESS_MS }: RunOptions,
+): Promise<StageResult> {
+  const folders = foldersOf(work)
+  if (result.status !== 'ok' || result.objects.created === 0 || folders.length === 0) return result
+
+  const { silenceMs, longCallMs } = patienceOf(onlyRaised(work))
+  const watched = {
+    what: 'The sync of the prepared files',
+    uris: urisOf(work),
+    ms: silenceMs,
+    stillMs: longCallMs,
+    signal,
+  }
+  // The barrier only waits for an agent that reports progress.
+  const reports = setInterval(() => onProgress?.(progressAfter(result)), progressIntervalMs)
+  try {
+    await inThread(pool, watched, 'syncFileSystems', folders)
+    return result
+  } catch (error) {
+    return failResult(result, signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error)
+  } finally {
+    clearInterval(reports)
+  }
+}
+
+function progressAfter({ startedAt, stats, objects }: StageResult): StageProgress {
+  return {
+    seconds: (now() - startedAt) / 1000,
+    ops: objects.created,
+    bytes: stats.reduce((sum, { bytes }) => sum + bytes, 0),
+    errors: 0,
+    opsPerSecond: 0,
+    bytesPerSecond: 0,
+    p99Ns: 0,
+    done: 1,
+  }
+}
