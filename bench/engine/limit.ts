@@ -3,7 +3,7 @@
 import { execFile, execFileSync } from 'node:child_process'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { ringsFor } from '../../src/io/lanes/lane-plan.ts'
+import { ringsFor } from '../../src/io/lanes/rings.ts'
 import { hasOneQueue } from '../../src/io/stores/mounts.ts'
 import { native } from '../../src/io/system/native.ts'
 import { type Case, FOLDERS, MIB, READ_FILES, WRITE_BYTES, WRITE_OBJECT_BYTES } from './cases.ts'
@@ -13,7 +13,7 @@ import { touchPages } from './pages.ts'
 /** Whether the system permits io_uring. */
 export function hasRing(): boolean {
   const library = native()
-  const lanes = library?.open(2, 16, 1, 8192, 0, 0).length
+  const lanes = library?.open(2, 16, 1, 8192, 0, 0, 1).length
   library?.close()
   return lanes === 2
 }

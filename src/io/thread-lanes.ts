@@ -17,7 +17,7 @@ import { OpRows } from './lanes/counters/op-rows.ts'
 import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
 import { blockUntilLeased, lacksLease } from './lanes/lane-lease.ts'
-import { isPaced, isWorkload } from './lanes/lane-plan.ts'
+import { hasJobs, isPaced, isWorkload } from './lanes/lane-plan.ts'
 import type { LoadEntry } from './lanes/load/load.ts'
 import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
@@ -147,9 +147,11 @@ async function runJob(job: Job): Promise<void> {
     if (job.usesRows) {
       state.load = startLoad(state)
       if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
-      const shared = state.load === null ? 0 : job.kept.shared
+      const rings = state.load === null ? [] : job.kept.rings
+      // Without a load, lanes can't borrow files from their jobs.
+      const files = state.load !== null && hasJobs(job.work) ? 1 : job.kept.files
       const schedules = job.seats.map(({ schedule }) => schedule)
-      threads = openLanes({ lanes: lanes.length, ...job.kept, shared, schedules })
+      threads = openLanes({ lanes: lanes.length, ...job.kept, rings, files, schedules })
     }
     if (isWorkload(job.work) && job.work.connectsAhead === true) await remote?.connect(lanes.length)
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })

@@ -59,8 +59,8 @@ export const stepped = {
       z
         .string()
         .regex(
-          /^(concurrency|io_rate|size|block_size|agents?|endpoint|threads|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
-          'must be concurrency, io_rate, block_size, agents or env.NAME; with puts or gets, also size; with a pace, also accelerators; on object storage, also threads; for turns, agent or endpoint',
+          /^(concurrency|jobs|depth|io_rate|size|block_size|agents?|endpoint|threads|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
+          'must be concurrency, io_rate, block_size, agents or env.NAME; with puts or gets, also size; with blocks, also jobs and depth; with a pace, also accelerators; on object storage, also threads; for turns, agent or endpoint',
         ),
       z.union([oneOf(['auto', 'each', 'sample', 'suspects']), z.array(argument()).min(1).max(stepsMax)], {
         error: ({ input }) => notThis('a list of values', input),

@@ -78,6 +78,7 @@ const measured = {
     .describe('`start`, or `intended_start` with a fixed rate'),
   clockReadNs: number.optional().describe('time to read the clock, ns; part of each latency'),
   lanes: number.optional(),
+  jobs: number.optional().describe('jobs that shared the lanes; missing in a stage without jobs'),
   threads: z.enum(['own', 'shared']).optional().describe('whether lanes had their `own` threads or `shared` ones'),
   requestThreads: number.optional().describe('threads that sent the requests; only on object storage'),
   busyShare: number.optional().describe('share of the time that lanes spent in operations'),

@@ -46,7 +46,7 @@ interface Point extends AnswerPoint {
 }
 
 /** Settings that only add load. Their steps show best as latency against the rate that they reached. */
-const LOADS = ['concurrency', 'io_rate']
+const LOADS = ['concurrency', 'jobs', 'depth', 'io_rate']
 /** Fewer iterations have no shape. */
 const ITERATIONS_MIN = 3
 

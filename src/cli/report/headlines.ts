@@ -126,16 +126,29 @@ export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageS
   return isUnknown ? 'unknown' : describeValue(reading)
 }
 
-/** "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. */
+/**
+ * "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. "4 KiB x 8 x 4 jobs" has the
+ * depth of each job.
+ */
 function loadOf(results: readonly StageSummary[]): string {
   const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
   const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
   const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
   const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
-  const lanes = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.lanes || []))
-  if (lanes.length === 0) return size
-  const [least, most] = [Math.min(...lanes), Math.max(...lanes)]
-  return `${size} x ${least === most ? most : `${least}-${most}`}`.trim()
+  const agents = results.flatMap((one) => one.agents).filter(({ lanes = 0 }) => lanes > 0)
+  if (agents.length === 0) return size
+
+  const depths = agents.map(({ lanes = 0, jobs = 1 }) => lanes / jobs)
+  const jobs = agents.flatMap((agent) => agent.jobs ?? [])
+  const inJobs = jobs.length === 0 ? '' : ` x ${rangeOf(jobs)} ${Math.max(...jobs) === 1 ? 'job' : 'jobs'}`
+  return `${size} x ${rangeOf(depths)}${inJobs}`.trim()
+}
+
+/** "8", or "5-6" for the depths of 3 jobs with 16 lanes. */
+function rangeOf(values: readonly number[]): string {
+  const least = Math.floor(Math.min(...values))
+  const most = Math.ceil(Math.max(...values))
+  return least === most ? String(most) : `${least}-${most}`
 }
 
 export function isNoteOfStage({ code }: Cause): boolean {

@@ -21,9 +21,11 @@ import type { Ends } from '../stores/http/connections.ts'
 import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
+import type { RingPlan } from '../system/queue.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 import type { WriteProgress } from './counters/write-progress.ts'
+import type { JobSeat } from './job-seats.ts'
 import type { WrittenBlocks } from './load/block-runs.ts'
 
 /** Stages that need lanes: all but validation and commands. */
@@ -152,6 +154,7 @@ export interface LaneSeat extends BoardMemory {
   readonly ops: readonly number[]
   /** Its position among the lanes that perform the same ops, and their number. They share the schedule. */
   readonly peers: { readonly index: number; readonly count: number }
+  readonly inJob: JobSeat
   /** Missing without a fixed rate. */
   readonly schedule?: SharedSchedule | undefined
   /** Its number among the lanes of its tenant on all agents, which use the tenant's profiles in turn. */
@@ -188,8 +191,9 @@ export interface KeptFiles {
   readonly transferBytes: number
   /** Folders that JavaScript keeps open, for all lanes together. */
   readonly folders: number
-  /** Threads that lanes share through io_uring; 0: each lane has its own. */
-  readonly shared: number
+  /** Files that all jobs together keep open. Their lanes only borrow one at a time. */
+  readonly filesOfJobs: number
+  readonly rings: readonly RingPlan[]
   /** Each lane has a second thread and buffer for its next contents: see native/filler.h. */
   readonly hasFillers: boolean
 }

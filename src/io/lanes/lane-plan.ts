@@ -1,6 +1,5 @@
 /** Computes what a stage needs: folders, lanes, threads, open files, and memory for its statistics. */
 
-import os from 'node:os'
 import { CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
 import { bytesOfMix } from '../shared/objects/amounts.ts'
 import { isOnRawDevice, placesOf } from '../shared/objects/glob.ts'
@@ -10,12 +9,11 @@ import { movesData, OPERATIONS } from '../shared/operations.ts'
 import { hashNumbers } from '../shared/random.ts'
 import { bytesPerSecondOf, isFixedRate } from '../shared/rates.ts'
 import { newSchedule, type SharedSchedule } from '../shared/schedule.ts'
-import { supports } from '../shared/schemes.ts'
 import type { ExecuteWork, RateSpec, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
-import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
+import { asFolder, isRemote } from '../shared/uri.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
-import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
 import { openFilesMax } from '../system/open-files.ts'
+import { jobSeats } from './job-seats.ts'
 import type { KeptFiles, LaneSeat, LaneWork } from './jobs.ts'
 
 export function isLaneWork(work: StageWork): work is LaneWork {
@@ -45,7 +43,7 @@ export function needsRows(work: LaneWork): boolean {
 
 /** Maximum number of lanes of one engine. */
 export function lanesMax(work: LaneWork): number {
-  const ofLane = LANE_FILES + (mayRequest(work) ? partsOf(work) - 1 : 0)
+  const ofLane = filesOfLane(work) + (mayRequest(work) ? partsOf(work) - 1 : 0)
   const possible = Math.max(1, Math.floor((openFilesMax() - OTHER_FILES) / ofLane))
   return needsRows(work) ? Math.min(possible, LANES_MAX) : possible
 }
@@ -59,6 +57,10 @@ export function partsOf(work: LaneWork): number {
 /** Whether lanes choose among ops. Otherwise they go through a list of objects. */
 export function isWorkload(work: LaneWork): work is ExecuteWork {
   return 'ops' in work
+}
+
+export function hasJobs(work: LaneWork): boolean {
+  return isWorkload(work) && work.jobs !== undefined
 }
 
 /** The folders in which the stage may create, change or delete something. */
@@ -137,23 +139,24 @@ function shareOfRate(rate: RateSpec, share: number): RateSpec {
   return rate.opsPerSecond === null ? rate : { ...rate, opsPerSecond: rate.opsPerSecond * share }
 }
 
-/** The lanes of all groups. If they are more than `possible`, each group gives up the same share. */
+/** The lanes of all groups. If they are more than `possible`, each group gives up the same share. `jobs`: of each group. */
 export function lanesOf(
   work: LaneWork,
   context: StageContext,
   possible: number,
-): Pick<LaneSeat, 'ops' | 'schedule' | 'peers' | 'turn'>[] {
+  jobs?: number,
+): Pick<LaneSeat, 'ops' | 'schedule' | 'peers' | 'inJob' | 'turn'>[] {
   const groups = laneGroups(work, context)
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
   const seats = groups.flatMap(({ ops, rate, lanes, credentials }, group) => {
     const schedule = isWorkload(work) ? scheduleOf({ ops, rate }, group, context, work) : undefined
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
-    return Array.from({ length: count }, (_, index) => ({ ops, schedule, peers: { index, count }, credentials }))
+    return jobSeats(count, jobs).map((inJob, index) => ({ ops, schedule, peers: { index, count }, inJob, credentials }))
   })
 
   // With the profiles a, b, c and two lanes each, the first agent uses a and b, and the second c and a.
   return byTenant(seats).flatMap((own) =>
-    own.map(({ ops, schedule, peers }, at) => ({ ops, schedule, peers, turn: context.agentIndex * own.length + at })),
+    own.map(({ credentials: _, ...seat }, at) => ({ ...seat, turn: context.agentIndex * own.length + at })),
   )
 }
 
@@ -205,12 +208,22 @@ const OTHER_FILES = 64
 const LANE_FILES = 3
 /** Kept open for ranged reads, by all lanes together. */
 const KEPT_MAX = 8192
+/** The same for jobs that jump between their files, if the system has no lower limit. */
+const RANDOM_KEPT_MAX = 2 ** 20
 const LANE_FOLDERS_MAX = 1024
 /** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
 const ROWS_MAX = 256
 const ROWS_MIN = 64
 /** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
 const ROWS_OF_ALL = 32_768
+
+/** A lane of a job has one file less, because the job keeps it. But each job's ring needs two: its doorbell and its io_uring. */
+function filesOfLane(work: LaneWork): number {
+  if (!isWorkload(work) || work.jobs === undefined) return LANE_FILES
+
+  const jobsOfLane = work.jobs === 'auto' ? 1 : Math.min(1, work.jobs / work.concurrency)
+  return Math.max(LANE_FILES, LANE_FILES - 1 + 2 * jobsOfLane)
+}
 
 const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
 
@@ -220,8 +233,9 @@ export function keptFiles(
   lanes: number,
   threads: number,
   openMax = openFilesMax(),
-): Omit<KeptFiles, 'hasFillers'> {
-  const left = Math.max(2, openMax - OTHER_FILES - LANE_FILES * lanes)
+): Omit<KeptFiles, 'hasFillers' | 'rings'> {
+  const left = Math.max(2, openMax - OTHER_FILES - filesOfLane(work) * lanes)
+  const isRandom = isWorkload(work) && work.ops.some(({ order = 'random' }) => order === 'random')
   const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
   return {
     rows: Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
@@ -229,35 +243,8 @@ export function keptFiles(
     laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
     transferBytes: transferBytes(work),
     folders,
-    shared: sharesRing(work) && lanes > 1 ? ringsFor(lanes, urisOf(work).every(isOneQueueDisk)) : 0,
+    filesOfJobs: Math.floor(Math.min(isRandom ? RANDOM_KEPT_MAX : KEPT_MAX, left / 2)),
   }
-}
-
-/** From this many lanes per core, a disk with one queue is as fast with a thread on every core. */
-const DEEP_LANES = 32
-
-/** How many threads the lanes share. A disk with one queue answers up to 40 % faster if some cores stay free for its interrupts. */
-export function ringsFor(lanes: number, isOneQueue: boolean, cores = os.availableParallelism()): number {
-  return isOneQueue && lanes < DEEP_LANES * cores ? Math.ceil(cores / 2) : cores
-}
-
-const isOneQueueDisk = (uri: string): boolean => hasOneQueue(parseUri(uri).path)
-const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
-
-/** Making or comparing the contents of a larger block would keep the other lanes of a ring waiting. */
-const RING_CONTENTS_MAX = 65_536
-
-/**
- * Whether lanes should share threads through io_uring: for direct I/O on local disks, waking a thread for each operation takes more CPU time
- * than the operation. Other operations may block, and would delay the lanes of the same thread.
- */
-function sharesRing(work: LaneWork): boolean {
-  if (!isWorkload(work) || isPaced(work) || work.replay != null || work.pace !== undefined) return false
-  return work.ops.every(({ op, rangeBytes, blockBytes, uris, syncs = false, concurrency }) => {
-    if ((op === 'write' || work.verify) && (blockBytes ?? rangeBytes ?? 0) > RING_CONTENTS_MAX) return false
-    const isBlock = op === 'read' || (op === 'write' && syncs !== true) || (op === 'get' && rangeBytes !== null)
-    return isBlock && concurrency === null && transferBytes(work) === CHUNK_BYTES && uris.every(isLocalDisk)
-  })
 }
 
 /** A block is transferred in one system call, up to this size. */

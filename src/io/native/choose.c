@@ -158,8 +158,8 @@ static bool choose_any(Chooser *c, const Entry *e, Row *r) {
 }
 
 /** Returns where the cursor was. */
-static Int advance(const Chooser *c, Entry *e, Int turns) {
-  return atomic_fetch_add(&e->cursor, c->only_peeks ? 0 : turns);
+static Int advance(const Chooser *c, _Atomic Int *cursor, Int turns) {
+  return atomic_fetch_add(cursor, c->only_peeks ? 0 : turns);
 }
 
 /** Takes the next turns of the cursor that all lanes share. */
@@ -167,7 +167,7 @@ static bool take(Chooser *c, Entry *e, Progress *own) {
   Int left = e->turns - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
   if (left <= 0) return false;
   wanted = wanted > e->batch ? e->batch : wanted < 1 ? 1 : wanted;
-  own->first = advance(c, e, wanted);
+  own->first = advance(c, &e->cursor, wanted);
   own->count = e->turns - own->first < wanted ? e->turns - own->first : wanted;
   return own->count > 0;
 }
@@ -216,7 +216,10 @@ static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
 static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
   // Outside of epochs, each file is renamed and at once renamed back.
   Int visits = e->kind == RENAME && !e->is_epoch ? 2 : 1;
-  if (RARELY(e->shares_stretch)) own->made = advance(c, e, 1);
+  if (RARELY(own->cursor)) {
+    own->made = advance(c, AT(_Atomic Int, c->load, own->cursor), 1);
+    own->written = own->made;
+  }
   if (own->count == 0 || (e->is_epoch && own->made >= own->count)) return false;
 
   Int made = own->made++;
@@ -225,7 +228,13 @@ static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
     r->offset = turn;
     r->pick = made % visits;
   }
-  return point_to_turn(c, e, r, turn);
+  point_to_turn(c, e, r, turn);
+  if (RARELY(own->cursor) && r->size >= 0) r->pick = made;
+  return true;
+}
+
+static bool choose_drawn(Chooser *c, const Entry *e, const Progress *own, Row *r) {
+  return own->count > 0 && point_to_turn(c, e, r, own->first + below(c, own->count));
 }
 
 __attribute__((noinline)) static bool choose_skewed(Chooser *c, const Entry *e, Row *r) {
@@ -239,6 +248,7 @@ static bool choose_file(Chooser *c, Entry *e, Progress *own, Row *r) {
     case ONCE: return choose_once(c, e, own, r);
     case STRETCH: return choose_in_stretch(c, e, own, r);
     case SKEWED: return choose_skewed(c, e, r);
+    case DRAWN: return choose_drawn(c, e, own, r);
     case FRESH: break;
   }
   return point(c, r, e->first_part, own->made++);

@@ -16,7 +16,7 @@ typedef struct {
 Chooser new_chooser(Load *load, Int lane);
 /**
  * Sets `entry`, `part`, `number`, `size`, `offset` and `pick` of the row. For a rename, `offset` is its turn, and `pick` is 1 on the way
- * back. False if the lane has nothing left to do.
+ * back. If lanes share a stretch, `pick` counts the blocks that they have taken before. False if the lane has nothing left to do.
  */
 bool choose(Chooser *c, Row *r);
 /** What `choose` would give now, without taking it. Another lane may take it first. False if that isn't known. */

@@ -6,30 +6,35 @@ void ring_doorbell(int doorbell) {
   call(SYS_write, doorbell, (long)&once, sizeof once, 0, 0);
 }
 
-static void set_at_once(Lane *l, bool at_once) {
-  l->io.at_once = at_once;
-  l->folders.at_once = at_once;
+static void set_at_once(const Deputy *d, bool at_once) {
+  d->lane->must_not_wait = at_once;
+  d->lane->io.at_once = at_once && d->opens_files;
+  d->lane->folders.at_once = at_once && d->opens_files;
 }
 
-void appoint_deputy(Deputy *d, Lane *l, int doorbell) {
+void appoint_deputy(Deputy *d, Lane *l, int doorbell, bool opens_files) {
   d->lane = l;
   d->doorbell = doorbell;
+  d->opens_files = opens_files;
   l->io.is_in_ring = true;
-  set_at_once(l, true);
+  set_at_once(d, true);
 }
 
-static void run_errand(Deputy *d, enum Errand errand) {
+void run_errand(Deputy *d, enum Errand errand, Row *r, int32_t got) {
   Lane *l = d->lane;
-  Row *r = d->row;
-  set_at_once(l, false);
+  set_at_once(d, false);
   if (errand == NEXT_ROW) perform_rows(l, clock_of(l), true);
   else if (errand == WHOLE_ROW) finish_row(l, r);
   else {
-    r->result = end_block(&l->io, r, d->got);
+    r->result = end_block(&l->io, r, got);
     r->ended = clock_of(l) - l->io.apart;
     end_row(l, r);
   }
-  set_at_once(l, true);
+  set_at_once(d, true);
+}
+
+static void run_and_report(Deputy *d, enum Errand errand) {
+  run_errand(d, errand, d->row, d->got);
   atomic_store(&d->errand, NO_ERRAND);
   ring_doorbell(d->doorbell);
 }
@@ -38,7 +43,7 @@ static void *serve(void *argument) {
   Deputy *d = argument;
   for (uint32_t errand; (errand = atomic_load(&d->errand)) != DISMISSED;) {
     if (errand == NO_ERRAND) futex_wait(&d->errand, NO_ERRAND, 100. * NAP_NS);
-    else run_errand(d, errand);
+    else run_and_report(d, errand);
   }
   atomic_store(&d->is_alive, 0);
   futex_wake(&d->is_alive, 1);
@@ -54,7 +59,7 @@ void send_deputy(Deputy *d, enum Errand errand, Row *r, int32_t got) {
     // The process may start no more threads, so the other lanes have to wait.
     atomic_store(&d->is_alive, 0);
     SET(d->lane->marks->unaided, GET_NOW(d->lane->marks->unaided) + 1);
-    run_errand(d, errand);
+    run_and_report(d, errand);
   }
 }
 
@@ -65,5 +70,5 @@ void dismiss_deputy(Deputy *d) {
     futex_wait(&d->is_alive, 1, NAP_NS);
   }
   // The files are closed and synced when the lane is freed.
-  if (d->lane) set_at_once(d->lane, false);
+  if (d->lane) set_at_once(d, false);
 }

@@ -15,13 +15,16 @@ enum Errand {
 typedef struct {
   Lane *lane;
   int doorbell; // an eventfd, which it rings after each errand
+  bool opens_files; // otherwise the ring's thread waits for opens, so that the blocks of its job stay in order
   Row *row;
   int32_t got;
   _Atomic uint32_t errand, is_alive;
 } Deputy;
 
 /** From now on, the lane's calls don't wait for the storage unless the deputy makes them. */
-void appoint_deputy(Deputy *d, Lane *l, int doorbell);
+void appoint_deputy(Deputy *d, Lane *l, int doorbell, bool opens_files);
+/** Does an errand in the calling thread. */
+void run_errand(Deputy *d, enum Errand errand, Row *r, int32_t got);
 /** Don't touch the lane until `is_back`. */
 void send_deputy(Deputy *d, enum Errand errand, Row *r, int32_t got);
 static inline bool is_back(const Deputy *d) { return atomic_load(&d->errand) == NO_ERRAND; }

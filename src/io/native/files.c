@@ -247,6 +247,7 @@ static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint6
 }
 
 static int64_t release(Files *io, File *f) {
+  if (f->shared) give_file_back(io->job, f, true);
   if (f->fd < 0) return 0;
   if (f->needs_sync && io->at_once) return -EAGAIN;
   int64_t failed = f->needs_sync ? call_on(io, true, SYS_fdatasync, f->fd, 0, 0, 0) : 0;
@@ -263,6 +264,13 @@ int64_t close_held(Files *io) {
     if (!first) first = failed;
     note_progress(io->marks, io->origin);
   }
+
+  File f;
+  for (Int from = 0; io->job && !io->at_once && borrow_any_file(io->job, &from, &f);) {
+    int64_t failed = release(io, &f);
+    if (!first) first = failed;
+    note_progress(io->marks, io->origin);
+  }
   return first;
 }
 
@@ -276,9 +284,18 @@ File *held_file(Files *io, const Row *r) {
   return MOSTLY(f->fd >= 0 && f->owner == r->owner && f->number == r->number) ? f : 0;
 }
 
-__attribute__((noinline)) static int64_t hold(Files *io, File *f, const Row *r, const char *name) {
-  int64_t failed = release(io, f);
-  if (failed) return failed;
+/** Null also if the lane must first close its last file. */
+__attribute__((noinline)) static File *borrow_instead(Files *io, File *f, const Row *r) {
+  if (f->shared) give_file_back(io->job, f, false);
+  return f->fd < 0 && borrow_file(io->job, r, f) ? f : 0;
+}
+
+File *find_file(Files *io, const Row *r) {
+  File *f = held_file(io, r);
+  return MOSTLY(f || !io->job) ? f : borrow_instead(io, place_of(io, r), r);
+}
+
+static int64_t open_file(Files *io, File *f, const Row *r, const char *name) {
   int flags = (r->kind == WRITE ? O_WRONLY : O_RDONLY) | direct_flag(r);
   int fd = io->at_once ? open_at_once(r->folder, name, flags | SAFE) : open_in(r->folder, name, flags);
   if (fd < 0) return fd;
@@ -293,6 +310,21 @@ __attribute__((noinline)) static int64_t hold(Files *io, File *f, const Row *r, 
   // With O_NONBLOCK, io_uring refuses requests for devices that may wait, such as dm-crypt. No pipe can be opened for direct I/O.
   if (io->is_in_ring) call_once(SYS_fcntl, fd, F_SETFL, O_DIRECT, 0, 0);
   return 0;
+}
+
+__attribute__((noinline)) static int64_t hold(Files *io, File *f, const Row *r, const char *name) {
+  if (f->shared) give_file_back(io->job, f, false);
+  int64_t failed = release(io, f);
+  if (failed) return failed;
+  if (!io->job || r->owner == 0) return open_file(io, f, r, name);
+
+  lock_word(&io->job->opening);
+  if (!borrow_file(io->job, r, f)) {
+    failed = open_file(io, f, r, name);
+    if (!failed) share_file(io->job, f);
+  }
+  unlock_word(&io->job->opening);
+  return failed;
 }
 
 /** Reads are rounded up to the unit, but writes can't be. */

@@ -3,13 +3,8 @@
 #define FILES_H
 
 #include "filler.h"
+#include "job-files.h"
 #include "row.h"
-
-/** How a file's `unit` is known. If the system names none, a page fits in any case, and less is tried out when a row needs it. */
-enum { IS_KNOWN, IS_UNTRIED, IS_GUESSED };
-
-/** An open file. `unit`: what direct I/O must be aligned to, or 0. `name`, `place`: see Row. */
-typedef struct { int fd, unit; int32_t owner; bool needs_sync, is_written; uint8_t unit_is; double number, size; uint32_t name, place; } File;
 
 /** What one lane needs for its system calls. */
 typedef struct {
@@ -17,6 +12,7 @@ typedef struct {
   double origin; // see ms_since
   char *buffer; size_t buffer_bytes; // aligned to a large page
   File *held; uint32_t held_count;   // a power of two; one more is for files that don't stay open
+  JobFiles *job;                     // null without jobs. Otherwise the held files are borrowed from it
   File *current;                     // of the RANGE or WRITE row in progress
   /** The forms that the current row may find when it verifies; null: only its own. */
   const int64_t *forms; uint32_t form_count;
@@ -35,6 +31,8 @@ typedef struct {
 int known_unit(int fd);
 /** The open file of a RANGE or WRITE row; null if it isn't open. */
 File *held_file(Files *io, const Row *r);
+/** The same, but it also borrows a file that the lane's job has open. It never waits for the storage. */
+File *find_file(Files *io, const Row *r);
 /** What a row would write first. It has no pages if the row writes nothing, or if that depends on a file that isn't open. */
 Piece first_piece(Files *io, Row *r);
 /** Does what isn't part of a row's latency, such as making contents. Returns 0, 1 if that took time, KEPT, or a failure. */
@@ -42,7 +40,7 @@ int64_t make_ready(Files *io, Row *r, const char *name);
 /** Performs a row that is ready, and blocks the thread meanwhile. */
 double perform(Files *io, Row *r, const char *name);
 
-/** The first system call of a RANGE or WRITE row, for io_uring. */
+/** The first system call of a RANGE or WRITE row, for a ring. */
 typedef struct { int fd; char *data; uint64_t length; } Transfer;
 /** Opens the file of a row that is ready. Returns 0 or the failure. */
 int64_t begin_block(Files *io, Row *r, const char *name, Transfer *first);
@@ -53,7 +51,7 @@ static inline bool has_more_to_do(const Row *r, int64_t got) {
 /** Ends the row after its first call has transferred `got` bytes, or has failed. */
 double end_block(Files *io, Row *r, int64_t got);
 
-/** Closes the files that are held. Returns 0 or the first failure. */
+/** Closes the files that the lane and its job hold, unless another lane still uses them. Returns 0 or the first failure. */
 int64_t close_held(Files *io);
 
 #endif

@@ -7,10 +7,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-enum {
-  LARGE_PAGE = 2 << 20,
-  SPIN_NS = 60000, // timers are about this late, so the last part of a wait is spent reading the clock
-};
+enum { LARGE_PAGE = 2 << 20 };
 
 _Atomic uint32_t bell;
 
@@ -24,8 +21,9 @@ static bool join_load(Lane *l, Load *load, Int index) {
   l->load = load;
   l->marks->loading = 1;
   l->chooser = new_chooser(load, index);
-  At schedule = AT(Seat, load, load->seats)[index].schedule;
-  l->schedule = schedule ? AT(Schedule, load, schedule) : 0;
+  const Seat *seat = AT(Seat, load, load->seats) + index;
+  l->schedule = seat->schedule ? AT(Schedule, load, seat->schedule) : 0;
+  l->io.job = seat->job_files ? AT(JobFiles, load, seat->job_files) : 0;
   l->folders = (Folders){.load = load, .lane = index, .held = calloc(load->held_folders, sizeof(Folder))};
   return l->folders.held && open_tallies(&l->tallies, keys_of(load));
 }
@@ -191,18 +189,20 @@ static int64_t aim(Lane *l, const Entry *e, Row *r) {
     pretend(r);
     if (r->size == 0) return 0;
   }
-  const File *f = r->kind == RANGE || r->kind == WRITE ? held_file(&l->io, r) : 0;
+  const File *f = r->kind == RANGE || r->kind == WRITE ? find_file(&l->io, r) : 0;
   if (MOSTLY(f)) return r->name = f->name, r->place = f->place, 0;
   int64_t found = locate(&l->folders, p, r, l->own_name);
   if (found >= 0 && r->kind == RENAME) name_rename(AT(char, l->load, e->tag), r, r->offset, r->pick, l->own_name);
   return found;
 }
 
+static bool has_more_due(const Lane *l) { return l->marks->start + next_due(l->schedule) < l->marks->deadline; }
+
 /** Waits until the lane may take from its schedule: after its pause, and never if nothing more is due in time. Returns the time. */
 __attribute__((noinline)) static double await_turn(Lane *l, double t) {
   const Marks *m = l->marks;
   if (m->resume > t) t = wait_until(l, m->resume);
-  return m->start + next_due(l->schedule) < m->deadline ? t : wait_until(l, m->deadline);
+  return has_more_due(l) ? t : wait_until(l, m->deadline);
 }
 
 static bool moves_data(enum Kind kind) { return kind == RANGE || kind == GET || kind == PUT || kind == WRITE; }
@@ -268,8 +268,9 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   leave_entry(l);
   if (RARELY(!has_room(l))) return 0;
   if (RARELY(m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
-  else if (RARELY(l->schedule)) *t = await_turn(l, *t);
+  else if (RARELY(l->schedule) && !l->must_not_wait) *t = await_turn(l, *t);
   if (is_over(l, *t)) return end_load(l, *t);
+  if (RARELY(l->schedule) && l->must_not_wait && !has_more_due(l)) return 0;
   bool is_chosen = MOSTLY(load->ops_max < 0) ? choose_row(l, r) : choose_counted(l, r, *t);
   if (RARELY(!is_chosen)) return end_load(l, *t);
   Entry *e = AT(Entry, load, load->entries) + r->entry;
@@ -404,10 +405,10 @@ __attribute__((noinline)) static void settle_row(Lane *l, const Row *r) {
   if (moves_data(AT(Entry, l->load, l->load->entries)[r->entry].kind)) settle_bytes(l->schedule, l->taken_bytes, r->result);
 }
 
-/** The time was up before a row of the load could begin. If it was due, JavaScript counts its wait. */
+/** The time was up before a row of the load could begin. JavaScript counts its wait if it was due, and the gap in its job's writes. */
 __attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
   if (l->load->ops_max >= 0) give_back(l);
-  if (l->schedule) tell(l, r);
+  if (l->schedule || l->chooser.progress[r->entry].cursor) tell(l, r);
 }
 
 static void count_kept(Lane *l, const Row *r) {

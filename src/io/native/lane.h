@@ -8,7 +8,13 @@
 #include "system.h"
 #include "tally.h"
 
-enum { NAP_NS = 100000000 }; // a lane that waits notices a stop within this time
+enum {
+  NAP_NS = 100000000, // a lane that waits notices a stop within this time
+  SPIN_NS = 60000,    // timers are about this late, so the last part of a wait is spent reading the clock
+};
+
+/** How lanes send their requests. As INTERFACES in system/native.ts. */
+enum Interface { BLOCKING, URING, AIO };
 
 typedef struct {
   uint32_t rows;         // a power of two
@@ -16,6 +22,7 @@ typedef struct {
   uint32_t buffer_bytes; // a multiple of the page size: the largest transfer, and one more page
   double origin;         // see ms_since
   bool has_filler;       // see filler.h
+  enum Interface interface;
 } Sizes;
 
 typedef struct {
@@ -39,6 +46,7 @@ typedef struct {
   double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
   bool is_warm;       // with `ops_max`: the current row belongs to the warm-up, so it doesn't count
+  bool must_not_wait; // the thread of a ring chooses its rows, and does the waiting for a fixed rate
   Filler filler;
 } Lane;
 

@@ -15,7 +15,7 @@ typedef int64_t At;
 
 enum { WATCHED = 1024 };
 
-enum Order { RANDOM, ONCE, STRETCH, FRESH, SKEWED };
+enum Order { RANDOM, ONCE, STRETCH, FRESH, SKEWED, DRAWN };
 enum Naming { NUMBERED, LISTED, NEW, FOLDERS };
 
 /** A folder URI. `path` is 0 for null://. `prefix`: the start of the names. */
@@ -81,21 +81,24 @@ typedef struct {
   At size_choices;
   Int size_choice_count;
   At tag;
-  Int shares_stretch;
   /** Only in the order SKEWED. */
   At skew;
   /** If a part has piles: a uint32_t for each of them. See lanes/load/piles.ts. */
   At pile_counts;
   /** Only with the flag IN_BLOCKS. */
   Int call_bytes;
-  Int pad2[3];
+  Int pad2[4];
 } Entry;
 
 /**
  * One entry in one lane. `first`, `step`, `count`: its stretch, or the turns that it has taken of a cursor. `seed`, `period`: see
  * lanes/load/rewrites.ts. `size_seed`: see shared/objects/put-sizes.ts. `pile`: which of the entry's `piles` it takes from.
  */
-typedef struct { Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed, pile, piles; } Progress;
+typedef struct {
+  Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed, pile, piles;
+  /** If other lanes have the same stretch: an Int that counts the turns that all of them have taken. */
+  At cursor;
+} Progress;
 
 enum Arrivals { FIXED, UNIFORM, EXPONENTIAL };
 enum { TICKS_PER_GAP = 4096 };
@@ -109,8 +112,15 @@ typedef struct {
   _Atomic Int bytes, guess;
 } Schedule;
 
-/** `schedule`: 0 without a fixed rate. */
-typedef struct { At schedule; Int seed; At progress; } Seat;
+/** See job-files.h. A pointer for each bucket follows it; their number is a power of two. */
+typedef struct {
+  Int kept_max, buckets, listed;
+  /** A lane holds `opening` while it opens a file, so that the others don't open it too. */
+  _Atomic uint32_t lock, opening;
+} JobFiles;
+
+/** `schedule`: 0 without a fixed rate. `job_files`: 0 without jobs. */
+typedef struct { At schedule; Int seed; At progress, job_files; } Seat;
 
 typedef struct {
   _Atomic Int owners, taken; Int pad[6];

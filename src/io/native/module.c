@@ -69,11 +69,11 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
   return view(env, load, bytes);
 }
 
-/** open(count, rows, files, bufferBytes, origin, fillers): lanes that share a thread. Returns the memory of each; none without io_uring. */
+/** open(count, rows, files, bufferBytes, origin, fillers, interface): the memory of lanes that share a thread; none if the interface is denied. */
 static napi_value open_some(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   uint32_t count = a.number[0];
-  Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4], count == 1 && a.number[5] != 0};
+  Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4], count == 1 && a.number[5] != 0, a.number[6]};
   Thread **more_threads = realloc(threads, (thread_count + 1) * sizeof *threads);
   if (more_threads) threads = more_threads;
   Lane **more_lanes = realloc(lanes, (lane_count + count) * sizeof *lanes);

@@ -1,143 +1,216 @@
 #define _GNU_SOURCE
 #include "ring.h"
 #include "deputy.h"
-#include <linux/io_uring.h>
-#include <poll.h>
+#include "kernel-queue.h"
+#include "progress.h"
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
-#include <unistd.h>
 
-enum { PINNED = 2 * PAGE }; // the part of a buffer that a block of up to a page can use
+/** After a request that took this long to prepare and send, the thread looks for completions. Otherwise their latencies would grow. */
+static const double SLOW_SEND_MS = 0.1;
 
-/** What a lane has in progress, and who has it. */
-typedef struct { Row *row; enum { NOBODY, KERNEL, DEPUTY } with; } Running;
+/** What a lane has in progress, and who has it. A lane with NOBODY waits for JavaScript. */
+typedef struct {
+  Row *row;
+  enum { NOBODY, FREE_LIST, CLOCK, KERNEL, DEPUTY } with;
+  uint32_t next_free;
+} Running;
 
 struct Ring {
-  int fd, doorbell;
-  uint32_t lanes, mask, cq_mask, unsent;
-  bool has_pinned, is_listening;
+  KernelQueue *queue;
+  Lane **lanes;
+  uint32_t count;
+  int doorbell;
   Deputy *deputies;
+  Completion *completions;
+  /** The time. It is read again after anything slow. */
+  double now;
+  /** Lanes that are with the kernel or their deputies. */
+  uint32_t away;
+  /** Lanes that can begin a row. The one that has been free for longest goes first. */
+  struct { uint32_t first, last, count; } free;
+  /** At a fixed rate, one lane waits for the CLOCK, and the free ones wait behind it. So rows begin in order. `at` 0: none waits. */
+  struct { uint32_t number; double at; } due;
   struct { double from, ns, last; } watch; // see watch_thread
-  _Atomic uint32_t *sq_tail, *cq_head, *cq_tail;
-  struct io_uring_sqe *sqes;
-  struct io_uring_cqe *cqes;
-  char *memory; size_t bytes, sqe_bytes;
   Running running[];
 };
 
 void close_ring(Ring *ring) {
-  for (uint32_t i = 0; ring->deputies && i < ring->lanes; i++) dismiss_deputy(&ring->deputies[i]);
+  for (uint32_t i = 0; ring->deputies && i < ring->count; i++) dismiss_deputy(&ring->deputies[i]);
+  if (ring->queue) ring->queue->close(ring->queue);
   free(ring->deputies);
-  if (ring->memory) munmap(ring->memory, ring->bytes);
-  if (ring->sqes) munmap(ring->sqes, ring->sqe_bytes);
-  if (ring->fd >= 0) close(ring->fd);
+  free(ring->completions);
   free(ring);
 }
 
-static void *map(int fd, size_t bytes, off_t at) {
-  void *memory = mmap(0, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, fd, at);
-  return memory == MAP_FAILED ? 0 : memory;
-}
-
-/** Larger blocks get large pages instead, which a pinned page would prevent. */
-static bool has_small_blocks(const Load *load) {
-  for (Int i = 0; load && i < load->entry_count; i++) if (AT(Entry, load, load->entries)[i].block > PAGE) return false;
-  return load;
-}
-
-/** Saves the kernel from finding and pinning a page for each request. False if it refuses, because of RLIMIT_MEMLOCK for example. */
-static bool pin_buffers(const Ring *ring, Lane **lanes) {
-  struct iovec *buffers = calloc(ring->lanes, sizeof *buffers);
-  for (uint32_t i = 0; buffers && i < ring->lanes; i++) buffers[i] = (struct iovec){lanes[i]->io.buffer, PINNED};
-  bool is_pinned = buffers && syscall(SYS_io_uring_register, ring->fd, IORING_REGISTER_BUFFERS, buffers, ring->lanes) == 0;
-  free(buffers);
-  return is_pinned;
-}
-
-/** Threads of the kernel perform the requests that would block. By default there are only four for each core. */
-static void allow_workers(const Ring *ring) {
-  enum { MAX_WORKERS = 19 }; // IORING_REGISTER_IOWQ_MAX_WORKERS, Linux 5.15
-  uint32_t limits[] = {ring->lanes, 0};
-  syscall(SYS_io_uring_register, ring->fd, MAX_WORKERS, limits, 2);
-}
-
-Ring *open_ring(Lane **all, uint32_t lanes, int doorbell) {
-  Ring *ring = calloc(1, sizeof *ring + lanes * sizeof(Running));
+Ring *open_ring(Lane **lanes, uint32_t count, enum Interface interface, int doorbell) {
+  Ring *ring = calloc(1, sizeof *ring + count * sizeof(Running));
   if (!ring) return 0;
   ring->lanes = lanes;
+  ring->count = count;
   ring->doorbell = doorbell;
-  ring->deputies = calloc(lanes, sizeof(Deputy));
-  // These flags need Linux 6.1. Without them, completions interrupt the thread.
-  struct io_uring_params p = {.flags = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN};
-  if ((ring->fd = syscall(SYS_io_uring_setup, lanes + 1, &p)) < 0) {
-    p = (struct io_uring_params){0};
-    ring->fd = syscall(SYS_io_uring_setup, lanes + 1, &p);
+  ring->deputies = calloc(count, sizeof(Deputy));
+  ring->completions = calloc(count + 1, sizeof(Completion));
+  ring->queue = interface == AIO ? open_aio(count, doorbell) : open_uring(lanes, count, doorbell);
+  if (!ring->deputies || !ring->completions || !ring->queue) {
+    close_ring(ring);
+    return 0;
   }
-  // This feature came with Linux 5.6, as did IORING_OP_READ and IORING_OP_WRITE.
-  if (ring->fd < 0 || !(p.features & IORING_FEAT_RW_CUR_POS)) return close_ring(ring), (Ring *)0;
-  size_t cqes = p.cq_off.cqes + p.cq_entries * sizeof *ring->cqes, sqs = p.sq_off.array + p.sq_entries * sizeof(uint32_t);
-  ring->bytes = cqes > sqs ? cqes : sqs;
-  ring->sqe_bytes = p.sq_entries * sizeof *ring->sqes;
-  char *m = ring->memory = map(ring->fd, ring->bytes, IORING_OFF_SQ_RING);
-  ring->sqes = map(ring->fd, ring->sqe_bytes, IORING_OFF_SQES);
-  if (!m || !ring->sqes || !ring->deputies) return close_ring(ring), (Ring *)0;
-  ring->sq_tail = (void *)(m + p.sq_off.tail);
-  ring->cq_head = (void *)(m + p.cq_off.head), ring->cq_tail = (void *)(m + p.cq_off.tail);
-  ring->cqes = (void *)(m + p.cq_off.cqes);
-  ring->mask = p.sq_entries - 1, ring->cq_mask = p.cq_entries - 1;
-  uint32_t *array = (void *)(m + p.sq_off.array);
-  for (uint32_t i = 0; i < p.sq_entries; i++) array[i] = i;
-  ring->has_pinned = has_small_blocks(all[0]->load) && pin_buffers(ring, all);
-  allow_workers(ring);
-  for (uint32_t i = 0; i < lanes; i++) appoint_deputy(&ring->deputies[i], all[i], doorbell);
+
+  bool is_one_job = lanes[0]->io.job && lanes[0]->io.job == lanes[count - 1]->io.job;
+  for (uint32_t i = 0; i < count; i++) appoint_deputy(&ring->deputies[i], lanes[i], doorbell, !is_one_job);
   return ring;
 }
 
-static void submit(Ring *ring, struct io_uring_sqe request) {
-  uint32_t at = GET_NOW(*ring->sq_tail);
-  ring->sqes[at & ring->mask] = request;
-  atomic_store_explicit(ring->sq_tail, at + 1, memory_order_release);
-  ring->unsent++;
+static double read_clock(Ring *ring) {
+  ring->now = clock_of(ring->lanes[0]);
+  return ring->now;
+}
+
+static void add_free(Ring *ring, uint32_t number) {
+  SET(ring->lanes[number]->marks->busy, 0);
+  ring->running[number].with = FREE_LIST;
+  if (ring->free.count == 0) ring->free.first = number;
+  else ring->running[ring->free.last].next_free = number;
+  ring->free.last = number;
+  ring->free.count++;
+}
+
+static uint32_t take_free(Ring *ring) {
+  uint32_t number = ring->free.first;
+  ring->free.first = ring->running[number].next_free;
+  ring->free.count--;
+  return number;
 }
 
 __attribute__((noinline, cold)) static void hand_over(Ring *ring, uint32_t number, enum Errand errand, Row *r, int32_t got) {
-  ring->running[number].with = DEPUTY;
-  send_deputy(&ring->deputies[number], errand, r, got);
-}
+  Deputy *deputy = &ring->deputies[number];
+  bool ends_job = r && r->kind == CLOSE && !deputy->opens_files && ring->away == 0 && ring->due.at == 0;
 
-/** Gives the next row of a lane to the kernel or to its deputy, if it has one. */
-static void begin_next(Ring *ring, Lane *l, uint32_t number, double *t) {
-  for (Row *r; has_work(l); end_row(l, r)) {
-    if (RARELY(l->marks->resume > *t)) return hand_over(ring, number, NEXT_ROW, 0, 0);
-    if (RARELY((r = next_row(l, t)) == 0)) return;
-    bool is_block = r->kind == RANGE || r->kind == WRITE;
-    if (RARELY(!is_block || r->result != 0 || r->start > *t || lacks_lease(l, *t))) return hand_over(ring, number, WHOLE_ROW, r, 0);
-    if (RARELY(!begin_row(l, r, *t, *t))) continue;
-    Transfer first;
-    r->result = begin_block(&l->io, r, name_of(l, r), &first);
-    if (RARELY(r->result != 0)) return hand_over(ring, number, WHOLE_ROW, r, 0);
-    bool is_pinned = ring->has_pinned && first.data + first.length <= l->io.buffer + PINNED;
-    uint8_t write = is_pinned ? IORING_OP_WRITE_FIXED : IORING_OP_WRITE, read = is_pinned ? IORING_OP_READ_FIXED : IORING_OP_READ;
-    submit(ring, (struct io_uring_sqe){.opcode = r->kind == WRITE ? write : read, .fd = first.fd, .off = r->offset,
-      .len = first.length, .addr = (uintptr_t)first.data, .buf_index = is_pinned ? number : 0, .user_data = number});
-    ring->running[number] = (Running){r, KERNEL};
-    return;
+  // These errands hold no other lane up, so they need no thread.
+  if (ring->count == 1 || ends_job) {
+    run_errand(deputy, errand, r, got);
+    add_free(ring, number);
+  } else {
+    ring->running[number].with = DEPUTY;
+    ring->away++;
+    send_deputy(deputy, errand, r, got);
   }
-  SET(l->marks->busy, 0);
+  read_clock(ring);
 }
 
-/** `t`: when the kernel reported the result. `now`: the time, which is read again after anything slow. */
-static void complete(Lane *l, Row *r, int32_t got, double t, double *now) {
+/** `t`: when the kernel reported the result. */
+static void complete(Ring *ring, uint32_t number, int32_t got, double t) {
+  Lane *l = ring->lanes[number];
+  Row *r = ring->running[number].row;
+  ring->away--;
+  if (RARELY(r->length > CHUNK)) end_long_call(l->marks, l->io.origin);
+  if (RARELY(has_more_to_do(r, got))) return hand_over(ring, number, REST_OF_ROW, r, got);
+
   r->ended = t;
   r->result = end_block(&l->io, r, got);
-  if (r->flags & VERIFY) *now = clock_of(l);
+  if (r->flags & VERIFY) read_clock(ring);
   end_row(l, r);
+  add_free(ring, number);
+}
+
+/** Gives a row to the kernel, or else to the lane's deputy. `turn`: see `begin_row`. */
+static void send_row(Ring *ring, uint32_t number, Row *r, double turn) {
+  Lane *l = ring->lanes[number];
+  bool is_block = r->kind == RANGE || r->kind == WRITE;
+  if (RARELY(!is_block || r->result != 0 || lacks_lease(l, ring->now))) return hand_over(ring, number, WHOLE_ROW, r, 0);
+  if (RARELY(!begin_row(l, r, turn, ring->now))) {
+    end_row(l, r);
+    return add_free(ring, number);
+  }
+
+  Transfer first;
+  r->result = begin_block(&l->io, r, name_of(l, r), &first);
+  if (RARELY(r->result != 0)) return hand_over(ring, number, WHOLE_ROW, r, 0);
+
+  if (RARELY(r->length > CHUNK)) begin_long_call(l->marks, l->io.origin);
+  ring->running[number] = (Running){.row = r, .with = KERNEL};
+  ring->away++;
+  int32_t failed = ring->queue->send(ring->queue, number, r, first, ring->free.count == 0);
+  if (RARELY(failed)) complete(ring, number, failed, ring->now);
+}
+
+/** `r`: null if the lane only waits for its deadline. */
+static void await_clock(Ring *ring, uint32_t number, Row *r) {
+  Marks *m = ring->lanes[number]->marks;
+  SET(m->busy, 0);
+  ring->running[number] = (Running){.row = r, .with = CLOCK};
+  ring->due.number = number;
+  ring->due.at = r && r->start < m->deadline ? r->start : m->deadline;
+}
+
+static void begin_next(Ring *ring, uint32_t number) {
+  Lane *l = ring->lanes[number];
+  ring->running[number].with = NOBODY;
+  if (RARELY(!has_work(l))) return;
+  if (RARELY(l->marks->resume > ring->now)) return hand_over(ring, number, NEXT_ROW, 0, 0);
+
+  Row *r = next_row(l, &ring->now);
+  if (RARELY(!r)) {
+    if (l->schedule && GET_NOW(l->marks->loading)) await_clock(ring, number, 0);
+  } else if (MOSTLY(r->start <= ring->now)) {
+    send_row(ring, number, r, ring->now);
+  } else if (r == &l->own) {
+    await_clock(ring, number, r);
+  } else {
+    hand_over(ring, number, WHOLE_ROW, r, 0);
+  }
+}
+
+/** Lets the lane that waits for the clock go on. False if it is too early. */
+static bool begin_due(Ring *ring) {
+  uint32_t number = ring->due.number;
+  double turn = ring->due.at;
+  if (ring->now < turn && !GET_NOW(ring->lanes[number]->marks->stop)) return false;
+
+  ring->due.at = 0;
+  if (ring->running[number].row) send_row(ring, number, ring->running[number].row, turn);
+  else begin_next(ring, number);
+  return true;
+}
+
+/** Begins the rows that are due. Returns how long the thread may then wait for completions: see `collect` in kernel-queue.h. */
+static double begin_rows(Ring *ring) {
+  while (ring->free.count > 0 || ring->due.at > 0) {
+    double from = ring->now;
+
+    if (MOSTLY(ring->due.at == 0)) {
+      begin_next(ring, take_free(ring));
+    } else if (!begin_due(ring)) {
+      double ns = (ring->due.at - ring->now) * 1e6 - SPIN_NS;
+      return ns < 0 ? 0 : ns < NAP_NS ? ns : NAP_NS;
+    }
+    if (ring->free.count > 0 && read_clock(ring) - from > SLOW_SEND_MS) return 0;
+  }
+  return -1;
+}
+
+/** Looks for lanes that JavaScript or their deputies have given back. */
+static void gather(Ring *ring) {
+  for (uint32_t i = 0; i < ring->count; i++) {
+    const Lane *l = ring->lanes[i];
+    if (ring->running[i].with == DEPUTY && is_back(&ring->deputies[i])) {
+      ring->running[i].with = NOBODY;
+      ring->away--;
+      SET(l->marks->busy, 0);
+    }
+    if (ring->running[i].with != NOBODY || !has_work(l)) continue;
+
+    // A retry has its own time, so it doesn't wait behind the schedule.
+    if (l->schedule && atomic_load(&l->marks->halt) == AGAIN) hand_over(ring, i, NEXT_ROW, 0, 0);
+    else add_free(ring, i);
+  }
+  // A deputy may have ended its row only just now.
+  read_clock(ring);
 }
 
 /** A thread that never sleeps is the limit, even if it gets only a part of a CPU. JavaScript rings the doorbell often enough for this. */
-__attribute__((noinline, cold)) static void watch_thread(Ring *ring, Marks *m, double t) {
+static void watch_thread(Ring *ring, Marks *m, double t) {
   enum { EVERY_MS = 50 };
   if (t < m->measured_from || t < ring->watch.last + EVERY_MS || !GET_NOW(m->loading)) return;
   ring->watch.last = t;
@@ -147,61 +220,27 @@ __attribute__((noinline, cold)) static void watch_thread(Ring *ring, Marks *m, d
   ring->watch.ns = ns;
 }
 
-/** Returns how many lanes have come back from their deputies. */
-__attribute__((noinline, cold)) static uint32_t answer_doorbell(Ring *ring) {
+__attribute__((noinline, cold)) static void answer_doorbell(Ring *ring) {
   uint64_t rings;
   call_once(SYS_read, ring->doorbell, (long)&rings, sizeof rings, 0, 0);
-  ring->is_listening = false;
-  uint32_t back = 0;
-  for (uint32_t i = 0; i < ring->lanes; i++) {
-    if (ring->running[i].with != DEPUTY || !is_back(&ring->deputies[i])) continue;
-    ring->running[i].with = NOBODY;
-    back++;
-  }
-  return back;
+  ring->queue->listen(ring->queue);
+  // At a fixed rate, the thread reads the clock instead of sleeping.
+  if (!ring->lanes[0]->schedule) watch_thread(ring, ring->lanes[0]->marks, read_clock(ring));
+  gather(ring);
 }
 
-/** Hands requests to the kernel, and waits for `results`. A signal may interrupt it before it has taken all. */
-static void enter(Ring *ring, uint32_t results) {
-  int64_t taken = syscall(SYS_io_uring_enter, ring->fd, ring->unsent, results, results > 0 ? IORING_ENTER_GETEVENTS : 0, 0, 0);
-  if (taken > 0) ring->unsent -= taken;
-}
+void perform_together(Ring *ring) {
+  gather(ring);
+  for (;;) {
+    double ns = begin_rows(ring);
+    if (ns < 0 && ring->away == 0) return;
 
-void perform_together(Ring *ring, Lane **lanes) {
-  uint32_t away = 0;
-  for (double now = clock_of(lanes[0]);;) {
-    if (RARELY(!ring->is_listening)) {
-      submit(ring, (struct io_uring_sqe){.opcode = IORING_OP_POLL_ADD, .fd = ring->doorbell, .poll_events = POLLIN, .user_data = ring->lanes});
-      ring->is_listening = true;
+    uint32_t count = ring->queue->collect(ring->queue, ring->completions, ns);
+    double t = read_clock(ring);
+    for (uint32_t i = 0; i < count; i++) {
+      Completion c = ring->completions[i];
+      if (RARELY(c.number == ring->count)) answer_doorbell(ring);
+      else complete(ring, c.number, c.got, t);
     }
-    for (uint32_t i = 0; i < ring->lanes; i++) {
-      if (ring->running[i].with != NOBODY) continue;
-      // One request at a time: the kernel would hold a batch back until it has prepared all of it, while the device is idle.
-      if (ring->unsent > 0) enter(ring, 0), now = clock_of(lanes[i]);
-      begin_next(ring, lanes[i], i, &now);
-      if (RARELY(ring->running[i].with == DEPUTY)) now = clock_of(lanes[i]);
-      away += ring->running[i].with != NOBODY;
-    }
-    if (away == 0) return;
-    enter(ring, 1);
-    double t = now = clock_of(lanes[0]);
-    uint32_t from = GET_NOW(*ring->cq_head), to = atomic_load_explicit(ring->cq_tail, memory_order_acquire);
-    for (; from != to; from++) {
-      const struct io_uring_cqe *c = &ring->cqes[from & ring->cq_mask];
-      uint32_t number = c->user_data;
-      if (RARELY(number == ring->lanes)) {
-        away -= answer_doorbell(ring);
-        watch_thread(ring, lanes[0]->marks, clock_of(lanes[0]));
-        // A deputy may have ended its row only just now.
-        now = clock_of(lanes[0]);
-      } else if (RARELY(has_more_to_do(ring->running[number].row, c->res))) {
-        hand_over(ring, number, REST_OF_ROW, ring->running[number].row, c->res);
-      } else {
-        complete(lanes[number], ring->running[number].row, c->res, t, &now);
-        ring->running[number].with = NOBODY;
-        away--;
-      }
-    }
-    atomic_store_explicit(ring->cq_head, from, memory_order_release);
   }
 }

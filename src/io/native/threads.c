@@ -65,7 +65,7 @@ static void work_alone(Thread *thread) {
 }
 
 static void work_together(Thread *thread) {
-  Ring *ring = thread->doorbell < 0 ? 0 : open_ring(thread->lanes, thread->count, thread->doorbell);
+  Ring *ring = thread->doorbell < 0 ? 0 : open_ring(thread->lanes, thread->count, thread->interface, thread->doorbell);
   atomic_store(&thread->ring, ring ? RING_OPEN : RING_MISSING);
   futex_wake(&thread->ring, 1);
   if (!ring) return;
@@ -76,7 +76,7 @@ static void work_together(Thread *thread) {
     double t = await_start(thread->lanes[first]);
     be_usual();
     for (uint32_t i = 0; i < thread->count; i++) SET(thread->lanes[i]->marks->begun, t);
-    while (await_work(thread)) perform_together(ring, thread->lanes);
+    while (await_work(thread)) perform_together(ring);
   }
   close_ring(ring);
 }
@@ -92,7 +92,7 @@ static void *work(void *arg) {
   prctl(PR_SET_NAME, "lane", 0, 0, 0);
   // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
   prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
-  if (thread->count == 1) work_alone(thread);
+  if (thread->interface == BLOCKING) work_alone(thread);
   else work_together(thread);
   for (uint32_t i = 0; i < thread->count; i++) free_lane(thread->lanes[i]);
   leave(thread);
@@ -104,7 +104,7 @@ static void *work(void *arg) {
  * a busy one. That would look like a pause of the storage, so the table gets its size before the start.
  */
 static void grow_file_table(void) {
-  enum { FILES_MAX = 32768 }; // more than lanes keep open: see `keptFiles` in lanes/lane-plan.ts
+  enum { FILES_MAX = 32768 }; // only random jobs may keep more open: see `keptFiles` in lanes/lane-plan.ts
   struct rlimit limit;
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
 
@@ -119,7 +119,9 @@ Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first) {
   Thread *thread = calloc(1, sizeof *thread + count * sizeof(Lane *));
   if (!thread) return 0;
   atomic_store(&thread->owners, 2);
-  thread->doorbell = count > 1 ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : -1;
+  bool has_ring = sizes.interface != BLOCKING;
+  thread->interface = sizes.interface;
+  thread->doorbell = has_ring ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : -1;
   while (thread->count < count && (thread->lanes[thread->count] = new_lane(sizes, load, first + thread->count)) != 0) thread->count++;
   int failed = thread->count < count ? ENOMEM : start_thread(work, thread);
   if (failed) {
@@ -128,7 +130,7 @@ Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first) {
     leave(thread);
     return errno = failed, (Thread *)0;
   }
-  while (count > 1 && atomic_load(&thread->ring) == RING_UNKNOWN) futex_wait(&thread->ring, RING_UNKNOWN, NAP_NS);
+  while (has_ring && atomic_load(&thread->ring) == RING_UNKNOWN) futex_wait(&thread->ring, RING_UNKNOWN, NAP_NS);
   if (atomic_load(&thread->ring) != RING_MISSING) return thread;
   leave(thread);
   return errno = ENOSYS, (Thread *)0;

@@ -12,12 +12,13 @@ typedef struct {
   _Atomic uint32_t closed;
   _Atomic uint32_t ring;   // whether the thread could open its ring
   int doorbell;            // of its ring, or -1
+  enum Interface interface;
   uint32_t count;
   Lane *lanes[];
 } Thread;
 
 /**
- * Starts a thread for the lanes `first` and following of a load, which may be null. Several lanes share it through io_uring. Null with
+ * Starts a thread for the lanes `first` and following of a load, which may be null. With BLOCKING calls, `count` must be 1. Null with
  * `errno` if it can't, which is ENOSYS if only the ring is missing.
  */
 Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first);

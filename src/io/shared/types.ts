@@ -251,6 +251,12 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number
+  /** The lanes form this many jobs, each with its own files and one position. `auto`: one for each file of the agent. Default: no jobs. */
+  readonly jobs?: number | 'auto'
+  /** The most files that each job uses. Default: no limit. */
+  readonly filesPerJob?: number
+  /** This agent has no jobs, but others may have `auto`. So it must take its share of the files as they do. Default: no. */
+  readonly sharesAsJobs?: boolean
   /** Null for a hybrid stage that ends after `opsMax`. */
   readonly durationMs: number | null
   /** A hybrid stage ends after this many operations of this agent, without those of the warm-up. Null: no limit. */

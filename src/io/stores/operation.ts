@@ -87,7 +87,7 @@ export class Operation {
   failures: ReadonlyMap<string, unknown> = new Map()
   /** Of files: the folder that stays open until the operation has ended. */
   folder: object | null = null
-  /** Position of the object in the agent's share of a prepare, of the operation in a log, or of its step in a training. */
+  /** Position of the object in the agent's share of a prepare, of the operation in a log or in its job, or of its step in a training. */
   turn = 0
   /** Of an operation that the C module chose: the key by which it knows the object, see `WatchList`. Otherwise 0. */
   key = 0

@@ -11,7 +11,15 @@ import { NAME_BYTES } from './rows.ts'
 
 /** See native/module.c. A queue's memory isn't shared for JavaScript, but threads of the module use it too. */
 export interface Native {
-  open(count: number, rows: number, files: number, bufferBytes: number, origin: number, fillers: number): ArrayBuffer[]
+  open(
+    count: number,
+    rows: number,
+    files: number,
+    bufferBytes: number,
+    origin: number,
+    fillers: number,
+    kernelInterface: number,
+  ): ArrayBuffer[]
   close(): void
   turn(seen: number, ms: number): number
   clock(): number
@@ -69,25 +77,27 @@ function load(): Native | null {
 }
 
 const NS_PER_MS = 1e6
+/** As `Interface` in native/lane.h. */
+export const INTERFACES = ['blocking', 'uring', 'aio'] as const
 
 /** Throws an error with the code LANE_LOST if a thread can't be started. */
 export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
-  const { lanes, rows, files, shared, transferBytes, hasFillers } = sizes
+  const { lanes, rows, files, rings, transferBytes, hasFillers } = sizes
   const origin = library.clock() - performance.now() * NS_PER_MS
-  const open = (count: number): RowQueue[] =>
+  const open = (count: number, through: (typeof INTERFACES)[number]): RowQueue[] =>
     library
-      .open(count, rows, files, transferBytes + PAGE_BYTES, origin, Number(hasFillers))
-      .map((memory) => new RowQueue(memory, rows, NAME_BYTES, count > 1))
+      .open(count, rows, files, transferBytes + PAGE_BYTES, origin, Number(hasFillers), INTERFACES.indexOf(through))
+      .map((memory) => new RowQueue(memory, rows, NAME_BYTES, through !== 'blocking'))
   const queues: RowQueue[] = []
-  // If a ring can't be opened, the remaining lanes get threads of their own.
-  for (let left = Math.min(lanes, shared); left > 0; left--) {
-    const opened = open(Math.floor((lanes - queues.length) / left))
-    if (opened.length === 0) break
-    queues.push(...opened)
+  for (const ring of rings) {
+    const end = queues.length + ring.lanes
+    for (const through of ring.interfaces) if (queues.length < end) queues.push(...open(ring.lanes, through))
+    while (queues.length < end) queues.push(...open(1, 'blocking'))
   }
-  while (queues.length < lanes) queues.push(...open(1))
+  while (queues.length < lanes) queues.push(...open(1, 'blocking'))
+
   let seen = 0
   return {
     queues,

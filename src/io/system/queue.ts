@@ -27,7 +27,7 @@ export class RowQueue {
   /** A row after the ring, for repeating another one. */
   readonly extra: number
   readonly mask: number
-  /** Whether the lane shares its thread through io_uring. */
+  /** Whether the lane works in a ring: see native/ring.h. */
   readonly isInRing: boolean
   readonly #bytes: Uint8Array
   /** Bytes for each name. */
@@ -167,6 +167,12 @@ export interface LaneThreads {
   close(): void
 }
 
+/** Lanes that share a thread. They use the first of the kernel's interfaces that is allowed, or else a thread for each. */
+export interface RingPlan {
+  readonly lanes: number
+  readonly interfaces: readonly ('uring' | 'aio')[]
+}
+
 export interface LaneSizes {
   readonly lanes: number
   /** Rows of each queue, and files that each lane keeps open: powers of two. */
@@ -174,8 +180,8 @@ export interface LaneSizes {
   readonly files: number
   /** The most that one system call transfers: a multiple of the page size. */
   readonly transferBytes: number
-  /** Threads that lanes share through io_uring; 0: each lane has its own. */
-  readonly shared: number
+  /** For the first lanes. Each of the others has its own thread. */
+  readonly rings: readonly RingPlan[]
   /** Each lane has a second thread and buffer for its next contents: see native/filler.h. */
   readonly hasFillers: boolean
   /** Of each lane with a fixed rate. Only workers need them: the C module has them in its load. */

@@ -84,12 +84,12 @@ describe('a receipt', () => {
 
     const written = new Set<number>()
     for (const index of upTo(lanes)) {
-      const lane = { job, seat: { index } }
+      const lane = { job, seat: { inJob: { index, depth: 1 } } }
       const stretch = stretchOf(own, index, lanes, isInterleaved)
       noteStretch(lane, 0, stretch)
       for (const at of upTo(writes())) {
         if (random.chance(0.2)) {
-          noteFailedWrite(lane, 0)
+          noteFailedWrite(lane, 0, at)
           continue
         }
         noteWritten(lane, 0, 1)

@@ -14,7 +14,7 @@ vi.mock('../../../src/io/system/native.ts', async (original) => ({ ...(await ori
 
 /** The result and the detail of one block in a worker. */
 function blockInWorker(folder: string, kind: number, offset: number): number[] {
-  const threads = openWorkers({ lanes: 1, rows: 4, files: 1, transferBytes: 4096, shared: 0, hasFillers: false })
+  const threads = openWorkers({ lanes: 1, rows: 4, files: 1, transferBytes: 4096, rings: [], hasFillers: false })
   onCleanup(() => threads.close())
   const [queue] = threads.queues
   if (queue === undefined) throw new Error('The worker has no queue')

@@ -4,7 +4,8 @@ import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { newPool } from '../../../src/io/engine/tasks/run-task.ts'
-import { keptFiles, ringsFor } from '../../../src/io/lanes/lane-plan.ts'
+import { jobSeats } from '../../../src/io/lanes/job-seats.ts'
+import { ringsFor, ringsOf } from '../../../src/io/lanes/rings.ts'
 import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
 import { isOnDevice } from '../../../src/io/stores/mounts.ts'
 import { native } from '../../../src/io/system/native.ts'
@@ -82,7 +83,7 @@ it.skipIf(!isOnDevice(tmpdir()))(
   () => {
     const direct = op('get', `direct://${tmpdir()}/*`, { rangeBytes: 4096 })
     const sharing = (ops: Parameters<typeof execute>[0], verify = false): boolean =>
-      keptFiles(execute(ops, { concurrency: 16, verify }), 16, 1, 10_000).shared > 0
+      ringsOf(execute(ops, { concurrency: 1024, verify }), jobSeats(1024)).length > 0
     expect(sharing([direct])).toBe(true)
     for (const other of [
       { ...direct, uris: [`file://${tmpdir()}/*`] },

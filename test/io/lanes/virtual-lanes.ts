@@ -66,7 +66,7 @@ function jobFor(work: ExecuteWork): Job {
     replay: null,
     accelerators: null,
     leftovers: [],
-    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, shared: 0, hasFillers: false },
+    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, rings: [], filesOfJobs: 1, hasFillers: false },
     opLog: null,
     sentAt: 0,
   }

@@ -19,12 +19,15 @@ static const double ENDLESS = (double)((int64_t)1 << 40);
   }
 
 static int folder;
+/** Of the lanes that share a thread. */
+static enum Interface interface = URING;
 
 typedef struct { Thread *threads[LANES]; Lane *queues[LANES]; uint32_t thread_count, lane_count, seen; } Group;
 
 static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
   Group g = {.thread_count = threads};
   Sizes sizes = {.rows = ROWS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
+  sizes.interface = lanes_each > 1 ? interface : BLOCKING;
   for (uint32_t i = 0; i < threads; i++) {
     g.threads[i] = open_thread(lanes_each, sizes, load, g.lane_count);
     CHECK(g.threads[i]);
@@ -37,7 +40,7 @@ static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
 static Group open_group(uint32_t threads, uint32_t lanes_each) { return open_with(threads, lanes_each, 0); }
 
 static bool has_ring(void) {
-  Thread *thread = open_thread(2, (Sizes){.rows = ROWS, .files = 1, .buffer_bytes = BUFFER}, 0, 0);
+  Thread *thread = open_thread(2, (Sizes){.rows = ROWS, .files = 1, .buffer_bytes = BUFFER, .interface = interface}, 0, 0);
   if (thread) close_thread(thread);
   CHECK(thread || errno == ENOSYS);
   return thread;

@@ -51,6 +51,7 @@ typedef struct {
   Schedule schedule;
   Seat seats[LANES];
   Progress progress[LANES][3];
+  struct { JobFiles files; void *buckets[4]; Int cursor; } jobs[2];
   Int form, root;
   char prefix[8], nothing[1], slash[2], here[3];
 } Example;
@@ -113,6 +114,44 @@ static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
   close_group(&g);
   CHECK(o.counted == o.in_histograms);
   return o;
+}
+
+/** Two jobs of four lanes go once through half of the blocks each. They keep only `kept_max` of their 25 files open. */
+static Example *new_jobs(int direct, Entry entry, Int kept_max) {
+  enum { DEPTH = 4, OF_JOB = FILES * BLOCKS / 2 };
+  entry.order = STRETCH;
+  entry.is_epoch = 1;
+  entry.block = PAGE;
+  Example *x = new_load(2 * DEPTH, direct, -1, 1, &entry);
+  x->part.blocks = BLOCKS;
+  x->part.turns = FILES * BLOCKS;
+
+  for (int n = 0; n < 2 * DEPTH; n++) {
+    int job = n / DEPTH;
+    At after_first = job * sizeof x->jobs[0];
+    x->jobs[job].files = (JobFiles){.kept_max = kept_max, .buckets = 4};
+    x->seats[n].job_files = PLACE(jobs) + after_first;
+    x->progress[n][0] = (Progress){.weight = 1, .first = job * OF_JOB, .step = 1, .count = OF_JOB, .cursor = PLACE(jobs[0].cursor) + after_first};
+  }
+  return x;
+}
+
+/** The reads find the right contents only if the jobs have written every block of the empty files. */
+static void test_jobs(int direct, uint32_t lanes_each, Int kept_max) {
+  run_load(new_load(1, direct, -1, 1, &(Entry){.kind = PUT, .flags = HOLLOW, .order = ONCE, .shuffle = -1}), 1, 0);
+  Outcome o = run_load(new_jobs(direct, (Entry){.kind = WRITE, .shuffle = 3}, kept_max), lanes_each, 0);
+  CHECK(o.counted == FILES * BLOCKS && o.told == 0);
+
+  Example *x = new_jobs(direct, (Entry){.kind = RANGE, .flags = VERIFY, .shuffle = -1}, kept_max);
+  set_rate(x, 5000, EXPONENTIAL);
+  x->schedule.first_ms = 1000;
+  o = run_load(x, lanes_each, 0);
+  CHECK(o.counted == FILES * BLOCKS && o.told == 0);
+
+  // Each block of a missing file fails once, and the job goes on.
+  CHECK(unlinkat(folder, "item-17", 0) == 0);
+  o = run_load(new_jobs(direct, (Entry){.kind = RANGE, .shuffle = 5}, kept_max), lanes_each, -ENOENT);
+  CHECK(o.counted == (FILES - 1) * BLOCKS && o.told == BLOCKS);
 }
 
 static void test_loads(int direct, uint32_t lanes_each) {
@@ -553,15 +592,24 @@ int main(void) {
   close_group(&g);
   test_failures(open_group(1, 1), row(GET, -1, 0), range(0, 4096, VERIFY));
   test_stream(open_group(LANES, 1), range(8192, 4096, VERIFY));
-  if (has_ring()) {
+  test_jobs(direct, 1, FILES);
+  test_jobs(0, 1, 2);
+  for (interface = URING; interface <= AIO; interface++) {
+    if (!has_ring()) {
+      printf("This system doesn't permit %s.\n", interface == AIO ? "Linux AIO" : "io_uring");
+      continue;
+    }
+    test_jobs(direct, 4, FILES);
+    test_jobs(direct, 4, 2);
     test_ring(direct);
     test_stream(open_group(4, LANES / 4), range(8192, 4096, direct));
     test_failures(open_group(1, 2), range(0, 4096, direct), range(0, 4096, direct | VERIFY));
     test_nothing_blocks_ring(direct);
     test_no_more_threads();
     test_long_pause(direct);
-    if (direct) test_ring_may_wait();
-  } else puts("This system doesn't permit io_uring.");
+    if (direct && interface == URING) test_ring_may_wait();
+  }
+  interface = URING;
   if (direct) test_hidden_sector(512);
   if (direct) test_hidden_sector(PAGE);
   refuses_ring = true;

@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { ARRIVALS, LAYOUT, NAMINGS, ORDERS } from '../../../src/io/lanes/load/load-layout.ts'
 import { BUCKETS } from '../../../src/io/shared/objects/sizes.ts'
 import { HISTOGRAM_LENGTH } from '../../../src/io/shared/results/histogram.ts'
+import { INTERFACES } from '../../../src/io/system/native.ts'
 import {
   FLAG,
   HALT,
@@ -65,7 +66,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
     ['sizeof(Row)', ROW_BYTES],
     ['COUNTERS', HISTOGRAM_LENGTH],
     ['SIZE_BUCKETS', BUCKETS],
-    ...[ORDERS, NAMINGS, ARRIVALS].flatMap((names) => names.map((name, at) => [name.toUpperCase(), at])),
+    ...[ORDERS, NAMINGS, ARRIVALS, INTERFACES].flatMap((names) => names.map((name, at) => [name.toUpperCase(), at])),
     ...Object.entries(LAYOUT).flatMap(([type, names]) => [
       [`sizeof(${type})`, 8 * names.length],
       ...names.flatMap((name, at) => (name === '_' ? [] : [[`offsetof(${type}, ${name})`, 8 * at]])),
@@ -81,14 +82,14 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'row load maths skew system urgency cache contents filler tally progress files names choose schedule lane deputy ring threads module'.split(
+    'row load maths skew system urgency cache contents filler tally progress job-files files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`
   const upwards = readdirSync(folder)
     .filter((name) => /\.[ch]$/.test(name))
     .flatMap((name) =>
-      [...readFileSync(`${folder}/${name}`, 'utf8').matchAll(/#include "(\w+)\.h"/g)]
+      [...readFileSync(`${folder}/${name}`, 'utf8').matchAll(/#include "([\w-]+)\.h"/g)]
         .filter(([, header = '']) => order.indexOf(header) > order.indexOf(name.slice(0, -2)))
         .map(([line]) => `${name}: ${line}`),
     )

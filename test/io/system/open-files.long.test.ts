@@ -97,7 +97,7 @@ it.skipIf(native() === null)('the table of open files has its full size before a
   const numberIn = (file: string, pattern: RegExp) =>
     Number(pattern.exec(readFileSync(`/proc/self/${file}`, 'utf8'))?.[1])
 
-  native()?.open(1, 16, 1, 8192, 0, 0)
+  native()?.open(1, 16, 1, 8192, 0, 0, 0)
   native()?.close()
 
   const allowed = numberIn('limits', /Max open files\s+(\d+)/)

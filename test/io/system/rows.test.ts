@@ -24,7 +24,7 @@ import { openWorkers } from '../../../src/io/system/row-workers.ts'
 import { HALT, RESULT, ROW } from '../../../src/io/system/rows.ts'
 import { allowing, onCleanup, RANDOM, tempFolder } from '../helpers.ts'
 
-const SIZES = { lanes: 1, rows: 16, files: 8, shared: 0, hasFillers: false, transferBytes: 1 << 20 } as const
+const SIZES = { lanes: 1, rows: 16, files: 8, rings: [], hasFillers: false, transferBytes: 1 << 20 } as const
 const WAYS = [['the C module', openLanes] as const, ['workers', openWorkers] as const]
 
 type Asked = Partial<Pick<Operation, 'size' | 'range' | 'pick' | 'keeps' | 'verifies'>> & { readonly known?: number }

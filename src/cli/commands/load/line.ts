@@ -24,7 +24,7 @@ export interface Site {
 }
 
 /** The flags that take lists. The first one changes slowest. */
-const LISTS = ['size', 'blockSize', 'concurrency', 'ioRate'] as const
+const LISTS = ['size', 'blockSize', 'jobs', 'depth', 'concurrency', 'ioRate'] as const
 export type ListFlag = (typeof LISTS)[number]
 
 export function listsOf(line: Line): ListFlag[] {
@@ -38,6 +38,18 @@ export function combinationsOf(line: Line): Line[] {
     lines = lines.flatMap((one) => (line[flag] ?? []).map((value) => ({ ...one, [flag]: [value] })))
   }
   return lines
+}
+
+/** Each agent's operations in flight, for all values of the lists. Null if the line doesn't say. */
+export function concurrenciesOf({ concurrency, jobs, depth }: Line): readonly number[] | null {
+  if (concurrency !== null || (jobs === null && depth === null)) return concurrency
+
+  return [...new Set((jobs ?? [1]).flatMap((count) => (depth ?? [1]).map((each) => count * each)))]
+}
+
+/** Only such a phase has jobs. Others get the line's total as their concurrency. */
+export function hasOnlyBlocks(phase: Phase): boolean {
+  return opsIn(phase).every(isOnBlocks)
 }
 
 /** The operation as results count it. */
@@ -82,6 +94,10 @@ export function plainSetting(typed: string): string {
 export function valueSet({ set }: Line, key: string): string | undefined {
   const word = set.map(plainSetting).findLast((one) => one.split('=')[0]?.trim() === key)
   return word?.slice(word.indexOf('=') + 1).trim()
+}
+
+export function hasSkew({ set }: Line): boolean {
+  return set.some((word) => /^skew\b/.test(plainSetting(word)))
 }
 
 /** Undefined also for a wrong value, which the check of the plan explains. */

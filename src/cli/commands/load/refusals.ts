@@ -12,6 +12,8 @@ import { sum } from '../../shared/numbers.ts'
 import {
   changesNothing,
   combinationsOf,
+  concurrenciesOf,
+  hasOnlyBlocks,
   isOnBlocks,
   type Line,
   lineText,
@@ -30,7 +32,7 @@ import {
   writesData,
 } from './line.ts'
 import { USUAL_DEPTH, USUAL_DURATION_MS } from './stages.ts'
-import { stagesOfLine, storedBy, withDefaults } from './translate.ts'
+import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
 /** What is known about a storage of this machine. */
 export interface Room {
@@ -58,6 +60,7 @@ const RULES: readonly Rule[] = [
   ofOperations,
   ofExisting,
   ofEnds,
+  ofJobs,
   ofLists,
   ofDepth,
   ofDevice,
@@ -193,13 +196,56 @@ function* ofLists(line: Line, site: Site): Iterable<Fault> {
   }
 }
 
-function* ofDepth({ concurrency }: Line, { kind }: Site): Iterable<Fault> {
-  if (kind === 'objects' || concurrency === null || Math.max(...concurrency) <= LANES_MAX) return
+function* ofJobs(line: Line, { kind }: Site): Iterable<Fault> {
+  const { jobs, depth, concurrency, phases } = line
+  const divisors = jobs ?? depth
+  if (divisors === null) return
 
-  const lower = concurrency.map((depth) => Math.min(depth, LANES_MAX))
+  const flag = jobs === null ? '--depth' : '--jobs'
+  if (kind === 'objects' || !phases.some(hasOnlyBlocks)) {
+    const why = `${flag} is for read, write, randread and randwrite on files and devices. Use --concurrency`
+    yield { why, cure: { jobs: null, depth: null, concurrency: concurrenciesOf(line) } }
+  }
+  if (concurrency === null) return
+
+  if (jobs !== null && depth !== null) {
+    const products = concurrenciesOf({ ...line, concurrency: null }) ?? []
+    if (new Set([...products, ...concurrency]).size > 1) {
+      yield {
+        why: 'Two of --jobs, --depth and --concurrency give the third. Leave one out',
+        cure: { concurrency: null },
+      }
+    }
+  }
+  for (const total of concurrency) {
+    const odd = divisors.find((divisor) => total % divisor !== 0)
+    if (odd === undefined) continue
+
+    const other = [...new Set(concurrency.map((one) => Math.ceil(one / odd)))]
+    yield {
+      why: `--concurrency is jobs times depth, but ${total} isn't a multiple of ${flag} ${odd}`,
+      cure: { concurrency: null, jobs: jobs ?? other, depth: depth ?? other },
+    }
+  }
+}
+
+function* ofDepth(line: Line, { kind }: Site): Iterable<Fault> {
+  const { concurrency, jobs, depth } = line
+  if (kind === 'objects' || Math.max(...(concurrenciesOf(line) ?? [])) <= LANES_MAX) return
+
+  const upTo = (values: readonly number[] | null, most: number): number[] | null =>
+    values && [...new Set(values.map((value) => Math.min(value, most)))]
+  if (concurrency !== null) {
+    yield {
+      why: `On files and devices, --concurrency can be at most ${LANES_MAX}`,
+      cure: { concurrency: upTo(concurrency, LANES_MAX) },
+    }
+  }
+
+  const fewer = upTo(jobs, LANES_MAX)
   yield {
-    why: `On files and devices, --concurrency can be at most ${LANES_MAX}`,
-    cure: { concurrency: [...new Set(lower)] },
+    why: `--jobs times --depth can be at most ${LANES_MAX}`,
+    cure: { jobs: fewer, depth: upTo(depth, Math.floor(LANES_MAX / Math.max(...(fewer ?? [1])))) },
   }
 }
 
@@ -323,7 +369,7 @@ function lossOf(phase: Phase): number {
 
 /** Timed deletes and renames must not run out of objects. Without a fixed rate, only the user can know how many that takes. */
 function* ofSupply(line: Line, site: Site): Iterable<Fault> {
-  const { count, concurrency, ioRate, duration, warmup } = withDefaults(line, site)
+  const { count, ioRate, duration, warmup } = withDefaults(line, site)
   const rate = Math.max(0, ...(ioRate ?? []).filter((one) => typeof one === 'number'))
   const seconds = ((duration ?? USUAL_DURATION_MS) + (warmup ?? 0)) / 1000
 
@@ -340,7 +386,7 @@ function* ofSupply(line: Line, site: Site): Iterable<Fault> {
     }
 
     // Each lane renames objects of its own. Beside other operations, the takers get half of the objects.
-    const lanes = takers.includes('rename') ? Math.max(...(concurrency ?? [USUAL_DEPTH])) : 1
+    const lanes = takers.includes('rename') ? Math.max(...(concurrenciesOf(line) ?? [USUAL_DEPTH])) : 1
     const isHalved = opsIn(phase).some((op) => !takers.includes(op) && !makes(op) && !listsNames(op))
     const ofAgent = Math.max(takers.length * lanes, Math.ceil(rate * seconds * lossOf(phase)))
 
@@ -367,6 +413,11 @@ function* ofSpace(line: Line, site: Site, room: Room): Iterable<Fault> {
   if (room.bytes != null && bytes > room.bytes) {
     const share = room.bytes / bytes
     const smaller = size.map((one) => 2 ** Math.max(0, Math.floor(Math.log2((share * one) / 2))))
+    if (hasFileForEachJob(line, site) && !isSizeSet) {
+      const why = `A file for each job needs ${formatBytes(bytes)}, but only ${formatBytes(room.bytes)} are free`
+      yield { why, cure: { size: [...new Set(smaller)] } }
+    }
+
     const why = `--size and --count need ${formatBytes(bytes)}, but only ${formatBytes(room.bytes)} are free`
     yield {
       why,

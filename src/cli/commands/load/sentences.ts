@@ -9,6 +9,7 @@ import { sum } from '../../shared/numbers.ts'
 import { adviceOnFill, type Target } from '../own-target.ts'
 import {
   changesNothing,
+  concurrenciesOf,
   isOnBlocks,
   type Line,
   lineText,
@@ -113,6 +114,7 @@ function readingAgain(line: Line, target: Target): Line {
     size: null,
     count: null,
     blockSize: isOnBlocks(read) ? line.blockSize : null,
+    ...(!isOnBlocks(read) && { jobs: null, depth: null, concurrency: concurrenciesOf(line) }),
     sync: false,
     label: null,
     set: line.set.filter((word) => needed.includes(word.split(/[.=]/)[0] ?? '')),

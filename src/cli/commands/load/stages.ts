@@ -7,6 +7,9 @@ import { durationText, shortSizeText } from '../../language/quantities.ts'
 import { sum } from '../../shared/numbers.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import {
+  concurrenciesOf,
+  hasOnlyBlocks,
+  hasSkew,
   isOnBlocks,
   type Line,
   type ListFlag,
@@ -30,6 +33,8 @@ export const USUAL_DURATION_MS = 10_000
 const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
   size: 'size',
   blockSize: 'block_size',
+  jobs: 'jobs',
+  depth: 'depth',
   concurrency: 'concurrency',
   ioRate: 'io_rate',
 }
@@ -54,6 +59,8 @@ export interface Pass {
   readonly rowSuffix: (phase: Phase) => string
   /** Its rate is one of a list. Such rates have equal gaps, as steps do. */
   readonly hasEqualGaps: boolean
+  /** Its files are for the most jobs of a list, and each job of a smaller step must still use only one. */
+  readonly hasSpareFiles: boolean
 }
 
 /** Objects that later phases can use. */
@@ -201,7 +208,6 @@ class StageWriter {
 
     const lists = listsOf(line).filter((flag) => flag !== 'blockSize' || ops.some((op) => this.#hasBlocks(op)))
     const steps = Object.fromEntries(lists.map((flag) => [STEP_KEYS[flag], this.#valuesOf(flag)]))
-    const usualDepth = line.once && ops.every(listsNames) ? 1 : USUAL_DEPTH
     // As fio's `invalidate`, which is on by default.
     const dropsCache = this.#site.uris.some((uri) => uri.startsWith('file:')) && ops.some(readsData)
 
@@ -209,7 +215,7 @@ class StageWriter {
       keys: {
         name,
         ...this.#end(phase),
-        ...(!lists.includes('concurrency') && { concurrency: line.concurrency?.[0] ?? usualDepth }),
+        ...Object.fromEntries(Object.entries(this.#lanes(phase)).filter(([key]) => !(key in steps))),
         ...this.#rate(),
         ...(lists.length > 0 && { steps }),
         ...(dropsCache && { cache: 'drop' }),
@@ -218,6 +224,25 @@ class StageWriter {
       row: name.slice(0, name.length - this.#pass.suffix.length) + this.#pass.rowSuffix(phase),
       ...(line.once && ops.every(makes) && { stores: this.#madeOnce(ops), mayStoreLess: line.duration !== null }),
     })
+  }
+
+  /** The keys for a phase's lanes and jobs, with the first value of each list. */
+  #lanes(phase: Phase): Keys {
+    const { jobs, depth, concurrency, once } = this.#line
+    const { kind, uris } = this.#site
+    const usual = once && opsIn(phase).every(listsNames) ? 1 : USUAL_DEPTH
+    const total = { concurrency: concurrenciesOf(this.#line)?.[0] ?? usual }
+    if (kind === 'objects' || !hasOnlyBlocks(phase)) return total
+
+    if (jobs !== null) {
+      const files = this.#pass.hasSpareFiles && { files_per_job: 1 }
+      const needsDepth = concurrency === null && (jobs.length > 1 || (depth?.length ?? 0) > 1)
+      return { jobs: jobs[0], ...(needsDepth ? { depth: depth?.[0] ?? 1 } : total), ...files }
+    }
+    if (depth !== null) return { depth: depth[0], ...(concurrency === null ? { jobs: 1 } : total) }
+
+    const keepsLanes = uris.some((uri) => uri.startsWith('file:')) || hasSkew(this.#line)
+    return keepsLanes ? total : { ...total, jobs: 'auto' }
   }
 
   /** The type of a phase's stage, and the keys that end it. */

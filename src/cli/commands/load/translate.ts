@@ -8,6 +8,7 @@ import { sum } from '../../shared/numbers.ts'
 import { CLEANUP, planText } from '../own-plan.ts'
 import {
   combinationsOf,
+  hasOnlyBlocks,
   isOnBlocks,
   type Line,
   type ListFlag,
@@ -34,11 +35,15 @@ const USUAL_BYTES_MAX = 2 * GIB
 export const USUAL_DEVICE_BYTES = GIB
 
 export function stagesOfLine(line: Line, site: Site): Stage[] {
-  return stagesOfPasses(withDefaults(line, site), site)
+  return stagesOfPasses(withDefaults(line, site), site, hasFileForEachJob(line, site))
 }
 
-function stagesOfPasses(line: Line, site: Site): Stage[] {
-  return passesOf(line, site).flatMap((pass) => stagesOf(pass, site))
+export function hasFileForEachJob({ jobs, count, existing }: Line, { kind }: Site): boolean {
+  return jobs !== null && count === null && kind === 'files' && !existing
+}
+
+function stagesOfPasses(line: Line, site: Site, countsJobs = false): Stage[] {
+  return passesOf(line, site, countsJobs).flatMap((pass) => stagesOf(pass, site))
 }
 
 export function storedBy(stages: readonly Stage[]): Amount {
@@ -78,6 +83,10 @@ export function withDefaults(line: Line, site: Site): Line {
     storedBy(stagesOfPasses({ ...line, size, count }, site)).bytes / site.agents
 
   const least = Math.max(4096, ...(line.blockSize ?? []))
+  if (hasFileForEachJob(line, site)) {
+    return { ...line, size: line.size ?? [Math.max(least, GIB)], count: filesOfJobs(line, site) }
+  }
+
   let usual = Math.max(least, usualSize(line))
   const mayShrink = sizeSet(line) === undefined
   while (mayShrink && usual >= 2 * least && bytesOfAgent([usual], line.count ?? site.agents) > USUAL_BYTES_MAX)
@@ -89,20 +98,29 @@ export function withDefaults(line: Line, site: Site): Line {
   return { ...line, size, count: line.count ?? countOfAgent * site.agents }
 }
 
+function filesOfJobs({ jobs }: Line, { agents }: Site): number {
+  return Math.max(...(jobs ?? [1])) * agents
+}
+
 function usualSize({ phases }: Line): number {
   const ops = opsIn(...phases)
   if (ops.every(isOnBlocks)) return GIB
   return ops.some(movesData) || ops.includes('copy') ? MIB : 4096
 }
 
-/** One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. */
-function passesOf(line: Line, site: Site): Pass[] {
+/**
+ * One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. `countsJobs`: the
+ * line's count comes from its jobs.
+ */
+function passesOf(line: Line, site: Site, countsJobs: boolean): Pass[] {
   const lists = listsOf(line)
   const isRepeatable = keepsItsData(line, site)
   // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
   const hasLimits = lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))
-  if (isRepeatable && !hasLimits && (!lists.includes('size') || line.phases.every(takesStepsOverSize))) {
-    return [{ line, suffix: '', rowSuffix: () => '', hasEqualGaps: false }]
+  if (isRepeatable && !hasLimits && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag)))) {
+    const sharesFiles = line.set.some((word) => /\b(skew|interleaved|blocks)\b/.test(word))
+    const hasSpareFiles = countsJobs && lists.includes('jobs') && !sharesFiles
+    return [{ line, suffix: '', rowSuffix: () => '', hasEqualGaps: false, hasSpareFiles }]
   }
 
   const runs = isRepeatable ? 1 : (line.repeat ?? 1)
@@ -116,10 +134,11 @@ function passesOf(line: Line, site: Site): Pass[] {
       ]
 
       return {
-        line: isRepeatable ? one : { ...one, repeat: null },
+        line: { ...one, ...(!isRepeatable && { repeat: null }), ...(countsJobs && { count: filesOfJobs(one, site) }) },
         suffix: wordsFor(lists).join('-').replace('@', 'at').replace('/s', ''),
         rowSuffix: (phase) => wordsFor(lists.filter((flag) => !isInRow(flag, phase))).join(' '),
         hasEqualGaps: lists.includes('ioRate'),
+        hasSpareFiles: false,
       }
     }),
   )
@@ -133,6 +152,11 @@ function keepsItsData({ phases, once }: Line, { kind }: Site): boolean {
   return !ops.some(removes) && !handsOn && !fillsFiles
 }
 
+function takesSteps(phase: Phase, flag: ListFlag): boolean {
+  if (flag === 'jobs' || flag === 'depth') return hasOnlyBlocks(phase)
+  return flag !== 'size' || takesStepsOverSize(phase)
+}
+
 /** Such steps only give their own objects to gets and copies, and to the entries beside those. */
 function takesStepsOverSize(phase: Phase): boolean {
   const ops = opsIn(phase)
@@ -142,6 +166,7 @@ function takesStepsOverSize(phase: Phase): boolean {
 
 function wordFor(flag: ListFlag, line: Line): string {
   if (flag === 'concurrency') return `x${line.concurrency}`
+  if (flag === 'jobs' || flag === 'depth') return `${flag}${line[flag]}`
   if (flag === 'ioRate') return `@${line.ioRate}`
   return `${flag === 'size' ? '' : 'bs'}${line[flag]?.map(shortSizeText)}`
 }
@@ -151,5 +176,6 @@ function isInRow(flag: ListFlag, phase: Phase): boolean {
   const moving = opsIn(phase).filter(movesData)
   if (flag === 'size') return moving.length > 0 && !moving.some(isOnBlocks)
   if (flag === 'blockSize') return moving.length > 0 && moving.every(isOnBlocks)
+  if (flag === 'jobs' || flag === 'depth') return hasOnlyBlocks(phase)
   return flag === 'concurrency'
 }

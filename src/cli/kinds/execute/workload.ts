@@ -33,6 +33,7 @@ import {
   workloadOf,
 } from '../work.ts'
 import { createdText, creates } from './created.ts'
+import { checkJobs, jobKeys, jobsIn, jobsText } from './jobs.ts'
 import { agentsAtStageRate, checkByteRates, rateIn, ratesText, rateText } from './rates.ts'
 import { type Role, rolesIn, shareAmong } from './roles.ts'
 import { checkSizes, withSizes } from './sizes.ts'
@@ -44,6 +45,7 @@ export const workloadKeys = {
       'The stage only creates data for later ones, like a prepare. It has no answer, and "busy" answers don\'t fail it. Default: false.',
     ),
   concurrency: lanes,
+  ...jobKeys,
   threads,
   warmup_period: duration()
     .optional()
@@ -64,7 +66,17 @@ export const workloadKeys = {
 
 type WrittenLoad = Written<typeof workloadKeys>
 
-export const workloadSettings = ['concurrency', 'io_rate', 'size', 'block_size', 'agents', 'threads', 'endpoint']
+export const workloadSettings = [
+  'concurrency',
+  'jobs',
+  'depth',
+  'io_rate',
+  'size',
+  'block_size',
+  'agents',
+  'threads',
+  'endpoint',
+]
 
 /** The default of `max_error_share` with `io_rate: auto`, which goes on below a rate at which operations fail. */
 const SEARCH_ERROR_SHARE_MAX = 0.99
@@ -104,7 +116,7 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
     if (ops.some(({ op }) => op.name === entry)) continue
     source.problem(placeOfStage(at, 'expect', 'entries', entry), `: no workload entry of stage "${name}" has this name`)
   }
-  for (const key of ['concurrency', 'threads'] as const) {
+  for (const key of ['concurrency', 'jobs', 'depth', 'threads'] as const) {
     if (at.varied.includes(key) && written[key] !== undefined)
       source.noEffect([...keys, key], 'has no effect: steps sets it')
   }
@@ -117,6 +129,7 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
     }
   }
   checkSizes(ops, at)
+  checkJobs(written, ops, at)
   checkByteRates(written, ops, at)
   return ops
 }
@@ -160,13 +173,15 @@ function withSync(one: OpTemplate): OpTemplate {
 /** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
 export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
   const sized = withSizes(ops, on.steps)
+  const work = workloadOf(
+    on,
+    sized.map((one) => (isBuffered(one, on.plan) ? withSync(one) : one)),
+    lanesOf(on, written.concurrency ?? ownLanes),
+    written.threads,
+  )
   return {
-    ...workloadOf(
-      on,
-      sized.map((one) => (isBuffered(one, on.plan) ? withSync(one) : one)),
-      lanesOf(on, written.concurrency ?? ownLanes),
-      written.threads,
-    ),
+    ...work,
+    ...jobsIn(on, written, work.ops),
     durationMs: on.durationMs,
     warmupMs: written.warmup_period ?? on.plan.warmupMs,
     rate: rateIn(on, written.io_rate),
@@ -186,7 +201,7 @@ export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): st
   const rate = paced > 0 ? `, ${rateText(work.rate, paced)}` : ''
   const { versionedOpsMax: most } = work
   const bound = most === undefined ? '' : `, at most ${plural(most, 'operation')} if the bucket may keep versions`
-  return `${ops.join(', ')}, ${lanesText(work)}${rate}${bound}`
+  return `${ops.join(', ')}, ${lanesText(work)}${jobsText(work)}${rate}${bound}`
 }
 
 /** "logs: write 30% of 4 KiB (sequential, on agent-1)". */

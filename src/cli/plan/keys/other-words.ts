@@ -7,8 +7,9 @@ import type { Path } from '../../language/schema-walk.ts'
 const advice: Readonly<Record<string, string>> = {
   '"io_rate", in operations per second and agent': 'rate rate_iops iops rps rps_limit thinktime',
   '"io_rate" in bytes per second and agent, such as 200MiB/s': 'limitread limitwrite bandwidth bwlimit',
-  '"concurrency", the operations in progress on each agent':
-    'iodepth numjobs concurrent workers jobs lanes queue_depth qd',
+  '"concurrency", the operations in progress on each agent': 'concurrent workers lanes queue_depth qd',
+  '"depth" in a stage of blocks, or else "concurrency"': 'iodepth',
+  '"jobs" in a stage of blocks, or else "concurrency"': 'numjobs jobs',
   '"duration"': 'runtime time_based timelimit time',
   '"warmup_period"': 'ramp_time warmup warm_up rampup',
   '"block_size" in a workload entry with op: read or write': 'bs blocksize block',
@@ -88,7 +89,7 @@ export function hintForValue(path: Path, value: unknown): string | undefined {
   if (Object.hasOwn(valueAdvice, key)) return adviceIn(valueAdvice[key] ?? {}, text)
   if (path.includes('steps')) return undefined
 
-  if (Array.isArray(value) && ['concurrency', 'io_rate', 'size', 'block_size'].includes(key)) {
+  if (Array.isArray(value) && ['concurrency', 'jobs', 'io_rate', 'size', 'block_size'].includes(key)) {
     return `to measure each value in turn, use "steps: { ${key}: [...] }" beside the workload`
   }
   if (key === 'weight' && text.endsWith('%')) return 'leave out the %: weights are relative to each other'

@@ -100,7 +100,7 @@ export function readRepeats(
   if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
     source.problem(
       [...keys, 'steps'],
-      'must have one or two settings: concurrency, threads, io_rate, size, block_size, agents, agent, endpoint or env.NAME',
+      'must have one or two settings: concurrency, jobs, depth, threads, io_rate, size, block_size, agents, agent, endpoint or env.NAME',
     )
   }
   let ofAgents: Omit<Turns, 'values'> = {}
@@ -180,9 +180,18 @@ export function readRepeats(
 
 /** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
 function axisRank(setting: string): number {
-  return ['accelerators', 'io_rate', 'concurrency', 'threads', 'agents', 'env', 'block_size', 'size'].indexOf(
-    setting.replace(/\..*/, ''),
-  )
+  return [
+    'accelerators',
+    'io_rate',
+    'concurrency',
+    'depth',
+    'jobs',
+    'threads',
+    'agents',
+    'env',
+    'block_size',
+    'size',
+  ].indexOf(setting.replace(/\..*/, ''))
 }
 
 /** `axis`: the setting that changes along a curve. */
@@ -242,6 +251,8 @@ function readValues(source: PlanSource, setting: string, written: readonly strin
 /** Each value has one spelling: "1,000" is 1000, and 4096 bytes are 4KiB. A rate keeps its unit. */
 const valuesOfSetting: Readonly<Record<string, z.ZodType<string>>> = {
   concurrency: count(1, lanesMax).transform(String),
+  jobs: count(1, lanesMax).transform(String),
+  depth: count(1, lanesMax).transform(String),
   threads: count(1, THREADS_MAX).transform(String),
   accelerators: count(1, acceleratorsMax).transform(String),
   agents: count(1, agentsMax).transform(String),

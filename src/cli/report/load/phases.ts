@@ -14,6 +14,7 @@ export type RowNames = ReadonlyMap<string, string>
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
+const DEPTHS = ['concurrency', 'jobs', 'depth']
 const STEP_WORDS: Readonly<Record<string, string>> = { size: '', block_size: 'bs', io_rate: '@' }
 
 interface PhaseRow {
@@ -59,7 +60,7 @@ function rowsOf(part: Part, point: Part['chosen'], name: string): PhaseRow[] {
   const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
   const { load, notes } = headlineLine(alone, notesOf(alone))
   const isInLoad = (setting: string, value: string): boolean =>
-    setting === 'concurrency' || (setting.endsWith('size') && load.replace(' ', '').startsWith(value))
+    DEPTHS.includes(setting) || (setting.endsWith('size') && load.replace(' ', '').startsWith(value))
   const words = steps
     .toReversed()
     .flatMap(({ setting, value }) => (isInLoad(setting, value) ? [] : (STEP_WORDS[setting] ?? `${setting} `) + value))

@@ -15,6 +15,7 @@ import {
   urisOf,
 } from '../../lanes/lane-plan.ts'
 import { Launched, type LaunchedJob } from '../../lanes/launched.ts'
+import { ringsOf } from '../../lanes/rings.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
 import { threadsFor } from '../../lanes/thread-count.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containment.ts'
@@ -128,7 +129,11 @@ export class LaneStage {
   }
 
   /** Gives the lanes their job, so that they only wait for the start. `own` returns the parts of the job that only some kinds have. */
-  async launch(work: LaneWork, own: (lanes: number) => Partial<LaunchedJob> = () => ({})): Promise<Launched> {
+  async launch(
+    work: LaneWork,
+    own: (lanes: number) => Partial<LaunchedJob> = () => ({}),
+    jobs?: number,
+  ): Promise<Launched> {
     const { pool, opLog } = this.runtime
     const groups = laneGroups(work, this.context)
     const [wanted, possible] = [groups.reduce((sum, { lanes }) => sum + lanes, 0), lanesMax(work)]
@@ -136,7 +141,7 @@ export class LaneStage {
     if (native() === null && urisOf(work).some((uri) => kindOf(uri) === 'files')) {
       this.warnings.push(causeOf('NO_NATIVE_MODULE', { reason: moduleAdvice() }))
     }
-    const lanes = lanesOf(work, this.context, possible)
+    const lanes = lanesOf(work, this.context, possible, jobs)
     const slots = slotsFor(work)
     const rows = rowsOf('ops' in work ? work : {})
     const host = { cpus: usableCpus(), memoryBytes: usableMemory() }
@@ -173,6 +178,10 @@ export class LaneStage {
       leftovers: [],
       kept: {
         ...keptFiles(work, lanes.length, threads.length),
+        rings: ringsOf(
+          work,
+          lanes.map(({ inJob }) => inJob),
+        ),
         hasFillers: getsFillers(work, this.context, host.cpus),
       },
       ...own(lanes.length),

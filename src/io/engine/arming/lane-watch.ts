@@ -1,7 +1,7 @@
 /** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
-import { isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
+import { hasJobs, isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../shared/limits.ts'
@@ -369,6 +369,9 @@ export class LaneWatch {
         latencyFrom: isPaced(this.#launched.job.work) ? 'intended_start' : 'start',
         threads: this.#launched.job.remote !== null || sum(HEAD.IN_RING) > 0 ? 'shared' : 'own',
         ...(this.#launched.job.remote === null ? {} : { requestThreads: this.#launched.job.threads }),
+        ...(hasJobs(this.#launched.job.work) && {
+          jobs: this.#launched.seats.filter(({ inJob }) => inJob.lane === 0).length,
+        }),
         clockReadNs: clockReadNs(),
         stalledMs: 0,
         ...loadOf(boards, seconds),

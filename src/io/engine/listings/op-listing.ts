@@ -90,7 +90,7 @@ function profileOf({ credentials }: WorkloadOp, { store }: ExecuteWork): string 
 
 /** Whether positions in the listing divide the objects among agents or entries. */
 function isOrdered(op: WorkloadOp, work: ExecuteWork): boolean {
-  return isDivided(op, work) || work.pathSelection !== 'random' || work.ops.some(takesAway)
+  return isDivided(op, work) || work.jobs !== undefined || work.pathSelection !== 'random' || work.ops.some(takesAway)
 }
 
 /** What decides about a listing. */

@@ -171,6 +171,12 @@ function rateWarnings(
   return [lag === null ? causeOf('BYTE_RATE_NOT_REACHED', values) : causeOf('BYTE_RATE_LAGGED', { ...values, ...lag })]
 }
 
+/** The share of the stage's time that the lanes spent in operations. */
+export function busyShareOf({ durationMs }: ExecuteWork, { seconds, measuring }: StageResult): number {
+  // After the duration, lanes only wait for the last operations. If a slow endpoint stretches 1 s to 1.4 s, busy lanes may have 75 %.
+  return measuring.busyShare * (durationMs === null ? 1 : Math.max(1, (1000 * seconds) / durationMs))
+}
+
 /** Reasons other than the storage that limited the speed. */
 export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause[] {
   const { seconds, stats, measuring } = result
@@ -185,11 +191,12 @@ export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause
   const limits: AgentCause[] = []
   // Only object storage reports first bytes. Its lanes share threads too, but without a ring.
   const isRing = measuring.threads === 'shared' && result.firstByte === undefined
-  // After the duration, lanes only wait for the last operations. If a slow endpoint stretches 1 s to 1.4 s, busy lanes may have 75 %.
-  const stretch = work.durationMs === null ? 1 : Math.max(1, (1000 * seconds) / work.durationMs)
+  // A job's lanes are also idle while the file system takes no more requests, and after its own files. Its note on the depth says that.
+  if (measuring.jobs !== undefined && ((isRing && measuring.jobs < lanes) || (work.isEpoch === true && lanes > 1)))
+    return []
   // If the CPU was saturated, it was the limit.
   if (
-    busyShare * stretch < (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) &&
+    busyShareOf(work, result) < (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) &&
     errors === 0 &&
     cpuLimits(result).length === 0
   ) {

@@ -46,7 +46,8 @@ export class LanePace {
     const isIndependent = seat.ops.every((at) => entries[at]?.order !== 'once' && entries[at]?.limit === 0)
     const hasWorker = job.remote === null && native() === null
     // A rate in bytes must learn what each operation has moved before the next one.
-    this.choosesAhead = this.#schedule?.isInBytes === false && hasWorker && isEndless && isIndependent
+    this.choosesAhead =
+      this.#schedule?.isInBytes === false && hasWorker && isEndless && isIndependent && seat.inJob.depth === 1
   }
 
   /** When the first operation that no lane has taken is due. In a replay: not before this time. */

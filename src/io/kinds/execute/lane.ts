@@ -90,7 +90,7 @@ export class ExecuteLane implements Script {
     this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
     this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
     this.#pace = lane.seat.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
-    this.takesOne = this.#isStepped || this.#pace?.choosesAhead === false
+    this.takesOne = this.#isStepped || keepsOrder(lane) || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)
     this.#taken = takenIn(lane.control)
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
@@ -222,6 +222,9 @@ export class ExecuteLane implements Script {
   drop(op: Operation): void {
     op.action?.gate?.leave(op)
     this.#pace?.noteUnsent(op)
+    // Other lanes of its job may have written later blocks.
+    if (op.step === 'write' && this.#lane.seat.inJob.depth > 1)
+      noteFailedWrite(this.#lane, op.action?.position, op.turn)
     this.#giveBack(op)
   }
 
@@ -237,11 +240,16 @@ export class ExecuteLane implements Script {
     return this.#close(op) || this.#lastLook?.next(op, this.deadline) === true
   }
 
-  /** Closes the files that the lane has written to. On network file systems, only then do other hosts see the data. */
+  /**
+   * Closes the files that the lane has written to. On network file systems, only then do other hosts see the data. A job also closes
+   * those that it has read: it may have thousands, and NFS can't delete an open file in the next stage.
+   */
   #close(op: Operation): boolean {
     const { entries, seat } = this.#lane
-    const writes = entries.filter(({ step }, position) => step === 'write' && seat.ops.includes(position))
-    const entry = writes.find(({ spec }) => spec?.syncs === 'end') ?? writes[0]
+    const own = entries.filter((_, position) => seat.ops.includes(position))
+    const writes = own.filter(({ step }) => step === 'write')
+    const read = this.#work.jobs === undefined ? undefined : own[0]
+    const entry = writes.find(({ spec }) => spec?.syncs === 'end') ?? writes[0] ?? read
     const [base] = entry?.parts.flatMap(({ naming }) => basesOf(naming)) ?? []
     if (this.#isClosed || entry === undefined || base === undefined) return false
     this.#isClosed = true
@@ -257,7 +265,8 @@ export class ExecuteLane implements Script {
     if (op.error !== undefined) this.#fail(op, action)
     if (op.syncs !== 'end') return 0
     this.#syncedAt = op.endedAt
-    this.#lane.recorder.set(HEAD.SYNC_MS, op.endedAt - op.begunAt)
+    // One lane syncs for all lanes of its job.
+    this.#lane.recorder.set(HEAD.SYNC_MS, (op.endedAt - op.begunAt) * this.#lane.seat.inJob.depth)
     return 0
   }
 
@@ -294,7 +303,7 @@ export class ExecuteLane implements Script {
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
     if (op.step === 'write' && isPerformed) noteWritten(this.#lane, action.position, 1)
-    else if (op.step === 'write') noteFailedWrite(this.#lane, action.position)
+    else if (op.step === 'write') noteFailedWrite(this.#lane, action.position, op.turn)
     this.#pace?.noteEnded(op)
     if (endedAt > this.deadline && !this.#isWarm(op) && !isStopped(this.#lane)) this.#noteLate(op, action)
     if (op.step === 'bulk') this.#recordEach(op, action, from)
@@ -418,13 +427,21 @@ export class ExecuteLane implements Script {
     recorder.set(HEAD.MEASURED_AT, this.measuredFrom + lostMs + timing.toEngineClock)
 
     if (lastEnd < this.deadline && !isStopped(this.#lane)) recorder.set(HEAD.RAN_OUT, 1)
-    else if (this.#syncedAt > 0 || isStopped(this.#lane)) recorder.set(HEAD.MEASURED_UNTIL, at + timing.toEngineClock)
-    else {
+    else if (this.#syncedAt > 0 || isStopped(this.#lane)) {
+      // A lane without an end counts until the last one has ended, which may still sync this lane's writes.
+      const awaitsSync = this.#syncedAt > 0 && this.#work.jobs !== undefined && !isStopped(this.#lane)
+      if (!awaitsSync) recorder.set(HEAD.MEASURED_UNTIL, at + timing.toEngineClock)
+    } else {
       if (behindMs > 0) recorder.set(HEAD.LATE_SHARE, this.#lateShare)
       recorder.set(HEAD.MEASURED_UNTIL, this.deadline + timing.toEngineClock)
     }
     endLane(this.#lane, at)
   }
+}
+
+/** If the lanes of a job took their blocks ahead, they would send them out of order. */
+function keepsOrder({ seat, entries }: LaneContext): boolean {
+  return seat.inJob.depth > 1 && entries.some(({ order }) => order === 'stretch')
 }
 
 /** Its time is without waiting for the intended start, which isn't the storage's fault. */

@@ -15,15 +15,20 @@ function jumpsBetweenFiles(op: WorkloadOp): boolean {
 
 export function reopenNotes(
   { context, sources, listings, kept, lanes }: Pick<Job, 'lanes' | 'context' | 'sources' | 'listings' | 'kept'>,
-  { ops, shift }: ExecuteWork,
+  { ops, shift, jobs, sharing }: ExecuteWork,
 ): AgentCause[] {
-  // With a shift, each lane stays within its own stretch of the files.
-  const filesMax = shift === undefined ? kept.files : kept.files * lanes
+  // With a shift, each lane stays within its own stretch of the files. A job always does.
+  const ofLanes = shift === undefined ? kept.files : kept.files * lanes
+  const ofJobs = kept.filesOfJobs * (sharing === 'isolated' ? 1 : context.agents.length)
+  const filesMax = jobs === undefined ? ofLanes : ofJobs
   const hasTooMany = ops.some(
     (op, at) => isOwnOp(op, context) && jumpsBetweenFiles(op) && objectsIn(sources[at], listings) > filesMax,
   )
   if (!hasTooMany) return []
 
-  const text = `The times of blocks may include opening their files, because each lane keeps only ${kept.files} open. Use fewer, larger files`
-  return [causeOf('OTHER_LIMIT', { text })]
+  const why =
+    jobs === undefined
+      ? `each lane keeps only ${kept.files} open. Use fewer, larger files`
+      : `an agent's jobs keep only ${kept.filesOfJobs} open. Raise ulimit -n, or use fewer, larger files`
+  return [causeOf('OTHER_LIMIT', { text: `The times of blocks may include opening their files, because ${why}` })]
 }

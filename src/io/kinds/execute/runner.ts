@@ -34,10 +34,12 @@ import { compute, inThread } from '../../engine/tasks/run-task.ts'
 import { HEAD, takenIn } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { leavesTrail, newWriteProgress } from '../../lanes/counters/write-progress.ts'
+import { jobsFault } from '../../lanes/job-seats.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
-import type { Launched } from '../../lanes/launched.ts'
+import type { Launched, LaunchedJob } from '../../lanes/launched.ts'
 import { newCursors } from '../../lanes/load/piles.ts'
+import { countJobs } from '../../lanes/load/workload-load.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError, isOverload } from '../../shared/errors.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
@@ -57,6 +59,7 @@ import { loggedChanges } from '../replay/logged-changes.ts'
 import { claimsOfWorkload } from './effects.ts'
 import { emptyListings } from './empty-listings.ts'
 import { withEnd } from './ends.ts'
+import { depthNote } from './job-depth.ts'
 import { newGatewayLoads } from './least-connections.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
@@ -157,7 +160,7 @@ class Workload {
   }
 
   async setUp(script: Scripted | undefined): Promise<SetUp> {
-    checkSkews(this.#work)
+    checkEntries(this.#work)
     if (script === undefined) await this.#readLog()
     else this.#follow(script)
     if (this.#work.ops.some(isOnRawDevice)) await this.#useDevices()
@@ -355,19 +358,21 @@ class Workload {
     if (work.ops.some((op) => leavesTrail(op, work)))
       this.#writeLayouts = await compute(runtime, 'writeLayouts', load, work)
 
-    const launched = await stage.launch(work, (lanes) => ({
+    const jobs = countJobs({ ...load, lanes: 1 }, work)
+    const ownParts = (lanes: number): Partial<LaunchedJob> => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: newCursors(work.ops.length, lanes),
       gateways: newGatewayLoads(work),
       entryTotals: newEntryTotals(work.ops.length),
-      writeProgress: newWriteProgress(work, lanes),
+      writeProgress: newWriteProgress(work, Math.min(lanes, jobs ?? lanes)),
       sources,
       readsMixedFiles: (this.#resolved ?? this.#devices)?.readsMixedFiles === true,
       listings,
       epochLength: work.isEpoch === true ? this.#epochLength : undefined,
       replay: this.#replay,
       accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
-    }))
+    })
+    const launched = await stage.launch(work, ownParts, jobs)
     this.#launched = launched
     stage.warnings.push(...reopenNotes(launched.job, work))
     this.#judgeReads = watchDirectReads(urisOf(work))
@@ -442,15 +447,24 @@ class Workload {
     result = { ...result, ...quotaOf(work, job) }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
     const versions = noteOnVersions(work, Number(Atomics.load(takenIn(launched.control), 0)))
-    return withCauses(result, [...limits, ...emptyListings(result, work, job), versions, this.#judgeReads(result)])
+    return withCauses(result, [
+      ...limits,
+      ...emptyListings(result, work, job),
+      versions,
+      depthNote(work, launched, result),
+      this.#judgeReads(result),
+    ])
   }
 }
 
 /** For work that doesn't come from a plan. Throws IoError BAD_WORK. */
-function checkSkews(work: ExecuteWork): void {
+function checkEntries(work: ExecuteWork): void {
   for (const op of work.ops) {
     const fault = skewFault(op, work)
     if (fault !== null) throw new IoError('BAD_WORK', `The skew on ${op.uris.join(', ')} ${fault}`)
+
+    const ofJobs = work.jobs === undefined ? null : jobsFault(op)
+    if (ofJobs !== null) throw new IoError('BAD_WORK', `This stage can't have jobs: ${ofJobs}`)
   }
 }
 

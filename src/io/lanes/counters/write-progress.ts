@@ -1,10 +1,12 @@
 /**
  * Notes how far each lane has come with its sequential or interleaved writes. A lane goes through its stretch in order, and waits after
  * a failure. So counts say which blocks it has written: after 40 successes, a failure and 9 successes, the first 50 but number 40.
+ * The lanes of a job count together. Their writes end in any order, so each one that fails or isn't sent tells its number.
  */
 
 import type { Share } from '../../shared/objects/shares.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
+import type { JobSeat } from '../job-seats.ts'
 
 /** In shared memory, so that a lane that hangs keeps nothing back. */
 export interface WriteProgress {
@@ -23,14 +25,14 @@ const LANE_GAPS_MIN = 4
 
 interface Writer {
   readonly job: { readonly writeProgress?: WriteProgress | undefined }
-  readonly seat: { readonly index: number }
+  readonly seat: { readonly inJob: Pick<JobSeat, 'index' | 'depth'> }
 }
 
 export function leavesTrail(op: WorkloadOp | null, { tracksWrites }: ExecuteWork): boolean {
   return tracksWrites === true && op?.op === 'write' && (op.order ?? 'random') !== 'random'
 }
 
-/** Undefined if no entry leaves a trail. */
+/** Undefined if no entry leaves a trail. With jobs, `lanes` is their number. */
 export function newWriteProgress(work: ExecuteWork, lanes: number): WriteProgress | undefined {
   const length = AT.GAPS + 2 * Math.max(LANE_GAPS_MIN, Math.floor(GAPS_OF_ALL / lanes))
   const ofEntries = work.ops.map((op) =>
@@ -39,7 +41,8 @@ export function newWriteProgress(work: ExecuteWork, lanes: number): WriteProgres
   return ofEntries.some((one) => one !== null) ? { length, ofEntries } : undefined
 }
 
-function numbersOf({ job: { writeProgress }, seat: { index } }: Writer, entry = -1): Float64Array | undefined {
+function numbersOf({ job: { writeProgress }, seat }: Writer, entry = -1): Float64Array | undefined {
+  const { index } = seat.inJob
   return writeProgress?.ofEntries[entry]?.subarray(index * writeProgress.length, (index + 1) * writeProgress.length)
 }
 
@@ -52,23 +55,41 @@ export function noteWritten(lane: Writer, entry: number | undefined, blocks: num
   if (own !== undefined) own[AT.ENDED] = (own[AT.ENDED] as number) + blocks
 }
 
-export function noteFailedWrite(lane: Writer, entry: number | undefined): void {
+/** `turn`: how many writes its job has taken before it. A lane without others knows that from its counts. */
+export function noteFailedWrite(lane: Writer, entry: number | undefined, turn: number): void {
   const own = numbersOf(lane, entry)
   if (own === undefined) return
 
-  const failed = own[AT.ENDED] as number
-  const gaps = own[AT.GAP_COUNT] as number
-  const free = AT.GAPS + 2 * gaps
-  const followsGap = gaps > 0 && own[free - 1] === failed
-  if (followsGap || free === own.length) {
-    // Without room, the last gap takes in the successes after it.
-    own[free - 1] = failed + 1
-    if (!followsGap) own[AT.HAS_MORE_GAPS] = 1
+  const ended = own[AT.ENDED] as number
+  addGap(own, lane.seat.inJob.depth > 1 ? turn : ended)
+  own[AT.ENDED] = ended + 1
+}
+
+/** Keeps the gaps in order, and joins those that touch. */
+function addGap(own: Float64Array, failed: number): void {
+  const count = own[AT.GAP_COUNT] as number
+  const ends = own.subarray(AT.GAPS)
+  let next = 2 * count
+  while (next > 0 && (ends[next - 2] as number) > failed) next -= 2
+
+  const followsGap = next > 0 && (ends[next - 1] as number) >= failed
+  const precedesGap = next < 2 * count && ends[next] === failed + 1
+  if (followsGap && precedesGap) {
+    ends.copyWithin(next - 1, next + 1, 2 * count)
+    own[AT.GAP_COUNT] = count - 1
+  } else if (followsGap) {
+    ends[next - 1] = Math.max(ends[next - 1] as number, failed + 1)
+  } else if (precedesGap) {
+    ends[next] = failed
+  } else if (2 * count < ends.length) {
+    ends.copyWithin(next + 2, next, 2 * count).set([failed, failed + 1], next)
+    own[AT.GAP_COUNT] = count + 1
   } else {
-    own.set([failed, failed + 1], free)
-    own[AT.GAP_COUNT] = gaps + 1
+    // Without room, a neighbouring gap takes in the successes between them.
+    if (next > 0) ends[next - 1] = failed + 1
+    else ends[0] = failed
+    own[AT.HAS_MORE_GAPS] = 1
   }
-  own[AT.ENDED] = failed + 1
 }
 
 export interface LaneProgress {

@@ -17,19 +17,20 @@ export const LAYOUT = {
   SizeChoice: words('share least most sizes size_count'),
   Entry: [
     ...words('cursor in_use _ _ _ _ _ _ kind flags op order is_epoch first_part part_count turns'),
-    ...words('batch shuffle limit block own own_count size_choices size_choice_count tag shares_stretch skew'),
-    ...words('pile_counts call_bytes _ _ _'),
+    ...words('batch shuffle limit block own own_count size_choices size_choice_count tag skew'),
+    ...words('pile_counts call_bytes _ _ _ _'),
   ],
-  Progress: words('weight first step count made removed ran_out seed period written size_seed pile piles'),
+  Progress: words('weight first step count made removed ran_out seed period written size_seed pile piles cursor'),
   Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),
-  Seat: words('schedule seed progress'),
+  JobFiles: words('kept_max buckets listed lock'),
+  Seat: words('schedule seed progress job_files'),
   Load: [
     ...words('owners taken _ _ _ _ _ _ entries entry_count parts seats lanes allowed allowed_count'),
     ...words('ops_max endpoints tells_all held_folders slow_ms watching watched'),
   ],
 } as const
 
-export const ORDERS = ['random', 'once', 'stretch', 'fresh', 'skewed'] as const
+export const ORDERS = ['random', 'once', 'stretch', 'fresh', 'skewed', 'drawn'] as const
 export const ARRIVALS = ['fixed', 'uniform', 'exponential'] as const
 export const NAMINGS = ['numbered', 'listed', 'new', 'folders'] as const
 
@@ -43,7 +44,7 @@ const DOUBLES: ReadonlySet<string> = new Set([
   ...words('hot_share exponent low_area high_area sure_distance'),
 ])
 /** Structures that lanes change begin at a cache line. */
-const CACHE_LINE = 64
+export const CACHE_LINE = 64
 
 type Name = keyof typeof LAYOUT
 /** Fields that are left out are 0. */

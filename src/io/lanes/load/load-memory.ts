@@ -10,16 +10,18 @@ import { patienceOf } from '../../shared/progress.ts'
 import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
 import { Schedule } from '../../shared/schedule.ts'
 import { supports } from '../../shared/schemes.ts'
+import { total } from '../../shared/total.ts'
 import type { SizeDistribution, SizeSpec } from '../../shared/types.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
 import { FLAG } from '../../system/rows.ts'
+import type { JobSeat } from '../job-seats.ts'
 import type { Job, LaneSeat } from '../jobs.ts'
-import { isWorkload } from '../lane-plan.ts'
+import { hasJobs, isWorkload } from '../lane-plan.ts'
 import type { WrittenBlocks } from './block-runs.ts'
-import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, turnsOf } from './load.ts'
-import { ARRIVALS, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
+import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, sharedCursorOf, turnsOf } from './load.ts'
+import { ARRIVALS, CACHE_LINE, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
 import { rewritesOf } from './rewrites.ts'
 
@@ -54,6 +56,10 @@ export class LoadMemory {
   readonly #schedules: { readonly at: number; readonly copy: Schedule }[] = []
   /** Where the entries with piles have their counts. */
   readonly #pileCountsAt = new Map<LoadEntry, number>()
+  /** Where the shared cursors of stretches are, by their entry and number. */
+  readonly #cursorsAt = new Map<string, number>()
+  /** Where the last job has its open files. */
+  #jobFilesAt = 0
   readonly #words: BigInt64Array
 
   /** `allocate`: returns empty memory that the lanes will read. */
@@ -165,7 +171,6 @@ export class LoadMemory {
       order: ORDERS.indexOf(entry.order),
       skew: entry.skew === null ? 0 : this.#skew(entry.skew),
       is_epoch: Number(entry.isEpoch),
-      shares_stretch: Number(entry.sharesStretch),
       pile_counts: this.#pileCountsAt.get(entry) ?? 0,
       first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
       part_count: parts.length,
@@ -294,7 +299,7 @@ export class LoadMemory {
   }
 
   #progress(seat: LaneSeat): number {
-    const { ops, peers } = seat
+    const { ops, peers, inJob } = seat
     const all = this.entries.map((entry, position): Values<'Progress'> => {
       const weight = entry.spec === null ? 1 : ops.includes(position) ? entry.spec.weight : 0
       const { context } = this.#job
@@ -302,7 +307,8 @@ export class LoadMemory {
         weight,
         pile: peers.index,
         piles: peers.count,
-        ...entry.stretchOf(peers.index, peers.count),
+        ...entry.stretchOf(inJob.index, inJob.count),
+        cursor: this.#cursor(position, sharedCursorOf(entry, inJob)),
         ...rewritesOf(entry, this.#job, seat),
         size_seed: sizeSeedOf(context, laneTag(context, seat.index * this.entries.length + position)),
       }
@@ -315,8 +321,29 @@ export class LoadMemory {
     )
   }
 
-  /** The lanes of a group follow each other, and the first one adds their schedule. */
-  #seat({ index, schedule, peers }: LaneSeat): Values<'Seat'> {
+  #cursor(position: number, number: number | null): number {
+    if (number === null) return 0
+
+    const key = `${position} ${number}`
+    const at = this.#cursorsAt.get(key) ?? this.#writer.table(new ArrayBuffer(CACHE_LINE), CACHE_LINE)
+    this.#cursorsAt.set(key, at)
+    return at
+  }
+
+  #jobFiles({ depth }: JobSeat): number {
+    const { kept, lanes } = this.#job
+    const keptMax = Math.ceil((kept.filesOfJobs * depth) / lanes)
+    const files = total(this.parts, ({ count }) => count)
+    const buckets = 2 ** Math.ceil(Math.log2(Math.min(keptMax, files) + 1))
+
+    const at = this.#writer.records('JobFiles', [{ kept_max: keptMax, buckets }])
+    this.#writer.table(new BigInt64Array(buckets))
+    return at
+  }
+
+  /** The lanes of a group follow each other, and the first one adds their schedule. So does a job's first lane with its files. */
+  #seat({ index, schedule, peers, inJob }: LaneSeat): Values<'Seat'> {
+    if (hasJobs(this.#job.work) && inJob.lane === 0) this.#jobFilesAt = this.#jobFiles(inJob)
     if (schedule !== undefined && peers.index === 0) {
       const { perSecond, firstMs, arrivals, seed, meanBytes: guess = 0 } = schedule
       const values = { per_second: perSecond, first_ms: firstMs, arrivals: ARRIVALS.indexOf(arrivals), seed, guess }
@@ -326,6 +353,7 @@ export class LoadMemory {
       schedule: schedule === undefined ? 0 : (this.#schedules.at(-1)?.at ?? 0),
       seed: laneSeed(this.#job.context, index),
       progress: this.#progressAt[index] ?? 0,
+      job_files: this.#jobFilesAt,
     }
   }
 }

@@ -17,6 +17,7 @@ import type { Partition, Share } from '../../shared/objects/shares.ts'
 import type { Skew } from '../../shared/objects/skew.ts'
 import type { DataSpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
+import type { JobSeat } from '../job-seats.ts'
 import type { Listing } from '../jobs.ts'
 import type { WrittenBlocks } from './block-runs.ts'
 
@@ -62,10 +63,10 @@ export interface LoadPart extends Partition {
 }
 
 /**
- * `random`: any turn. `once`: the lanes share a cursor. `stretch`: each lane goes through turns of its own, again and again unless it is
- * an epoch. `fresh`: each lane counts up. `skewed`: any turn, but some more often than others.
+ * `random`: any turn. `once`: the lanes share a cursor. `stretch`: each job goes through turns of its own, again and again unless it is
+ * an epoch. `drawn`: any of the job's turns. `fresh`: each lane counts up. `skewed`: any turn, but some more often than others.
  */
-export type Order = 'random' | 'once' | 'stretch' | 'fresh' | 'skewed'
+export type Order = 'random' | 'once' | 'stretch' | 'fresh' | 'skewed' | 'drawn'
 
 export interface LoadEntry extends Purpose {
   readonly step: Step
@@ -91,8 +92,8 @@ export interface LoadEntry extends Purpose {
   readonly keeps: boolean
   /** All lanes have the same stretch, and go through it once with one cursor. */
   readonly sharesStretch: boolean
-  /** The turns of one of the lanes that perform it. */
-  stretchOf(lane: number, lanes: number): Share
+  /** The turns of one of the jobs that perform it. In a stage without jobs, each lane counts as one. */
+  stretchOf(job: number, jobs: number): Share
 }
 
 const NO_SHARE: Share = { first: 0, step: 1, count: 0 }
@@ -145,6 +146,12 @@ export function newEntry(
     stretchOf: () => NO_SHARE,
     ...given,
   }
+}
+
+/** Which of the entry's shared cursors a lane takes its turns from. Null if it has its stretch to itself. */
+export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, depth }: JobSeat): number | null {
+  if (sharesStretch) return 0
+  return order === 'stretch' && depth > 1 ? index : null
 }
 
 export function turnsOf({ parts }: Pick<LoadEntry, 'parts'>): number {

@@ -13,7 +13,7 @@ import type { ObjectRef, Store } from '../../stores/types.ts'
 import { noteStretch } from '../counters/write-progress.ts'
 import type { LaneContext } from '../lane.ts'
 import { blockAt } from './block-runs.ts'
-import { basesOf, type LoadEntry, type LoadPart, regionOf, turnsOf } from './load.ts'
+import { basesOf, type LoadEntry, type LoadPart, regionOf, sharedCursorOf, turnsOf } from './load.ts'
 import { ListedNames } from './parts.ts'
 import { Piles, pileCounts } from './piles.ts'
 import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
@@ -23,6 +23,8 @@ interface Progress {
   readonly entry: LoadEntry
   readonly turns: number
   readonly stretch: Share
+  /** Counts the turns of all lanes that have this stretch. Null if no other lane has it. */
+  readonly cursor: Int32Array | null
   /** Null if turns stay in order. */
   readonly order: Permutation | null
   /** Null unless a part has piles. */
@@ -53,15 +55,17 @@ export class Picker {
 
   constructor(lane: LaneContext) {
     this.#lane = lane
-    const { index, count } = lane.seat.peers
+    const { index, count } = lane.seat.inJob
     this.#progress = lane.entries.map((entry, position) => {
       const [turns, stretch] = [turnsOf(entry), entry.stretchOf(index, count)]
       if (lane.seat.ops.includes(position)) noteStretch(lane, position, stretch)
       const order = entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle)
+      const shared = sharedCursorOf(entry, lane.seat.inJob)
       return {
         entry,
         turns,
         stretch,
+        cursor: shared === null ? null : pileCounts(lane, position).subarray(shared),
         order,
         piles: pilesOf(lane, entry, position),
         rewrites: rewritesOf(entry, lane.job, lane.seat),
@@ -111,7 +115,9 @@ export class Picker {
       case 'once':
         return this.#nextOnce(own, position, ref)
       case 'stretch':
-        return this.#nextInStretch(own, position, ref)
+        return this.#nextInStretch(own, ref)
+      case 'drawn':
+        return this.#nextDrawn(own, ref)
       case 'fresh':
         return this.#pointToNew(own, own.made++, ref)
     }
@@ -146,9 +152,16 @@ export class Picker {
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
   }
 
-  #nextInStretch(own: Progress, position: number, ref: ObjectRef): Store | null {
-    const { entry, stretch } = own
-    if (entry.sharesStretch) own.made = Atomics.add(this.#lane.cursors, position, 1) >>> 0
+  #nextDrawn({ entry, stretch: { first, count } }: Progress, ref: ObjectRef): Store | null {
+    return count === 0 ? null : this.#pointToTurn(entry, first + this.#lane.random.below(count), ref)
+  }
+
+  #nextInStretch(own: Progress, ref: ObjectRef): Store | null {
+    const { entry, stretch, cursor } = own
+    if (cursor !== null) {
+      own.made = Atomics.add(cursor, 0, 1) >>> 0
+      own.written = own.made
+    }
     if (stretch.count === 0 || (entry.isEpoch && own.made >= stretch.count)) return null
 
     const visits = visitsOf(entry)
@@ -259,6 +272,7 @@ export class Picker {
     op.size = op.ref.size
     op.range = entry.block
     op.offset = this.#offset
+    if (own.cursor !== null) op.turn = own.made - 1
     op.region = regionOf(this.#part?.naming)
     op.verifies = entry.verifies
     op.forms = this.#part?.forms ?? []
@@ -287,6 +301,7 @@ export class Picker {
     this.#isBack = told.pick === 1
     this.complete(told.entry, op)
     op.pick = told.pick
+    if (this.#at(told.entry).cursor !== null) op.turn = told.pick
   }
 
   /** Tells it how many turns of its stretches the C module has taken. */

@@ -27,7 +27,7 @@ interface Stage {
   readonly job: { readonly lanes: number }
 }
 
-/** For each pile of an entry: how often lanes have taken from it, also in vain. */
+/** For each pile of an entry: how often lanes have taken from it, also in vain. Stretches keep their shared cursors here. */
 export function pileCounts({ cursors, entries, job }: Stage, position: number): Int32Array {
   const first = COUNTS_PER_ENTRY * entries.length + position * job.lanes
   return cursors.subarray(first, first + job.lanes)

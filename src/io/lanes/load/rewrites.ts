@@ -21,7 +21,7 @@ export function variantAt({ seed, period }: Rewrites, written: number): number {
   return period === 0 ? seed : mix32(seed + Math.floor(written / period))
 }
 
-export function rewritesOf(entry: LoadEntry, { context, work, variant }: Job, { peers }: LaneSeat): Rewrites {
+export function rewritesOf(entry: LoadEntry, { context, work, variant }: Job, { peers, inJob }: LaneSeat): Rewrites {
   const { step, order, parts, keeps, spec } = entry
   const replaces = step === 'put' && !keeps && (order !== 'fresh' || spec?.versions !== undefined)
   if (step !== 'write' && !replaces) return { seed: 0, period: 0 }
@@ -32,7 +32,7 @@ export function rewritesOf(entry: LoadEntry, { context, work, variant }: Job, { 
   const lanes = peers.count * (work.sharing === 'isolated' ? 1 : (context.working ?? context.agents.length))
   const pass =
     order === 'stretch'
-      ? entry.stretchOf(peers.index, peers.count).count
+      ? entry.stretchOf(inJob.index, inJob.count).count
       : parts.reduce((sum, part) => sum + bytesIn(part), 0) / entry.block / lanes
   const seed = hashNumbers(hashText(context.run), planTagOf(context), context.sequence)
   return { seed, period: Math.max(1, Math.round(pass)) }

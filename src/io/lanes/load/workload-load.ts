@@ -4,7 +4,7 @@ import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
 import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
-import { numberAt, type Selection } from '../../shared/objects/selection.ts'
+import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
 import {
   partitionOf,
   type Seat,
@@ -18,11 +18,13 @@ import { type SkewSpec, skewOf } from '../../shared/objects/skew.ts'
 import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
 import { hashNumbers } from '../../shared/random.ts'
 import { isFixedRate } from '../../shared/rates.ts'
+import { total } from '../../shared/total.ts'
 import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import { rowsOf } from '../counters/board.ts'
 import { leavesTrail } from '../counters/write-progress.ts'
 import type { Expected, Job, ListedPart, PreparedPart, Source } from '../jobs.ts'
 import { isOwnOp, laneGroups, needsRequests } from '../lane-plan.ts'
+import { sharedFiles, wholeFiles } from './job-shares.ts'
 import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf, turnsOf } from './load.ts'
 
 const ALONE: Seat = { agentIndex: 0, agents: 1 }
@@ -74,6 +76,18 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
   })
 }
 
+/** The jobs that this agent wants, if it has enough lanes. With `auto`, the entry with the fewest files decides. */
+export function countJobs(job: Given, work: ExecuteWork): number | undefined {
+  if (work.jobs !== 'auto') return work.jobs
+
+  const files = work.ops.flatMap((spec, position) => {
+    const source = job.sources[position]
+    if (source?.kind !== 'objects' || !isOwnOp(spec, job.context) || spec.weight === 0) return []
+    return new Describer(job, work, spec, position).countOwnFiles(source)
+  })
+  return Math.max(1, Math.min(...files))
+}
+
 /** With files of different sizes, it goes through all of them. `leftOut` has the bytes of each op. */
 export function measureEpoch(job: Given, work: ExecuteWork): { length: number; leftOut: number[] } {
   return { length: epochLength(job, work), leftOut: work.ops.map((_, position) => bytesLeftOut(job, work, position)) }
@@ -120,6 +134,8 @@ export function hasBlocksAsTurns(spec: WorkloadOp, work: ExecuteWork): boolean {
 
 type Choice = Pick<LoadEntry, 'order' | 'parts'> & Partial<LoadEntry>
 
+type Objects = Extract<Source, { kind: 'objects' }>
+
 class Describer {
   readonly #job: Given
   readonly #work: ExecuteWork
@@ -144,19 +160,26 @@ class Describer {
       return { order: 'fresh', parts: [{ ...this.#freshPart(), variant, possibleSizes }] }
     }
 
-    // The inventory counts on a delete taking its prepared objects first.
-    const groups = [
-      ...source.prepared.map((part) => this.#preparedGroup(part)),
-      ...source.listed.map((part) => this.#listedGroup(part)),
-    ]
+    const groups = this.#groupsOf(source)
     if (skew !== undefined) return this.#skewed(groups, skew)
     if (OPERATIONS[op].maker !== undefined) return this.#removals(groups)
     if (op === 'rename' && this.#renamesFromPiles(groups)) return { order: 'once', parts: this.#epochParts(groups) }
     if (hasStretches(this.#spec, this.#work)) return this.#stretches(groups)
+    if (this.#work.jobs !== undefined) return this.#drawn(groups)
     if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
     const grows = this.#work.dynamicPutPool === true && transferOf(op) !== 'put'
     const parts = groups.map((group) => this.#randomPart(group)).filter(({ turns }) => turns > 0)
     return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
+  }
+
+  countOwnFiles(source: Objects): number {
+    const { parts, seat } = this.#toDivide(this.#groupsOf(source), (_, part) => [part])
+    return stretchOf(allBelow(total(parts, ({ count }) => count)), seat.agentIndex, seat.agents, false).count
+  }
+
+  /** The inventory counts on a delete taking its prepared objects first. */
+  #groupsOf({ prepared, listed }: Objects): Group[] {
+    return [...prepared.map((part) => this.#preparedGroup(part)), ...listed.map((part) => this.#listedGroup(part))]
   }
 
   /**
@@ -290,36 +313,61 @@ class Describer {
     })
   }
 
-  /** Agents divide the turns first, then each divides its own among its lanes: so shares don't depend on the number of lanes. */
-  #stretches(groups: readonly Group[]): Choice {
-    const { order = 'random', op } = this.#spec
-    const isEpoch = this.#work.isEpoch === true
+  /** The parts, and this agent's seat among those that still have to divide them. `turnsIn` gets a part whose turns are files. */
+  #toDivide(
+    groups: readonly Group[],
+    turnsIn: (group: Group, files: LoadPart) => LoadPart[],
+  ): { parts: LoadPart[]; seat: Seat } {
+    const { order, blocks } = this.#spec
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
     const isEven = order !== 'interleaved' && groups.every(({ count, seat }) => count % seat.agents === 0)
     // One stretch can't go through files that different agents share.
-    const isDealt =
-      isEven || this.#spec.blocks === 'written' || groups.some(({ seat }) => seat.agents !== groups[0]?.seat.agents)
-    const parts = groups.flatMap(
-      (group) => this.#writtenParts(group) ?? this.#inBlocks(isDealt ? this.#sharePart(group) : this.#wholePart(group)),
-    )
-    const all = { first: 0, step: 1, count: turnsOf({ parts }) }
-    const { agentIndex = 0, agents = 1 } = isDealt ? {} : (groups[0]?.seat ?? {})
+    const isDealt = isEven || blocks === 'written' || groups.some(({ seat }) => seat.agents !== groups[0]?.seat.agents)
+
+    return {
+      parts: groups.flatMap((group) => turnsIn(group, isDealt ? this.#sharePart(group) : this.#wholePart(group))),
+      seat: isDealt ? ALONE : (groups[0]?.seat ?? ALONE),
+    }
+  }
+
+  /** A timed random job chooses one of its files, and then a block. So it needs no sizes ahead. */
+  #drawn(groups: readonly Group[]): Choice {
+    const { parts, seat } = this.#toDivide(groups, (group, files) => [files.count > 0 ? files : this.#wholePart(group)])
+    return { order: 'drawn', parts, stretchOf: sharedFiles(parts, seat, this.#work) }
+  }
+
+  /** Agents divide the turns first, then each divides its own among its jobs or lanes: so shares don't depend on the number of lanes. */
+  #stretches(groups: readonly Group[]): Choice {
+    const { order = 'random', op, blocks } = this.#spec
+    const { isEpoch = false, sharesAsJobs = false } = this.#work
+    const hasJobs = this.#work.jobs !== undefined
     const isInterleaved = order === 'interleaved'
-    const own = stretchOf(all, agentIndex, agents, isInterleaved)
+    const { parts, seat } = this.#toDivide(
+      groups,
+      (group, files) => this.#writtenParts(group) ?? [this.#inBlocks(files)],
+    )
+
+    const all = { first: 0, step: 1, count: turnsOf({ parts }) }
+    const wantsWholeFiles = (hasJobs || sharesAsJobs) && !isInterleaved && blocks !== 'written'
+    const filesOfJob = wantsWholeFiles ? wholeFiles(parts, seat, this.#work) : null
+    const own = filesOfJob?.(0, 1) ?? stretchOf(all, seat.agentIndex, seat.agents, isInterleaved)
+
     // At a fixed rate, the last blocks of a slow lane would wait for it while the others have ended. A sequential stretch stays with
     // its lane, whose open file reads ahead, and so do renames, which the lane takes back. If writes may end early, only the
     // stretches of the lanes tell which blocks they have reached.
     const isPaced = isFixedRate(this.#spec.rate ?? this.#work.rate)
     const needsTrail = this.#work.durationMs !== null && leavesTrail(this.#spec, this.#work)
-    const sharesStretch = isEpoch && isPaced && !needsTrail && order !== 'sequential' && op !== 'rename'
+    const sharesStretch = isEpoch && isPaced && !hasJobs && !needsTrail && order !== 'sequential' && op !== 'rename'
     return {
       order: 'stretch',
       sharesStretch,
       parts,
       shuffle: order === 'random' && op !== 'rename' ? this.#seed : -1,
-      stretchOf(lane, lanes) {
+      stretchOf(job, jobs) {
         if (sharesStretch) return own
-        const stretch = stretchOf(own, lane, lanes, isInterleaved)
+        if (hasJobs && filesOfJob !== null) return filesOfJob(job, jobs)
+
+        const stretch = stretchOf(own, job, jobs, isInterleaved)
         // With more lanes than blocks, they share some.
         return stretch.count > 0 || isEpoch || op === 'rename' ? stretch : own.count > 0 ? own : all
       },

@@ -96,6 +96,18 @@ export const IO_CAUSES = {
     text: 'The bucket may keep old versions, so each agent ended an iteration with operation number {count}',
     advice: 'For a longer load, raise the --size of a profile, or the versioned_tasks of a plan',
   },
+  DEPTH_NOT_REACHED: {
+    ...belowRow,
+    text: 'the depth was not reached: only {reached} of {lanes} operations were in flight on average',
+  },
+  DEPTH_BY_THREADS: {
+    ...belowRow,
+    text: 'the depth may not have reached the storage: this agent could use neither Linux AIO nor io_uring',
+  },
+  DEPTH_INTO_CACHE: {
+    ...belowRow,
+    text: 'the depth only reached the page cache; the storage gets it with direct I/O',
+  },
   WORK_ENDS_LOAD: {
     ...belowRow,
     text: 'ended early, after {seconds} of {duration} s: it had done all its {count:operation}',

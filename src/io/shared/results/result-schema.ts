@@ -51,7 +51,9 @@ const measuring = z.object({
   /** Time to read the clock, ns: included in every latency. 0 if nothing was measured. */
   clockReadNs: amount,
   lanes: count,
-  /** Whether each lane had its own thread, or several shared one: on S3, and through io_uring. Missing in format 1. */
+  /** Only in a stage with jobs, and from format 9. */
+  jobs: count.exactOptional(),
+  /** Whether each lane had its own thread, or several shared one: on S3, and in a ring. Missing in format 1. */
   threads: z.enum(['own', 'shared']).exactOptional(),
   /** Threads that sent the requests. Only on object storage. */
   requestThreads: count.exactOptional(),

@@ -27,7 +27,7 @@ interface CurveOfGroup {
 
 const PERCENTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max']
 /** Settings that only add load. */
-const LOADS = ['concurrency', 'io_rate']
+const LOADS = ['concurrency', 'jobs', 'depth', 'io_rate']
 
 export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): Chart[] {
   const drawn = drawnColumns(of, columns)

@@ -2,6 +2,7 @@
 
 import { type LaneProgress, leavesTrail, progressOf } from '../../../lanes/counters/write-progress.ts'
 import type { Job } from '../../../lanes/jobs.ts'
+import { isPaced } from '../../../lanes/lane-plan.ts'
 import { regionOf } from '../../../lanes/load/load.ts'
 import { describeWorkload } from '../../../lanes/load/workload-load.ts'
 import type { Share } from '../../../shared/objects/shares.ts'
@@ -53,7 +54,7 @@ export function withReached(
   const reached = layouts.flatMap((layout): Reached[] => {
     const { entry, parts } = layout
     const lanes = progressOf(writeProgress, entry)
-    const turns = writtenTurns(lanes, layout)
+    const turns = mayHaveLostTurns(result, work) ? null : writtenTurns(lanes, layout)
     // The process before this one may have come further.
     const isPartial = turns === null || lateByMs !== undefined || lanes.some(({ hasMoreGaps }) => hasMoreGaps)
     const isSure = isClean || !failsLate(work.ops[entry] as WorkloadOp)
@@ -65,6 +66,17 @@ export function withReached(
     })
   })
   return { ...result, forInventory: { ...result.forInventory, reached } }
+}
+
+/**
+ * The counts of a job only name its blocks if each write that it has taken has ended or was given back. A lane that hangs keeps one. So may
+ * a lane of a counted stage whose fixed rate leaves the warm-up just then.
+ */
+function mayHaveLostTurns({ diagnostics = [], code }: StageResult, work: ExecuteWork): boolean {
+  if (work.jobs === undefined) return false
+
+  const hasLostLanes = code === 'LANE_LOST' || diagnostics.some((cause) => cause.code === 'LANES_ABANDONED')
+  return hasLostLanes || (work.opsMax !== null && work.warmupMs > 0 && isPaced(work))
 }
 
 /** With the page cache, the error of a write or of a close may be about earlier writes that had succeeded. */

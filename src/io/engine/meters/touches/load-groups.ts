@@ -71,6 +71,11 @@ function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): 
   if (entry.skew !== null) return inBands(group, entry.skew)
   if (entry.order === 'random') return atRandom(group, entry, part)
   if (entry.order === 'stretch') return [inStretch(inShare(group, part), entry, context)]
+  if (entry.order === 'drawn') {
+    const { blocks, ...unknown } = blocksIn(part, entry.block)
+    const drawn: FileGroup = { ...group, ...unknown, order: 'random', turns: blocks * part.count }
+    return [inStretch(inShare(drawn, part), entry, context)]
+  }
   if (part.shuffle < 0) return [inShare(group, part)]
 
   // The agent's share of an epoch is a random sample of all files.

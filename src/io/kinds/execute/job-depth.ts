@@ -1,0 +1,31 @@
+/** Says if the storage didn't get the depth of a workload's jobs. */
+
+import { busyShareOf } from '../../engine/meters/warnings.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
+import { isPaced, urisOf } from '../../lanes/lane-plan.ts'
+import type { Launched } from '../../lanes/launched.ts'
+import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
+import { JUDGED_SECONDS_MIN } from '../../shared/results/evidence.ts'
+import { kindOf, supports } from '../../shared/schemes.ts'
+import type { ExecuteWork, StageResult } from '../../shared/types.ts'
+
+/** On a fast disk, a job's thread needs up to a third of the time to replace the requests that have ended. */
+const DEPTH_SHARE_MIN = 0.6
+
+export function depthNote(work: ExecuteWork, { seats, boards }: Launched, result: StageResult): AgentCause | null {
+  const { stats, seconds, measuring, status } = result
+  const uris = urisOf(work).filter((uri) => kindOf(uri) === 'files')
+  if (work.jobs === undefined || uris.length === 0 || stats.every(({ count }) => count === 0)) return null
+
+  if (seats.some(({ inJob }, lane) => inJob.depth > 1 && boards[lane]?.head[HEAD.IN_RING] !== 1)) {
+    return causeOf(uris.every((uri) => supports(uri, 'direct')) ? 'DEPTH_BY_THREADS' : 'DEPTH_INTO_CACHE', {})
+  }
+
+  // At a fixed rate, lanes wait on purpose. The time of failed operations isn't known.
+  const hasFailures = status !== 'ok' || stats.some(({ errors }) => errors > 0)
+  if (isPaced(work) || hasFailures || seconds < JUDGED_SECONDS_MIN || measuring.lanes < 2) return null
+
+  const share = busyShareOf(work, result)
+  if (share >= DEPTH_SHARE_MIN) return null
+  return causeOf('DEPTH_NOT_REACHED', { reached: Number((share * measuring.lanes).toFixed(1)), lanes: measuring.lanes })
+}

@@ -1,0 +1,66 @@
+/** Divides the files or blocks of an entry among the agents, and then among the jobs of this agent. Pure. */
+
+import { allBelow } from '../../shared/objects/selection.ts'
+import { type Seat, type Share, stretchOf } from '../../shared/objects/shares.ts'
+import { total } from '../../shared/total.ts'
+import type { ExecuteWork } from '../../shared/types.ts'
+import { type LoadPart, turnsOf } from './load.ts'
+
+/** The turns of one job. One job alone has all turns of the agent. */
+export type JobShares = (job: number, jobs: number) => Share
+
+type Jobs = Pick<ExecuteWork, 'jobs' | 'filesPerJob'>
+
+/** For timed random jobs, whose turns are files. With 2 files and 4 jobs, the first two jobs share the first file. */
+export function sharedFiles(parts: readonly LoadPart[], seat: Seat, work: Jobs): JobShares {
+  const own = filesOfAgent(parts, seat, work)
+  return (job, jobs) => atLeastOne(own, job, jobs)
+}
+
+/** For jobs that go through their blocks. Null if the agents have more jobs than files, so that they must divide the blocks. */
+export function wholeFiles(parts: readonly LoadPart[], seat: Seat, work: Jobs): JobShares | null {
+  // All agents must decide alike, so the number in the plan counts, even if this agent has fewer lanes.
+  if (filesIn(parts) < seat.agents * plannedJobs(work)) return null
+
+  const own = filesOfAgent(parts, seat, work)
+  return (job, jobs) => {
+    const files = stretchOf(own, job, jobs, false)
+    const first = firstTurnOf(parts, files.first)
+    return { first, step: 1, count: firstTurnOf(parts, files.first + files.count) - first }
+  }
+}
+
+/** `auto` never makes more jobs than the agent has files. */
+function plannedJobs({ jobs }: Jobs): number {
+  return typeof jobs === 'number' ? jobs : 1
+}
+
+function filesIn(parts: readonly LoadPart[]): number {
+  return total(parts, ({ count }) => count)
+}
+
+function filesOfAgent(parts: readonly LoadPart[], { agentIndex, agents }: Seat, work: Jobs): Share {
+  const own = atLeastOne(allBelow(filesIn(parts)), agentIndex, agents)
+  if (work.filesPerJob === undefined) return own
+
+  return { ...own, count: Math.min(own.count, work.filesPerJob * plannedJobs(work)) }
+}
+
+function atLeastOne(files: Share, index: number, pieces: number): Share {
+  if (files.count >= pieces || files.count === 0) return stretchOf(files, index, pieces, false)
+
+  return { first: files.first + Math.floor((index * files.count) / pieces), step: 1, count: 1 }
+}
+
+/** The files of all parts are numbered in a row. The number after the last one gives the end of the turns. */
+function firstTurnOf(parts: readonly LoadPart[], file: number): number {
+  let within = file
+  let before = 0
+
+  for (const { count, turns, starts, blocks } of parts) {
+    if (within < count) return before + (starts?.[within] ?? within * blocks)
+    within -= count
+    before += turns
+  }
+  return turnsOf({ parts })
+}
