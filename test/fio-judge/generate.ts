@@ -1,0 +1,135 @@
+/** Lines of fio from a seed. They leave out what the translation names as a difference, such as jobs that read the same blocks. */
+
+import { Prng } from '../sim/prng.ts'
+import type { Layer } from './storage.ts'
+
+type Options = Record<string, string | number | true>
+
+const KIB = 1024
+/** A loop device queues 128 requests, and the guest's NFS server has 8 threads. */
+const IN_FLIGHT_MAX: Readonly<Record<Layer, number>> = { fuse: 256, ext4: 64, device: 64, nfs: 8 }
+const BYTES_IN_FLIGHT_MAX = 2048 * KIB
+/** Blocks for each request in flight. With fewer, random requests would often follow each other by chance. */
+const ROUNDS = 64
+const ALIASES: Readonly<Record<string, string>> = { rw: 'readwrite', bs: 'blocksize' }
+
+interface Choices {
+  readonly rw: string
+  readonly jobs: number
+  readonly depth: number
+  readonly blockBytes: number
+  readonly isTimed: boolean
+}
+
+/** `target`: a folder, or the device. `delayMs`: the time of each request. */
+export function fioLineOf(seed: number, layer: Layer, target: string, delayMs: number): string[] {
+  const dice = new Prng(seed)
+  const rw = dice.pick([
+    'read',
+    'write',
+    'randread',
+    'randwrite',
+    'read',
+    'write',
+    'randread',
+    'randwrite',
+    'randrw',
+    'rw',
+  ])
+  const jobs = dice.pick([1, 1, 1, 2, 3, 4, 8, 16].filter((count) => count <= IN_FLIGHT_MAX[layer]))
+  const depth = dice.pick([1, 1, 1, 2, 4, 8, 16, 32, 128].filter((count) => jobs * count <= IN_FLIGHT_MAX[layer]))
+
+  // Below a file system or a device, the kernel splits larger blocks by the pages of their buffers.
+  const largest = Math.min(layer === 'fuse' ? 1024 * KIB : 128 * KIB, BYTES_IN_FLIGHT_MAX / (jobs * depth))
+  const blockBytes = KIB * dice.pick([4, 4, 8, 16, 64, 128, 256, 1024].filter((kib) => kib * KIB <= largest))
+  const choices: Choices = { rw, jobs, depth, blockBytes, isTimed: rw.endsWith('rw') || dice.chance(0.65) }
+
+  const options: Options = {
+    rw,
+    ...((blockBytes > 4 * KIB || dice.chance(0.5)) && { bs: sizeText(blockBytes, dice) }),
+    ...(jobs > 1 && { numjobs: jobs }),
+    ...(rw.endsWith('rw') && dice.pick<Options>([{}, { rwmixread: 75 }, { rwmixwrite: 80 }])),
+    ...engineOf(choices, layer, dice),
+    ...filesOf(choices, layer, target, dice),
+    ...endOf(choices, delayMs, dice),
+    ...paceOf(choices, delayMs, dice),
+    ...dice.pick<Options>([
+      {},
+      { thread: true },
+      { randrepeat: 0, verify: 0 },
+      { group_reporting: true, eta: 'never' },
+    ]),
+  }
+  return [
+    '--name=job',
+    ...dice.shuffled(Object.entries(options)).flatMap(([name, value]) => wordsOf(name, value, dice)),
+  ]
+}
+
+function engineOf({ depth }: Choices, layer: Layer, dice: Prng): Options {
+  if (depth > 1) return { ioengine: 'libaio', direct: 1, iodepth: depth }
+
+  // On other layers, the page cache would keep buffered requests from the log.
+  const buffered: Options[] = layer === 'fuse' ? [{}, { ioengine: 'libaio', iodepth: 8 }] : []
+  return dice.pick<Options>([
+    { direct: 1 },
+    { ioengine: 'libaio', buffered: 0 },
+    { ioengine: 'sync', direct: 1, iodepth: 16 },
+    ...buffered,
+  ])
+}
+
+function filesOf({ rw, jobs, depth, blockBytes, isTimed }: Choices, layer: Layer, target: string, dice: Prng): Options {
+  const bytes = ROUNDS * depth * blockBytes
+  const size = sizeText(bytes, dice)
+  const isRandom = rw.startsWith('rand')
+
+  if (layer === 'device' || dice.chance(0.35)) {
+    const filename = layer === 'device' ? target : `${target}/shared`
+    if (isRandom && isTimed) return { filename, size: sizeText(jobs * bytes, dice) }
+    return { filename, size, ...(jobs > 1 && { offset_increment: size }) }
+  }
+  if (dice.chance(0.7)) return { directory: target, size }
+
+  return {
+    directory: target,
+    nrfiles: 2,
+    ...(dice.chance(0.5) ? { size } : { filesize: sizeText(bytes / 2, dice) }),
+    ...(!isRandom && { file_service_type: 'sequential' }),
+  }
+}
+
+function endOf({ rw, isTimed }: Choices, delayMs: number, dice: Prng): Options {
+  if (!isTimed)
+    return dice.pick<Options>([{}, { runtime: '1m' }, rw.endsWith('read') ? { loops: 2 } : { end_fsync: 1 }])
+
+  return {
+    time_based: true,
+    runtime: dice.pick([`${100 * delayMs}ms`, delayMs / 10]),
+    ...(dice.chance(0.15) && { ramp_time: 1 }),
+    ...(rw.endsWith('write') && { overwrite: 1 }),
+    ...(rw.startsWith('rand') && dice.chance(0.5) && { norandommap: true }),
+  }
+}
+
+/** Syncs, or a rate that the storage can serve even if all writes wait for each other. */
+function paceOf({ rw, jobs, depth, blockBytes, isTimed }: Choices, delayMs: number, dice: Prng): Options {
+  if (!isTimed) return {}
+  if (depth === 1 && rw.endsWith('write') && dice.chance(0.6)) return { fdatasync: 1 }
+  if ((depth === 1 && jobs > 1) || dice.chance(0.75)) return {}
+
+  const rate = Math.ceil((400 * depth) / delayMs)
+  if (rw.endsWith('rw')) return { rate_iops: `${rate},${Math.ceil(rate / 4)}` }
+  return dice.chance(0.5) ? { rate_iops: rate } : { rate: sizeText(rate * blockBytes, dice) }
+}
+
+function sizeText(bytes: number, dice: Prng): string {
+  const inMib = bytes % (KIB * KIB) === 0 ? [`${bytes / KIB / KIB}M`] : []
+  return dice.pick([String(bytes), `${bytes / KIB}k`, `${bytes / KIB}KB`, ...inMib])
+}
+
+function wordsOf(name: string, value: Options[string], dice: Prng): string[] {
+  const flag = dice.pick(['--', '--', '--', '-']) + dice.pick([name, ALIASES[name] ?? name])
+  if (value === true) return [flag]
+  return dice.chance(0.8) ? [`${flag}=${value}`] : [flag, String(value)]
+}

@@ -1,0 +1,140 @@
+/** Runs a line of fio and our line for it on a storage that logs them, and compares the two. */
+
+import { execFile } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { sum } from '../../bench/statistics.ts'
+import type { RunSummary } from '../../src/cli/model/mod.ts'
+import { type Difference, differencesOf, type JobFacts, type Measured, rateOf } from './compare.ts'
+import { fioLineOf } from './generate.ts'
+import type { Request, Storage } from './storage.ts'
+import { traitsOf } from './traits.ts'
+
+export interface Trial {
+  /** A seed, or fio's flags with TARGET in place of the folder or the device. */
+  readonly line: number | string
+  /** Paceline runs without io_uring. */
+  readonly deniesRing?: boolean
+  /** Our words after "paceline", with TARGET, in place of the line that `load` prints. */
+  readonly ours?: string | undefined
+  /** Only stages whose names begin like this are compared. Default: all measured ones. */
+  readonly stage?: string | undefined
+}
+
+export interface Judgment {
+  readonly differences: readonly Difference[]
+  /** Both lines, their main figures, and the differences. */
+  readonly text: string
+}
+
+interface FioReport {
+  readonly jobs: readonly {
+    readonly 'job options': Readonly<Record<string, string>>
+    readonly read: { readonly iops: number }
+    readonly write: { readonly iops: number }
+  }[]
+}
+
+const PACELINE = [process.execPath, fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))]
+const TIMEOUT_MS = 150_000
+const EXIT_USAGE = 2
+/** A run looks at its lock file every two seconds. No file of a load is this small. */
+const LOCK_BYTES_MAX = 511
+
+export async function judge(storage: Storage, trial: Trial): Promise<Judgment> {
+  if (storage.layer === 'device') return await judgeOn(storage, storage.target, trial)
+
+  const folder = await mkdtemp(path.join(storage.target, 'line-'))
+  try {
+    return await judgeOn(storage, folder, trial)
+  } finally {
+    await rm(folder, { recursive: true })
+  }
+}
+
+async function judgeOn(storage: Storage, target: string, trial: Trial): Promise<Judgment> {
+  const { layer, delayMs } = storage
+  const wordsIn = (text: string): string[] => text.replaceAll('TARGET', target).split(' ')
+  const fioWords = typeof trial.line === 'number' ? fioLineOf(trial.line, layer, target, delayMs) : wordsIn(trial.line)
+  const ourWords = trial.ours === undefined ? await printedLine(fioWords) : wordsIn(trial.ours)
+
+  const { fio, facts } = await measureFio(storage, fioWords)
+  const ours = await measureOurs(storage, ourWords, trial, facts)
+  const differences = differencesOf(fio, ours, facts, layer)
+
+  const figures = (side: Measured): string => `depth ${side.depth}, ${rateOf(side).toFixed(0)}/s`
+  const lines = [
+    `fio ${fioWords.join(' ')}  # ${figures(fio)}`,
+    `paceline ${ourWords.join(' ')}  # ${figures(ours)}`,
+    ...differences.map(({ text }) => `! ${text}`),
+  ]
+  return { differences, text: lines.join('\n').replaceAll(target, 'TARGET') }
+}
+
+/** The words after "paceline", as a shell reads them. */
+async function printedLine(fioWords: readonly string[]): Promise<string[]> {
+  const { stderr } = await run([...PACELINE, 'load', ...fioWords], EXIT_USAGE)
+  const [, line] = /^ *paceline (load .*)$/m.exec(stderr) ?? []
+  if (line === undefined) throw new Error(`No line was printed for ${fioWords.join(' ')}:\n${stderr}`)
+
+  const { stdout } = await run(['bash', '-c', `printf '%s\\0' ${line}`])
+  return stdout.split('\0').slice(0, -1)
+}
+
+async function measureFio(storage: Storage, words: readonly string[]): Promise<{ fio: Measured; facts: JobFacts }> {
+  // This keeps the writes that lay out its files from the log.
+  await run(['fio', ...words, '--create_only=1'])
+  const { result, log } = await storage.watch(() => run(['fio', '--output-format=json', ...words]))
+
+  // Notes may come before the document.
+  const { jobs }: FioReport = JSON.parse(result.stdout.slice(result.stdout.indexOf('{')))
+  const options = jobs[0]?.['job options'] ?? {}
+  const facts: JobFacts = {
+    jobs: Number(options.numjobs ?? 1),
+    isTimed: 'time_based' in options,
+    hasRate: 'rate' in options || 'rate_iops' in options,
+  }
+  const figure = sum(jobs.map(({ read, write }) => read.iops + write.iops))
+  return { fio: { ...traitsOf([log], facts.jobs), figure }, facts }
+}
+
+async function measureOurs(
+  storage: Storage,
+  words: readonly string[],
+  trial: Trial,
+  facts: JobFacts,
+): Promise<Measured> {
+  const { scratch, layer, target, delayMs } = storage
+  const command = [
+    ...(trial.deniesRing ? [path.join(scratch, 'without-ring')] : []),
+    ...PACELINE,
+    ...words,
+    ...(layer === 'device' ? ['--allow', target] : []),
+    ...['--json', '--out', path.join(scratch, 'results')],
+  ]
+  const { result, log } = await storage.watch(() => run(command))
+
+  const { summary }: { summary: RunSummary } = JSON.parse(result.stdout)
+  const stages = summary.stages.filter(({ name, type }) =>
+    trial.stage === undefined ? type === 'execute' && name !== 'fill' : name.startsWith(trial.stage),
+  )
+  const ofData = log.filter(({ fileBytes }) => fileBytes > LOCK_BYTES_MAX)
+  // The clocks differ a little. The last request of the stage before has arrived a whole delay before that one ended.
+  const during = ({ startedAt, endedAt }: { startedAt: number; endedAt: number }): Request[] =>
+    ofData.filter(({ arrivedAt }) => arrivedAt > startedAt - delayMs / 2 && arrivedAt < endedAt)
+
+  const passes = stages.flatMap(({ agents }) => agents).map(during)
+  const figure = sum(stages.flatMap(({ ops }) => ops.map(({ opsPerSecond }) => opsPerSecond))) / stages.length
+  return { ...traitsOf(passes, facts.jobs), figure }
+}
+
+function run([program = '', ...words]: readonly string[], exit = 0): Promise<{ stdout: string; stderr: string }> {
+  return new Promise((resolve, reject) => {
+    execFile(program, words, { timeout: TIMEOUT_MS, maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
+      const end = error === null ? 0 : (error.signal ?? error.code)
+      if (end === exit) resolve({ stdout, stderr })
+      else reject(new Error(`${program} ${words.join(' ')} ended with ${end}:\n${stderr}`))
+    })
+  })
+}
