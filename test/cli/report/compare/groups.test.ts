@@ -81,6 +81,11 @@ describe('groups', () => {
     expect(compareMany(runs).table).toMatchObject({ of: 'runs', settings: [] })
   })
 
+  it("don't differ by the port of a mount", () => {
+    const runs = ['rw,port=20450,hard', 'rw,port=20636,hard', 'rw,hard'].map((one) => generatedRun(mounted(one)))
+    expect(compareMany(runs).table).toMatchObject({ of: 'runs', settings: [] })
+  })
+
   it('get a note if the settings differ within a label', () => {
     const { warnings } = compareMany([
       ...thrice('a', 100, mounted('rw,nconnect=1')),

@@ -41,7 +41,7 @@ export function settingsOf({ run, agents, storage, machines }: RunSummary, plan:
     device: sources.filter((source) => source.startsWith('/dev/')),
     // "linux 6.1.0 x64", or "linux x64" if Deno wasn't allowed to ask.
     kernel: machines.map(({ system }) => system.split(' ').slice(1, -1).join(' ')),
-    [MOUNT_OPTIONS]: onFiles.map(({ settings }) => settings?.mountOptions),
+    [MOUNT_OPTIONS]: onFiles.map(({ settings }) => settings?.mountOptions && withoutPort(settings.mountOptions)),
     scheduler: onFiles.map(({ settings }) => settings?.scheduler),
     read_ahead: onFiles.map(({ settings }) => settings?.readAhead),
     write_cache: onFiles.map(({ settings }) => settings?.writeCache),
@@ -53,6 +53,11 @@ export function settingsOf({ run, agents, storage, machines }: RunSummary, plan:
     if (known.size > 0) found.set(key, [...known].sort().join(' + '))
   }
   return { plan: plan && new Map([...plan].map(([key, value]) => [key, cleaned(value)])), found }
+}
+
+/** A mount through a local proxy, as with Amazon EFS, gets another port each time. */
+function withoutPort(mountOptions: string): string {
+  return mountOptions.split(',').filter((option) => !option.startsWith('port=')).join(',')
 }
 
 /** Without "user:password@", the query of a URL, and options such as "secret=…" in the source of a mount. */
