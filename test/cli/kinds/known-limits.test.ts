@@ -8,6 +8,8 @@ import { statsOf } from '../samples.ts'
 interface Situation {
   readonly fileSystem?: string
   readonly isMiss?: true
+  /** The example of the first agent is a read of a deleted file, or those of both are. */
+  readonly readsDeleted?: 'a' | 'both'
   readonly isOneMount?: true
   /** Each agent had this many rounds, and none broke the promise. */
   readonly goodRounds?: number
@@ -18,17 +20,19 @@ const SMB: Situation = { fileSystem: 'cifs' }
 
 /** Two agents have tested the promise. If one mount is enough to break it, only the second one has the options. */
 function runOf(promise: PromiseName, options: string, situation: Situation) {
-  const { fileSystem = 'nfs', isMiss, isOneMount, goodRounds, areNamed } = situation
+  const { fileSystem = 'nfs', isMiss, readsDeleted, isOneMount, goodRounds, areNamed } = situation
   const rounds = goodRounds ?? 9
   const agents = ['a', 'b']
   const works = agents.map((agent) => {
-    const call = { agent, uri: 'file:///b/1', what: 'read', at: 0, ...(isMiss && { isMiss }) }
+    const isOfDeleted = readsDeleted === 'both' || readsDeleted === agent
+    const marks = isOfDeleted ? { isOfDeleted } : isMiss && { isMiss }
+    const call = { agent, uri: 'file:///b/1', what: 'read', at: 0, ...marks }
     const counts = { rounds, contested: rounds, across: rounds, broken: goodRounds ? 0 : rounds, undecided: 0 }
     const examples = goodRounds ? [] : [{ what: 'it went wrong', calls: [call] }]
     const tally = { promise, ...counts, examples, error: '', refusal: '' }
     const mount = {
       fileSystem,
-      options: ['acdirmax=50', ...(agent === 'b' || isMiss || goodRounds ? options.split(',') : [])],
+      options: ['acdirmax=50', ...(agent === 'b' || marks || goodRounds ? options.split(',') : [])],
     }
     const ways = [{ base: 'file:///a/', host: 'h', through: isOneMount ? 'a' : agent, ...mount }]
     const report: Report = { agent, run: '0123456789ab', serial: 1, isFinal: true, ways, tallies: [tally] }
@@ -56,6 +60,8 @@ it.each<[PromiseName, string, Situation, RegExp]>([
   ['delete_stays', 'lookupcache=pos', {}, /Mount with lookupcache=none/],
   ['list_after_write', 'nocto', {}, /option nocto /],
   ['read_after_write', 'local_lock=none', { isMiss: true }, /Mount with lookupcache=positive/],
+  ['read_after_write', 'local_lock=none', { isMiss: true, readsDeleted: 'a' }, /Mount with lookupcache=positive/],
+  ['read_after_write', 'lookupcache=pos', { readsDeleted: 'both' }, /deleted file.*Mount with lookupcache=none/],
   ['append', 'vers=3.1.1', { fileSystem: 'smb3' }, /SMB mount never promises this/],
   ['range_lock', 'localflock', { fileSystem: 'lustre' }, /option localflock .*Mount with flock/],
   ['flock', 'tuneUseGlobalAppendLocks=1', { fileSystem: 'beegfs' }, /Set tuneUseGlobalFileLocks/],
@@ -73,6 +79,8 @@ it.each<[string, PromiseName, string, Situation]>([
   ['locks that go to the server', 'flock', 'local_lock=none', {}],
   ['an option for the other kind of lock', 'range_lock', 'local_lock=flock', {}],
   ['old contents', 'read_after_write', 'local_lock=none', {}],
+  ['old contents beside a deleted file', 'read_after_write', 'local_lock=none', { readsDeleted: 'a' }],
+  ['a deleted file without a cache of names', 'read_after_write', 'lookupcache=none', { readsDeleted: 'both' }],
   ['a miss that no cache explains', 'read_after_write', 'lookupcache=pos', { isMiss: true }],
   ['a promise that no option changes', 'exclusive_create', 'nolock,nocto', {}],
   ['another file system', 'append', 'nolock', { fileSystem: 'ceph' }],

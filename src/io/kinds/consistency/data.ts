@@ -86,6 +86,8 @@ export const callSchema = z.object({
   requestId: text(200).exactOptional(),
   /** The answer was that there is no such name. */
   isMiss: z.literal(true).exactOptional(),
+  /** The read found what the name had before it was deleted and written again. Missing in formats 1 to 8. */
+  isOfDeleted: z.literal(true).exactOptional(),
 })
 export type Call = Data<typeof callSchema>
 

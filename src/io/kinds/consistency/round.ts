@@ -79,6 +79,8 @@ export class Round {
   isResting = false
   /** When the last write to the name was acknowledged. */
   #wroteAt = Number.NEGATIVE_INFINITY
+  /** What the name had before the round deleted it. Reads that still find this are marked. */
+  deletedContents: string | null = null
 
   constructor(table: Table, number: number, seats: Round['seats']) {
     this.table = table
@@ -122,7 +124,8 @@ export class Round {
     const answer = await peers.ask(seat.agent, ask, deadline)
     if (WRITES.includes(ask.op) && answer.is === 'done') this.#wroteAt = clock.now()
     names.areLimited ||= answer.isThrottled === true && answer.isConflict === true
-    return { ...answer, seat, op: ask.op, name: ask.name, sent: ask.contents ?? '' }
+    const reply = { ...answer, seat, op: ask.op, name: ask.name, sent: ask.contents ?? '' }
+    return answer.contents === this.deletedContents ? { ...reply, isOfDeleted: true } : reply
   }
 
   /** Repeats a read or a listing until one is answered, also while earlier ones hang. At the deadline, gives the first failure. */

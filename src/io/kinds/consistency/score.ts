@@ -141,9 +141,10 @@ export class Score {
     return { ...tally, visible: { typicalMs, longestMs, never } }
   }
 
-  #callOf({ seat, way, name, op, is, at, requestId }: Reply): Call {
+  #callOf({ seat, way, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
     const uri = way.base + this.#prefix + name
     const call = { agent: seat.agent, uri, what: `${op}: ${ANSWERS[is]}`, at, ...(requestId ? { requestId } : {}) }
+    if (isOfDeleted) return { ...call, isOfDeleted }
     return is === 'missing' ? { ...call, isMiss: true } : call
   }
 }

@@ -19,6 +19,8 @@ export interface Reply extends Timed {
   readonly name: string
   /** The contents that the call was to write. */
   readonly sent: string
+  /** A read found what the name had before it was deleted. */
+  readonly isOfDeleted?: true
 }
 
 export type Pair = readonly [Reply, Reply]

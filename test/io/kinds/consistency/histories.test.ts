@@ -57,6 +57,15 @@ it.each<[Lie, PromiseName, RegExp]>([
   expect(alarmsOf(played)[0]?.what).toMatch(what)
 })
 
+it.each<[Lie, boolean]>([
+  ['opens deleted files', true],
+  ['caches contents of equal size', false],
+])('says of a storage that %s whether only deleted files had old data', async (lie, areDeleted) => {
+  const alarms = alarmsOf(await play({ lie, promises: ['read_after_write'], agents: 2, durationMs: 250 }))
+  expect(alarms).not.toEqual([])
+  expect(alarms.every(({ calls }) => calls.at(-1)?.isOfDeleted)).toBe(areDeleted)
+})
+
 it.each([
   ['AWS', 150],
   ['Google', 4000],

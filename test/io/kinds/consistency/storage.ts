@@ -23,6 +23,7 @@ export type Lie =
   | 'refuses deleted names'
   | 'hides names that return'
   | 'caches contents of equal size'
+  | 'opens deleted files'
   | 'remembers a second miss'
   | 'grants no lock'
   | 'ignores conditions in parts'
@@ -212,6 +213,8 @@ export class Storage {
           if (lie === 'remembers a second miss' && (misses.get(name) ?? 0) > 1) return MISSING
           if (contents === undefined || (lie === 'hides names that return' && wasDeleted(name))) return MISSING
           const first = this.#states.get(name)?.[0]?.contents ?? contents
+          if (lie === 'opens deleted files' && wasDeleted(name))
+            return { is: 'done', value: { contents: first, version: '' } }
           const isCached = lie === 'caches contents of equal size' && first.length === contents.length
           return { is: 'done', value: { contents: isCached ? first : contents, version: versionOf(contents) ?? '' } }
         }),

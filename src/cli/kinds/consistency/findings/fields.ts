@@ -49,12 +49,14 @@ const promiseSchema = z.object({
           at: text,
           requestId: text.optional(),
           isMiss: z.boolean().optional(),
+          isOfDeleted: z.boolean().optional(),
         }),
       ),
     }),
   ),
 })
 export type Tested = z.infer<typeof promiseSchema>
+export type Example = Tested['examples'][number]
 
 const consistencySchema = z.object({
   promises: z.array(promiseSchema),

@@ -7,9 +7,9 @@
 
 import { countedRounds, countedRoundsAfter, ROUNDS_NEEDED } from '../../../../io/mod.ts'
 import type { Cause, StageFacts, StageWith } from '../../../model/findings.ts'
-import { knownLimitOf, type MountFacts } from '../known-limits.ts'
+import { knownLimitOf, type LimitValues, type MountFacts } from '../known-limits.ts'
 import { causeOf } from './causes.ts'
-import type { Consistency, Own, Tested } from './fields.ts'
+import type { Consistency, Example, Own, Tested } from './fields.ts'
 import { joinRuns, runsOnOneStorage } from './join.ts'
 import type { Breach, Counts, Shortfall } from './sentences.ts'
 
@@ -79,15 +79,42 @@ function shortfallOf({ kinds = [] }: Tested, ways: number, afterMs?: number): Sh
 
 function judgeBroken({ name, broken, rounds, visible, examples }: Tested, { mounts }: AllRuns): Cause {
   const { longestMs = 0, never = 0 } = visible ?? {}
-  const [first] = examples
-  const { uri, at, requestId } = first?.calls.at(-1) ?? {}
-  const areMisses = first !== undefined && examples.every(({ calls }) => calls.at(-1)?.isMiss)
-  const known = knownLimitOf(name, mounts, areMisses, true)
-  const values: Breach = { name, broken, rounds, longestMs, never, example: first?.what, uri, at, requestId, ...known }
+  const { example, known } = explain(name, examples, mounts)
+  const { uri, at, requestId } = example?.calls.at(-1) ?? {}
+  const values: Breach = {
+    name,
+    broken,
+    rounds,
+    longestMs,
+    never,
+    example: example?.what,
+    uri,
+    at,
+    requestId,
+    ...known,
+  }
 
   const figure =
     longestMs === 0 ? { value: broken, unit: 'count' as const } : { value: longestMs / 1000, unit: 's' as const }
   return causeOf('PROMISE_BROKEN', values, { check: name, ...figure, ...(never > 0 && { isLowerBound: true }) })
+}
+
+/** The example to show, and its known limit. A limit is only named if known limits explain all examples. */
+function explain(
+  name: Tested['name'],
+  examples: readonly Example[],
+  mounts: readonly MountFacts[],
+): { example: Example | undefined; known: LimitValues } {
+  const limitOf = (example: Example | undefined): LimitValues => {
+    const { isMiss = false, isOfDeleted = false } = example?.calls.at(-1) ?? {}
+    // A client that still opens a deleted file also does so after the name has been written again.
+    return knownLimitOf(isOfDeleted ? 'delete_stays' : name, mounts, isMiss, true)
+  }
+  if (examples.some((one) => limitOf(one).knownLimit === undefined)) return { example: examples[0], known: {} }
+
+  // Reading a deleted file needs a narrow timing, so any other limit matters more.
+  const example = examples.find(({ calls }) => !calls.at(-1)?.isOfDeleted) ?? examples[0]
+  return { example, known: limitOf(example) }
 }
 
 function judgeUnbroken(promise: Tested, all: AllRuns): Cause {

@@ -57,7 +57,10 @@ export function settingsOf({ run, agents, storage, machines }: RunSummary, plan:
 
 /** A mount through a local proxy, as with Amazon EFS, gets another port each time. */
 function withoutPort(mountOptions: string): string {
-  return mountOptions.split(',').filter((option) => !option.startsWith('port=')).join(',')
+  return mountOptions
+    .split(',')
+    .filter((option) => !option.startsWith('port='))
+    .join(',')
 }
 
 /** Without "user:password@", the query of a URL, and options such as "secret=…" in the source of a mount. */

@@ -16,6 +16,7 @@ export const readAfterWrite: Rule = {
     if (kind === 'deleted_name') {
       const remove = await round.call(round.seats[0], { op: 'delete' })
       if (!isDone(remove)) return round.table.judge(undecided([remove]))
+      round.deletedContents = old
     }
 
     // A cache that only compares sizes misses a version of equal size, and one that keeps sizes cuts a longer version short.
