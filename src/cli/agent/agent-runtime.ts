@@ -386,6 +386,11 @@ export class AgentRuntime {
     return prepared?.plan.stages[sequence - 1]?.expectedSeconds ?? null
   }
 
+  async warmupSeconds(sequence: number): Promise<number> {
+    const prepared = await this.#prepared.catch(() => null)
+    return prepared?.plan.stages[sequence - 1]?.warmupSeconds ?? 0
+  }
+
   /** Names of the commands that the submitter runs during the stage. */
   async submitterCommands(sequence: number): Promise<string[]> {
     const prepared = await this.#prepared.catch(() => null)

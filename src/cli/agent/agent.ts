@@ -199,7 +199,16 @@ class PlanWork {
       this.#recorder.write('a result that is too large to send', (results) =>
         results?.folder.keepWhole(this.agent, sequence, report),
       )
-    this.stages = new OwnStages({ mesh, observers, kill, beforeReady, runtime, exchange, keepWhole })
+    this.stages = new OwnStages({
+      mesh,
+      observers,
+      kill,
+      beforeReady,
+      runtime,
+      exchange,
+      keepWhole,
+      recorder: this.#recorder,
+    })
 
     this.#opened = this.#recorder.use(() => this.#open()).catch((error) => this.#warn('Cannot write results', error))
     this.#recorder.write('results', () => this.#opened)
@@ -226,7 +235,7 @@ class PlanWork {
     const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
     observers.outline(this.#start.plan, outline)
     const journal = await Journal.open({ out, runId, start: this.#start, outline })
-    this.#recorder.keepEditions(journal.folder.dir, this.exchange.editions)
+    this.#recorder.keepEditions(journal.folder.dir, this.exchange.editions, this.#start.spec)
     await this.#takeOver(journal).catch((error) =>
       this.#warn("Could not take over the former process's results", error),
     )

@@ -11,7 +11,7 @@ import {
   type ToldAction,
 } from '../../io/mod.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
-import { type Outage, stepLoadOf } from '../results/mod.ts'
+import { holdsSyncs, type Journal, type Outage, type Recorder, stepLoadOf } from '../results/mod.ts'
 import { type ReportContent, reportShare, type ToldReport, toldReport } from '../results/reports/stage-report.ts'
 import { sumOf } from '../results/reports/stage-result.ts'
 import { atMost } from '../shared/at-most.ts'
@@ -34,6 +34,7 @@ export interface OwnStagesOptions {
   /** The flag `--kill`. */
   readonly kill: string | undefined
   readonly beforeReady: BeforeReady | undefined
+  readonly recorder: Pick<Recorder<Journal>, 'hold' | 'written'>
   /** Gets a report that is too large to be sent. */
   readonly keepWhole: (sequence: number, report: string) => void
 }
@@ -42,6 +43,9 @@ type RunStage = Extract<Output, { type: 'run_stage' }>
 
 /** The next stage is armed before this one is reported ready, unless arming takes longer than this. */
 const ARM_AHEAD_MS = 3000
+
+/** If the plan holds syncs, an agent waits this long for those that it can't leave out. A disk that hangs must not stop the plan. */
+const SYNCS_MS = 5000
 
 /** An agent that leaves waits this long for its stage to stop. After that, its last edition counts. */
 const STOP_MS = 1000
@@ -107,7 +111,7 @@ export class OwnStages {
 
   async #run(event: RunStage, signal: AbortSignal): Promise<void> {
     const { plan, sequence, members, late } = event
-    const { mesh, beforeReady } = this.#options
+    const { mesh, beforeReady, recorder } = this.#options
     if (event.makeUp !== undefined) return await this.#help(event, event.makeUp, signal)
     if (sequence < this.#runtime.firstSequence)
       return await passBarrier({ event, runtime: this.#runtime, mesh, signal })
@@ -129,6 +133,8 @@ export class OwnStages {
       return
     }
     await beforeReady?.(plan, { sequence, status, payload })
+    // A new folder and a large report are synced in any case, which must not last into the next stage.
+    if (holdsSyncs(this.#start.spec) && (sequence === 1 || whole !== null)) await atMost(SYNCS_MS, recorder.written)
     // Arm first: the last agent to be ready would otherwise start late.
     if (status === 'ok') await this.#armAhead(sequence + 1, members)
     mesh.ready(plan, sequence, status, payload)
@@ -159,10 +165,12 @@ export class OwnStages {
     amend = (report: ReportContent) => report,
   ): Promise<ReportContent> {
     const { plan, sequence, makeUp } = event
-    const { mesh, exchange } = this.#options
+    const { mesh, exchange, recorder } = this.#options
+    const warmupSeconds = this.#runtime.warmupSeconds(sequence)
     // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
     const onProgress = (progress: StageProgress): void => {
       mesh.working?.(plan, sequence)
+      void warmupSeconds.then((seconds) => recorder.hold.progressed(sequence, progress, seconds))
       this.#tell(sequence, progress)
     }
     const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }

@@ -48,6 +48,8 @@ export interface PlanStage {
   readonly isDelayed?: boolean
   /** Its load starts when all agents are armed, which may be long after the barrier before it. */
   readonly waitsUntilArmed?: boolean
+  /** Default: 0. */
+  readonly warmupSeconds?: number
   /** It deletes what the other stages create. */
   readonly cleans?: boolean
   /** Only this many members work, the first ones. The others wait at the barrier. Default: all. */

@@ -39,6 +39,7 @@ export {
 } from './figures/step-load.ts'
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
 export { damageCause, damageError, withDamage, withUnwritten } from './folder/damage.ts'
+export { DeferredFolder } from './folder/deferred-folder.ts'
 export { EditionJournal, readEditions, removeEditions, tornEditionFiles } from './folder/editions/edition-journal.ts'
 export {
   EditionCursor,
@@ -66,6 +67,7 @@ export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'
 export { Recorder } from './folder/recorder.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
+export { holdsSyncs } from './folder/sync-hold.ts'
 export type * from './folder/types.ts'
 export { openResults } from './folder/writer.ts'
 export { type JudgedRow, type JudgedRun, type JudgedStep, judgeRun } from './record/judge-run.ts'

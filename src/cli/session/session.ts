@@ -27,7 +27,9 @@ import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import {
   type Decided,
+  DeferredFolder,
   Editions,
+  holdsSyncs,
   noteOf,
   type OpenFolder,
   openResults,
@@ -212,6 +214,7 @@ class Session {
     try {
       const end = await Promise.race([following, signals.second, this.#earlyQuit(), this.#cutOffEnd()])
       this.#isOver.resolve()
+      this.#catchUp()
       if (typeof end === 'string') {
         // A folder without its first decision belongs to no plan, so the whole results would never replace it.
         await atMost(QUIT_WRITES_MS, Promise.race([this.#recorder.written, signals.second]))
@@ -279,8 +282,7 @@ class Session {
       case 'digest':
         return this.#show(withDigest(this.#view, document.digest))
       case 'progress':
-        this.#commands.progressed(document.sequence, document.progress)
-        return this.#show(withProgress(this.#view, document.peer, document.sequence, document.progress))
+        return this.#takeProgress(document)
       case 'leader':
         return this.#show(withLeader(this.#view, document.name))
       case 'alive':
@@ -297,6 +299,12 @@ class Session {
       default:
         return
     }
+  }
+
+  #takeProgress({ peer, sequence, progress }: Extract<NodeDocument, { type: 'progress' }>): void {
+    this.#commands.progressed(sequence, progress)
+    this.#recorder.hold.progressed(sequence, progress, this.#options.plan.stages[sequence - 1]?.warmupSeconds)
+    this.#show(withProgress(this.#view, peer, sequence, progress))
   }
 
   #takeDecision(decided: Decided, now: number): void {
@@ -370,6 +378,7 @@ class Session {
     this.#show(view)
     const init = this.#init()
     if (init === null) return
+    this.#catchUp()
     this.#recorder.write('the results', async (results) => {
       if (results === null) return
       await this.#recorder.use(async () => {
@@ -377,6 +386,10 @@ class Session {
         return await rewindResults(results.dir, init, kept)
       })
     })
+  }
+
+  #catchUp(): void {
+    this.#recorder.write('the results', (results) => results instanceof DeferredFolder && results.catchUp())
   }
 
   #write(document: Decided): void {
@@ -392,12 +405,16 @@ class Session {
 
   /** Agents on this host may be starting the iteration `next`: leave them the disk and CPU. */
   async #untilHarmless(next: number): Promise<void> {
+    // Such a folder only syncs its first files, and that must be over before the first load.
+    const start = this.#decisions[0]?.decision
+    if (start?.kind === 'start' && holdsSyncs(start.spec)) return
+
     await atMost(barrierLimits.startLeadMaxMs, this.#isOver.promise)
 
-    // One sync can take most of a peak's step, or of a profile's stage. Elsewhere it matters more that a killed command leaves a whole folder.
-    const { name, stages } = this.#options.plan.outline
+    // One sync can take most of a peak's step. Elsewhere it matters more that a killed command leaves a whole folder.
+    const { stages } = this.#options.plan.outline
     const stage = stages.find(({ iterations }) => iterations.some(({ sequence }) => sequence === next))
-    if (this.#recorder.results === null || (stage?.isPeak !== true && name !== 'profile')) return
+    if (this.#recorder.results === null || stage?.isPeak !== true) return
 
     await Promise.race([untilDiskIsQuiet(this.#recorder.results.dir), this.#isOver.promise])
   }
@@ -407,8 +424,9 @@ class Session {
     const init = this.#init()
     if (init === null) return
     const documents = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
-    const results = await this.#recorder.use(() => openResults(init))
-    this.#recorder.keepEditions(results.dir, this.#editions)
+    const { spec } = init.start
+    const results = await this.#recorder.use(() => (holdsSyncs(spec) ? DeferredFolder.open(init) : openResults(init)))
+    this.#recorder.keepEditions(results.dir, this.#editions, spec)
     let failure: unknown = null
     for (const document of documents) {
       // Results that can't be written now are written with the next decision.

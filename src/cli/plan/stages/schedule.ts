@@ -148,6 +148,7 @@ export class Schedule {
         ...(role !== 'setup' && kinds[stage.type].waitsUntilArmed && { waitsUntilArmed: true }),
         cleans: stage.cleans === true,
         expectedSeconds: secondsOf(one),
+        ...(of.time?.warmupMs ? { warmupSeconds: of.time.warmupMs / 1000 } : {}),
         ...(of.time?.extraMs ? { extraSeconds: of.time.extraMs / 1000 } : {}),
         ...agentsOf(one),
         ...this.#choiceOf(one),

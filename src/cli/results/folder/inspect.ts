@@ -75,7 +75,9 @@ export async function inspect(dir: string, progress: Progress = () => {}): Promi
   // An agent writes its journal first, so this order also holds while it is at work.
   const logged = (await files.read(DECISIONS, readDecisions)) ?? []
   const lines = hasJournal ? ((await files.read(JOURNAL, decisionsInJournal)) ?? []) : logged
-  if (lines.length === 0 || lines.length < logged.length) files.note(hasJournal ? JOURNAL : DECISIONS, 'cut short')
+  // Without syncs, a power cut may take more lines from either file: see sync-hold.ts.
+  const lacksLines = lines.length < logged.length && lines[0]?.note?.origin.isGenerated !== true
+  if (lines.length === 0 || lacksLines) files.note(hasJournal ? JOURNAL : DECISIONS, 'cut short')
   if (lines.some(({ sequence }, at) => sequence !== at)) files.note(hasJournal ? JOURNAL : DECISIONS, 'damaged')
   const yaml = (await files.read(PLAN, () => readText(path.join(dir, PLAN), null))) ?? ''
   const all = await reportFilesIn(dir)

@@ -36,6 +36,7 @@ import {
 } from './reader.ts'
 import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
+import { holdsSyncs } from './sync-hold.ts'
 import type { OpenFolder, ResultsEnd, ResultsInit } from './types.ts'
 import { openResults, ResultsFolder } from './writer.ts'
 
@@ -100,6 +101,17 @@ export class Journal {
   async recordAll(all: readonly { readonly decision: Decision; readonly unilateral: boolean }[]): Promise<void> {
     for (const { decision, unilateral } of all) this.#add(decision, unilateral)
     await this.#save()
+
+    // The start is always synced, because a folder without it can't be read. Each later decision begins a stage.
+    if (holdsSyncs(this.#start.spec)) for (const log of [this.#journal, this.#decisionLog]) log.syncs = false
+  }
+
+  /** Makes up for the syncs that were held. Throws ResultsError. */
+  async sync(): Promise<void> {
+    for (const log of [this.#journal, this.#decisionLog].filter(({ syncs }) => !syncs)) {
+      log.syncs = true
+      await log.append([])
+    }
   }
 
   #add(decision: Decision, unilateral: boolean): void {
@@ -131,6 +143,7 @@ export class Journal {
     const reports = undelivered.filter(isOfMember).map((one) => this.#reportOf(one))
     this.#journal.waiting.push(...reports.map((one) => ({ undelivered: one })), { end })
     await this.#save()
+    await this.sync()
     await this.folder.saveHeard()
     // No other journal may have this report. As a file, it can be copied into the folder of any peer.
     const own = reports.filter(({ agent }) => agent === self)

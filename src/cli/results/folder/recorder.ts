@@ -1,9 +1,11 @@
-/** Writes the result folder of a running plan, for an agent or a command. Writes take turns, and no stage or barrier waits for them. */
+/** Writes the result folder of a running plan, for an agent or a command. Writes take turns, and no stage waits for them. */
 
+import type { PlanSpec } from '../../../barrier/mod.ts'
 import { type Post, stateKeyOf } from '../../../io/mod.ts'
 import { EditionJournal } from './editions/edition-journal.ts'
 import type { Editions } from './editions/editions.ts'
 import type { Observation } from './observed.ts'
+import { holdsSyncs, SyncHold } from './sync-hold.ts'
 import type { OpenFolder } from './types.ts'
 
 export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
@@ -11,6 +13,8 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
   results: Results | null = null
   /** Resolves when all writes so far have ended. It never rejects. */
   written: Promise<unknown> = Promise.resolve()
+  /** Tell it the progress of the running stage. */
+  readonly hold: SyncHold = new SyncHold()
   readonly #onFailure: (what: string, error: unknown) => void
   #editionJournal: EditionJournal | null = null
   /** While no folder takes states, the newest one of each key waits here. */
@@ -33,17 +37,18 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
     }
   }
 
-  keepEditions(dir: string, editions: Editions): void {
+  keepEditions(dir: string, editions: Editions, spec: PlanSpec): void {
     const onFailure = (error: unknown): void => this.#onFailure('the results of the running stage', error)
-    this.#editionJournal = new EditionJournal(dir, editions, onFailure)
+    this.#editionJournal = new EditionJournal(dir, editions, onFailure, () => holdsSyncs(spec) && this.hold.isOn)
   }
 
   write(what: string, write: (results: Results | null) => unknown): void {
     this.written = this.written.then(() => write(this.results)).catch((error) => this.#onFailure(what, error))
   }
 
-  /** The editions of a stage stay until its decision is on the disk. */
+  /** The editions of a stage stay until its decision is written. */
   writeDecision(sequence: number, write: (results: Results | null) => unknown): void {
+    this.hold.decided(sequence)
     this.write(`decision ${sequence}`, async (results) => {
       await write(results)
       this.#editionJournal?.recorded(sequence)

@@ -56,7 +56,7 @@ export async function writeOutline(dir: string, outline: Outline): Promise<void>
   await writeWhole(path.join(dir, 'outline.json'), `${JSON.stringify(outline)}\n`)
 }
 
-type How = Parameters<PlanResults['recordDecision']>[1]
+export type How = Parameters<PlanResults['recordDecision']>[1]
 
 /** Reports of older stages are rare, so their results are read again if one comes. */
 const STAGES_REMEMBERED = 2

@@ -65,8 +65,6 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   noteInterrupted?(work: Work, context: StageContext, runtime: PlanRuntime): void
   /** For a resumed plan: the objects of earlier stages that this one reads, if the inventory doesn't count them. */
   needs?(work: Work, context: StageContext, runtime: PlanRuntime): readonly Need[]
-  /** Takes the place of `arm` on an agent that has no work in this step or turn. */
-  beforeIdle?(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Promise<void>
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
   takeUp?(work: Work, lateByMs: number): Work | null
   /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */

@@ -14,7 +14,7 @@ import { jsonIn } from '../../../shared/json-in.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
 import { unwritable } from '../files/atomic-files.ts'
 import { untilDiskIsQuiet } from '../files/quiet-disk.ts'
-import { SyncedFile } from '../files/synced-file.ts'
+import { SyncedFile, type SyncRules } from '../files/synced-file.ts'
 import { linesIn, sizeOf, unreadable } from '../reader.ts'
 import {
   EditionCursor,
@@ -37,6 +37,7 @@ export class EditionJournal {
   readonly #dir: string
   readonly #editions: Editions
   readonly #onFailure: (error: unknown) => void
+  readonly #syncRules: SyncRules
   readonly #stopListening: () => void
   readonly #stages = new Map<number, StageFiles>()
   #recorded = 0
@@ -46,7 +47,13 @@ export class EditionJournal {
   #writing: Promise<void> | null = null
 
   /** `onFailure` gets the first ResultsError. Each later edition tries again. */
-  constructor(dir: string, editions: Editions, onFailure: (error: unknown) => void) {
+  constructor(
+    dir: string,
+    editions: Editions,
+    onFailure: (error: unknown) => void,
+    isHeld: SyncRules['isHeld'] = () => false,
+  ) {
+    this.#syncRules = { delay: untilDiskIsQuiet, isHeld }
     this.#dir = dir
     this.#editions = editions
     this.#onFailure = onFailure
@@ -94,7 +101,8 @@ export class EditionJournal {
     }
 
     for (const [sequence, held] of bySequence) {
-      const files = this.#stages.get(sequence) ?? new StageFiles(path.join(this.#dir, `editions-${sequence}`))
+      const files =
+        this.#stages.get(sequence) ?? new StageFiles(path.join(this.#dir, `editions-${sequence}`), this.#syncRules)
       this.#stages.set(sequence, files)
       await files.write(held)
     }
@@ -106,12 +114,14 @@ const ENDINGS: readonly Ending[] = ['', '-a', '-b']
 
 class StageFiles {
   readonly #stem: string
+  readonly #syncRules: SyncRules
   readonly #open = new Map<Ending, SyncedFile>()
   #cursor = new EditionCursor()
   #current: Ending = '-a'
   #turnedAt = performance.now()
 
-  constructor(stem: string) {
+  constructor(stem: string, syncRules: SyncRules) {
+    this.#syncRules = syncRules
     this.#stem = stem
   }
 
@@ -143,7 +153,7 @@ class StageFiles {
   }
 
   async #file(ending: Ending): Promise<SyncedFile> {
-    const file = this.#open.get(ending) ?? (await SyncedFile.open(`${this.#stem}${ending}.jsonl`, untilDiskIsQuiet))
+    const file = this.#open.get(ending) ?? (await SyncedFile.open(`${this.#stem}${ending}.jsonl`, this.#syncRules))
     this.#open.set(ending, file)
     return file
   }

@@ -12,6 +12,8 @@ import { unwritable } from './atomic-files.ts'
 const CHUNK_CHARS = 64 * 1024
 
 export class GrowingFile {
+  /** Whether an append waits until the disk has the file. */
+  syncs = true
   readonly #file: string
   readonly #head: string
   /** A new version is written here until `replace` is called; null if the file is written directly. */
@@ -34,7 +36,7 @@ export class GrowingFile {
         const length = await this.#write(handle, lines, yielder)
         // `paceline report` may have added the rows of the running stage meanwhile.
         if (this.#head !== '') await handle.truncate(length)
-        await handle.datasync()
+        if (this.syncs) await handle.datasync()
         this.#length = length
       } catch (error) {
         await handle.truncate(this.#length ?? 0).catch(() => {})

@@ -35,8 +35,14 @@ export function syncFolder(dir: string): Promise<void> {
   })
 }
 
-/** Resolves when a file in this folder may be synced. It must not fail. */
-type Delay = (dir: string) => Promise<void>
+export interface SyncRules {
+  /** Resolves when a file in this folder may be synced. It must not fail. */
+  delay(dir: string): Promise<void>
+  /** While this is true, syncs are left out. The first append after that makes up for them. */
+  isHeld(): boolean
+}
+
+const AT_ONCE: SyncRules = { delay: async () => {}, isHeld: () => false }
 
 export class SyncedFile {
   /** Written since the file was opened or emptied. */
@@ -44,21 +50,23 @@ export class SyncedFile {
   /** The first append since then is on the disk. */
   hasSynced = false
   readonly #descriptor: number
-  readonly #untilDue: () => Promise<void>
+  readonly #dir: string
+  readonly #rules: SyncRules
+  #isNameSynced = false
   #timesEmptied = 0
   #isSynced = true
-  #syncing: Promise<void> | null
+  #syncing: Promise<void> | null = null
   #restsUntil = 0
 
   /** Keeps what the file has. */
-  static async open(file: string, delay: Delay = async () => {}): Promise<SyncedFile> {
-    return new SyncedFile(await open(file, 'a'), path.dirname(file), delay)
+  static async open(file: string, rules: SyncRules = AT_ONCE): Promise<SyncedFile> {
+    return new SyncedFile(await open(file, 'a'), path.dirname(file), rules)
   }
 
-  private constructor(descriptor: number, dir: string, delay: Delay) {
+  private constructor(descriptor: number, dir: string, rules: SyncRules) {
     this.#descriptor = descriptor
-    this.#untilDue = () => delay(dir)
-    this.#syncing = this.#syncFirst(dir)
+    this.#dir = dir
+    this.#rules = rules
   }
 
   /** Writes one line for each document. Wait for each call. */
@@ -72,7 +80,7 @@ export class SyncedFile {
       rest = rest.subarray((await write(this.#descriptor, rest)).bytesWritten)
     }
     this.#isSynced = false
-    this.#syncing ??= this.#keepSyncing()
+    if (!this.#rules.isHeld()) this.#syncing ??= this.#keepSyncing()
   }
 
   async empty(): Promise<void> {
@@ -90,18 +98,15 @@ export class SyncedFile {
       .catch(() => {})
   }
 
-  async #syncFirst(dir: string): Promise<void> {
-    await this.#untilDue()
-    await syncFolder(dir)
-    await inTurn(() => this.#sync())
-    await this.#keepSyncing()
-  }
-
   async #keepSyncing(): Promise<void> {
     while (!this.#isSynced) {
       const restMs = this.#restsUntil - performance.now()
       if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs).unref())
-      await this.#untilDue()
+      await this.#rules.delay(this.#dir)
+      if (this.#rules.isHeld()) break
+
+      if (!this.#isNameSynced) await syncFolder(this.#dir)
+      this.#isNameSynced = true
       await inTurn(() => this.#sync())
     }
     this.#syncing = null
@@ -109,7 +114,7 @@ export class SyncedFile {
 
   async #sync(): Promise<void> {
     // The file may have been emptied while it waited for its turn.
-    if (this.#isSynced) return
+    if (this.#isSynced || this.#rules.isHeld()) return
     this.#isSynced = true
     const timesEmptied = this.#timesEmptied
     const began = performance.now()
