@@ -1,9 +1,11 @@
-/** The reference storage as an S3 bucket on loopback. It takes any credentials, and has no uploads in parts. */
+/** The reference storage as an S3 bucket on loopback. It takes any access key, and refuses what AWS would refuse. */
 
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { refusalOf, rightFor } from './aws-rules.ts'
 import { now, OK, Service } from './service.ts'
+import { Upload } from './uploads.ts'
 
 export interface Bucket {
   readonly port: number
@@ -19,6 +21,11 @@ export const BUCKET_ENVIRONMENT = {
   AWS_EC2_METADATA_DISABLED: 'true',
 } as const
 
+const SECRETS = { [BUCKET_ENVIRONMENT.AWS_ACCESS_KEY_ID]: BUCKET_ENVIRONMENT.AWS_SECRET_ACCESS_KEY }
+/** Hashing larger bodies would delay other answers. */
+const CHECKED_BYTES_MAX = 256 * 1024
+const PAGE_KEYS_MAX = 1000
+
 /** Several buckets with one service are gateways of one storage. */
 export async function startBucket(service: Service): Promise<Bucket> {
   const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
@@ -28,7 +35,14 @@ export async function startBucket(service: Service): Promise<Bucket> {
 
     if (standIn === null) request.on('data', (chunk: Buffer) => chunks.push(chunk))
     else request.resume()
-    request.on('end', () => route(service, { request, response, arrivedAt, body: standIn ?? Buffer.concat(chunks) }))
+    request.on('end', () => {
+      const body = standIn ?? Buffer.concat(chunks)
+      const refusal = refusalOf(request, standIn === null && body.length <= CHECKED_BYTES_MAX ? body : null, SECRETS)
+      if (refusal === null) return route(service, { request, response, arrivedAt, body })
+
+      service.refused.push(refusal.code)
+      refuse(response, refusal.status, refusal.code)
+    })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
 
@@ -60,9 +74,12 @@ function route(service: Service, exchange: Exchange): void {
   const { pathname, searchParams: query } = new URL(request.url ?? '', 'http://127.0.0.1')
   const key = decodeURIComponent(pathname).replace(/^\/bucket\/?/, '')
 
-  if (key === '') return reply(response, OK, answerOfBucket(service.objects, query, String(body)))
+  if (service.rights?.includes(rightFor(request, key)) === false) return refuse(response, 403, 'AccessDenied')
+  if (key === '') return reply(response, OK, answerOfBucket(service, query, String(body)))
+  if (query.has('uploads')) return beginUpload(service, key, response)
+  if (query.has('uploadId')) return continueUpload(service, query, exchange)
   if (request.method === 'POST') return refuse(response, 501, 'NotImplemented')
-  if (request.method === 'PUT') return put(service, key, exchange)
+  if (request.method === 'PUT') return put(service, key, exchange, () => service.objects.set(key, body))
   if (request.method === 'DELETE') {
     service.note('delete', key)
     service.objects.delete(key)
@@ -77,11 +94,39 @@ function route(service: Service, exchange: Exchange): void {
   reply(response, OK, contents)
 }
 
-function put(service: Service, key: string, { request, response, arrivedAt, body }: Exchange): void {
+function beginUpload({ uploads }: Service, key: string, response: ServerResponse): void {
+  const upload = new Upload(key)
+  uploads.set(upload.id, upload)
+  reply(response, OK, `<InitiateMultipartUploadResult><UploadId>${upload.id}</UploadId></InitiateMultipartUploadResult>`)
+}
+
+/** Each part is a put of the log. */
+function continueUpload(service: Service, query: URLSearchParams, exchange: Exchange): void {
+  const { request, response, body } = exchange
+  const upload = service.uploads.get(query.get('uploadId') ?? '')
+  if (upload === undefined) return refuse(response, 404, 'NoSuchUpload')
+
+  if (request.method === 'PUT') {
+    return put(service, upload.key, exchange, () => upload.parts.set(Number(query.get('partNumber')), body))
+  }
+  if (request.method === 'DELETE') {
+    service.uploads.delete(upload.id)
+    return reply(response, 204, '')
+  }
+
+  const joined = upload.join(String(body))
+  if (typeof joined === 'string') return refuse(response, 400, joined)
+
+  service.uploads.delete(upload.id)
+  service.objects.set(upload.key, service.standInFor(upload.key, joined.length) ?? joined)
+  reply(response, OK, '<CompleteMultipartUploadResult><ETag>"0"</ETag></CompleteMultipartUploadResult>')
+}
+
+function put(service: Service, key: string, { request, response, arrivedAt, body }: Exchange, keep: () => void): void {
   const via = request.socket.localPort ?? 0
   service.serve({ arrivedAt, op: 'put', key, bytes: body.length, via }, (status) => {
-    if (status !== OK) return refuse(response, status, 'PlannedFailure')
-    service.objects.set(key, body)
+    if (status !== OK) return failAsPlanned(response, status)
+    keep()
     reply(response, OK, '')
   })
 }
@@ -93,26 +138,40 @@ function get(service: Service, key: string, contents: Buffer, { request, respons
 
   const via = request.socket.localPort ?? 0
   service.serve({ arrivedAt, op: 'get', key, bytes: part.length, via }, (status) => {
-    if (status !== OK) return refuse(response, status, 'PlannedFailure')
+    if (status !== OK) return failAsPlanned(response, status)
     if (range === null) return reply(response, OK, part)
     response.setHeader('content-range', `bytes ${first}-${first + part.length - 1}/${contents.length}`)
     reply(response, 206, part)
   })
 }
 
-function answerOfBucket(objects: Map<string, Buffer>, query: URLSearchParams, body: string): string {
+function answerOfBucket({ objects, uploads }: Service, query: URLSearchParams, body: string): string {
   if (query.has('versioning')) return '<VersioningConfiguration/>'
-  if (query.has('uploads')) return '<ListMultipartUploadsResult/>'
+  if (query.has('uploads')) {
+    const rows = [...uploads.values()].map(({ key, id }) => `<Upload><Key>${key}</Key><UploadId>${id}</UploadId></Upload>`)
+    return `<ListMultipartUploadsResult>${rows.join('')}</ListMultipartUploadsResult>`
+  }
   if (query.has('delete')) {
     for (const [, key = ''] of body.matchAll(/<Key>(.*?)<\/Key>/g)) objects.delete(key)
     return '<DeleteResult/>'
   }
+  return pageOf(objects, query)
+}
 
+function pageOf(objects: ReadonlyMap<string, Buffer>, query: URLSearchParams): string {
   const prefix = query.get('prefix') ?? ''
-  const after = query.get('start-after') ?? ''
+  const after = query.get('continuation-token') ?? query.get('start-after') ?? ''
   const keys = [...objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort()
-  const rows = keys.map((key) => `<Contents><Key>${key}</Key><Size>${objects.get(key)?.length}</Size></Contents>`)
-  return `<ListBucketResult><IsTruncated>false</IsTruncated>${rows.join('')}</ListBucketResult>`
+  const page = keys.slice(0, Math.min(PAGE_KEYS_MAX, Number(query.get('max-keys') ?? PAGE_KEYS_MAX)))
+
+  const hasMore = page.length < keys.length
+  const next = hasMore ? `<NextContinuationToken>${page.at(-1)}</NextContinuationToken>` : ''
+  const rows = page.map((key) => `<Contents><Key>${key}</Key><Size>${objects.get(key)?.length}</Size></Contents>`)
+  return `<ListBucketResult><IsTruncated>${hasMore}</IsTruncated>${next}${rows.join('')}</ListBucketResult>`
+}
+
+function failAsPlanned(response: ServerResponse, status: number): void {
+  refuse(response, status, status === 503 ? 'SlowDown' : 'PlannedFailure')
 }
 
 function refuse(response: ServerResponse, status: number, code: string): void {

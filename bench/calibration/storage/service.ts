@@ -1,6 +1,7 @@
 /** What the bucket and the folder share: their objects, the wait before each answer, and the log. */
 
 import { type Behavior, Timetable, type Transfer } from './timetable.ts'
+import type { Upload } from './uploads.ts'
 
 /** One line of the log. Times are ms since 1970, as measured: a late answer is logged as late. */
 export interface Served {
@@ -30,6 +31,11 @@ export function now(): number {
 export class Service {
   /** Replace a buffer instead of changing it: the first objects share one. */
   readonly objects = new Map<string, Buffer>()
+  /** By their IDs. */
+  readonly uploads = new Map<string, Upload>()
+  /** The codes of the requests that the bucket has refused by AWS's rules, apart from rights. */
+  readonly refused: string[] = []
+  readonly rights: Behavior['rights']
   /** In the order of the answers. */
   readonly log: Served[] = []
   /** Stats in the bucket, and deletes. They take no time. */
@@ -44,6 +50,7 @@ export class Service {
 
   constructor(behavior: Behavior) {
     this.#timetable = new Timetable(behavior)
+    this.rights = behavior.rights
     this.#only = new RegExp(behavior.only ?? '')
     this.#failStatus = behavior.failStatus ?? 500
     this.#forgets = behavior.forgets

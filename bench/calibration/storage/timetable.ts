@@ -18,6 +18,10 @@ export const behaviorSchema = z.strictObject({
   slots: positive.optional(),
   /** A request that finds no free slot fails after 10 ms instead of waiting. Use it with `failStatus: 503`. */
   refuses: z.boolean().optional(),
+  /** Requests beyond this many in a second fail after 10 ms. Use it with `failStatus: 503`, which the bucket calls SlowDown. */
+  requestsPerSecond: positive.optional(),
+  /** The actions that the bucket allows, such as `s3:GetObject`. Default: all. */
+  rights: z.array(z.string()).optional(),
   /** The bucket keeps zeros for keys with this text. Storing hundreds of MiB a second would make its CPU the limit. */
   forgets: z.string().optional(),
   /** After its time, each request sends its bytes through one link of this speed, in the order of arrival. */
@@ -53,6 +57,8 @@ export class Timetable {
   #linkFreeAt = Number.NEGATIVE_INFINITY
   #firstAt = 0
   #requests = 0
+  /** The requests so far in one second since the first request. */
+  #window = { second: 0, requests: 0 }
 
   constructor(behavior: Behavior) {
     this.#behavior = behavior
@@ -65,6 +71,8 @@ export class Timetable {
     if (this.#requests === 0) this.#firstAt = arrivedAt
     this.#requests++
     const fails = failEvery !== undefined && this.#requests % failEvery === 0
+
+    if (this.#exceedsRate(arrivedAt)) return { endsAt: arrivedAt + REFUSAL_MS, fails: true }
 
     const slot = this.#slotsFreeAt.indexOf(Math.min(...this.#slotsFreeAt))
     const beginsAt = Math.max(arrivedAt, this.#slotsFreeAt[slot] ?? arrivedAt)
@@ -79,6 +87,14 @@ export class Timetable {
 
     if (slot >= 0) this.#slotsFreeAt[slot] = endsAt
     return { endsAt, fails }
+  }
+
+  #exceedsRate(arrivedAt: number): boolean {
+    const { requestsPerSecond = Number.POSITIVE_INFINITY } = this.#behavior
+    const second = Math.floor((arrivedAt - this.#firstAt) / 1000)
+    if (second > this.#window.second) this.#window = { second, requests: 0 }
+
+    return ++this.#window.requests > requestsPerSecond
   }
 
   #timeOf(op: Transfer): number {

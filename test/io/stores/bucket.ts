@@ -1,10 +1,11 @@
-/** A bucket that keeps names and sizes, speaks S3, Azure and Google's JSON API, counts what it is asked, and can be busy. */
+/** A bucket that keeps names and sizes, speaks S3, Azure and Google's JSON API, counts what it is asked, and can be busy. As S3, it has AWS's rules. */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
+import { refusalOf } from '../../../bench/calibration/storage/aws-rules.ts'
 import { createEngine, type Engine, resolveContainment } from '../../../src/io/mod.ts'
 import { onCleanup } from '../helpers.ts'
-import { CREDENTIALS, sendError, setEnvironment } from './s3-servers.ts'
+import { CREDENTIALS, SECRETS, sendError, setEnvironment } from './s3-servers.ts'
 import { AZURE_KEY, hideClouds, listen } from './store-servers.ts'
 
 export const BASES = { s3: 's3://bucket/', az: 'az://account/bucket/', gs: 'gs://bucket/' } as const
@@ -24,13 +25,15 @@ export class Bucket {
   readonly asked: Record<Asked, number> = { list: 0, look: 0, put: 0, part: 0, batch: 0, key: 0, other: 0 }
   /** Names on all pages. */
   listed = 0
-  isBusy: (asked: Asked) => boolean = () => false
+  isBusy: (asked: Asked, key: string) => boolean = () => false
   /** An answer waits for this. */
   hold: (asked: Asked) => Promise<unknown> | undefined = () => undefined
   mayList = true
   /** Each object then has one version. */
   hasVersions = false
   readonly #service: Service
+  /** The contents of probes and lock files. All other objects are read as zeros. */
+  readonly #marks = new Map<string, Buffer>()
 
   constructor(service: Service) {
     this.#service = service
@@ -42,32 +45,41 @@ export class Bucket {
     const body = await buffer(request).catch(() => Buffer.alloc(0))
     const asked = askedBy(request.method, key, query)
 
-    if (this.#refuses(asked)) return sendError(response, BUSY[this.#service][0], BUSY[this.#service][1])
+    const refusal = this.#service === 's3' ? refusalOf(request, body, SECRETS) : null
+    if (refusal !== null) return sendError(response, refusal.status, refusal.code)
+    if (this.#refuses(asked, key)) return sendError(response, BUSY[this.#service][0], BUSY[this.#service][1])
     await this.hold(asked)
 
     response.setHeader('etag', '"tag"')
     if (asked === 'list' && !this.mayList) sendError(response, 403, 'AccessDenied')
     else if (asked === 'list') response.end(this.#page(query))
     else if (asked === 'batch') response.end(this.#delete(String(body)))
-    else if (asked === 'look') this.#look(key, response)
+    else if (asked === 'look') this.#look(key, query, response)
+    else if (request.method === 'DELETE' && !query.has('uploadId')) this.#deleteOne(key, response)
     else if (asked === 'other') response.end(this.#other(query))
     else {
       this.objects.set(key, body.length + (asked === 'part' ? (this.objects.get(key) ?? 0) : 0))
+      if (key.includes('.paceline-')) this.#marks.set(key, body)
       response.end(JSON.stringify({ name: key }))
     }
   }
 
-  #refuses(asked: Asked): boolean {
-    if (this.isBusy(asked)) return true
+  #refuses(asked: Asked, key: string): boolean {
+    if (this.isBusy(asked, key)) return true
     this.asked[asked]++
     return false
   }
 
-  #look(key: string, response: ServerResponse): void {
+  #deleteOne(key: string, response: ServerResponse): void {
+    this.objects.delete(key)
+    response.writeHead(204).end()
+  }
+
+  #look(key: string, query: URLSearchParams, response: ServerResponse): void {
     const size = this.objects.get(key)
     if (size === undefined) response.writeHead(this.mayList ? 404 : 403).end()
-    else if (this.#service === 'gs') response.end(JSON.stringify({ size }))
-    else response.writeHead(200, { 'content-length': size }).end()
+    else if (this.#service === 'gs' && !query.has('alt')) response.end(JSON.stringify({ size }))
+    else response.writeHead(200, { 'content-length': size }).end(this.#marks.get(key) ?? Buffer.alloc(size))
   }
 
   #other(query: URLSearchParams): string {
@@ -104,7 +116,7 @@ export class Bucket {
 
   #delete(body: string): string {
     const keys = [...body.matchAll(/<Key>(.*?)<|DELETE (\S+)/g)].map(([, key, path = '']) => key ?? keyIn(path))
-    const refused = new Set(keys.filter(() => this.#refuses('key')))
+    const refused = new Set(keys.filter((key) => this.#refuses('key', key)))
     for (const key of keys) if (!refused.has(key)) this.objects.delete(key)
 
     if (this.#service === 's3') {

@@ -6,10 +6,13 @@ import type { AddressInfo, Socket } from 'node:net'
 import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { startFauxqs } from 'fauxqs'
 import { afterAll } from 'vitest'
+import { refusalOf } from '../../../bench/calibration/storage/aws-rules.ts'
 import { createEngine, type Engine, resolveContainment } from '../../../src/io/mod.ts'
 import { onCleanup } from '../helpers.ts'
 
 export const CREDENTIALS = { accessKeyId: 'AKTESTKEY', secretAccessKey: 'a-secret-that-nobody-may-see' } as const
+
+export const SECRETS = { [CREDENTIALS.accessKeyId]: CREDENTIALS.secretAccessKey }
 
 export const BUCKET = process.env.PACELINE_TEST_S3_BUCKET ?? 'bucket'
 
@@ -104,7 +107,7 @@ export interface ScriptedServer extends Place {
   kill(): void
 }
 
-/** The test writes each answer. Requests are read to their end first. The answer to a put has an ETag, as on real servers. */
+/** The test writes each answer, unless AWS would refuse the request. Requests are read to their end first. The answer to a put has an ETag. */
 export async function startScript(answer: Answer): Promise<ScriptedServer> {
   const requests: ScriptedServer['requests'][number][] = []
   const sockets = new Set<Socket>()
@@ -114,7 +117,12 @@ export async function startScript(answer: Answer): Promise<ScriptedServer> {
     const count = requests.length
     if (method === 'PUT') response.setHeader('etag', '"tag"')
     if (method === 'GET') response.setHeader('last-modified', new Date(0).toUTCString())
-    request.on('end', () => answer(request, response, count)).resume()
+
+    const refusal = headers.authorization?.startsWith('AWS4') ? refusalOf(request, null, SECRETS) : null
+    request.resume().on('end', () => {
+      if (refusal === null) answer(request, response, count)
+      else sendError(response, refusal.status, refusal.code)
+    })
   })
   let connections = 0
   server.on('connection', (socket) => {
