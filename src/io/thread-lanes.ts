@@ -249,6 +249,11 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   if (remote === null || first === undefined) return null
   const recorder = new Recorder(openBoard(first, slots), slots)
   const signs = new Int32Array(job.control)
+  const countAnswer = (isThrottle: boolean): void => {
+    recorder.add(HEAD.ANSWERS, 1)
+    if (isThrottle) recorder.add(HEAD.THROTTLED_ANSWERS, 1)
+  }
+
   return await openRemote(remote, {
     renew,
     persistence: isWorkload(work)
@@ -259,6 +264,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
     limits: onlyRaised(work),
     deadMs: isWorkload(work) ? null : deadServerMs(work),
     onSign: (sign) => Atomics.add(signs, SIGNS[sign], 1),
+    onAnswer: isWorkload(work) && work.throttling !== undefined ? countAnswer : undefined,
     onRepeat: (isThrottle) => {
       recorder.add(HEAD.REPEATED, 1)
       if (isThrottle) recorder.add(HEAD.THROTTLED, 1)

@@ -103,6 +103,7 @@ export interface PlanContext extends PlacesContext {
     | 'silenceMs'
     | 'errorLimits'
     | 'errorShareMax'
+    | 'throttling'
     | 'retries'
     | 'perfLogIntervalMs'
     | 'checksum'

@@ -223,6 +223,9 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
       ...(written.op_timeout === undefined ? onlySilence() : { opTimeoutMs: written.op_timeout }),
       errorLimits: errorLimitsOf(error_handling),
       errorShareMax: error_handling.max_error_share,
+      ...(error_handling.measure_throttling && {
+        throttling: { isLimited: source.has(['error_handling', 'max_error_share']) },
+      }),
       retries: retriesOf(source, error_handling),
       perfLogIntervalMs: written.perf_log.interval,
       sharing: sharingOf(source, distributed),

@@ -292,6 +292,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly retries?: RetrySpec | null
   /** The stage has failed if more than this share of its operations did, 0..1; by default no share fails it. */
   readonly errorShareMax?: number
+  /** Throttling is a result, so the answers of object storage are counted. Unless it `isLimited`, `errorShareMax` leaves its errors out. */
+  readonly throttling?: { readonly isLimited: boolean }
   /** More timeouts and "busy" answers than that only give the cause ERROR_SHARE_EXCEEDED, because a search may explain them. */
   readonly mayOverload?: boolean
   /** Lanes on object storage connect before the start. A busy server may need a whole short step to accept hundreds of them. */

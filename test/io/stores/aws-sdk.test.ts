@@ -41,7 +41,7 @@ const ALLOWED: readonly { readonly difference: RegExp; readonly why: string; app
   },
   {
     difference: /^only the SDK sends x-amz-sdk-checksum-algorithm$/,
-    why: 'By ChecksumAlgorithm in the model, it adds no function outside the SDK',
+    why: "By ChecksumAlgorithm in the model, only the SDK uses it. For Object Lock, AWS's answer asks for the checksum itself (versity/versitygw#1776)",
   },
   {
     difference: /^only the SDK sends x-amz-checksum-mode$/,
@@ -108,7 +108,11 @@ const KINDS: Readonly<Record<string, Kind>> = {
         SSEKMSKeyId: 'alias/bench',
       }),
   },
-  'a put with SSE-C': { options: { encryption: 'sse-c' }, ours: write, theirs: (sdk) => sdk.putObject({ ...PUT, ...SSE_C }) },
+  'a put with SSE-C': {
+    options: { encryption: 'sse-c' },
+    ours: write,
+    theirs: (sdk) => sdk.putObject({ ...PUT, ...SSE_C }),
+  },
   'a put of a new object': {
     ours: (store) => store.writeIf(Key, Body, null, () => false),
     theirs: (sdk) => sdk.putObject({ ...PUT, IfNoneMatch: '*' }),
@@ -117,7 +121,11 @@ const KINDS: Readonly<Record<string, Kind>> = {
     ours: (store) => store.writeIf(Key, Body, ETag, () => false),
     theirs: (sdk) => sdk.putObject({ ...PUT, IfMatch: ETag }),
   },
-  'a get': { options: { encryption: 'sse-s3' }, ours: (store) => store.get(REF, null), theirs: (sdk) => sdk.getObject(OBJECT) },
+  'a get': {
+    options: { encryption: 'sse-s3' },
+    ours: (store) => store.get(REF, null),
+    theirs: (sdk) => sdk.getObject(OBJECT),
+  },
   'a get with SSE-C': {
     options: { encryption: 'sse-c' },
     ours: (store) => store.get(REF, null),
@@ -164,7 +172,9 @@ const KINDS: Readonly<Record<string, Kind>> = {
     theirs: (sdk) => sdk.putObjectTagging({ ...OBJECT, Tagging: { TagSet: [{ Key: 'a', Value: 'b' }] } }),
   },
   'a listing of two pages': {
-    ours: (store) => Array.fromAsync(store.entries({ start: 'a b/', after: Key })),
+    async ours(store) {
+      for await (const { names } of store.entries({ start: 'a b/', after: Key })) expect(names).toEqual([])
+    },
     async theirs(sdk) {
       await sdk.listObjectsV2({ ...LISTING, EncodingType: 'url', StartAfter: Key })
       await sdk.listObjectsV2({ ...LISTING, EncodingType: 'url', ContinuationToken: 'a+b=' })
@@ -174,7 +184,10 @@ const KINDS: Readonly<Record<string, Kind>> = {
     ours: (store) => store.glance(),
     theirs: (sdk) => sdk.listObjectsV2({ Bucket, Prefix: '', MaxKeys: 1, Delimiter: '/', EncodingType: 'url' }),
   },
-  'a listing of versions': { ours: (store) => store.list('a b/', true), theirs: (sdk) => sdk.listObjectVersions(LISTING) },
+  'a listing of versions': {
+    ours: (store) => store.list('a b/', true),
+    theirs: (sdk) => sdk.listObjectVersions(LISTING),
+  },
   'a multipart upload': {
     ours: (store) => store.uploadIf(Key, Body, null, (last) => store.endpoint.request(last)),
     async theirs(sdk) {
@@ -209,7 +222,12 @@ const KINDS: Readonly<Record<string, Kind>> = {
       await sdk.putBucketEncryption({
         Bucket,
         ServerSideEncryptionConfiguration: {
-          Rules: [{ ApplyServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' }, BlockedEncryptionTypes: { EncryptionType: ['NONE'] } }],
+          Rules: [
+            {
+              ApplyServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' },
+              BlockedEncryptionTypes: { EncryptionType: ['NONE'] },
+            },
+          ],
         },
       })
       await sdk.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } })
@@ -222,7 +240,8 @@ function answerTo(request: Request): string {
   const query = queryIn(request)
   const upload = `<Key>${Key.replace('&', '&amp;')}</Key><UploadId>${UPLOAD.UploadId}</UploadId>`
 
-  if (query.has('start-after')) return '<ListBucketResult><NextContinuationToken>a+b=</NextContinuationToken></ListBucketResult>'
+  if (query.has('start-after'))
+    return '<ListBucketResult><NextContinuationToken>a+b=</NextContinuationToken></ListBucketResult>'
   if (query.has('list-type')) return '<ListBucketResult/>'
   if (query.has('versions')) return '<ListVersionsResult/>'
   if (query.has('delete')) return '<DeleteResult/>'
@@ -282,7 +301,8 @@ function meaningOf(request: Sent): object {
 }
 
 function differencesOf(ours: Sent, theirs: Sent): string[] {
-  const signs = ({ headers }: Sent, name: string): boolean => new RegExp(`[=;]${name}[;,]`).test(`${headers.authorization}`)
+  const signs = ({ headers }: Sent, name: string): boolean =>
+    new RegExp(`[=;]${name}[;,]`).test(`${headers.authorization}`)
 
   return Object.keys({ ...ours.headers, ...theirs.headers }).flatMap((name) => {
     if (!(name in ours.headers)) return `only the SDK sends ${name}`
@@ -317,7 +337,10 @@ it.each(Object.entries(KINDS))("%s is sent as by AWS's SDK", async (_, kind) => 
   for (const [at, request] of ours.entries()) {
     const allowed = ALLOWED.filter((one) => one.appliesTo?.(request) ?? true)
     const differences = differencesOf(request, theirs[at] as Sent)
-    expect(differences.filter((text) => !allowed.some(({ difference }) => difference.test(text))), request.url).toEqual([])
+    expect(
+      differences.filter((text) => !allowed.some(({ difference }) => difference.test(text))),
+      request.url,
+    ).toEqual([])
   }
   for (const request of [...ours, ...theirs]) expect(refusalOf(request, request.body, SECRETS), request.url).toBeNull()
 })

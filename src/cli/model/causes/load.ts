@@ -38,6 +38,10 @@ function endingPhrase(what: string, { isOpen, lost }: Ending): string {
   return isOpen ? `. The stage ended during this ${what}` : ''
 }
 
+function throttledInAll(all: readonly CauseValues[]): CauseValues {
+  return { throttled: totalOf(all, 'throttled'), answered: totalOf(all, 'answered') }
+}
+
 export const LOAD_CAUSES = {
   NONE_FAILED: { checks: ['no_errors'], result: 'held', text: '{count:operation} succeeded, and none failed' },
   NO_PAUSE_SEEN: { checks: ['no_pause'], result: 'held', text: 'The agents saw no pause in {seconds} s' },
@@ -64,6 +68,29 @@ export const LOAD_CAUSES = {
     brief: 'operations failed',
     phrases: failurePhrases,
     merge: { same: ['op', 'onlyOn', 'error1', 'error2', 'error3', 'otherErrors', 'details'], total: failedInAll },
+  },
+  THROTTLED_SHARE: {
+    severity: 'note',
+    shown: 'as_answer',
+    text: 'throttled: {share} of the requests ({throttled:} of {answered:})',
+    phrases: ({ throttled, answered }: { throttled: number; answered: number }) => ({
+      share: formatShare(throttled / answered),
+    }),
+    merge: { same: [], total: throttledInAll },
+  },
+  STORAGE_THROTTLED: {
+    severity: 'warning',
+    checks: ['no_errors'],
+    result: 'broken',
+    text: 'The storage throttled requests, so the figures may show its rate limit rather than its speed',
+    advice: 'To avoid that, lower the concurrency or the rate',
+  },
+  NONE_SUCCEEDED: {
+    ...failure,
+    checks: ['no_errors'],
+    result: 'broken',
+    verdict: 'failed',
+    text: 'No operation succeeded, so there is no result',
   },
   WARMUP_FAILED: {
     ...failure,

@@ -110,6 +110,11 @@ const errorHandling = z.strictObject({
     .describe(
       'Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors in the window of a fault are left out. So is the overload at the end of a search, unless you write this key.',
     ),
+  measure_throttling: flag()
+    .prefault(false)
+    .describe(
+      'Show the share of requests that object storage throttles. Such errors only count for max_error_share if you write that key.',
+    ),
   error_rate_threshold: amount(0.001, 1_000_000)
     .optional()
     .describe('Above this many errors per second on one agent, a lane pauses after each error. Default: no pauses.'),

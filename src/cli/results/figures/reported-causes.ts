@@ -13,6 +13,7 @@ import {
 import { formatTimeOfDay } from '../../shared/format.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
+import { throttlingCauses } from './busy.ts'
 import { failureCause } from './failures.ts'
 import { overlapIn } from './overlap.ts'
 
@@ -30,6 +31,7 @@ export function reportedCauses(stage: StageRecord, facts: Facts): Cause[] {
   for (const failure of facts.failures) causes.push(failureCause(failure, figured.length))
   const count = figured.reduce((sum, { result }) => sum + result.warmup.errors, 0)
   if (count > 0) causes.push(causeOf('WARMUP_FAILED', { count }))
+  causes.push(...throttlingCauses(reports.figured.map(({ result }) => result)))
 
   const hasStayed = (agent: string): boolean =>
     decision?.kind === 'release' &&

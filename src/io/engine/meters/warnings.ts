@@ -109,13 +109,21 @@ function describeLate(boards: readonly Board[]): string {
 }
 
 /** What to say if more than `max` (0..1) of all operations failed; null otherwise. */
-export function errorShareFault({ stats, failures }: StageResult, max = 1): string | null {
+export function errorShareFault({ stats, failures }: StageResult, max = 1, allowsThrottling = false): string | null {
+  const total = (all: readonly { readonly count: number }[]): number => all.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
-  const share = errors / stats.reduce((sum, { count }) => sum + count, errors) || 0
+
+  const counted = failures.filter(({ code }) => !allowsThrottling || code !== 'THROTTLED')
+  const leavesSomeOut = counted.length < failures.length
+  // Unlike `stats`, `failures` include the warm-up, so only their proportion is used.
+  const countedErrors = leavesSomeOut ? (errors * total(counted)) / total(failures) : errors
+  const share = countedErrors / (total(stats) + errors) || 0
   if (share <= max) return null
+
   const percent = (value: number): string => `${Number((100 * value).toFixed(1))} %`
-  const why = failures[0]?.reason ?? 'unknown reasons'
-  return `${percent(share)} of all operations failed; max_error_share allows ${percent(max)}: ${why}`
+  const failed = leavesSomeOut ? 'failed for other reasons than throttling' : 'failed'
+  const why = counted[0]?.reason ?? 'unknown reasons'
+  return `${percent(share)} of all operations ${failed}; max_error_share allows ${percent(max)}: ${why}`
 }
 
 /** The operations of these lanes that were due in the measured time, until `at`. */

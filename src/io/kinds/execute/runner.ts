@@ -426,7 +426,11 @@ class Workload {
     const verified = { reads: headSum(boards, HEAD.VERIFIED), bytes: headSum(boards, HEAD.VERIFIED_BYTES) }
     let result = withCauses({ ...watched, ...(verifies ? { verified } : {}) }, loadWarnings(launched, watched, halves))
     result = withWait(result, waitOfLanes(launched, result))
-    const tooMany = errorShareFault(result, work.errorShareMax)
+    if (work.throttling !== undefined) {
+      const requests = { answered: headSum(boards, HEAD.ANSWERS), throttled: headSum(boards, HEAD.THROTTLED_ANSWERS) }
+      result = { ...result, requests }
+    }
+    const tooMany = errorShareFault(result, work.errorShareMax, work.throttling?.isLimited === false)
     const isOverloaded = work.mayOverload === true && result.failures.every((one) => isOverload(one.class))
     // A part of a load may have more errors than the whole. Then, as after faults and overloads, the results of all agents decide.
     const isJudgedLater = isUnderWay(result) || options.hasFaults?.() === true || isOverloaded

@@ -143,11 +143,14 @@ export const HEAD = {
   SEEN_AT: 43,
   /** With a fixed rate: when the operation in progress was due. */
   BUSY_DUE: 44,
+  /** If throttling is a result: all answers of object storage, and those that said "busy". Both include the warm-up. */
+  ANSWERS: 45,
+  THROTTLED_ANSWERS: 46,
   /** From here on, for each of OPS: successes, failures and bytes. All include the warm-up. */
-  SUCCEEDED: 45,
-  FAILED: 45 + OPS.length,
-  BYTES: 45 + 2 * OPS.length,
-  LENGTH: 45 + 3 * OPS.length,
+  SUCCEEDED: 47,
+  FAILED: 47 + OPS.length,
+  BYTES: 47 + 2 * OPS.length,
+  LENGTH: 47 + 3 * OPS.length,
 } as const
 
 /** Positions in a slot of `sums`. NS is the time of the successes, WAITED_NS that of the operations without an answer. */

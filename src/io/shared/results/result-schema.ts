@@ -257,6 +257,8 @@ export const resultSchema = z.object({
   firstByte: z.array(firstByte).max(2).exactOptional(),
   /** Only with `verify`: measured reads whose data was compared and right, and their bytes. */
   verified: z.object({ reads: count, bytes: count }).exactOptional(),
+  /** Only if throttling is a result: the requests that object storage has answered, with retries, parts and the warm-up. */
+  requests: z.object({ answered: count, throttled: count }).exactOptional(),
   /** Only with deletes: how many objects each op has taken, so that all agents know which ones are gone. */
   taken: z.array(count).max(STATS_MAX).exactOptional(),
   forInventory: forInventory.exactOptional(),

@@ -55,6 +55,8 @@ export interface Watch {
   /** Is called at least ten times a second while there are requests. */
   readonly onSign?: ((sign: Sign) => void) | undefined
   readonly onRepeat: (isThrottle: boolean) => void
+  /** Is called for each complete answer, except those to probes. */
+  readonly onAnswer?: ((isThrottle: boolean) => void) | undefined
   readonly addresses?: AddressWatch | undefined
   /** For work that has to get done: requests that are told "busy" go on as long as any other one succeeds. */
   readonly persistence?: Persistence | undefined
@@ -290,6 +292,11 @@ export class Endpoint implements OperationHost {
 
   payRepeat(isTimeout: boolean): number {
     return this.#isCancelled ? 0 : this.#budget.take(isTimeout)
+  }
+
+  onAnswer(isThrottle: boolean): void {
+    this.onProgress()
+    this.#options.onAnswer?.(isThrottle)
   }
 
   onRepeat(isThrottle: boolean): void {

@@ -108,8 +108,9 @@ export interface OperationHost {
   readonly silenceMs: number
   /** Resolves when it has looked for newer credentials. */
   renew(): Promise<void>
-  /** The storage has answered, or has moved bytes. */
+  /** The storage has moved bytes. */
   onProgress(): void
+  onAnswer(isThrottle: boolean): void
   /** Signs the request. Throws IoError BAD_WORK. */
   headFor(request: HttpRequest): string
   /** Removes credentials from a server's message. */
@@ -289,7 +290,6 @@ export class Operation implements Receiver {
 
   onEnd(): void {
     this.#release(true)
-    if (this.request.isProbe !== true) this.#host.onProgress()
     const answer = this.#answer as HttpResponse
     if (this.#text !== null) answer.text = Buffer.concat(this.#text).toString('utf8')
     const { status, text } = answer
@@ -298,9 +298,13 @@ export class Operation implements Receiver {
       status >= 300 || (text.includes('<Error') && text.trimStart().startsWith('<'))
         ? parseFault(text, answer.headers).code
         : ''
-    const wrong = (status < 300 && code === '' ? falseSuccess(this.request.kind, answer) : null) ?? this.#wrong
-    if ((status >= 300 || code !== '') && this.request.tolerates?.(status, code) !== true) {
-      if (isPassing(answer, code) && this.#repeat(isBusy(answer, code), false, pauseAsked(answer))) return
+    const isRefused = status >= 300 || code !== ''
+    const isThrottle = isRefused && isBusy(answer, code)
+    if (this.request.isProbe !== true) this.#host.onAnswer(isThrottle)
+
+    const wrong = (isRefused ? null : falseSuccess(this.request.kind, answer)) ?? this.#wrong
+    if (isRefused && this.request.tolerates?.(status, code) !== true) {
+      if (isPassing(answer, code) && this.#repeat(isThrottle, false, pauseAsked(answer))) return
       const error = answerError(answer, (words) => this.#host.redact(words))
       if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
       else this.#fail(error)
