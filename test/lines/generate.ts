@@ -120,6 +120,8 @@ const ANY_FLAGS = [
   ['--verify'],
   ['--not-shared'],
   ['--no-cleanup', '--existing'],
+  ['--jobs 2', '--jobs 1,3'],
+  ['--depth 2', '--depth 1,4'],
 ]
 
 /** Any phases with any flags, after the target. Most such lines can't work. */

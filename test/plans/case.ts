@@ -78,6 +78,8 @@ export interface Stage extends Prepare {
   expected_tasks?: number
   versioned_tasks?: number
   epochs?: number
+  jobs?: number | 'auto'
+  depth?: number
   repeat?: number
   steps?: Steps
   io_rate?: number

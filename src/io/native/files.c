@@ -303,6 +303,8 @@ static int64_t open_file(Files *io, File *f, const Row *r, const char *name) {
   if (size < 0) return close_file(fd), size;
   *f = (File){.fd = fd, .owner = r->owner, .number = r->number, .size = size, .name = r->name, .place = r->place};
   f->is_written = r->kind == WRITE && !(r->flags & SYNC);
+  if (r->flags & AT_RANDOM) posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+  if (r->flags & IN_ORDER) posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
   if (!(r->flags & DIRECT)) return 0;
   int unit = known_unit(fd);
   f->unit = unit > 0 ? unit : PAGE;
@@ -548,6 +550,8 @@ __attribute__((noinline)) static int64_t count_files(Files *io, int parent, cons
     // Some file systems don't say.
     if (type == DT_UNKNOWN && look(fd, own, STATX_TYPE, &s) == 0)
       type = S_ISREG(s.stx_mode) ? DT_REG : S_ISDIR(s.stx_mode) ? DT_DIR : DT_LNK;
+    // Paceline's own lock files and probes aren't objects.
+    if (type == DT_REG && strncmp(own, ".paceline-", strlen(".paceline-")) == 0) continue;
     int64_t found = type == DT_REG ? 1 : type == DT_DIR ? count_files(io, fd, own) : 0;
     if (is_gone(found)) continue;
     if (found < 0) return closedir(folder), found;

@@ -47,6 +47,8 @@ enum Flag {
   EXACT = 256,   // VERIFY: only `variant` is right
   WARM = 512,    // for JavaScript: `is_warm` of the lane that reports this row
   IN_BLOCKS = 1024, // GET, PUT: each system call transfers `length` bytes
+  AT_RANDOM = 2048, // RANGE, WRITE of a job: the page cache should read nothing ahead
+  IN_ORDER = 4096,  // the same: it should read further ahead
 };
 
 /** Results below 0 are -errno, or one of these. */

@@ -30,6 +30,8 @@ export const FLAG = {
   EXACT: 256,
   WARM: 512,
   IN_BLOCKS: 1024,
+  AT_RANDOM: 2048,
+  IN_ORDER: 4096,
 } as const
 
 /** Results below 0 are -errno, or one of these. */

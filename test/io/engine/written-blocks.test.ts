@@ -13,6 +13,7 @@ import {
   noteFailedWrite,
   noteStretch,
   noteWritten,
+  progressOf,
 } from '../../../src/io/lanes/counters/write-progress.ts'
 import { type ExecuteWork, plainResult } from '../../../src/io/mod.ts'
 import { allBelow } from '../../../src/io/shared/objects/selection.ts'
@@ -108,6 +109,27 @@ describe('a receipt', () => {
     const turns = told?.runs.flatMap(([first, step, count]) => upTo(count).map((at) => first + at * step)) ?? []
     return { written, turns, isPartial: told?.isPartial }
   }
+
+  it("has the blocks of a job's successes, in whatever order its writes end", () => {
+    for (let seed = 0; seed < 200; seed++) {
+      const random = new Prng(seed)
+      const work = execute([WRITE], { tracksWrites: true, jobs: 1 })
+      // With 500 jobs, each has room for only four gaps.
+      const job = { writeProgress: newWriteProgress(work, seed % 2 === 0 ? 1 : 500), context: context() }
+      const lane = { job, seat: { inJob: { index: 0, depth: 8 } } }
+      const written = upTo(40).filter(() => random.chance(0.7))
+
+      noteStretch(lane, 0, allBelow(50))
+      for (const turn of random.shuffled(upTo(40))) {
+        if (written.includes(turn)) noteWritten(lane, 0, 1)
+        else noteFailedWrite(lane, 0, turn)
+      }
+
+      const [told] = job.writeProgress ? progressOf(job.writeProgress, 0) : []
+      const turns = told?.spans.flatMap(({ from, to }) => upTo(to).slice(from)) ?? []
+      expect(written).toEqual(seed % 2 === 1 && told?.hasMoreGaps ? expect.arrayContaining(turns) : turns)
+    }
+  })
 
   it('has the blocks of the successes, also if lanes start again', () => {
     const random = new Prng(2)

@@ -16,6 +16,7 @@ import {
 } from '../case.ts'
 import { creates, needsObjects, takesAway } from '../entries.ts'
 import { topFolderOf } from '../names.ts'
+import { jobsOf } from './jobs.ts'
 import { drawContents } from './prepares.ts'
 import { drawWayTo } from './settings.ts'
 
@@ -69,7 +70,7 @@ export function drawLoad(random: Prng, given: Case, name: string): Stage {
   addRoles(random, given, stage, workload)
   addSkew(random, given, stage, workload)
   if (isBucket(given.site) && given.seed % 3 === 1) for (const entry of workload) addRequestKeys(entry, given.seed)
-  return { ...stage, workload }
+  return { ...stage, ...jobsOf(given, stage, workload), workload }
 }
 
 function addRequestKeys(entry: Entry, seed: number): void {

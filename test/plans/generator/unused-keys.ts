@@ -25,7 +25,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   {
     reason: 'They belong to a plan without stages, which is short for one with stages.',
     keys: {
-      plan: 'shift cache steps stop_when answer repeat expect epochs max_duration expected_tasks versioned_tasks requirement',
+      plan: 'jobs depth files_per_job shift cache steps stop_when answer repeat expect epochs max_duration expected_tasks versioned_tasks requirement',
       'plan.prepare': 'cleanup cleanup_only',
       prepare: 'cleanup cleanup_only',
     },
@@ -51,6 +51,10 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
       prepare: 'post_prepare_delay',
       workload: 'recursive',
     },
+  },
+  {
+    reason: 'It leaves files out, and the oracle expects all. test/io/lanes/jobs.long.test.ts has it.',
+    keys: { execute: 'files_per_job', hybrid: 'files_per_job' },
   },
   {
     reason: 'They say how agents are started.',

@@ -2,6 +2,7 @@
 
 import type { Prng } from '../../sim/prng.ts'
 import { agentsOf, type Case, type Entry, type Stage } from '../case.ts'
+import { jobsOf } from './jobs.ts'
 
 const BLOCK_SIZES = [4096, 4096, 8192, 12_288]
 
@@ -40,11 +41,12 @@ function drawStage(random: Prng, given: Case, op: 'read' | 'write', position: nu
     [{ type: 'hybrid', expected_tasks: random.int(4, 40) }, 3],
   ])
 
-  return {
+  const stage = {
     name: `${op}-${position}`,
     ...length,
     concurrency: random.int(1, 5),
     ...(given.agents > 1 && random.chance(0.4) && { shift: random.int(0, 2) }),
     workload: [entry],
   }
+  return { ...stage, ...jobsOf(given, stage, [entry]) }
 }

@@ -166,7 +166,7 @@ export class LoadMemory {
 
     return {
       kind: kindOf(step, block),
-      flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false, callBytes }),
+      flags: flagsOf({ ...entry, syncs: spec?.syncs ?? false, callBytes }) | this.#adviceFor(entry),
       call_bytes: callBytes,
       order: ORDERS.indexOf(entry.order),
       skew: entry.skew === null ? 0 : this.#skew(entry.skew),
@@ -181,6 +181,12 @@ export class LoadMemory {
       ...this.#putSizes(spec?.size ?? null),
       tag: this.#text(renameTag(this.#job.context)),
     }
+  }
+
+  /** A job tells the page cache its pattern, as fio does. */
+  #adviceFor({ spec }: LoadEntry): number {
+    if (!hasJobs(this.#job.work) || spec?.order === 'interleaved') return 0
+    return spec?.order === 'sequential' ? FLAG.IN_ORDER : FLAG.AT_RANDOM
   }
 
   #skew(skew: Skew): number {
