@@ -84,7 +84,7 @@ it.each([
 
 it.each([
   ['/mnt/x read --bs=4k', 'use --block-size'],
-  ['/mnt/x read --iodepth 4', 'use --concurrency'],
+  ['/mnt/x read --iodepth 4', 'use --depth'],
   ['s3://bucket get --obj.size 1MiB', 'use --size'],
   ['s3://bucket put --part-size 8MiB', '--set part_size=8MiB'],
   ['/mnt/x get --set part_size=8MiB', 'needs s3://'],
