@@ -18,10 +18,11 @@ import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
 import { Restorer } from './restorer.ts'
 import { IoError, isIoErrorCode } from './shared/errors.ts'
-import { describeAgentCause, withCauses } from './shared/results/causes.ts'
+import { type AgentCause, describeAgentCause, withCauses } from './shared/results/causes.ts'
 import type {
   AgentEngine,
   ArmedStage,
+  ArmingOptions,
   Containment,
   PastStage,
   RestoreStep,
@@ -38,6 +39,30 @@ import { now, sleep, within } from './system/clock.ts'
 /** A host that has restarted may mount its volumes after it has started the agent, ms. */
 const MOUNT_WAIT_MS = 30_000
 const MOUNT_LOOK_MS = 200
+
+interface Stage {
+  /** The work as the plan has it. */
+  readonly whole: StageWork
+  /** Less than `whole` if this process has started in the middle of the stage. */
+  readonly work: StageWork
+  readonly context: StageContext
+  readonly effects: ReturnType<PlanRuntime['effectsOf']>
+  readonly targets: readonly string[]
+}
+
+interface CheckedStage extends Stage {
+  readonly inventory: Inventory
+  readonly describeTargets: Awaited<ReturnType<TargetLog['watch']>>
+}
+
+interface ReadyStage extends CheckedStage {
+  readonly armed: Armed
+  /** Arms the kind again with less work, after a missed start. */
+  readonly armFor: (part: StageWork) => Promise<Armed>
+  /** For finding out whether agents or endpoints have one storage. */
+  readonly proving: Parameters<typeof withProofs>[1]
+  readonly warnings: readonly AgentCause[]
+}
 
 /** `containment` applies to every stage. Close the engine, or its threads keep the process alive. */
 export function createEngine(containment: Containment, options: EngineOptions = {}): AgentEngine {
@@ -162,12 +187,7 @@ class PlanEngine implements AgentEngine {
   }
 
   /** Arms the stage anew when its volumes are mounted, and fails if they aren't in time. */
-  async #runIfMounted(
-    work: StageWork,
-    context: StageContext,
-    targets: readonly string[],
-    options: RunOptions,
-  ): Promise<StageResult> {
+  async #runIfMounted({ whole: work, context, targets }: Stage, options: RunOptions): Promise<StageResult> {
     const fault = (): IoError | null => this.#runtime.knownMounts.fault(targets)
     const until = Math.max(now(), options.startAt) + (runnerOf(work).mountWaitMs?.(work) ?? MOUNT_WAIT_MS)
     await this.#disarm()
@@ -185,103 +205,148 @@ class PlanEngine implements AgentEngine {
     return await (await this.arm(work, { ...context, ...late })).run({ ...options, startAt })
   }
 
+  /** Gets a stage ready, so that only its start is missing. If a check fails, the stage reports that when it runs. */
   async #arm(whole: StageWork, context: StageContext): Promise<ArmedStage> {
-    const [runtime, runner, { lateByMs }] = [this.#runtime, runnerOf(whole), context]
-    const left = lateByMs === undefined ? whole : (context.agentIndex >= 0 && runner.takeUp?.(whole, lateByMs)) || null
+    const runtime = this.#runtime
+    const left = workLeftOf(whole, context)
     const work = left ?? whole
-    const onClock = (stage: ArmedStage): ArmedStage => (lateByMs === undefined ? stage : onStageClock(stage, lateByMs))
-    const needsMounts = runner.mountWaitMs?.(whole, lateByMs) !== null
-    let targets: readonly string[] = []
-    const { uris = [], ms = Number.POSITIVE_INFINITY } = runner.needsAnswer?.(work) ?? {}
-    let describe: Awaited<ReturnType<TargetLog['watch']>>
-    let inventory: Inventory
     const effects = runtime.effectsOf(work)
+
+    let checked: CheckedStage
     try {
       await this.#disarm()
-      await this.#allowed
-      await untilAnswering(uris, ms, runtime.closing)
-      await this.#catchUp(context)
-      targets = [...(context.targets ?? []), ...(runner.targets?.(work, runtime, context) ?? [])]
+      const targets = await this.#reachTargets(work, context)
+      const stage = { whole, work, context, effects, targets }
       const isMounted = runtime.knownMounts.fault(targets) === null
-      if (!isMounted && needsMounts) return { run: (options) => this.#runIfMounted(whole, context, targets, options) }
+      if (!isMounted && needsMounts(stage)) return { run: (options) => this.#runIfMounted(stage, options) }
+
       await this.#recallBefore(work, isMounted)
-      if (left === null) return onClock(this.#sitOut(whole, context))
-      const store = ('store' in work ? work.store : undefined) ?? {}
-      describe = await this.#targets.watch(targets, runtime.endpoint, store)
-      runtime.knownMounts.noteFolders(uris)
-      runtime.closing.throwIfAborted()
-      if (context.agents[context.agentIndex] === undefined) {
-        throw new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
-      }
-      runtime.attendance.enter(context)
-      if ((effects.prepares ?? effects.loads) !== undefined) runtime.locks.throwIfRefused()
-      await runtime.checkConsent(work, context, false)
-      await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
-      inventory = await runtime.inventory.before(context)
+      if (left === null) return onClockOf(context, this.#sitOut(whole, context))
+
+      checked = await this.#checkStorage(stage)
     } catch (error) {
       if (runtime.closing.aborted) throw new IoError('CLOSED', 'The engine was closed')
-      return { ...failing(error), run: onClock(failing(error)).run }
+      return { ...failing(error), run: onClockOf(context, failing(error)).run }
     }
+
+    const ready = await this.#armRunner(checked)
+    const armed: ArmedStage = {
+      finishArming: (options) => this.#finishArming(ready, options),
+      run: (options) => this.#run(ready, options),
+    }
+    if (!usesObjects(ready)) return armed
+
+    const isOutdated = (): boolean => this.#armed === ready.armed && runtime.inventory.hasGuessedWrong(context)
+    return armedAgainIf(isOutdated, armed, () => this.#inTurn(() => this.#arm(whole, context)))
+  }
+
+  /** Waits until the stage's folders answer, and returns the URIs of its targets. */
+  async #reachTargets(work: StageWork, context: StageContext): Promise<string[]> {
+    const runner = runnerOf(work)
+    const { uris = [], ms = Number.POSITIVE_INFINITY } = runner.needsAnswer?.(work) ?? {}
+    await this.#allowed
+    await untilAnswering(uris, ms, this.#runtime.closing)
+    await this.#catchUp(context)
+    return [...(context.targets ?? []), ...(runner.targets?.(work, this.#runtime, context) ?? [])]
+  }
+
+  /** Notes which storage the stage uses, and throws if it must not run there. */
+  async #checkStorage(stage: Stage): Promise<CheckedStage> {
+    const runtime = this.#runtime
+    const { work, context, effects, targets } = stage
+    const store = ('store' in work ? work.store : undefined) ?? {}
+    const describeTargets = await this.#targets.watch(targets, runtime.endpoint, store)
+    runtime.knownMounts.noteFolders(runnerOf(work).needsAnswer?.(work)?.uris ?? [])
+
+    runtime.closing.throwIfAborted()
+    if (context.agents[context.agentIndex] === undefined) {
+      throw new IoError('BAD_WORK', `${context.agent} is not one of the agents of this stage`)
+    }
+    runtime.attendance.enter(context)
+
+    if ((effects.prepares ?? effects.loads) !== undefined) runtime.locks.throwIfRefused()
+    await runtime.checkConsent(work, context, false)
+    await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
+    return { ...stage, describeTargets, inventory: await runtime.inventory.before(context) }
+  }
+
+  /** Lets the stage's kind get this agent's share ready. An agent without a share stays idle. */
+  async #armRunner(stage: CheckedStage): Promise<ReadyStage> {
+    const runtime = this.#runtime
     const { locks, markers } = runtime
+    const { work, context, effects } = stage
+    const runner = runnerOf(work)
     locks.inherit(context.makeUp === undefined ? context : crewOf(context))
     const own = { ...crewOf(context), ...(runner.inherits === true ? {} : { heirOf: [] }) }
-    const { prepares, loads, cleans } = effects
-    // The agents of a cleanup needn't agree: one without the proof only tries its share of the twins too.
-    const twins = cleans && (await compareTwins({ effects, inventory, context: own, markers }))
-    inventory = withSameFolders(inventory, twins?.sameFolders ?? [])
+
+    // Twins are sets with equal names on two endpoints. The agents of a cleanup needn't agree on whether they are one set:
+    // an agent without the proof only tries to delete its share of both.
+    const twins = effects.cleans && (await compareTwins({ effects, inventory: stage.inventory, context: own, markers }))
+    const inventory = withSameFolders(stage.inventory, twins?.sameFolders ?? [])
     const proving = { effects, inventory, context: own, markers }
-    const refusal = loads && (await doubleRemoval(loads, proving))
+    const refusal = effects.loads && (await doubleRemoval(effects.loads, proving))
+
     const armFor = async (part: StageWork): Promise<Armed> =>
       refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
     const armed = own.agentIndex < own.agents.length ? await armFor(work) : idle
     this.#armed = armed
-    const usesObjects = (prepares ?? loads ?? cleans) !== undefined
-    const stage: ArmedStage = {
-      finishArming: async (options) => {
-        // An empty mount point must not be listed. `run` waits for the mount, and arms the stage anew.
-        if (needsMounts && runtime.knownMounts.fault(targets) !== null) return true
-        return this.#armed === armed && ((await armed.finishArming?.(options)) ?? true)
-      },
-      run: async (options) => {
-        if (this.#armed !== armed) return failedNow(new IoError('BAD_WORK', 'Another stage has been armed since'))
-        runtime.knownMounts.tell(context, runtime.closing)
-        if (needsMounts && runtime.knownMounts.fault(targets) !== null)
-          return await this.#runIfMounted(whole, context, targets, options)
-        this.#armed = null
-        runtime.devices.releaseBefore(context.sequence)
-        runtime.devices.tell(context.agent)
-        const timed = armed === idle ? idle : untilCommonEnd(armed, work, runner, armFor)
-        const result = await onClock(withFirstDraft(withLease(timed, runtime.lease))).run(
-          amending(options, (soFar) => ({
-            ...this.#markResults(soFar),
-            ...runtime.devices.forResult(),
-            ...runtime.knownMounts.forResult(false),
-          })),
-        )
-        runtime.devices.tell(context.agent)
-        if (context.makeUp !== undefined) return result
+    return { ...stage, inventory, armed, armFor, proving, warnings: twins?.warnings ?? [] }
+  }
 
-        const isMountDead = result.code === 'LANE_LOST'
-        const mayLook = usesObjects && locks.haveFirstKeeper && !isMountDead && !options.signal.aborted
-        const seesLocks = mayLook && (await markers.findLocks(context))
-        const mayTry = result.status === 'ok' && runtime.inventory.isAgreed && !options.signal.aborted
-        const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, twins?.warnings ?? [])
-        const proven = await withProofs(warned, proving, { seesLocks, mayTry })
-        if (effects.isUnknown && !isMountDead) runtime.knownMounts.noteCommand()
-        const complete = {
-          ...this.#markResults(proven),
-          ...runtime.devices.forResult(),
-          ...runtime.knownMounts.forResult(true),
-          storage: isMountDead ? [] : await describe(),
-        }
-        runtime.inventory.noteEnd(whole, context, complete)
-        return complete
-      },
+  #lacksMount(stage: Stage): boolean {
+    return needsMounts(stage) && this.#runtime.knownMounts.fault(stage.targets) !== null
+  }
+
+  async #finishArming(stage: ReadyStage, options: ArmingOptions): Promise<boolean> {
+    // An empty mount point must not be listed. `#run` waits for the mount, and arms the stage anew.
+    if (this.#lacksMount(stage)) return true
+    return this.#armed === stage.armed && ((await stage.armed.finishArming?.(options)) ?? true)
+  }
+
+  async #run(stage: ReadyStage, options: RunOptions): Promise<StageResult> {
+    const runtime = this.#runtime
+    const { work, context, armed, armFor } = stage
+    if (this.#armed !== armed) return failedNow(new IoError('BAD_WORK', 'Another stage has been armed since'))
+
+    runtime.knownMounts.tell(context, runtime.closing)
+    if (this.#lacksMount(stage)) return await this.#runIfMounted(stage, options)
+
+    this.#armed = null
+    runtime.devices.releaseBefore(context.sequence)
+    runtime.devices.tell(context.agent)
+
+    const timed = armed === idle ? idle : untilCommonEnd(armed, work, runnerOf(work), armFor)
+    const runnable = onClockOf(context, withFirstDraft(withLease(timed, runtime.lease)))
+    const result = await runnable.run(amending(options, (soFar) => this.#withHostFacts(soFar, { isFinal: false })))
+    runtime.devices.tell(context.agent)
+
+    return context.makeUp === undefined ? await this.#completeResult(stage, result, options.signal) : result
+  }
+
+  /** Adds what the engine knows about the storage, and tells the inventory what the stage has done. */
+  async #completeResult(stage: ReadyStage, result: StageResult, signal: AbortSignal): Promise<StageResult> {
+    const { locks, markers, inventory, knownMounts } = this.#runtime
+    const { whole, context, effects } = stage
+    const isMountDead = result.code === 'LANE_LOST'
+
+    const mayLook = usesObjects(stage) && locks.haveFirstKeeper && !isMountDead && !signal.aborted
+    const seesLocks = mayLook && (await markers.findLocks(context))
+    const mayTry = result.status === 'ok' && inventory.isAgreed && !signal.aborted
+    const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, stage.warnings)
+    const proven = await withProofs(warned, stage.proving, { seesLocks, mayTry })
+
+    if (effects.isUnknown && !isMountDead) knownMounts.noteCommand()
+    const complete = {
+      ...this.#withHostFacts(proven, { isFinal: true }),
+      storage: isMountDead ? [] : await stage.describeTargets(),
     }
-    if (!usesObjects) return stage
+    inventory.noteEnd(whole, context, complete)
+    return complete
+  }
 
-    const isOutdated = (): boolean => this.#armed === armed && runtime.inventory.hasGuessedWrong(context)
-    return armedAgainIf(isOutdated, stage, () => this.#inTurn(() => this.#arm(whole, context)))
+  #withHostFacts(result: StageResult, { isFinal }: { isFinal: boolean }): StageResult {
+    const { devices, knownMounts } = this.#runtime
+    return { ...this.#markResults(result), ...devices.forResult(), ...knownMounts.forResult(isFinal) }
   }
 
   /** For a running stage that this process can't take up. The next stage learns what the former process may have left. */
@@ -316,6 +381,26 @@ class PlanEngine implements AgentEngine {
     const unlogged = (await opLog?.close()) ?? null
     if (unlogged !== null) throw new IoError('FAILED', describeAgentCause(unlogged))
   }
+}
+
+/** Null if this process has started in the middle of a stage that it can't take up. */
+function workLeftOf(whole: StageWork, { lateByMs, agentIndex }: StageContext): StageWork | null {
+  if (lateByMs === undefined) return whole
+  if (agentIndex < 0) return null
+  return runnerOf(whole).takeUp?.(whole, lateByMs) ?? null
+}
+
+/** A process that has started in the middle of a stage counts its times from the start of the others. */
+function onClockOf({ lateByMs }: StageContext, stage: ArmedStage): ArmedStage {
+  return lateByMs === undefined ? stage : onStageClock(stage, lateByMs)
+}
+
+function needsMounts({ whole, context }: Stage): boolean {
+  return runnerOf(whole).mountWaitMs?.(whole, context.lateByMs) !== null
+}
+
+function usesObjects({ effects }: Stage): boolean {
+  return (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
 }
 
 /** A stage is armed before the reports of the other agents arrive. If they change its objects, it is armed again. */
