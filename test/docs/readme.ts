@@ -40,13 +40,14 @@ export const readmeNodeLines = [...read(MANY_HOSTS).matchAll(/^(laptop|each-host
 /** `--hosts` runs in test/hosts, the others in test/clusters. */
 const LAUNCHERS = ['--hosts', '--slurm', '--kubernetes'] as const
 
-/** The arguments of the command that starts the hosts in this way. */
+/** The arguments of the command that runs a plan on hosts in this way. */
 export function readmeArguments(launcher: (typeof LAUNCHERS)[number]): string[] {
   const found = shellLines(MANY_HOSTS)
     .map(pacelineArguments)
-    .filter((args) => args?.includes(launcher))
+    .filter((args) => args?.[0] === 'run' && args.includes(launcher))
   const [args] = found
-  if (args === undefined || found.length > 1) throw new Error(`${MANY_HOSTS} must have one command with ${launcher}`)
+  if (args === undefined || found.length > 1)
+    throw new Error(`${MANY_HOSTS} must have one "paceline run" with ${launcher}`)
   return args
 }
 

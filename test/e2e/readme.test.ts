@@ -92,7 +92,7 @@ it.each([
       const { code } = await program.ended
       const text = `${typed}\n${program.stdout}${program.stderr}`
       // A busy machine may have no step within the latency limit.
-      expect(command.includes('run load.yaml') ? [0, 7] : [0], text).toContain(code)
+      expect(/run load.yaml|--io-rate/.test(command) ? [0, 7] : [0], text).toContain(code)
       if (command === 'npm start') {
         const lastScreen = program.stdout.split('\n').slice(-24).join('\n')
         expect(lastScreen).toMatch(/total of 3 agents.*\nKilled the leader .* took over /s)
