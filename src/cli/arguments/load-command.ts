@@ -96,7 +96,7 @@ export const load = command({
   ],
   notes: [
     'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C.',
-    'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws. Other hosts do not get your environment: give them these variables with --env-file.',
+    'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile in ~/.aws, or --vm-identity. Other hosts do not get your environment: give them these variables with --env-file.',
     'On a raw device, a line that only reads never writes. Without --size, a line that reads and writes uses the first 1GiB, and others the whole device.',
     exitCodes,
   ],

@@ -69,6 +69,7 @@ export function planOfLine(line: Line, site: Site, stages: readonly Stage[]): st
     ...(uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
     ...(usesStartOfDevice(line, site) && { max_size: sizeText(USUAL_DEVICE_BYTES) }),
     ...(verify && { verify }),
+    ...(kind === 'objects' && { error_handling: { measure_throttling: true } }),
     ...(saysSharing && { distributed: { shared_filesystem: !notShared } }),
   }
   const cleanup = kind === 'device' || existing ? [] : [CLEANUP]
