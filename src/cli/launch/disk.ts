@@ -17,11 +17,17 @@ export interface Disk {
 
 const MEMORY_TYPES = [0x01021994, 0x858458f6]
 
-/** Creates an empty file there and deletes it. Rejects with the error of the file system if that isn't possible. */
+/** Creates a small file there and deletes it. Rejects with the error of the file system if that isn't possible. */
 export async function lookAtDisk(folder: string): Promise<Disk> {
   const file = path.join(folder, `.paceline-probe-${randomBytes(6).toString('hex')}`)
-  await (await open(file, 'wx')).close()
+  const probe = await open(file, 'wx')
   try {
+    // Mountpoint for S3 uploads an empty file after its close, and can't delete it meanwhile. A full disk is reported later.
+    await probe
+      .writeFile('paceline')
+      .finally(() => probe.close())
+      .catch(() => {})
+
     const { O_RDONLY, O_DIRECT } = constants
     const handle = O_DIRECT === undefined ? null : await open(file, O_RDONLY | O_DIRECT).catch(() => null)
     await handle?.close()

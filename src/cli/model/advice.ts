@@ -5,6 +5,10 @@ import type { StageSummary } from './summary-schema.ts'
 const SPACE = 'free some space (df -h) or inodes (df -i) on the target, or prepare fewer or smaller objects'
 const QUOTA = "raise the quota of the user or the folder (df doesn't show it), or write less"
 const PERMISSIONS = 'check the permissions of the target for the user that runs the nodes'
+const READ_ONLY = 'mount the target for writing, or only read from it'
+const UNSUPPORTED =
+  'leave this operation out, or check the options of the mount; a mounted bucket takes a file only once and in order'
+const REFUSED = `${UNSUPPORTED}. Elsewhere, the file may be immutable, or belong to another user`
 const OPEN_FILES = 'allow more open files with "ulimit -n"'
 const PREPARE =
   'prepare the objects first, and check that all hosts share the target; if each has its own, set distributed.shared_filesystem: false'
@@ -14,8 +18,11 @@ const OF_ERRORS: Readonly<Record<string, string>> = {
   ENOSPC: SPACE,
   EDQUOT: QUOTA,
   EACCES: PERMISSIONS,
-  EPERM: PERMISSIONS,
-  EROFS: PERMISSIONS,
+  EPERM: REFUSED,
+  ENOSYS: UNSUPPORTED,
+  ENOTSUP: UNSUPPORTED,
+  ESPIPE: UNSUPPORTED,
+  EROFS: READ_ONLY,
   EMFILE: OPEN_FILES,
   ENFILE: OPEN_FILES,
 }

@@ -21,7 +21,7 @@ import type { Ends } from '../stores/http/connections.ts'
 import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
-import type { RingPlan } from '../system/queue.ts'
+import type { LaneSizes, RingPlan } from '../system/queue.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 import type { WriteProgress } from './counters/write-progress.ts'
@@ -181,7 +181,7 @@ export interface GatewayLoads {
 }
 
 /** What lanes on files may use. */
-export interface KeptFiles {
+export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse'> {
   /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
   readonly rows: number
   readonly files: number
@@ -237,6 +237,8 @@ export interface Job {
   readonly keptCounts?: BigInt64Array
   /** A prepare syncs each file that has data. Default: no. */
   readonly syncsFiles?: boolean
+  /** In a prepare, even a large file has only one writer. Default: no. */
+  readonly writesInOrder?: boolean
   readonly sources: readonly Source[]
   /** Wrong data in its files may be the plan's own doing. */
   readonly readsMixedFiles?: boolean

@@ -476,6 +476,13 @@ static bool is_there(Files *io, const Row *r, const char *name) {
   return s.stx_size == r->size && (may_be_hollow || s.stx_blocks * SECTOR >= s.stx_size || !has_holes(r, name));
 }
 
+/** A mounted bucket only replaces a file if the open empties it. That leaves no time to check the open file, so this checks its name. */
+__attribute__((noinline, cold)) static int64_t open_to_replace(const Row *r, const char *name) {
+  struct statx s;
+  bool is_plain = look(r->folder, name, STATX_TYPE | STATX_NLINK, &s) == 0 && S_ISREG(s.stx_mode) && s.stx_nlink <= 1;
+  return is_plain ? open_as(r, name, O_WRONLY | O_TRUNC) : -EPERM;
+}
+
 /** Creates the file, or empties the one that is there. Tries first what was right for the last file. */
 static int64_t open_to_put(Files *io, const Row *r, const char *name) {
   int fd;
@@ -484,21 +491,37 @@ static int64_t open_to_put(Files *io, const Row *r, const char *name) {
     if (is_there(io, r, name)) return KEPT;
   }
   if (io->expects_new && (fd = open_as(r, name, O_WRONLY | O_CREAT | O_EXCL)) != -EEXIST) return fd;
-  if ((fd = open_as(r, name, O_WRONLY | O_CREAT)) < 0) return fd;
+  fd = open_as(r, name, O_WRONLY | O_CREAT);
+  if (fd < 0) return fd == -EPERM && io->is_on_fuse ? open_to_replace(r, name) : fd;
   int64_t size = writable_size(fd), failed = size > 0 ? call_on(io, size > CHUNK, SYS_ftruncate, fd, 0, 0, 0) : size;
   io->expects_new = size == 0;
   return failed ? (close_file(fd), failed) : fd;
 }
 
+/** A mounted bucket may report success, and keep the old size. */
+static int64_t make_hollow(Files *io, int fd, int64_t size) {
+  int64_t failed = call_on(io, size > CHUNK, SYS_ftruncate, fd, size, 0, 0);
+  if (failed || !io->is_on_fuse) return failed;
+  int64_t found = size_of(fd);
+  return found < 0 ? found : found >= size ? 0 : -ENOTSUP;
+}
+
 static int64_t write_file(Files *io, const Row *r, int fd) {
   if (r->flags & HOLLOW) {
     if (r->flags & RESERVE && call_on(io, r->length > CHUNK, SYS_fallocate, fd, 0, 0, r->length) == 0) return 0;
-    return call_on(io, r->length > CHUNK, SYS_ftruncate, fd, r->length, 0, 0);
+    return make_hollow(io, fd, r->length);
   }
   // Direct I/O writes whole pages, or whole blocks of the plan.
   uint64_t size = r->size;
   bool has_whole_blocks = r->flags & IN_BLOCKS && size > 0 && size % (uint64_t)r->length == 0;
   uint64_t length = r->flags & DIRECT && !has_whole_blocks ? up(size, PAGE) : size;
+  // FUSE takes any length, unless its program passes direct I/O on to a disk.
+  if (length != size && io->is_on_fuse && !io->needs_padding) {
+    int64_t refused = write_all(io, r, fd, 0, size, 0);
+    if (refused != -EINVAL) return refused;
+    io->needs_padding = true;
+    fill(io, r, 0, size);
+  }
   int64_t failed = write_all(io, r, fd, 0, length, 0);
   return !failed && length != size ? call(SYS_ftruncate, fd, size, 0, 0, 0) : failed;
 }
@@ -577,7 +600,7 @@ static int64_t list(Files *io, int folder) {
 static void prefer_large_pages(Files *io, const Row *r) {
   double bytes = r->kind == RANGE || r->kind == WRITE ? r->length : r->kind == GET || r->kind == PUT ? r->size : 0;
   if (bytes >= 0 && bytes <= PAGE) return;
-  io->has_large_pages = true;
+  io->keeps_pages = true;
   // The page after a block is only used by unaligned writes.
   size_t length = up(io->buffer_bytes - PAGE, LARGE_PAGE);
   madvise(io->buffer, length, MADV_HUGEPAGE);
@@ -586,7 +609,7 @@ static void prefer_large_pages(Files *io, const Row *r) {
 
 int64_t make_ready(Files *io, Row *r, const char *name) {
   io->refuted = 0;
-  if (RARELY(r->flags & DIRECT && !io->has_large_pages)) prefer_large_pages(io, r);
+  if (RARELY(r->flags & DIRECT && !io->keeps_pages)) prefer_large_pages(io, r);
   if (r->kind == WRITE) {
     int64_t failed = open_block(io, r, name);
     if (failed) return failed;

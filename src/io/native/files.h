@@ -17,7 +17,9 @@ typedef struct {
   /** The forms that the current row may find when it verifies; null: only its own. */
   const int64_t *forms; uint32_t form_count;
   uint64_t refuted; // a bit for each of them that the data doesn't have
-  bool has_large_pages;
+  bool keeps_pages; // the buffer has asked for large pages, or must not
+  bool is_on_fuse;  // some of its files are. A mounted bucket may ignore ftruncate
+  bool needs_padding; // a direct write of less than a page was refused there
   bool is_in_ring;
   bool at_once;     // the ring's thread makes the calls: opening or closing a file fails with -EAGAIN if it would have to wait
   bool expects_new; // whether the last file that was put was new

@@ -14,7 +14,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-enum { ARGUMENTS = 8 };
+enum { ARGUMENTS = 9 };
 
 static _Thread_local Thread **threads;
 static _Thread_local Lane **lanes;
@@ -69,7 +69,10 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
   return view(env, load, bytes);
 }
 
-/** open(count, rows, files, bufferBytes, origin, fillers, interface): the memory of lanes that share a thread; none if the interface is denied. */
+/**
+ * open(count, rows, files, bufferBytes, origin, fillers, interface, usualPages, onFuse): the memory of lanes that share a thread; none if the
+ * interface is denied.
+ */
 static napi_value open_some(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   uint32_t count = a.number[0];
@@ -85,6 +88,8 @@ static napi_value open_some(napi_env env, napi_callback_info info) {
   if (opened) threads[thread_count++] = opened;
   for (uint32_t i = 0; opened && i < count; i++) {
     Lane *l = lanes[lane_count++] = opened->lanes[i];
+    l->io.keeps_pages = a.number[7] != 0;
+    l->io.is_on_fuse = a.number[8] != 0;
     napi_set_element(env, result, i, view(env, l->marks, l->shared_bytes));
   }
   return result;

@@ -118,6 +118,11 @@ export function isFull(code = ''): boolean {
   return ['ENOSPC', 'EDQUOT', 'NO_SPACE', BUCKET_QUOTA].includes(code)
 }
 
+/** Whether a file system may lack the operation that failed with this code. Missing permissions give EACCES. */
+export function isUnsupported(code: string): boolean {
+  return ['EPERM', 'ENOSYS', 'ENOTSUP', 'ESPIPE'].includes(code)
+}
+
 /** Whether object storage has answered that it won't do what was asked. */
 export function isRefusal(error: unknown): boolean {
   return codeOf(error) === 'FORBIDDEN' || codeOf(error) === 'STORE_REFUSED'
@@ -145,7 +150,10 @@ export function orElse<T, Fallback>(read: () => T, fallback: Fallback): T | Fall
 const MEANINGS: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',
   EACCES: 'permission denied',
-  EPERM: 'not permitted',
+  EPERM: 'the file system refuses this operation',
+  ENOSYS: 'the file system lacks this operation',
+  ENOTSUP: 'the file system does not support this operation',
+  ESPIPE: 'the file system only takes writes in order',
   EROFS: 'the file system is read-only',
   ENOSPC: 'no space left on the device',
   EDQUOT: 'the disk quota is used up',

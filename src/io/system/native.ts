@@ -19,6 +19,8 @@ export interface Native {
     origin: number,
     fillers: number,
     kernelInterface: number,
+    usualPages?: number,
+    onFuse?: number,
   ): ArrayBuffer[]
   close(): void
   turn(seen: number, ms: number): number
@@ -84,11 +86,21 @@ export const INTERFACES = ['blocking', 'uring', 'aio'] as const
 export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
-  const { lanes, rows, files, rings, transferBytes, hasFillers } = sizes
+  const { lanes, rows, files, rings, transferBytes, hasFillers, hugePages = true, isOnFuse = false } = sizes
   const origin = library.clock() - performance.now() * NS_PER_MS
   const open = (count: number, through: (typeof INTERFACES)[number]): RowQueue[] =>
     library
-      .open(count, rows, files, transferBytes + PAGE_BYTES, origin, Number(hasFillers), INTERFACES.indexOf(through))
+      .open(
+        count,
+        rows,
+        files,
+        transferBytes + PAGE_BYTES,
+        origin,
+        Number(hasFillers),
+        INTERFACES.indexOf(through),
+        Number(!hugePages),
+        Number(isOnFuse),
+      )
       .map((memory) => new RowQueue(memory, rows, NAME_BYTES, through !== 'blocking'))
   const queues: RowQueue[] = []
   for (const ring of rings) {

@@ -184,6 +184,10 @@ export interface LaneSizes {
   readonly rings: readonly RingPlan[]
   /** Each lane has a second thread and buffer for its next contents: see native/filler.h. */
   readonly hasFillers: boolean
+  /** The C module asks for huge pages for the buffers of direct I/O. Default: yes. */
+  readonly hugePages?: boolean
+  /** Some files may be on a mounted bucket, which can't change their sizes. Default: no. */
+  readonly isOnFuse?: boolean
   /** Of each lane with a fixed rate. Only workers need them: the C module has them in its load. */
   readonly schedules?: readonly (SharedSchedule | undefined)[]
 }

@@ -37,7 +37,7 @@ import { countFiles, hasHoles } from './row-searches.ts'
 import { CLOSED, hasRows, PATH_BYTES, type RowWorkerData, UP } from './row-workers.ts'
 import { FLAG, HALT, KIND, MARK, MARK_TIME, RESULT, ROW, ROW_WORD, UPPER_HALF, WHEN_DUE } from './rows.ts'
 
-const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, O_NOFOLLOW = 0, O_NONBLOCK = 0, O_DIRECT = 0 } = constants
+const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_NOFOLLOW = 0, O_NONBLOCK = 0, O_DIRECT = 0 } = constants
 const SAFE = O_NOFOLLOW | O_NONBLOCK
 const MODE = 0o666
 const LOWER_HALF = 0xffff
@@ -45,7 +45,7 @@ const NAP_MS = 100
 /** EAGAIN usually passes at once; from a pipe it may last forever. */
 const TRIES_MAX = 100
 
-const { memory, rows, files, transferBytes, bell, timeOrigin, schedule: shared }: RowWorkerData = workerData
+const { memory, rows, files, transferBytes, isOnFuse, bell, timeOrigin, schedule: shared }: RowWorkerData = workerData
 const schedule = shared === undefined ? null : new Schedule(shared)
 const queue = new RowQueue(memory, rows, PATH_BYTES)
 const { words, times } = queue
@@ -70,6 +70,8 @@ interface HeldFile {
 const held = new Map<number, HeldFile>()
 /** Time that the current row has spent on contents, ms. */
 let apart = 0
+/** Direct I/O writes whole pages. FUSE takes any length, unless its program passes direct I/O on to a disk. */
+let needsPadding = !isOnFuse
 
 /** A result below 0 that isn't an error of the system. */
 class Refusal extends Error {
@@ -310,10 +312,41 @@ function openToWrite(row: Row): number {
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error
   }
-  const fd = persist(() => openSync(row.path, flags, MODE))
+  const fd = openExisting(row.path, flags)
   const size = writableSize(fd)
   if (size > 0) progress.call(size > CHUNK_BYTES, () => ftruncateSync(fd, 0))
   return fd
+}
+
+/** A mounted bucket only replaces a file if the open empties it. */
+function openExisting(path: Buffer, flags: number): number {
+  try {
+    return persist(() => openSync(path, flags, MODE))
+  } catch (error) {
+    const found = isOnFuse && codeOf(error) === 'EPERM' ? lstatSync(path) : null
+    if (found === null || !found.isFile() || found.nlink > 1) throw error
+    return persist(() => openSync(path, flags | O_TRUNC, MODE))
+  }
+}
+
+/** A mounted bucket may report success, and keep the old size. */
+function makeHollow(fd: number, size: number): void {
+  progress.call(size > CHUNK_BYTES, () => ftruncateSync(fd, size))
+  if (isOnFuse && fstatSync(fd).size < size) throw new Refusal(-os.constants.errno.ENOTSUP)
+}
+
+function writeFile(row: Row, fd: number): void {
+  const { size } = row
+  const isOdd = row.has(FLAG.DIRECT) && size % row.chunk !== 0
+  const length = isOdd && needsPadding ? Math.ceil(size / PAGE_BYTES) * PAGE_BYTES : size
+  try {
+    writeAll(row, fd, 0, length, size)
+  } catch (error) {
+    if (!isOdd || needsPadding || codeOf(error) !== 'EINVAL') throw error
+    needsPadding = true
+    writeFile(row, fd)
+  }
+  if (length > size) ftruncateSync(fd, size)
 }
 
 function leaseEnd(): number {
@@ -335,12 +368,8 @@ function put(row: Row): number {
   const fd = openToWrite(row)
   const isMuch = row.size > PROGRESS_BYTES
   try {
-    // Direct I/O writes whole pages, or whole blocks of the plan.
-    const length =
-      row.has(FLAG.DIRECT) && row.size % row.chunk !== 0 ? Math.ceil(row.size / PAGE_BYTES) * PAGE_BYTES : row.size
-    if (row.has(FLAG.HOLLOW)) progress.call(row.size > CHUNK_BYTES, () => ftruncateSync(fd, row.time(ROW.LENGTH)))
-    else writeAll(row, fd, 0, length, row.size)
-    if (!row.has(FLAG.HOLLOW) && length > row.size) ftruncateSync(fd, row.size)
+    if (row.has(FLAG.HOLLOW)) makeHollow(fd, row.time(ROW.LENGTH))
+    else writeFile(row, fd)
     if (row.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
   } catch (error) {
     closeSync(fd)

@@ -11,6 +11,7 @@ export interface RowWorkerData {
   readonly rows: number
   readonly files: number
   readonly transferBytes: number
+  readonly isOnFuse: boolean
   /** Int32 [0]: changes whenever a lane needs the thread that plans. */
   readonly bell: SharedArrayBuffer
   /** `performance.timeOrigin` of that thread. */
@@ -28,7 +29,14 @@ const START_WITHIN_MS = 10_000
 export const UP = 1
 export const CLOSED = 2
 
-export function openWorkers({ lanes, rows, files, transferBytes, schedules = [] }: LaneSizes): LaneThreads {
+export function openWorkers({
+  lanes,
+  rows,
+  files,
+  transferBytes,
+  isOnFuse = false,
+  schedules = [],
+}: LaneSizes): LaneThreads {
   const bell = new SharedArrayBuffer(4)
   const rings = new Int32Array(bell)
   const length = Math.min(rows, ROWS_MAX)
@@ -41,6 +49,7 @@ export function openWorkers({ lanes, rows, files, transferBytes, schedules = [] 
       rows: length,
       files,
       transferBytes,
+      isOnFuse,
       bell,
       timeOrigin,
       schedule: schedules[lane],

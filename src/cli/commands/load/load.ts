@@ -11,7 +11,7 @@ import { chooseTarget, type Target } from '../own-target.ts'
 import { checkedPlan } from './checked-plan.ts'
 import { isOnBlocks, type Line, opsIn, type Site } from './line.ts'
 import { checkLine } from './refusals.ts'
-import { adviceOnLoad, announcementOf, linesOnKept } from './sentences.ts'
+import { adviceOnLoad, adviceOnMount, announcementOf, linesOnKept } from './sentences.ts'
 import { changesWrites, notesOnSecrets } from './settings.ts'
 import { roomOf, siteOf, withAgentsCounted } from './site.ts'
 import type { Stage } from './stages.ts'
@@ -37,7 +37,7 @@ export async function runLoad(line: Line): Promise<number> {
   for (const note of notesOnSecrets(line)) say(`note: ${note}`)
 
   const announcement = changesWrites(line) ? undefined : announcementOf(line, target, site, stages)
-  return await start(line, target, stages, plan.yaml, announcement)
+  return await start(line, target, site, stages, plan.yaml, announcement)
 }
 
 function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): number {
@@ -52,6 +52,7 @@ function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): 
 async function start(
   line: Line,
   target: Target,
+  site: Site,
   stages: readonly Stage[],
   text: string,
   announcement?: string,
@@ -59,7 +60,11 @@ async function start(
   const { kind, place, command } = target
   const rows = new Map(stages.map(({ keys, row }) => [keys.name, row ?? keys.name]))
   const show: typeof tellEnd = (end, runId, started, _, advice = []) =>
-    tellEnd(end, runId, started, rows, [...advice, ...adviceOnLoad(line, target, end)])
+    tellEnd(end, runId, started, rows, [
+      ...advice,
+      ...adviceOnLoad(line, target, end),
+      ...adviceOnMount(line, site, end),
+    ])
 
   if (kind === 'device' || line.existing) return await launch(command, { text, announcement, tell: show })
   if (!line.noCleanup) return await launchInOwnFolder(command, text, [place], announcement, { show })

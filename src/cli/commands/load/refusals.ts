@@ -1,7 +1,7 @@
 /** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
 
 import { barrierLimits } from '../../../barrier/mod.ts'
-import { isRemote, LANES_MAX, listsNames, supports } from '../../../io/mod.ts'
+import { isRemote, LANES_MAX, listsNames, type OpName, supports } from '../../../io/mod.ts'
 import { flagName } from '../../arguments/flags.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { shortSizeText } from '../../language/quantities.ts'
@@ -40,6 +40,8 @@ export interface Room {
   readonly bytes?: number | null
   readonly files?: number | null
   readonly sectorBytes?: number
+  /** The operations that its file system refuses. */
+  readonly lacks?: readonly OpName[]
 }
 
 interface Fault {
@@ -58,6 +60,7 @@ const CURES_MAX = 40
 
 const RULES: readonly Rule[] = [
   ofOperations,
+  ofMount,
   ofExisting,
   ofEnds,
   ofJobs,
@@ -83,7 +86,8 @@ export function checkLine(line: Line, site: Site, room: Room = {}): void {
   throw usageError([fault.why, offer, lineText(cured)].join('\n'))
 }
 
-function curedLine(given: Line, site: Site, room: Room): Line | null {
+/** The nearest line without a fault. Null if there is none. */
+export function curedLine(given: Line, site: Site, room: Room): Line | null {
   let line = given
   for (let cures = 0; cures < CURES_MAX; cures++) {
     // A cure may turn the name of a folder into a bucket.
@@ -140,6 +144,19 @@ function* ofOperations(line: Line, { kind, uris: [uri = ''] }: Site): Iterable<F
       yield { why: `${op} needs object storage`, cure: replacing(line, op, removes(op) ? 'delete' : undefined) }
     }
     if (op === 'tag' && !supports(uri, 'tags')) yield { why: 'This service has no tags', cure: replacing(line, op) }
+  }
+}
+
+function* ofMount(line: Line, _: Site, { lacks = [] }: Room): Iterable<Fault> {
+  for (const op of opsIn(...line.phases).filter((one) => lacks.includes(plainOp(one)))) {
+    if (writesData(op)) {
+      const why = `${op} changes files that exist, but this mount takes a file only once and in order. Use put`
+      yield { why, cure: replacing(line, op, 'put') }
+    }
+    yield {
+      why: `This mount doesn't support ${op}`,
+      cure: replacing(line, op, line.phases.length > 1 ? undefined : 'stat'),
+    }
   }
 }
 

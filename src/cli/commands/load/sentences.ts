@@ -1,6 +1,6 @@
 /** What `paceline load` says before and after its run. Pure. */
 
-import { isFull } from '../../../io/mod.ts'
+import { CHANGES_OF_FILES, isFull, isUnsupported } from '../../../io/mod.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
@@ -20,6 +20,7 @@ import {
   type Site,
   writesData,
 } from './line.ts'
+import { curedLine } from './refusals.ts'
 import { CONTENT_KEYS, getsInParts, PART_KEYS } from './settings.ts'
 import { ownPlace } from './site.ts'
 import type { Stage } from './stages.ts'
@@ -83,6 +84,15 @@ export function adviceOnLoad(line: Line, target: Target, { status, summary }: Se
 
   const hasRunOut = stages.some(({ causes }) => causes.some(({ code }) => code === 'OBJECTS_RAN_OUT'))
   return hasRunOut ? ['--count sets the number of objects. A mix keeps them if it puts more than it deletes'] : []
+}
+
+/** The command can't try out a mount of other hosts, so only the run shows what that lacks. */
+export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionEnd, 'summary'>): string[] {
+  const isOnFuse = summary?.storage.some(({ fileSystem }) => fileSystem.startsWith('fuse'))
+  const wasRefused = summary?.stages.some(({ agents }) => agents.some(({ cause = '' }) => isUnsupported(cause)))
+
+  const cured = isOnFuse && wasRefused ? curedLine(line, site, { lacks: CHANGES_OF_FILES }) : null
+  return cured === null || cured === line ? [] : ['On a mounted bucket, this line would work:', lineText(cured)]
 }
 
 /** For --no-cleanup. `folder`: the results. */

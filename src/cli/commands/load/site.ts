@@ -2,7 +2,7 @@
 
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { bucketFault, supports } from '../../../io/mod.ts'
+import { bucketFault, supports, unsupportedOps } from '../../../io/mod.ts'
 import { isSlurmTask } from '../../arguments/where.ts'
 import { hasRange } from '../../language/ranges.ts'
 import { ownFolderIn } from '../../launch/own-folder.ts'
@@ -12,7 +12,7 @@ import { listedHosts } from '../../launch/ssh/maker.ts'
 import { whileAnswering } from '../../session/mounts.ts'
 import { usageError } from '../../shared/errors.ts'
 import { badTarget, deviceUri, type Target, usableDevice, writableDisk } from '../own-target.ts'
-import { changesNothing, type Line, lineText, opsIn, type Site } from './line.ts'
+import { changesNothing, type Line, lineText, opsIn, plainOp, type Site } from './line.ts'
 import type { Room } from './refusals.ts'
 
 /** Of Slurm and Kubernetes. */
@@ -88,7 +88,9 @@ export async function roomOf(line: Line, { kind, place, isHere }: Target): Promi
 
   if (!line.existing) {
     const disk = await writableDisk('load', place, 'Name a folder, or read this file with --existing')
-    return { bytes: disk.freeBytes, files: disk.freeFiles }
+    // If no file can be written, the validation says why.
+    const trying = unsupportedOps(place, opsIn(...line.phases).map(plainOp)).catch(() => [])
+    return { bytes: disk.freeBytes, files: disk.freeFiles, lacks: await whileAnswering(place, trying) }
   }
 
   const looking = stat(place).catch(({ code }: NodeJS.ErrnoException) => {

@@ -44,6 +44,7 @@ const HOPELESS = new Set([
   'EROFS',
   'EACCES',
   'EPERM',
+  'ENOTSUP',
   'ENOTDIR',
   'EINVAL',
   'NOT_ALLOWED',
@@ -65,7 +66,12 @@ function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; who
   const isSplit = (share: SetShare): boolean => {
     const collection = collections[share.index]
     const writesFiles = job.remote === null && (work.forceOverwrite || !work.skipVerification)
-    return writesFiles && collection !== undefined && isLarge({ ...share, collection }, job.lanes)
+    return (
+      writesFiles &&
+      job.writesInOrder !== true &&
+      collection !== undefined &&
+      isLarge({ ...share, collection }, job.lanes)
+    )
   }
   return { collections, whole: shares.filter((share) => !isSplit(share)), large: shares.filter(isSplit) }
 }

@@ -11,11 +11,16 @@ import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
 import { changedFolders } from '../../lanes/lane-plan.ts'
 import { IoError } from '../../shared/errors.ts'
 import { collectionsIn, setsIn } from '../../shared/objects/collections.ts'
+import type { SetShare } from '../../shared/objects/selection.ts'
 import { objectsIn } from '../../shared/objects/shares.ts'
+import { onlyRaised, patienceOf } from '../../shared/progress.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { asMadeUp, failResult } from '../../shared/results/result.ts'
 import type { PrepareWork, StageResult } from '../../shared/types.ts'
+import { fuseFoldersOf, needsOrder } from '../../stores/mounted-buckets.ts'
+import { whileAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { isLarge } from './large-files.ts'
 import { surveyMemory } from './survey.ts'
 import { needsFileSyncs, syncPrepared } from './sync.ts'
 import { watchPrepared } from './touches.ts'
@@ -54,7 +59,15 @@ export const prepare: Runner<PrepareWork> = {
       const cursors = surveyMemory(stage.remote === null ? 0 : count)
       const keptCounts = newKeptCounts(setsIn(work).length)
       const syncsFiles = needsFileSyncs(work)
-      const launched = await stage.launch(work, () => ({ variant, cursors, shares, keptCounts, syncsFiles }))
+      const writesInOrder = await mustWriteInOrder(work, shares, stage)
+      const launched = await stage.launch(work, () => ({
+        variant,
+        cursors,
+        shares,
+        keptCounts,
+        syncsFiles,
+        writesInOrder,
+      }))
       const complete = (result: StageResult): StageResult => {
         const { created, existed } = result.objects
         return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
@@ -70,6 +83,26 @@ export const prepare: Runner<PrepareWork> = {
       }
     })
   },
+}
+
+/** Whether a file that several lanes would write together is on a mounted bucket. Throws IoError LANE_LOST if a mount hangs. */
+async function mustWriteInOrder(work: PrepareWork, shares: readonly SetShare[], stage: LaneStage): Promise<boolean> {
+  if (work.skipVerification && !work.forceOverwrite) return false
+
+  const collections = collectionsIn(work, stage.context)
+  const uris = shares.flatMap(({ index, count }) => {
+    const collection = collections[index]
+    return collection !== undefined && count > 0 && isLarge({ collection, count }, work.concurrency)
+      ? collection.bases
+      : []
+  })
+
+  const { silenceMs } = patienceOf(onlyRaised(work))
+  const watched = { what: 'A test write', uris, ms: silenceMs, stillMs: silenceMs, signal: stage.runtime.closing }
+  for (const folder of fuseFoldersOf(uris)) {
+    if (await whileAnswering(watched, () => needsOrder(folder, stage.containment))) return true
+  }
+  return false
 }
 
 /** The counts of a lane that hangs are missing, and then nobody knows in which sets it has kept objects. */

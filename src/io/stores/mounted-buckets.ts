@@ -1,0 +1,70 @@
+/** Finds out what a FUSE mount can't do. A mounted bucket takes a file only once and in order, but its program and options decide the rest. */
+
+import { randomUUID } from 'node:crypto'
+import { constants } from 'node:fs'
+import { open, rename, rm, utimes, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { isAllowed, resolvePath } from '../shared/containment.ts'
+import { codeOf, isUnsupported } from '../shared/errors.ts'
+import { isFuse } from '../shared/file-systems.ts'
+import { localPath } from '../shared/schemes.ts'
+import type { Containment, OpName } from '../shared/types.ts'
+import { fileSystemOf, mountOf } from './mounts.ts'
+
+/** Some of these programs take writes anywhere in a file, but then upload all of it again at each close. */
+const BUCKET_PROGRAMS = /^(fuse\.)?(mountpoint-s3|rclone|s3fs|gcsfuse|blobfuse2?|goofys|geesefs)$/
+
+const movedName = (file: string): string => `${file}-moved`
+
+/** Each does its operation on a small file. The rename comes last, because it takes the file away. */
+const TRIALS: ReadonlyMap<OpName, (file: string) => Promise<void>> = new Map([
+  ['write', writeInto],
+  ['setattr', (file) => utimes(file, new Date(), new Date())],
+  ['rename', (file) => rename(file, movedName(file))],
+])
+
+/** The operations that a mounted bucket may lack. */
+export const CHANGES_OF_FILES: readonly OpName[] = [...TRIALS.keys()]
+
+export function fuseFoldersOf(uris: readonly string[]): string[] {
+  return [...new Set(uris)].flatMap((uri) => localPath(uri) ?? []).filter((folder) => isFuse(fileSystemOf(folder)))
+}
+
+/** Those of `ops` that a FUSE mount refuses. It creates a file in `folder` and deletes it, and rejects if that isn't possible. */
+export async function unsupportedOps(folder: string, ops: readonly OpName[]): Promise<OpName[]> {
+  const trials = [...TRIALS].filter(([op]) => ops.includes(op))
+  if (trials.length === 0 || !isFuse(fileSystemOf(folder))) return []
+
+  const file = path.join(folder, `.paceline-probe-${randomUUID()}`)
+  const refused: OpName[] = []
+  try {
+    await writeFile(file, 'paceline', { flag: 'wx' })
+    for (const [op, trial] of trials) {
+      const code = await trial(file).then(() => '', codeOf)
+      // Mountpoint answers EINVAL to a write that is out of order. The stage reports other errors.
+      if (isUnsupported(code) || code === 'EINVAL') refused.push(op)
+    }
+  } finally {
+    for (const name of [file, movedName(file)]) await rm(name, { force: true })
+  }
+  return refused
+}
+
+async function writeInto(file: string): Promise<void> {
+  const handle = await open(file, constants.O_WRONLY | constants.O_NOFOLLOW)
+  await handle.write(Buffer.from('A'), 0, 1, 1).finally(() => handle.close())
+}
+
+/** Whether each file in a folder on FUSE should have one writer, from its start to its end. Also true if that is unknown: it works everywhere. */
+export async function needsOrder(folder: string, containment: Containment): Promise<boolean> {
+  const { fileSystem = '', device = '' } = mountOf(resolvePath(folder)) ?? {}
+  if (BUCKET_PROGRAMS.test(fileSystem) || BUCKET_PROGRAMS.test(device)) return true
+  if (!isFuse(fileSystem) || !isAllowed(`file://${folder}`, containment)) return true
+
+  try {
+    return (await unsupportedOps(folder, ['write'])).length > 0
+  } catch (error) {
+    const parent = path.dirname(folder)
+    return codeOf(error) !== 'ENOENT' || parent === folder || (await needsOrder(parent, containment))
+  }
+}
