@@ -14,6 +14,7 @@ import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/deta
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
+import { hasHugeBuffers } from './lanes/huge-pages.ts'
 import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
 import { blockUntilLeased, lacksLease } from './lanes/lane-lease.ts'
@@ -81,6 +82,7 @@ let running: JobState | null = null
 interface Outcome {
   failure: { code: IoErrorCode; message: string } | null
   readonly diagnostics: AgentCause[]
+  hasHugeBuffers?: boolean
   /** See `busy` in `ThreadFacts`. */
   busy(): number | null
 }
@@ -185,6 +187,7 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
     addresses: addresses.totals({ hasTimes: isDone }),
     connections: [...addresses.connections.values()],
     tls: addresses.tls,
+    hasHugeBuffers: state.outcome.hasHugeBuffers === true,
     firstByte: state.firstBytes?.totals() ?? [],
     failing: state.outages.finish(performance.now() - state.timing.startAt),
     streaks: state.outages.streaks(performance.now() - state.timing.startAt),
@@ -288,6 +291,7 @@ async function runLanes(
   if (job.remote === null && threads !== null) runRows(state, lanes, threads, news)
   else await runTogether(state, lanes, threads)
   if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
+  state.outcome.hasHugeBuffers = hasHugeBuffers(job)
   for (const { script } of lanes) script.tidy?.()
   await kindOf(job).end?.(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }

@@ -17,7 +17,7 @@ export const PLAN_KEYS = [
     name source target offset size duration concurrency threads warmup_period prepare workload io_rate stages shift cache steps
     stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs during
     multi_endpoint verify part_size part_concurrency versioning dynamic_put_pool op_timeout error_handling perf_log
-    op_log op_log_path skip distributed answer versioned_tasks max_size jobs depth files_per_job`),
+    op_log op_log_path skip distributed answer versioned_tasks huge_pages max_size jobs depth files_per_job`),
 ]
 
 /** Of workload entries. */
@@ -44,6 +44,8 @@ const readsPlan = ({ operand }: CommandSpec): boolean => operand?.key === 'plan'
 /** The first parts of the keys that the command's `--set` takes. */
 export function setKeysOf(spec: CommandSpec): readonly string[] {
   if (spec.name === 'load') return [...new Set([...PLAN_KEYS, ...ENTRY_KEYS])]
+  // Its last screen may name this key.
+  if (spec.name === 'profile') return [...REQUEST_KEYS, 'huge_pages']
   return readsPlan(spec) ? PLAN_KEYS : REQUEST_KEYS
 }
 
@@ -55,13 +57,13 @@ export function faultOfSetting(spec: CommandSpec, word: string): string | null {
   }
 
   const [first = '', ...rest] = key.split('.')
-  if (readsPlan(spec) || spec.name === 'load' || REQUEST_KEYS.includes(first)) return null
+  if (readsPlan(spec) || spec.name === 'load' || setKeysOf(spec).includes(first)) return null
 
   const near = PLAN_KEYS.includes(first) ? undefined : nearestWord(first, REQUEST_KEYS)
   const advice =
     ownWayTo(spec, rest.at(-1) ?? first) ??
     (near === undefined ? 'for other changes, give its plan to "paceline run"' : `did you mean ${near}?`)
-  return `--set ${key}: paceline ${spec.name} only takes keys for requests (${REQUEST_KEYS.join(', ')}); ${advice}`
+  return `--set ${key}: paceline ${spec.name} only takes keys for requests (${setKeysOf(spec).join(', ')}); ${advice}`
 }
 
 /** For a command that makes its plan. */

@@ -99,6 +99,7 @@ export interface PlanContext extends PlacesContext {
     | 'sharing'
     | 'verify'
     | 'dynamicPutPool'
+    | 'hugePages'
     | 'opTimeoutMs'
     | 'silenceMs'
     | 'errorLimits'

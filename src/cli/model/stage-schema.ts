@@ -156,6 +156,7 @@ export const agentSchema = z.object({
   network: networkSchema.optional().describe('the [interface](slow-hosts.md#links) that led to the storage'),
   nfs: nfsSchema.optional().describe('only on NFS: requests, their total ms in the client and on the way, and repeats'),
   tls: tlsSchema.optional().describe('only with [TLS](object-storage.md#tls): what its connections used'),
+  hadHugePages: z.boolean().optional().describe('only for large [direct](plan.md#direct-io) blocks on a local disk'),
   endpoints: z.array(endpoint).optional().describe("its share of the stage's `endpoints`"),
   hasEndpointsAlike: z.boolean().optional().describe('each of them got the same mix of operations'),
   addresses: z

@@ -219,6 +219,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
       verify: written.verify,
       ...(written.checksum === undefined ? {} : { checksum: written.checksum }),
       ...(store === undefined ? {} : { store }),
+      ...(!written.huge_pages && { hugePages: false }),
       dynamicPutPool: written.dynamic_put_pool,
       ...(written.op_timeout === undefined ? onlySilence() : { opTimeoutMs: written.op_timeout }),
       errorLimits: errorLimitsOf(error_handling),

@@ -86,7 +86,13 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),
       summary,
     ),
-    facts: [...resumedLines(summary), ...storageLines(summary), ...tlsLines(ran), ...reachedLines(parts)],
+    facts: [
+      ...resumedLines(summary),
+      ...storageLines(summary),
+      ...tlsLines(ran),
+      ...hugePageLines(measured),
+      ...reachedLines(parts),
+    ],
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
     remarks: remarks.map(warningText),
   }
@@ -165,6 +171,11 @@ function tlsLines(stages: readonly StageSummary[]): string[] {
   if (uses.length === 0) return []
 
   return [`Connections used ${listed(uses.map(({ version, cipher }) => `${version} with ${cipher}`))}`]
+}
+
+function hugePageLines(stages: readonly StageSummary[]): string[] {
+  const hadAny = stages.some(({ agents }) => agents.some(({ hadHugePages }) => hadHugePages))
+  return hadAny ? ['Large blocks had huge pages. To compare with fio, set huge_pages: false'] : []
 }
 
 /** Storage may read more than it is asked for, so a high share doesn't prove that all data came from there. */

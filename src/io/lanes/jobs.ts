@@ -308,6 +308,8 @@ export interface ThreadFacts {
   readonly addresses: readonly CountedEndpoint[]
   readonly connections: readonly Ends[]
   readonly tls: readonly TlsUse[]
+  /** Only known at the end: see huge-pages.ts. */
+  readonly hasHugeBuffers?: boolean
   readonly firstByte: readonly CountedFirstByte[]
   readonly failing: readonly Suspected[]
   readonly streaks: readonly Pause[]

@@ -17,7 +17,7 @@ const DEEP_LANES = 32
 const RING_CONTENTS_MAX = 65_536
 
 const isOneQueueDisk = (uri: string): boolean => hasOneQueue(parseUri(uri).path)
-const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
+export const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
 const depthsOf = (seats: readonly JobSeat[]): number[] =>
   seats.filter(({ lane }) => lane === 0).map(({ depth }) => depth)
 

@@ -231,6 +231,8 @@ export interface PrepareWork extends TimeLimits, OnStores {
   readonly strategy: 'sequential' | 'parallel'
   /** Pause after the work, ms. Not included in the results. */
   readonly postDelayMs: number
+  /** The buffers of direct I/O ask for huge pages. Default: yes. */
+  readonly hugePages?: boolean
   /** What S3 puts are sent with. If omitted: as the environment says. */
   readonly checksum?: 'crc32' | 'md5' | 'none'
 }
@@ -283,6 +285,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly endpoints?: readonly string[]
   /** Gets and stats also choose objects that their own lane has put during the stage, if their pattern matches. */
   readonly dynamicPutPool?: boolean
+  /** The buffers of direct I/O ask for huge pages. Default: yes. */
+  readonly hugePages?: boolean
   /** Compare the data that gets return with what was written. */
   readonly verify: boolean
   readonly opTimeoutMs: number

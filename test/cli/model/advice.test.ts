@@ -36,6 +36,12 @@ describe('an agent that failed', () => {
     expect(lineOf(new IoError('PREPARE_INCOMPLETE', '1 object'), { failures })).toContain('check the permissions')
   })
 
+  it.each(['EPERM', 'EROFS', 'ENOSYS', 'ENOTSUP'])("isn't blamed on permissions after %s", (code) => {
+    const line = lineOf(new IoError('NOT_WRITABLE', 'write to /x', { cause: Object.assign(new Error(code), { code }) }))
+    expect(line).toMatch(/To fix it, .*mount/)
+    expect(line).not.toContain('permission')
+  })
+
   it('gets no advice because of words in its message', () => {
     const error = new IoError('NOT_REACHABLE', 'the bucket does not exist; no space left, permission denied')
     expect(lineOf(error)).not.toContain('To fix it')

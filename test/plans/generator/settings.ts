@@ -45,6 +45,7 @@ export function drawSettings(random: Prng, seed: number): Case {
     Object.assign(random.pick(plan.distributed.agents), { multi_endpoint: { endpoints: endpoints.toReversed() } })
   }
   if (isBucket(site) && seed % 7 === 0) plan.sign_payload = true
+  if (!isBucket(site) && seed % 7 === 0) plan.huge_pages = false
   if (random.chance(0.5)) plan.verify = true
   if (random.chance(0.12)) plan.dynamic_put_pool = true
   if (random.chance(0.06)) plan.warmup_period = 0.05

@@ -60,7 +60,7 @@ function ownObjects(written: WrittenPrepare, { source, keys, path }: Reading): P
 }
 
 function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefined): PrepareWork {
-  const { sharing, checksum } = on.plan.settings
+  const { sharing, checksum, hugePages } = on.plan.settings
   const { written } = template
   return {
     type: 'prepare',
@@ -75,6 +75,7 @@ function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefin
     postDelayMs: written.post_prepare_delay,
     ...ownedStoreOf(on),
     ...(checksum === undefined ? {} : { checksum }),
+    ...(hugePages === undefined ? {} : { hugePages }),
   }
 }
 

@@ -190,6 +190,9 @@ export const planSchema = z.strictObject({
     .optional()
     .describe('Checksum that S3 puts are sent with: crc32 like AWS clients, md5 for older servers, or none.'),
   ...storeKeys,
+  huge_pages: flag()
+    .prefault(true)
+    .describe('Buffers of direct I/O ask for huge pages. With false, they have usual pages, like those of fio.'),
   dynamic_put_pool: flag()
     .prefault(false)
     .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),

@@ -275,6 +275,7 @@ function agentOf(
     ...(result.reach && { reach: reachSchema.parse(result.reach) }),
     ...(result.network && { network: result.network }),
     ...(result.nfs && { nfs: result.nfs }),
+    ...(result.hadHugePages && { hadHugePages: true }),
     ...(result.tls && { tls: [...result.tls] }),
     ...(result.endpoints && { endpoints: result.endpoints.map(endpointOf) }),
     ...(result.hasEndpointsAlike && { hasEndpointsAlike: true }),

@@ -202,6 +202,7 @@ export function evidenceOf(results: readonly StageResult[], longest: StageResult
     ...(reach && { reach }),
     ...(touches.length > 0 && { touches }),
     ...(tls.length > 0 && { tls }),
+    ...(results.some((one) => one.hadHugePages) && { hadHugePages: true }),
     ...(nfs && {
       nfs: withSums(
         nfs,

@@ -184,6 +184,7 @@ export class LaneStage {
           lanes.map(({ inJob }) => inJob),
         ),
         hasFillers: getsFillers(work, this.context, host.cpus),
+        hugePages: !('hugePages' in work) || work.hugePages,
         isOnFuse: fuseFoldersOf(changedFolders(work)).length > 0,
       },
       ...own(lanes.length),

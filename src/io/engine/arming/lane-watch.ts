@@ -1,6 +1,7 @@
 /** Watches the lanes of a running stage (start, progress, cancellation, lanes that hang) and builds the result. */
 
 import { type Board, CONTROL, GIVE_UP, HEAD } from '../../lanes/counters/board.ts'
+import { hasLargeTransfers } from '../../lanes/huge-pages.ts'
 import { hasJobs, isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { codeOf, IoError, type IoErrorCode, messageOf } from '../../shared/errors.ts'
@@ -379,6 +380,7 @@ export class LaneWatch {
       firstLaneDoneSeconds: ends.length === 0 ? 0 : Math.min(...ends),
       lastLaneDoneSeconds: ends.length === 0 ? 0 : Math.max(...ends),
       ...this.#facts.details(bits),
+      ...(this.#facts.all.some((facts) => facts.hasHugeBuffers) && hasLargeTransfers(stats) && { hadHugePages: true }),
       ...(spreadsEvenly(this.#launched.job.work) && { hasEndpointsAlike: true }),
     }
   }

@@ -276,6 +276,8 @@ export const resultSchema = z.object({
   nfs: nfsSchema.exactOptional(),
   /** Only if lanes have connected with TLS, and from format 8. */
   tls: tlsSchema.exactOptional(),
+  /** Only for large direct blocks on a local disk, and from format 9. */
+  hadHugePages: z.boolean().exactOptional(),
   /** Only stages that measure have these two. Missing in formats 1 to 3. */
   reach: reachSchema.exactOptional(),
   /** Only on files, and from format 7. */

@@ -1,0 +1,28 @@
+/** Whether large direct blocks on a local disk had huge pages, which can make them several times faster than those of fio. */
+
+import { movesData } from '../shared/operations.ts'
+import type { OpStats } from '../shared/types.ts'
+import { textOf } from '../system/cpu.ts'
+import type { Job } from './jobs.ts'
+import { isOwnOp, isWorkload } from './lane-plan.ts'
+import { isLocalDisk } from './rings.ts'
+
+const LARGE_BYTES = 64 * 1024
+
+/** Call it after the load, while the lanes still have their buffers. To ask for huge pages doesn't mean to get them. */
+export function hasHugeBuffers({ work, context }: Job): boolean {
+  const ops = isWorkload(work) ? work.ops.filter((op) => isOwnOp(op, context) && movesData(op.op)) : []
+  const large = ops.filter((op) => (op.blockBytes ?? op.rangeBytes ?? op.callBytes ?? LARGE_BYTES) >= LARGE_BYTES)
+  return large.some(({ uris }) => uris.some(isLocalDisk)) && showsHugeBuffer(textOf('/proc/self/smaps'))
+}
+
+/** Only the buffers of lanes have both flags: `hg` for MADV_HUGEPAGE, and `dc` for MADV_DONTFORK. */
+export function showsHugeBuffer(smaps: string): boolean {
+  const mappings = smaps.matchAll(/^AnonHugePages: +(\d+).*?^VmFlags:([^\n]*)/gms)
+  return mappings.some(([, kib, flags = '']) => Number(kib) > 0 && flags.includes(' hg') && flags.includes(' dc'))
+}
+
+/** For whole files, only the results say how large they were. */
+export function hasLargeTransfers(stats: readonly OpStats[]): boolean {
+  return stats.some(({ count, bytes }) => count > 0 && bytes / count >= LARGE_BYTES)
+}
