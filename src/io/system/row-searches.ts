@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import { closeSync, constants, type Dirent, opendirSync, openSync, readdirSync, readSync } from 'node:fs'
 import { isFolderGone } from '../shared/errors.ts'
 import { PAGE_BYTES } from '../shared/limits.ts'
+import { isMark } from '../shared/objects/ownership.ts'
 
 const NAMES_AT_ONCE = 256
 const PROBES = 64
@@ -24,14 +25,14 @@ export function hasHoles(path: Buffer, size: number): boolean {
   }
 }
 
-/** In the folder and below. */
+/** In the folder and below, without our lock files and probes. */
 export function countFiles(folder: Buffer, onProgress: () => void): number {
   let files = 0
   let names = 0
   for (const entry of entriesIn(folder)) {
     if (names++ % NAMES_AT_ONCE === 0) onProgress()
 
-    if (entry.isFile()) files++
+    if (entry.isFile() && !isMark(String(entry.name))) files++
     else if (entry.isDirectory()) {
       files += countBelow(Buffer.concat([folder, Buffer.from('/'), Buffer.from(entry.name)]), onProgress)
     }

@@ -6,6 +6,7 @@ import type { Content } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, S3_PAGE_ENTRIES } from '../../shared/limits.ts'
 import type { Owned } from '../../shared/objects/ownership.ts'
+import { isMark } from '../../shared/objects/ownership.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import type { OpOptions, StoreOptions } from '../../shared/types.ts'
 import { asFolder } from '../../shared/uri.ts'
@@ -488,7 +489,9 @@ export abstract class HttpStore implements Store {
   async list(dir: string, hasVersions = false, call?: Call): Promise<number> {
     const entriesMax = call?.options?.pageSize ?? S3_PAGE_ENTRIES
     let objects = 0
-    for await (const { names } of this.#list(dir, { hasVersions, entriesMax, call })) objects += names.length
+    for await (const { names } of this.#list(dir, { hasVersions, entriesMax, call })) {
+      for (const name of names) if (!isMark(name)) objects++
+    }
     return objects
   }
 
