@@ -1,11 +1,11 @@
 /** The commands in the last lines delete the data that stages name themselves, and nothing else. */
 
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { Program } from './cluster.ts'
-import { CLEAN, planOf, Runs } from './resume/runs.ts'
+import { CLEAN, FILL, filesIn, planOf, Runs } from './resume/runs.ts'
 
 const INTEGRITY = '{ type: integrity, duration: 1s, objects: 4, size: 4KiB, concurrency: 2, io_rate: { iops: 40 } }'
 const FAIL = '{ type: custom, command: "false" }'
@@ -64,4 +64,33 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)("keeps a new file with t
 
   await paste(runs, run, '--cleanup-run', 1)
   expect(readdirSync(data)).toEqual([name])
+})
+
+it.skipIf(process.getuid?.() !== 0)('deletes nothing on another volume, unless the user insists', async () => {
+  await using runs = await Runs.create()
+  const data = path.join(runs.cluster.folder, 'data')
+  const run = runs.start(planOf([FILL, FAIL, CLEAN], data), '--run-id', runs.cluster.runId)
+  await run.ended
+  const prepared = filesIn(data)
+  expect(Object.keys(prepared), run.stderr).toHaveLength(20)
+  const words = ['run', 'plan.yaml', '--agents', '1', '--cleanup-run', runs.cluster.runId]
+
+  cpSync(data, `${data}-copy`, { recursive: true })
+  execFileSync('mount', ['-t', 'tmpfs', 'other', data])
+  try {
+    cpSync(`${data}-copy`, data, { recursive: true })
+    await paste(runs, run, '--cleanup-run', 2)
+    const typed = runs.command(words)
+    expect((await typed.ended).code).toBe(2)
+    expect((typed.stdout + typed.stderr).replace(/\s+/g, ' ')).toContain('is not on its former storage')
+    expect(filesIn(data)).toEqual(prepared)
+
+    await runs.command([...words, '--out', 'empty']).ended
+    expect(filesIn(data)).toEqual({})
+  } finally {
+    execFileSync('umount', ['-l', data])
+  }
+
+  await paste(runs, run, '--cleanup-run')
+  expect(filesIn(data)).toEqual({})
 })

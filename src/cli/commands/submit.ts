@@ -6,7 +6,7 @@ import { hasOwnCommands } from '../control/timed-commands.ts'
 import { localPeerNames, type Plan, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../plan/mod.ts'
 import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
-import { withNamesFromResults } from '../session/left-behind.ts'
+import { withFactsFromResults } from '../session/left-behind.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
@@ -65,7 +65,7 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
   await checkAnswering(file)
   const read = await readPlanFile(file, skippedTypes(command), command.cleanupRun, command.set)
-  const plan = await withNamesFromResults(read, file, command.cleanupRun)
+  const plan = await withFactsFromResults(read, file, command)
   checkDetach(plan, command)
   if (plan.needsNames === true) {
     const advice = 'give each one an id in distributed.agents, or start the plan with "paceline run"'

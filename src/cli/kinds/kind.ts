@@ -1,4 +1,4 @@
-/** What every kind of stage provides. The table of kinds is in table.ts; CONTRIBUTING.md shows how to add one. */
+/** What every kind of stage provides. The table of kinds is in table.ts; EXTENDING.md shows how to add one. */
 
 import type { z } from 'zod'
 import type { DeviceRegion, ExecuteWork, FioWork, LeftBehind, ObjectSet, StageWork, TreeSpec } from '../../io/mod.ts'

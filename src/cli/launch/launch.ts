@@ -7,7 +7,7 @@ import { kinds } from '../kinds/mod.ts'
 import { type Plan, PlanError, planOfText, readPlanFile, requestSettingsOf, skippedTypes } from '../plan/mod.ts'
 import type { Origin } from '../results/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
-import { withNamesFromResults } from '../session/left-behind.ts'
+import { withFactsFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { usageError } from '../shared/errors.ts'
 import { ownVersion } from '../shared/version.ts'
@@ -44,7 +44,7 @@ export async function launch(
     own === null
       ? await readPlanFile(command.plan, skipped, null, command.set)
       : await planOfText(own, command.plan, skipped, null, command.set)
-  const plan = await withNamesFromResults(read, command.plan, command.cleanupRun)
+  const plan = await withFactsFromResults(read, command.plan, command)
   const noted = { note: { origin: originOf(command, plan, inputs, isResumable) } }
 
   const requests = requestSettingsOf(plan).join(', ')

@@ -1,6 +1,7 @@
 /** What the kinds add to the general data of the engine. Unlike the table of runners, this table loads no code that runs a stage. */
 
 import { z } from 'zod'
+import { mountSchema } from '../shared/results/evidence.ts'
 import { type Data, text } from '../shared/results/result-values.ts'
 import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointCauses, checkpointResult } from './checkpoint/data.ts'
@@ -45,5 +46,7 @@ export const leftBehindSchema = z.object({
   folders: z.array(z.string().regex(/^(integrity|consistency)-[0-9a-f]{12}\/$/)),
   /** Those of fio. `madeBefore`: wall clock, ms. */
   files: z.array(groupSchema.extend({ agent: text(256), madeBefore: z.number() })),
+  /** Where each agent had its folders. Missing if no result folder says so. */
+  mounts: z.array(z.object({ agent: z.string(), host: z.string(), all: z.array(mountSchema) })).exactOptional(),
 })
 export type LeftBehind = Data<typeof leftBehindSchema>

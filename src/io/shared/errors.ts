@@ -11,7 +11,7 @@ export const IO_ERROR_CODES = {
   BAD_LOG: 'an operation log cannot be read, or has nothing to repeat',
   NO_OBJECTS: 'a pattern matched no object',
   OBJECTS_GONE: 'a resumed plan needs objects that are gone, although it has not removed them',
-  OTHER_ENDPOINT: 'a resumed plan would use another server than before',
+  OTHER_ENDPOINT: 'a resumed plan or a later cleanup would use another server than before',
   OTHER_STORAGE: 'a resumed plan would use another file system than before',
   NOT_RESTORABLE: 'a resumed plan cannot get back the objects with which its interrupted stage began',
   NOT_REACHABLE: 'a target does not exist or does not answer',

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { resolvePath } from '../../shared/containment.ts'
 import { IoError, orElse } from '../../shared/errors.ts'
-import { mountSchema } from '../../shared/results/result-schema.ts'
+import { mountSchema } from '../../shared/results/evidence.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { StageContext, StageResult } from '../../shared/types.ts'
@@ -20,6 +20,7 @@ import { volumeMarks } from './volume-marks.ts'
 const TARGETS_MAX = 64
 /** The first stage may start before another agent listens, so news is sent again after this time, ms. */
 const AGAIN_MS = 1000
+const RESUME_ADVICE = 'Mount the former volume, and resume again. To test another one, run the plan from its start'
 
 type Known = Data<typeof mountSchema>
 const stateSchema = z.object({
@@ -82,8 +83,8 @@ export class KnownMounts {
     return { mounts: [...this.#known.values()] }
   }
 
-  /** For a resumed plan. Call it when the folders have answered. Throws IoError OTHER_STORAGE. */
-  checkSameAs(former: readonly Known[], isSameHost: boolean): void {
+  /** For `--resume` and `--cleanup-run`. Call it when the folders have answered. Throws IoError OTHER_STORAGE. */
+  checkSameAs(former: readonly Known[], isSameHost: boolean, advice = RESUME_ADVICE): void {
     for (const known of former.filter(({ mountPoint }) => mountPoint !== '')) {
       const found = this.#look(known.uri, folderOf(known.uri) ?? known.folder)
       // A spare host has disks of its own, but must mount the same servers.
@@ -91,7 +92,6 @@ export class KnownMounts {
       const change = found.mountPoint === '' ? "this agent can't read its mounts" : changeOf({ ...known, marks }, found)
       if (change === undefined) continue
 
-      const advice = 'Mount the former volume, and resume again. To test another one, run the plan from its start'
       throw new IoError('OTHER_STORAGE', `${known.folder} is not on its former storage: ${change}. ${advice}`)
     }
   }

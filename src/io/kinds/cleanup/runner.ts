@@ -14,6 +14,7 @@ import { checkAllowed, narrowed } from '../../shared/containment.ts'
 import { asMadeUp, withRemoved } from '../../shared/results/result.ts'
 import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
+import { checkFormerMounts } from './former-mounts.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
@@ -26,6 +27,12 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   effects: (work) => ({ cleans: work, owns: work }),
   locks: (work, context) => locksOfObjects(work, context, false),
   async arm(work, context, runtime, inventory) {
+    try {
+      await checkFormerMounts(work, context, runtime)
+    } catch (error) {
+      return { run: () => Promise.resolve(failedNow(error)) }
+    }
+
     const stage = new LaneStage(context, runtime)
     const { disarm, run } = await stage.arm(() => setUpLanes(stage, work, inventory))
     const untilFree = await runtime.locks.guard(work, context)

@@ -115,3 +115,12 @@ export interface CpuRoom extends Data<typeof roomSchema> {}
 export interface Reach extends Data<typeof reachSchema> {}
 export interface WriteMode extends Data<typeof writeMode> {}
 export interface MissingMount extends Data<typeof missingMount> {}
+
+/** `folder`: the URI's path without links. `marks`: what tells file systems of one type apart. */
+export const mountSchema = z.object({
+  uri: text(5000),
+  folder: text(5000),
+  mountPoint: text(5000),
+  fileSystem: text(5000),
+  marks: z.record(text(5000), text(5000)),
+})

@@ -7,7 +7,15 @@ import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { MEASURED_OPS } from '../operations.ts'
 import { TOUCHES_MAX, touchSchema } from '../touches.ts'
 import { knownValues } from './cause-row.ts'
-import { networkSchema, nfsSchema, reachSchema, requestsSchema, roomSchema, tlsSchema } from './evidence.ts'
+import {
+  mountSchema,
+  networkSchema,
+  nfsSchema,
+  reachSchema,
+  requestsSchema,
+  roomSchema,
+  tlsSchema,
+} from './evidence.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { classOfOldText } from './old-errors.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
@@ -122,15 +130,6 @@ const targetStorage = z.object({
   created: z.boolean(),
   /** Only on files and devices, and from format 8. */
   settings: hostSettingsSchema.optional(),
-})
-
-/** `folder`: the URI's path without links. `marks`: what tells file systems of one type apart. */
-export const mountSchema = z.object({
-  uri: text(5000),
-  folder: text(5000),
-  mountPoint: text(5000),
-  fileSystem: text(5000),
-  marks: z.record(text(5000), text(5000)),
 })
 
 /** `name`: as the plan has it. */

@@ -1,0 +1,43 @@
+/** Keeps `--cleanup-run` from deleting on another volume, where the same names may be somebody else's objects. */
+
+import { hostname } from 'node:os'
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
+import { urisOf } from '../../lanes/lane-plan.ts'
+import { orElse } from '../../shared/errors.ts'
+import { patienceOf } from '../../shared/progress.ts'
+import { localPath } from '../../shared/schemes.ts'
+import type { CleanupWork, StageContext } from '../../shared/types.ts'
+import { asFolder } from '../../shared/uri.ts'
+import { untilAnswering } from '../../system/answering.ts'
+
+const ADVICE =
+  'Mount the former volume, and clean up again. To delete on this one, name the original plan, and an empty folder for --out'
+
+/** Throws IoError OTHER_STORAGE. Does nothing if the run's mounts are unknown. */
+export async function checkFormerMounts(
+  work: CleanupWork,
+  { agent }: StageContext,
+  runtime: PlanRuntime,
+): Promise<void> {
+  const { mounts = [], bases = [] } = work.leftBehind ?? {}
+  if (mounts.length === 0) return
+
+  // The cleanup may have other agents than the run.
+  const host = orElse(hostname, '')
+  const ofHost = mounts.filter((one) => one.host === host)
+  const candidates = ofHost.length > 0 ? ofHost : mounts
+  const former = candidates.find((one) => one.agent === agent) ?? candidates[0]
+
+  const cleaned = [...urisOf(work), ...bases]
+  const used = (former?.all ?? []).filter(({ uri }) => cleaned.some((place) => overlap(place, uri)))
+  const uris = used.map(({ uri }) => uri)
+  await untilAnswering(uris, patienceOf(work).silenceMs, runtime.closing)
+  runtime.knownMounts.checkSameAs(used, ofHost.length > 0, ADVICE)
+}
+
+/** Whether one folder contains the other. It compares paths, because a folder has both a file:// and a direct:// URI. */
+function overlap(oneUri: string, otherUri: string): boolean {
+  const one = asFolder(localPath(oneUri) ?? oneUri)
+  const other = asFolder(localPath(otherUri) ?? otherUri)
+  return one.startsWith(other) || other.startsWith(one)
+}
