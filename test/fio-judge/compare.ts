@@ -25,6 +25,8 @@ type Aspect = 'files' | 'sizes' | 'shares' | 'order' | 'depth' | 'opens' | 'sync
 const TENTH = 0.1
 /** A share of random choices may be off by this many standard deviations. */
 const DEVIATIONS = 4
+/** If fio draws a block that it has used, it takes the next free one. So the end of a random pass is partly in order. */
+const RANDOM_IN_ORDER_MAX = 0.3
 
 export const rateOf = ({ transfers, seconds }: Traits): number => transfers / seconds
 
@@ -50,7 +52,7 @@ export function differencesOf(fio: Measured, ours: Measured, facts: JobFacts, la
   check('shares', 'share of direct I/O', (side) => side.directShare)
 
   const isSequential = fio.inOrderShare > 0.5
-  check('order', 'share in order', (side) => side.inOrderShare, isSequential ? TENTH : TENTH + chance(TENTH))
+  check('order', 'share in order', (side) => side.inOrderShare, isSequential ? TENTH : RANDOM_IN_ORDER_MAX)
   if (isSequential) check('order', 'streams', (side) => side.streams, fio.streams / 4)
 
   // At a fixed rate, fio's jobs send at the same moments, and ours take turns. The mean depth follows from the rate.

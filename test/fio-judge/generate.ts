@@ -19,6 +19,7 @@ interface Choices {
   readonly depth: number
   readonly blockBytes: number
   readonly isTimed: boolean
+  readonly sharesFile: boolean
 }
 
 /** `target`: a folder, or the device. `delayMs`: the time of each request. */
@@ -42,7 +43,9 @@ export function fioLineOf(seed: number, layer: Layer, target: string, delayMs: n
   // Below a file system or a device, the kernel splits larger blocks by the pages of their buffers.
   const largest = Math.min(layer === 'fuse' ? 1024 * KIB : 128 * KIB, BYTES_IN_FLIGHT_MAX / (jobs * depth))
   const blockBytes = KIB * dice.pick([4, 4, 8, 16, 64, 128, 256, 1024].filter((kib) => kib * KIB <= largest))
-  const choices: Choices = { rw, jobs, depth, blockBytes, isTimed: rw.endsWith('rw') || dice.chance(0.65) }
+  const isTimed = rw.endsWith('rw') || dice.chance(0.65)
+  const sharesFile = layer === 'device' || dice.chance(0.35)
+  const choices: Choices = { rw, jobs, depth, blockBytes, isTimed, sharesFile }
 
   const options: Options = {
     rw,
@@ -66,11 +69,12 @@ export function fioLineOf(seed: number, layer: Layer, target: string, delayMs: n
   ]
 }
 
-function engineOf({ depth }: Choices, layer: Layer, dice: Prng): Options {
-  if (depth > 1) return { ioengine: 'libaio', direct: 1, iodepth: depth }
+function engineOf({ rw, jobs, depth, sharesFile }: Choices, layer: Layer, dice: Prng): Options {
+  const hasRivalWriters = sharesFile && jobs > 1 && !rw.endsWith('read')
+  if (depth > 1 || hasRivalWriters) return { ioengine: 'libaio', direct: 1, iodepth: depth }
 
   // On other layers, the page cache would keep buffered requests from the log.
-  const buffered: Options[] = layer === 'fuse' ? [{}, { ioengine: 'libaio', iodepth: 8 }] : []
+  const buffered: Options[] = layer === 'fuse' ? [{}, { ioengine: 'psync', iodepth: 8 }] : []
   return dice.pick<Options>([
     { direct: 1 },
     { ioengine: 'libaio', buffered: 0 },
@@ -79,12 +83,17 @@ function engineOf({ depth }: Choices, layer: Layer, dice: Prng): Options {
   ])
 }
 
-function filesOf({ rw, jobs, depth, blockBytes, isTimed }: Choices, layer: Layer, target: string, dice: Prng): Options {
+function filesOf(
+  { rw, jobs, depth, blockBytes, isTimed, sharesFile }: Choices,
+  layer: Layer,
+  target: string,
+  dice: Prng,
+): Options {
   const bytes = ROUNDS * depth * blockBytes
   const size = sizeText(bytes, dice)
   const isRandom = rw.startsWith('rand')
 
-  if (layer === 'device' || dice.chance(0.35)) {
+  if (sharesFile) {
     const filename = layer === 'device' ? target : `${target}/shared`
     if (isRandom && isTimed) return { filename, size: sizeText(jobs * bytes, dice) }
     return { filename, size, ...(jobs > 1 && { offset_increment: size }) }

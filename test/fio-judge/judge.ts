@@ -1,7 +1,7 @@
 /** Runs a line of fio and our line for it on a storage that logs them, and compares the two. */
 
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { sum } from '../../bench/statistics.ts'
@@ -37,7 +37,8 @@ interface FioReport {
 }
 
 const PACELINE = [process.execPath, fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))]
-const TIMEOUT_MS = 150_000
+const AGENT_CLOCK = fileURLToPath(new URL('agent-clock.cjs', import.meta.url))
+const TIMEOUT_MS = 300_000
 const EXIT_USAGE = 2
 /** A run looks at its lock file every two seconds. No file of a load is this small. */
 const LOCK_BYTES_MAX = 511
@@ -92,7 +93,8 @@ async function measureFio(storage: Storage, words: readonly string[]): Promise<{
   const options = jobs[0]?.['job options'] ?? {}
   const facts: JobFacts = {
     jobs: Number(options.numjobs ?? 1),
-    isTimed: 'time_based' in options,
+    // The report lacks options without a value.
+    isTimed: words.some((word) => /^--?time_based(=1)?$/.test(word)),
     hasRate: 'rate' in options || 'rate_iops' in options,
   }
   const figure = sum(jobs.map(({ read, write }) => read.iops + write.iops))
@@ -106,23 +108,27 @@ async function measureOurs(
   facts: JobFacts,
 ): Promise<Measured> {
   const { scratch, layer, target, delayMs } = storage
+  const results = await mkdtemp(path.join(scratch, 'results-'))
+  const clockFile = `${results}.clock`
   const command = [
+    ...['env', `NODE_OPTIONS=--require ${JSON.stringify(AGENT_CLOCK)}`, `PACELINE_TEST_CLOCK_FILE=${clockFile}`],
     ...(trial.deniesRing ? [path.join(scratch, 'without-ring')] : []),
     ...PACELINE,
     ...words,
     ...(layer === 'device' ? ['--allow', target] : []),
-    ...['--json', '--out', path.join(scratch, 'results')],
+    ...['--json', '--out', results],
   ]
   const { result, log } = await storage.watch(() => run(command))
 
   const { summary }: { summary: RunSummary } = JSON.parse(result.stdout)
   const stages = summary.stages.filter(({ name, type }) =>
-    trial.stage === undefined ? type === 'execute' && name !== 'fill' : name.startsWith(trial.stage),
+    trial.stage === undefined ? type === 'execute' && !name.startsWith('fill') : name.startsWith(trial.stage),
   )
   const ofData = log.filter(({ fileBytes }) => fileBytes > LOCK_BYTES_MAX)
-  // The clocks differ a little. The last request of the stage before has arrived a whole delay before that one ended.
+  const aheadMs = Number(await readFile(clockFile, 'utf8'))
+  // The start has a margin. The last request of the stage before has arrived a whole delay before that one ended.
   const during = ({ startedAt, endedAt }: { startedAt: number; endedAt: number }): Request[] =>
-    ofData.filter(({ arrivedAt }) => arrivedAt > startedAt - delayMs / 2 && arrivedAt < endedAt)
+    ofData.filter(({ arrivedAt }) => arrivedAt + aheadMs > startedAt - delayMs / 2 && arrivedAt + aheadMs < endedAt)
 
   const passes = stages.flatMap(({ agents }) => agents).map(during)
   const figure = sum(stages.flatMap(({ ops }) => ops.map(({ opsPerSecond }) => opsPerSecond))) / stages.length

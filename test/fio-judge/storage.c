@@ -2,7 +2,7 @@
 // Answers wait in a queue, so one thread serves any depth. Files have no page cache, so the log also shows buffered calls.
 //
 // Usage: storage FOLDER. Each line of input sets the delay in microseconds, and prints the log so far, followed by "end".
-// A line of the log is: call, file, offset, bytes, size of the file, O_DIRECT, arrival and answer (microseconds since 1970).
+// A line of the log is: call, file, offset, bytes, size of the file, O_DIRECT, arrival and answer (microseconds of the monotonic clock).
 // The end of the input unmounts.
 #define _GNU_SOURCE
 #include <errno.h>
@@ -56,7 +56,7 @@ static void need(bool is_done, const char *what) {
 
 static int64_t now_us(void) {
   struct timespec now;
-  clock_gettime(CLOCK_REALTIME, &now);
+  clock_gettime(CLOCK_MONOTONIC, &now);
   return now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 

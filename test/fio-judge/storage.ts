@@ -22,7 +22,7 @@ export interface Request {
   readonly bytes: number
   readonly fileBytes: number
   readonly isDirect: boolean
-  /** Unix time, ms. */
+  /** By the monotonic clock, ms. */
   readonly arrivedAt: number
   readonly answeredAt: number
 }

@@ -26,7 +26,7 @@ export function translateJob(job: FioJob, place: FioPlace): Translated {
     phaseOf(job, requests),
     layoutOf(job, place, requests),
     blocksOf(job, place, requests),
-    queueOf(job, requests),
+    queueOf(job, place, requests),
     endOf(job, place, requests),
     rateOf(job, requests),
     syncOf(job, requests),
@@ -68,7 +68,7 @@ function blocksOf(job: FioJob, { kind }: FioPlace, { blockBytes, isDirect, write
   return { words: ['--block-size', shortSizeText(blockBytes), ...zeros], notes: [] }
 }
 
-function queueOf(job: FioJob, { isDirect }: Requests): Translated {
+function queueOf(job: FioJob, { kind, sharedFiles }: FioPlace, { isDirect, writes }: Requests): Translated {
   const engine = job.text('ioengine') ?? 'psync'
   const isBlocking = BLOCKING_ENGINES.includes(engine)
   if (!isBlocking && !QUEUEING_ENGINES.includes(engine)) throw noLineFor(job.typed('ioengine'))
@@ -87,6 +87,9 @@ function queueOf(job: FioJob, { isDirect }: Requests): Translated {
       `fio has ${formatCount(jobs * reached)} requests in flight, but one agent can have at most ${formatCount(LANES_MAX)}.`,
     )
   }
+  if (isBlocking && isDirect && writes && jobs > 1 && kind === 'files' && sharedFiles > 0) {
+    notes.push("On FUSE, fio's blocking writes to one file may wait for each other. Ours overlap, as with libaio.")
+  }
   if (depth > 1 && BATCHES.some((name) => (job.number(name) ?? 1) !== 1)) {
     notes.push('fio sends or collects its requests in batches, so its queue may be less full than ours.')
   }
@@ -97,7 +100,7 @@ function whyNoDepth(engine: string): string {
   if (BLOCKING_ENGINES.includes(engine)) return `fio's engine ${engine} performs one request at a time`
   if (engine === 'io_uring')
     return 'our buffered requests block, whereas io_uring may overlap those that miss the cache'
-  return 'without --direct=1, each request blocks, in fio too'
+  return 'without --direct=1, each request blocks. So do those of fio, except on a FUSE mount with direct_io'
 }
 
 function endOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
@@ -112,6 +115,9 @@ function endOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   const notes: string[] = []
   if (ramp !== undefined) words.push('--warmup', durationText(ramp))
   if (!isTimed) notes.push('fio ends when it has moved its size. Our mix runs for the whole duration.')
+  if (requests.isRandom && !job.isOn('norandommap')) {
+    notes.push('fio uses each block once before it repeats any. Our choices are independent, as with --norandommap.')
+  }
   if (!reads && place.kind === 'files' && !job.isOn('overwrite')) {
     notes.push(
       "This line fills its files first, and measures overwrites. fio's first pass over a new file writes new blocks.",

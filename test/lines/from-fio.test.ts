@@ -1,0 +1,180 @@
+/** `paceline load` with fio's flags. test/fio-judge runs such lines beside fio. */
+
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { refuseFioFlags } from '../../src/cli/commands/load/fio/offer.ts'
+import { describeFailure } from '../../src/cli/shared/failure.ts'
+import { LANES_MAX } from '../../src/io/mod.ts'
+import { fioLineOf } from '../fio-judge/generate.ts'
+import { planOf } from './translate.ts'
+
+/** Null if the line isn't taken for one of fio's. */
+async function answerTo(line: string | readonly string[]): Promise<string | null> {
+  try {
+    await refuseFioFlags(typeof line === 'string' ? line.split(/\s+/) : line)
+    return null
+  } catch (error) {
+    expect(error).toMatchObject({ code: 'USAGE', exitCode: 2 })
+    return describeFailure(error).message
+  }
+}
+
+const lineIn = (answer: string | null): string => /^ {2}paceline load (.*)$/m.exec(answer ?? '')?.[1] ?? ''
+
+async function expectAccepted(line: string): Promise<void> {
+  expect(line).not.toContain('--allow')
+  await planOf(/^\/dev\/none \S*write/.test(line) ? `${line} --allow /dev/none` : line)
+}
+
+const JOB = '--name=t --directory=/mnt/x --size=1G'
+const DIRECT = `${JOB} --direct=1 --ioengine=libaio`
+const TIMED = `${DIRECT} --time_based --runtime=30`
+const DEVICE = '--name=t --filename=/dev/none --direct=1 --ioengine=libaio'
+
+it.each([
+  [JOB, 'file:///mnt/x read --size 1GiB --block-size 4KiB --jobs 1 --depth 1 --once'],
+  [
+    `sudo fio --name=w --directory=/mnt/x --numjobs=16 --size=10G --time_based --runtime=5m --ramp_time=2s --ioengine=libaio --direct=1
+     --verify=0 --bs=1M --iodepth=64 --rw=write --group_reporting=1 --iodepth_batch_submit=64 --iodepth_batch_complete_max=64`,
+    '/mnt/x write --size 10GiB --block-size 1MiB --jobs 16 --depth 64 --duration 5m --warmup 2s',
+  ],
+  [
+    '--directory=/mnt/x --ioengine=psync --name f --direct=1 --rw=randwrite --bs=16k --size 1G --numjobs=16 --time_based --runtime=180 --norandommap',
+    '/mnt/x randwrite --size 1GiB --block-size 16KiB --jobs 16 --depth 1 --duration 3m',
+  ],
+  [
+    `${DEVICE} --rw=randread --iodepth=256 --runtime=120 --numjobs=4 --time_based --group_reporting --eta-newline=1 --readonly`,
+    '/dev/none randread --block-size 4KiB --jobs 4 --depth 256 --duration 2m',
+  ],
+  [
+    '-direct=1 -iodepth 128 -thread -rw=randwrite -ioengine=libaio -bs=4KB -size=1G -runtime=1000 -filename=/dev/none -name=t',
+    '/dev/none randwrite --size 1GiB --block-size 4KiB --jobs 1 --depth 128 --once --duration 1000s',
+  ],
+  [
+    '--rw=write --ioengine=sync --fdatasync=1 --directory=/mnt/x --size=22m --bs=2300 --name=log',
+    'file:///mnt/x write --size 22MiB --block-size 2300B --jobs 1 --depth 1 --once --sync',
+  ],
+  [
+    '--ioengine=libaio --direct=1 --gtod_reduce=1 --name=t --filename=/mnt/x/f --iodepth=64 --size=4G --readwrite=randrw --rwmixread=75',
+    '/mnt/x randread:75,randwrite:25 --size 4GiB --count 1 --block-size 4KiB --jobs 1 --depth 64 --duration 10s',
+  ],
+])('%s becomes %s', async (fio, ours) => {
+  expect(lineIn(await answerTo(fio))).toBe(ours)
+  await expectAccepted(ours)
+})
+
+it.each([
+  ['--name=t --size=1m --direct=1', `${process.cwd()}`],
+  ['--name=/mnt/x/t --size=1m', 'file:///mnt/x read'],
+  ['/mnt/x --rw=write --direct 1 --size 1m', '/mnt/x write --size 1MiB'],
+  [`${JOB} --filename=sub/a\\:b`, '/mnt/x/sub read --size 1GiB --count 1'],
+  [`${JOB} --filename=a:b`, '--size 512MiB --count 2'],
+  [`${JOB} --bs=4KiB`, '--block-size 4KB'],
+  [`${JOB} --bs=4KiB --kb_base=1000`, '--size 1GB --block-size 4KiB'],
+  [`${JOB} --bs=4k,64k --rw=write`, '--block-size 64KiB'],
+  [`${JOB} --ioengine=libaio --iodepth=8`, '--depth 1 '],
+  [`${JOB} --direct=1 --iodepth=8`, '--depth 1 '],
+  [`${DIRECT} --buffered=1`, 'file://'],
+  [`${JOB} --invalidate=0`, '--set cache=keep'],
+  [`${JOB} --numjob=3 --nrfiles=4`, '--size 256MiB --count 12'],
+  [`${JOB} --nrfiles=4 --filesize=1m`, '--size 1MiB --count 4'],
+  [`${JOB} --filename=f --numjobs=4 --offset_increment=1g`, '--size 4GiB --count 1'],
+  [`${JOB} --time_based`, '--once'],
+  [`${JOB} --loops=3 --ramp_time=5`, '--once --repeat 3'],
+  [`${JOB} --rw=write --end_fsync=1 --zero_buffers`, '--set fill=zero --jobs 1 --depth 1 --once --sync end'],
+  [`${JOB} --rw=write --sync=1`, '--sync'],
+  [`${JOB} --rw=read --fsync=1 --label a`, '--once --label a'],
+  [`${JOB} --rw=rw --rwmixread=10 --rwmixwrite=30`, ' read:70,write:30 '],
+  [`${JOB} --rw=randrw --rwmixread=100`, ' randread --size'],
+  [`${TIMED} --numjobs=4 --rate=500k`, '--io-rate 2000KiB/s'],
+  [`${TIMED} --numjobs=4 --rate_iops=100`, '--io-rate 400 --set io_rate.distribution=fixed'],
+  [`${TIMED} --rate=1m --rate_process=poisson`, '--io-rate 1MiB/s --set io_rate.distribution=exponential'],
+  [`${TIMED} --rw=randrw --rwmixread=90 --rate_iops=100`, 'randread:50,randwrite:50'],
+  [`${TIMED} --rw=randrw --rate_iops=300,100 --numjobs=2`, '--io-rate 800'],
+  [`${TIMED} --numjobs=64 --iodepth=1024`, `--jobs 64 --depth ${LANES_MAX / 64}`],
+  [`${DEVICE} --size=100%`, '/dev/none read --block-size'],
+  [`${DEVICE} --rw=write --filesize=2500G`, '--size 2500GiB'],
+  [`${DEVICE} --rw=randrw --offset=1g --size=2g`, '--size 2GiB --set offset=1GiB'],
+])('the line for %s has "%s"', async (fio, words) => {
+  const line = lineIn(await answerTo(fio))
+  expect(line).toContain(words)
+  await expectAccepted(line)
+})
+
+it.each([
+  [`${TIMED} --filename=f --numjobs=4`, 'all read the same blocks'],
+  [`${TIMED} --numjobs=64 --iodepth=1024`, 'fio has 65,536 requests in flight'],
+  [`${TIMED} --iodepth=8 --iodepth_batch=8`, 'in batches'],
+  [`${TIMED} --cpus_allowed=0-3`, 'nothing for --cpus_allowed=0-3'],
+  [`${JOB} --ramp_time=5`, '--ramp_time=5 is left out'],
+  [`${DEVICE} --rw=write`, 'destroys the data on /dev/none'],
+  [`${DEVICE} --rw=randrw`, 'the first 1GiB'],
+  [`${DIRECT} --bs=4KiB`, 'is 4,000 bytes'],
+  [`${JOB} --size=1.5g`, 'must be a whole number'],
+  [`${JOB} --runtime=soon`, 'must be a whole time'],
+  [`${JOB} --numjobs=0`, 'at least 1'],
+  [`${JOB} --directory=`, 'needs a value'],
+  [`${JOB} --bs=2g`, 'less than one block'],
+  [`${DEVICE} --size=1m --bs=2m`, 'less than one block'],
+  [`${DEVICE} --rw=write --readonly`, 'forbids the writes'],
+])('the answer to %s says "%s"', async (fio, words) => {
+  expect(await answerTo(fio)).toContain(words)
+})
+
+it.each([
+  '--bssplit=4k/50:64k/50',
+  '--verify=crc32c',
+  '--ioengine=mmap',
+  '--rw=randtrim',
+  '--rw=read:4k',
+  '--filesize=4k-1m',
+  '--bs=4k,8k',
+  '--fsync=32',
+  '--rate_iops=,100',
+  '--name=second',
+  '--directory=/mnt/a:/mnt/b',
+])('%s gets no line, but the way to fio itself', async (option) => {
+  const answer = await answerTo(`${JOB} --rw=rw ${option}`)
+  expect(answer).toContain(option)
+  expect(answer).toContain('paceline run job.fio')
+  expect(lineIn(answer)).toBe('')
+})
+
+it.each([
+  '/mnt/x write read --size 1g --sync --verify',
+  '--size=1g --sync --verify',
+  '--verify /mnt/x read',
+  'fio --size 1m read',
+  '/mnt/x read --bs=4k',
+  '--direct /mnt/x read',
+  `${JOB} --help`,
+])('%s stays a line of ours', async (line) => {
+  expect(await answerTo(line)).toBeNull()
+})
+
+it('a job without a size has that of its file', async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'pl-from-fio-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(path.join(folder, 'file'), Buffer.alloc(65_536))
+
+  expect(await answerTo([`--filename=${folder}/file`])).toContain('--size 64KiB')
+  expect(await answerTo([`--filename=${folder}/file`, '--size=25%'])).toContain('--size 16KiB')
+})
+
+it.each(["/mnt/it's a $HOME; `echo` *", '/mnt/two\nlines'])(
+  'a shell reads the folder %j as one word',
+  async (folder) => {
+    const line = lineIn(await answerTo([`--directory=${folder}`, '--direct=1']))
+    expect(execFileSync('bash', ['-c', `set -- ${line}; printf %s "$1"`], { encoding: 'utf8' })).toBe(folder)
+  },
+)
+
+it('load accepts the line for each generated job', async () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    await expectAccepted(lineIn(await answerTo(fioLineOf(seed, 'fuse', '/mnt/x', 20))))
+    await expectAccepted(lineIn(await answerTo(fioLineOf(seed, 'device', '/dev/none', 20))))
+  }
+})
