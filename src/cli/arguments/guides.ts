@@ -50,19 +50,7 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
         's3://bench/data get --existing --once --duration 1m',
       ],
     ],
-    usual: [
-      'size',
-      'count',
-      'blockSize',
-      'concurrency',
-      'jobs',
-      'depth',
-      'duration',
-      'once',
-      'hosts',
-      'notShared',
-      'agents',
-    ],
+    usual: ['size', 'count', 'blockSize', 'concurrency', 'jobs', 'depth', 'duration', 'once', 'hosts', 'notShared'],
   },
   profile: {
     examples: [

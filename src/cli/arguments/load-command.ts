@@ -28,7 +28,7 @@ export const load = command({
     size: optional(
       'SIZE,...',
       sizes,
-      'size of each object or file, or the used part of a device (default: 1MiB; 1GiB if all phases use blocks; 4KiB if none moves data)',
+      'size of each object or file, or the used part of a device (default: 1MiB; 1GiB with --jobs, or if all phases use blocks; 4KiB if none moves data)',
     ),
     count: optional(
       'N',

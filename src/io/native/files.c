@@ -137,7 +137,8 @@ static bool is_right(Files *io, Row *r, int64_t length, uint64_t offset) {
 static int64_t check_size(Files *io, Row *r, int fd) {
   if ((r->flags & (VERIFY | DEVICE)) != VERIFY || r->size < 0) return 0;
   double from = clock_of(io);
-  int64_t size = size_of(fd);
+  // A job has asked when it opened the file. A request for each block would hold up its thread.
+  int64_t size = io->job && r->kind == RANGE ? io->current->size : size_of(fd);
   io->apart += clock_of(io) - from;
   if (size <= r->size) return size < 0 ? size : 0;
   r->detail = size;
@@ -299,7 +300,8 @@ static int64_t open_file(Files *io, File *f, const Row *r, const char *name) {
   int flags = (r->kind == WRITE ? O_WRONLY : O_RDONLY) | direct_flag(r);
   int fd = io->at_once ? open_at_once(r->folder, name, flags | SAFE) : open_in(r->folder, name, flags);
   if (fd < 0) return fd;
-  int64_t size = r->flags & DEVICE ? check_device(fd) : r->kind == WRITE ? writable_size(fd) : r->size < 0 ? size_of(fd) : 0;
+  bool needs_size = r->size < 0 || (io->job && r->flags & VERIFY);
+  int64_t size = r->flags & DEVICE ? check_device(fd) : r->kind == WRITE ? writable_size(fd) : needs_size ? size_of(fd) : 0;
   if (size < 0) return close_file(fd), size;
   *f = (File){.fd = fd, .owner = r->owner, .number = r->number, .size = size, .name = r->name, .place = r->place};
   f->is_written = r->kind == WRITE && !(r->flags & SYNC);

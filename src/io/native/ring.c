@@ -31,7 +31,7 @@ struct Ring {
   struct { uint32_t first, last, count; } free;
   /** At a fixed rate, one lane waits for the CLOCK, and the free ones wait behind it. So rows begin in order. `at` 0: none waits. */
   struct { uint32_t number; double at; } due;
-  struct { double from, ns, last; } watch; // see watch_thread
+  struct { double from, ns, last, spun_ns; } watch; // see watch_thread
   Running running[];
 };
 
@@ -214,7 +214,7 @@ static void watch_thread(Ring *ring, Marks *m, double t) {
   enum { EVERY_MS = 50 };
   if (t < m->measured_from || t < ring->watch.last + EVERY_MS || !GET_NOW(m->loading)) return;
   ring->watch.last = t;
-  double ns = occupied_ns();
+  double ns = occupied_ns() - ring->watch.spun_ns;
   if (ring->watch.from > 0) return SET(m->occupied, (ns - ring->watch.ns) * 1e-6 / (t - ring->watch.from));
   ring->watch.from = t;
   ring->watch.ns = ns;
@@ -224,8 +224,7 @@ __attribute__((noinline, cold)) static void answer_doorbell(Ring *ring) {
   uint64_t rings;
   call_once(SYS_read, ring->doorbell, (long)&rings, sizeof rings, 0, 0);
   ring->queue->listen(ring->queue);
-  // At a fixed rate, the thread reads the clock instead of sleeping.
-  if (!ring->lanes[0]->schedule) watch_thread(ring, ring->lanes[0]->marks, read_clock(ring));
+  watch_thread(ring, ring->lanes[0]->marks, read_clock(ring));
   gather(ring);
 }
 
@@ -235,8 +234,12 @@ void perform_together(Ring *ring) {
     double ns = begin_rows(ring);
     if (ns < 0 && ring->away == 0) return;
 
+    double before = ring->now;
     uint32_t count = ring->queue->collect(ring->queue, ring->completions, ns);
     double t = read_clock(ring);
+    // Shortly before a row is due, the thread reads the clock instead of sleeping.
+    if (RARELY(ring->due.at > before) && ns == 0) ring->watch.spun_ns += (t - before) * 1e6;
+
     for (uint32_t i = 0; i < count; i++) {
       Completion c = ring->completions[i];
       if (RARELY(c.number == ring->count)) answer_doorbell(ring);

@@ -199,19 +199,21 @@ export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause
   const limits: AgentCause[] = []
   // Only object storage reports first bytes. Its lanes share threads too, but without a ring.
   const isRing = measuring.threads === 'shared' && result.firstByte === undefined
-  // A job's lanes are also idle while the file system takes no more requests, and after its own files. Its note on the depth says that.
-  if (measuring.jobs !== undefined && ((isRing && measuring.jobs < lanes) || (work.isEpoch === true && lanes > 1)))
-    return []
+  // The lanes of a deep job are also idle while the file system takes no more requests. Its note on the depth says that.
+  if (isRing && measuring.jobs !== undefined && measuring.jobs < lanes) return []
+  // A job ends with its own files, which may be fewer or smaller than those of the others.
+  const mayBeUneven = measuring.jobs !== undefined && work.isEpoch === true
+  const allWorking = mayBeUneven ? Math.min(1, result.firstLaneDoneSeconds / seconds) : 1
   // If the CPU was saturated, it was the limit.
   if (
-    busyShareOf(work, result) < (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) &&
+    busyShareOf(work, result) < allWorking * (isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN) &&
     errors === 0 &&
     cpuLimits(result).length === 0
   ) {
     limits.push(causeOf('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
   }
   const mean = ops / lanes
-  const sameWork = work.ops.every(({ concurrency }) => concurrency === null)
+  const sameWork = !mayBeUneven && work.ops.every(({ concurrency }) => concurrency === null)
   if (sameWork && mean >= LANE_OPS_MIN && laneOpsMin < mean * LANE_SHARE_MIN) {
     limits.push(causeOf('LANES_STARVED', { lanes, fewest: laneOpsMin, mean: Math.round(mean) }))
   }
