@@ -119,6 +119,8 @@ export function planOfDevice(settings: DeviceSettings): ProfilePlan {
   const fill = deviceFill(sizeText(Math.max(MIB, settings.blockSize ?? 0)), { duration: durationText(fillMs) })
   const measured = [...durations].map(([name, ms]) => ({
     ...timed(name, ms, settings),
+    // Without a job, each lane would be a stream of its own, and a disk would seek between them.
+    ...(name.startsWith('sequential-') && { jobs: 1 }),
     workload: [{ ...blockOp(name, settings), ...(writes && onlyReads(name) && { blocks: 'written' }) }],
   }))
   const stages = needsFill ? [fill, ...measured] : measured
@@ -149,6 +151,7 @@ function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[]
 
     return {
       ...stage,
+      ...(!isBuffered && hasJobs(name) && { jobs: 'auto' }),
       ...(isBuffered && onlyReads(name) && { cache: 'drop' }),
       // Each lane stays within its own blocks. If 256 lanes each opened all files, a short step would measure these opens.
       ...(name === 'peak-iops' && { shift: 0 }),
@@ -156,6 +159,14 @@ function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[]
     }
   })
   return [...setups, ...measured]
+}
+
+/**
+ * Jobs keep to their own files, and their writes to one file don't wait for each other. The peaks of reads reach their depth without jobs,
+ * and their lanes can then share a few threads.
+ */
+function hasJobs(name: StageName): boolean {
+  return !isPeak(name) || !onlyReads(name)
 }
 
 function syncOf(name: StageName, isBuffered: boolean): Keys {
