@@ -8,6 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { refuseFioFlags } from '../../src/cli/commands/load/fio/offer.ts'
 import { describeFailure } from '../../src/cli/shared/failure.ts'
 import { LANES_MAX } from '../../src/io/mod.ts'
+import { read } from '../docs/pages.ts'
 import { fioLineOf } from '../fio-judge/generate.ts'
 import { planOf } from './translate.ts'
 
@@ -153,6 +154,12 @@ it.each([
   `${JOB} --help`,
 ])('%s stays a line of ours', async (line) => {
   expect(await answerTo(line)).toBeNull()
+})
+
+it('the guide shows the real answer', async () => {
+  const [, flags = '', shown = ''] =
+    /^\$ paceline load (.*)\npaceline: ([^`]*)\n```/m.exec(read('docs/guide/against-fio.md')) ?? []
+  expect(await answerTo(flags)).toBe(shown.replace(' [USAGE]', ''))
 })
 
 it('a job without a size has that of its file', async () => {
