@@ -14,7 +14,12 @@ const launchers = [
   'test/clusters/{kubernetes,slurm}.test.ts',
 ]
 /** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */
-const alone = ['test/hosts/diagnose.test.ts', 'test/e2e/editions.test.ts', 'test/clusters/{nfs,smb,storage}.test.ts']
+const alone = [
+  'test/hosts/diagnose.test.ts',
+  'test/e2e/editions.test.ts',
+  'test/clusters/{nfs,smb,storage}.test.ts',
+  'test/fio-judge/lines.long.test.ts',
+]
 /** These only compute or build, so one runs on each core, with long time limits. */
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
@@ -26,6 +31,7 @@ const compute = [
 const timed = [
   'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,steady}.test.ts',
   'test/lines/*.long.test.ts',
+  'test/fio-judge/requests.long.test.ts',
   'test/hosts/{last-barrier,load-curve,netns}.test.ts',
   'test/io/**/{editions,error-limits,gaps,last-look,measuring,outages,partial-outages,s3-faults,slow-files,slow-mount,true-figures}.long.test.ts',
   'test/io/**/{byte-rates,counted-warmup,silence,silent-mount}.long.test.ts',

@@ -33,6 +33,7 @@ export const GATE_SUITES = {
   timed: [
     'e2e/failover',
     'lines/exact.long',
+    'fio-judge/requests.long',
     'io/kinds/execute/error-limits.long',
     'io/kinds/execute/last-look.long',
     'io/stores/http/silence.long',

@@ -73,8 +73,10 @@ function engineOf({ rw, jobs, depth, sharesFile }: Choices, layer: Layer, dice: 
   const hasRivalWriters = sharesFile && jobs > 1 && !rw.endsWith('read')
   if (depth > 1 || hasRivalWriters) return { ioengine: 'libaio', direct: 1, iodepth: depth }
 
+  // FUSE would split a block of 1 MiB whose buffer doesn't begin with a page.
+  const aligned = { iomem_align: '4k' }
   // On other layers, the page cache would keep buffered requests from the log.
-  const buffered: Options[] = layer === 'fuse' ? [{}, { ioengine: 'psync', iodepth: 8 }] : []
+  const buffered: Options[] = layer === 'fuse' ? [aligned, { ...aligned, ioengine: 'psync', iodepth: 8 }] : []
   return dice.pick<Options>([
     { direct: 1 },
     { ioengine: 'libaio', buffered: 0 },
