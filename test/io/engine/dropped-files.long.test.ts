@@ -37,12 +37,14 @@ it.skipIf(!hasStrace).each<[string, number, Partial<WorkloadOp>, Partial<Execute
   ['a shifted epoch', 4, {}, { ...EPOCH, shift: 1 }, [1, 1, 1, 1]],
   ['stretches that end within files', 4, BLOCKS, EPOCH, [1, 2, 2, 1]],
   ['interleaved blocks', 2, { ...BLOCKS, order: 'interleaved' }, EPOCH, [3, 3]],
+  ['jobs', 6, BLOCKS, { ...EPOCH, jobs: 1, filesPerJob: 1 }, [1, 1, 1, 0, 0, 0]],
+  ['random jobs', 2, { ...BLOCKS, order: 'random' }, { jobs: 1, durationMs: null, opsMax: 9 }, [2, 1]],
   ['random gets', 2, {}, { pathSelection: 'random', durationMs: null, opsMax: 60 }, [3, 3]],
   ['exclusive gets', 4, {}, { pathSelection: 'exclusive', durationMs: null, opsMax: 60 }, [1, 1, 1, 1]],
 ])('only the readers of a file drop it, in %s', (_, count, entry, load, readers) => {
   const { drops, reads } = callsOf(count, 3 * 4096, entry, load)
   expect(drops).toEqual(readers)
-  expect(reads).not.toContain(0)
+  expect(reads.map(Math.sign)).toEqual(readers.map(Math.sign))
 })
 
 it.skipIf(!hasStrace)('nobody drops empty files', () => {
