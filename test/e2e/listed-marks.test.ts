@@ -6,7 +6,7 @@ import { CLEAN, FILL, planOf, Runs } from './resume/runs.ts'
 
 const LIST = '{ type: hybrid, expected_tasks: 4, workload: [{ op: list, path: / }] }'
 
-it.each(['a bucket', 'no addons'])('counts only the objects, with %s', async (way) => {
+it.each(['a bucket', 'the C module', 'no addons'])('counts only the objects, with %s', async (way) => {
   await using runs = await Runs.create()
   const { folder, target } = runs.cluster
   writeFileSync(`${folder}/plan.yaml`, planOf([FILL, LIST, CLEAN], way === 'a bucket' ? undefined : target))
