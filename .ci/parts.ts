@@ -42,6 +42,9 @@ export const GATE_SUITES = {
     // Released interfaces, and the installed package.
     'e2e/package',
     'released/exports.long',
+    // No sync of ours is in a measurement, and mounted buckets work.
+    'e2e/held-syncs',
+    'e2e/mounted-bucket',
     // The committed binaries come from their sources.
     'ci/binaries.long',
     // Sanitizers, a browser, MinIO and Azurite.
