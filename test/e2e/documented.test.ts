@@ -7,7 +7,6 @@ import { promisify } from 'node:util'
 import { startFauxqs } from 'fauxqs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { pacelineArguments, shellLines } from '../docs/pages.ts'
-import { savedPlan } from '../docs/readme.ts'
 import { Cluster, type Program } from './cluster.ts'
 
 const PAGES = ['metrics.md', 'events.md', 'troubleshooting.md', 'object-storage.md']
@@ -61,7 +60,6 @@ describe('documented commands', () => {
     storage.createBucket(BUCKET)
     await writeFile(path.join(cluster.folder, 'plan.yaml'), PLAN)
     await writeFile(path.join(cluster.folder, 's3-plan.yaml'), S3_PLAN)
-    await writeFile(path.join(cluster.folder, 'objects.yaml'), savedPlan('objects.yaml').replace('10s', '300ms'))
     await writeFile(path.join(cluster.folder, 'job.fio'), JOB)
     await writeFile(path.join(cluster.folder, 'http-token'), 'long-enough-for-anybody')
   })
@@ -93,11 +91,12 @@ describe('documented commands', () => {
   }
 
   const hasFio = spawnSync('fio', ['--version']).error === undefined
-  const commands = commandsOf([...PAGES, '../guide/object-storage.md']).filter(
-    ({ line }) => hasFio || !line.includes('.fio'),
-  )
+  // The guide's lines for buckets run in test/e2e/clouds, in a network without a way out.
+  const commands = commandsOf(PAGES).filter(({ line }) => hasFio || !line.includes('.fio'))
 
   it.each(commands)('$line', async ({ args, env }) => {
+    expect(args.join(' '), 'This line could reach a real cloud').not.toMatch(/--vm-identity|az:\/\/|gs:\/\//)
+
     const onS3 = args.includes('--endpoint')
     const words = await Promise.all(args.map((word) => (onS3 && word === 'plan.yaml' ? 's3-plan.yaml' : inPlace(word))))
     if (words[0] === 'node') {

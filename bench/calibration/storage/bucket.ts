@@ -1,7 +1,7 @@
 /** The reference storage as an S3 bucket on loopback. It takes any access key, and refuses what AWS would refuse. */
 
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { refusalOf, rightFor } from './aws-rules.ts'
 import { now, OK, Service } from './service.ts'
@@ -28,10 +28,19 @@ const PAGE_KEYS_MAX = 1000
 
 /** Several buckets with one service are gateways of one storage. */
 export async function startBucket(service: Service): Promise<Bucket> {
-  const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
+  const server = createServer({ keepAliveTimeout: 600_000 }, answerAsBucket(service))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+
+  const { port } = server.address() as AddressInfo
+  return { port, endpoint: `http://127.0.0.1:${port}`, close: () => server.close().closeAllConnections() }
+}
+
+export function answerAsBucket(service: Service): RequestListener {
+  return (request, response) => {
     const arrivedAt = now()
     const chunks: Buffer[] = []
-    const standIn = service.standInFor(request.url ?? '', Number(request.headers['content-length'] ?? 0))
+    const bytes = Number(request.headers['content-length'] ?? 0)
+    const standIn = request.method === 'PUT' ? service.standInFor(request.url ?? '', bytes) : null
 
     if (standIn === null) request.on('data', (chunk: Buffer) => chunks.push(chunk))
     else request.resume()
@@ -43,11 +52,7 @@ export async function startBucket(service: Service): Promise<Bucket> {
       service.refused.push(refusal.code)
       refuse(response, refusal.status, refusal.code)
     })
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-
-  const { port } = server.address() as AddressInfo
-  return { port, endpoint: `http://127.0.0.1:${port}`, close: () => server.close().closeAllConnections() }
+  }
 }
 
 /** Code that runs for the first time is slow, and a request that waits for it isn't in the log yet. Call this once before measuring. */
@@ -97,7 +102,11 @@ function route(service: Service, exchange: Exchange): void {
 function beginUpload({ uploads }: Service, key: string, response: ServerResponse): void {
   const upload = new Upload(key)
   uploads.set(upload.id, upload)
-  reply(response, OK, `<InitiateMultipartUploadResult><UploadId>${upload.id}</UploadId></InitiateMultipartUploadResult>`)
+  reply(
+    response,
+    OK,
+    `<InitiateMultipartUploadResult><UploadId>${upload.id}</UploadId></InitiateMultipartUploadResult>`,
+  )
 }
 
 /** Each part is a put of the log. */
@@ -148,7 +157,9 @@ function get(service: Service, key: string, contents: Buffer, { request, respons
 function answerOfBucket({ objects, uploads }: Service, query: URLSearchParams, body: string): string {
   if (query.has('versioning')) return '<VersioningConfiguration/>'
   if (query.has('uploads')) {
-    const rows = [...uploads.values()].map(({ key, id }) => `<Upload><Key>${key}</Key><UploadId>${id}</UploadId></Upload>`)
+    const rows = [...uploads.values()].map(
+      ({ key, id }) => `<Upload><Key>${key}</Key><UploadId>${id}</UploadId></Upload>`,
+    )
     return `<ListMultipartUploadsResult>${rows.join('')}</ListMultipartUploadsResult>`
   }
   if (query.has('delete')) {

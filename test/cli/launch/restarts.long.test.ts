@@ -38,7 +38,7 @@ async function startTwo(mounts?: readonly string[]) {
 target: file://${top}/storage/
 barrier: { type: majority, rejoin: 1m }
 stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 }] }]`)
-  const command = { port: 1, allow: [], endpoint: null, insecure: false, proxy: false, vmIdentity: false }
+  const command = { port: 1, allow: [], endpoint: null, insecure: false, proxy: false, vmIdentity: true }
   const input = { secret: 'key\nb\nc\n', started: '{}', environment: { a: 'variable' } }
   const settings = { runId: 'run', command, plan, ownFolders: [], ...input }
   const launcher = Object.assign(new FakeLauncher(top), { replace: vi.fn(async () => {}) })
@@ -153,4 +153,9 @@ it('replaces a host that is gone, copies the program again, and keeps no replace
   await leave()
   expect([launcher.kept, launcher.replace.mock.calls.length]).toEqual([[], 2])
   expect(said.join('')).not.toContain('--attach')
+})
+
+it('passes --vm-identity to the agent on a host', async () => {
+  const { first } = await startTwo()
+  expect(first).toContain('--vm-identity')
 })

@@ -85,9 +85,14 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     paragraphs: [HEADLINES, PASSED],
   },
   objects: {
-    run: (demo) => runOnReference(demo, 'objects.yaml', { ms: 10, putMs: 30 }, '--agents', '1'),
+    async run(demo) {
+      const endpoint = await demo.referenceBucket({ ms: 10, putMs: 30 })
+      return await demo.paceline(
+        ...`load s3://bucket put get --size 64k --concurrency 4 --endpoint ${endpoint}`.split(' '),
+      )
+    },
     shows: PASSED,
-    paragraphs: [/^ +stage +time +op/m, /^Time to first byte/m, PASSED],
+    paragraphs: [/^phase +size/m, PASSED],
   },
   large: {
     run: (demo) => demo.paceline('validate', demo.save('large.yaml', savedPlan('large.yaml')), '--agents', '8'),

@@ -28,12 +28,13 @@ export class Bucket {
   isBusy: (asked: Asked, key: string) => boolean = () => false
   /** An answer waits for this. */
   hold: (asked: Asked) => Promise<unknown> | undefined = () => undefined
+  /** Other objects are read as zeros. Default: probes and lock files. */
+  keepsContents: (key: string) => boolean = (key) => key.includes('.paceline-')
   mayList = true
   /** Each object then has one version. */
   hasVersions = false
   readonly #service: Service
-  /** The contents of probes and lock files. All other objects are read as zeros. */
-  readonly #marks = new Map<string, Buffer>()
+  readonly #contents = new Map<string, Buffer>()
 
   constructor(service: Service) {
     this.#service = service
@@ -59,7 +60,7 @@ export class Bucket {
     else if (asked === 'other') response.end(this.#other(query))
     else {
       this.objects.set(key, body.length + (asked === 'part' ? (this.objects.get(key) ?? 0) : 0))
-      if (key.includes('.paceline-')) this.#marks.set(key, body)
+      if (this.keepsContents(key)) this.#contents.set(key, body)
       response.end(JSON.stringify({ name: key }))
     }
   }
@@ -79,7 +80,7 @@ export class Bucket {
     const size = this.objects.get(key)
     if (size === undefined) response.writeHead(this.mayList ? 404 : 403).end()
     else if (this.#service === 'gs' && !query.has('alt')) response.end(JSON.stringify({ size }))
-    else response.writeHead(200, { 'content-length': size }).end(this.#marks.get(key) ?? Buffer.alloc(size))
+    else response.writeHead(200, { 'content-length': size }).end(this.#contents.get(key) ?? Buffer.alloc(size))
   }
 
   #other(query: URLSearchParams): string {

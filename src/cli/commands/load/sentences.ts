@@ -75,7 +75,7 @@ export function adviceOnLoad(line: Line, target: Target, { status, summary }: Se
   if (agents.some(({ code }) => code === 'NOT_SHARED')) {
     return ['For such hosts, this line would work:', lineText({ ...line, notShared: true })]
   }
-  if (line.hosts !== null && agents.some(({ code }) => code === 'NO_CREDENTIALS')) {
+  if (line.hosts !== null && !line.vmIdentity && agents.some(({ code }) => code === 'NO_CREDENTIALS')) {
     return ["The hosts don't get the variables of this shell. Put them into a file, and add --env-file FILE"]
   }
   if (agents.some(({ cause }) => isFull(cause)) || stages.some(({ failures }) => failures.some((one) => one.isFull))) {

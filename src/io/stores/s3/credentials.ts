@@ -6,7 +6,7 @@
 import { stringify } from 'node:querystring'
 import { IoError, messageOf } from '../../shared/errors.ts'
 import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/identity/issuer.ts'
-import { noVmIdentity, vmIdentityHint } from '../http/identity/vm-identity.ts'
+import { noVmIdentity, patiently, RefusedRequest, vmIdentityHint } from '../http/identity/vm-identity.ts'
 import { type Environment, Variables } from '../http/variables.ts'
 import { Profile } from './profile.ts'
 
@@ -48,8 +48,8 @@ const ASKING_KEYS = [
 
 const HINT = vmIdentityHint('AWS')
 
-/** Each stage asks again, so one failed attempt must not end a long run. By default, the library makes one attempt of 1 s. */
-const INSTANCE_PATIENCE = { timeout: 2000, maxRetries: 3 } as const
+/** For each request to an instance's metadata service, ms. The library's default of 1 s is short for a busy machine. */
+const INSTANCE_ANSWER_MS = 2000
 
 /** `name`: only this profile counts. Throws IoError NO_CREDENTIALS. */
 export async function findCredentials(
@@ -132,13 +132,24 @@ async function fromSource(source: string, env: Variables): Promise<Identity> {
     const { fromHttp } = await import('@aws-sdk/credential-provider-http')
     return await fromHttp()()
   }
-  if (source === 'Ec2InstanceMetadata') {
-    const { fromInstanceMetadata } = await import('@smithy/credential-provider-imds')
-    return await fromInstanceMetadata(INSTANCE_PATIENCE)()
-  }
+  if (source === 'Ec2InstanceMetadata') return await patiently(askInstance)
+
   const own = source === 'Environment' ? fromVariables(env) : null
   if (own === null) throw new Error(`credential_source ${source} has none`)
   return { ...own, sessionToken: own.sessionToken ?? '' }
+}
+
+async function askInstance(): Promise<Identity> {
+  const { fromInstanceMetadata } = await import('@smithy/credential-provider-imds')
+  try {
+    return await fromInstanceMetadata({ timeout: INSTANCE_ANSWER_MS })()
+  } catch (error) {
+    if (!(error instanceof Error && 'statusCode' in error)) throw error
+
+    // If the request for a session fails, the library goes on without one, and gets 401. So most statuses may pass.
+    const mayPass = error.statusCode !== 400 && error.statusCode !== 404
+    throw new RefusedRequest(`the metadata service answered with ${error.statusCode}`, mayPass)
+  }
 }
 
 async function fromTokenFile(env: Variables, way: IssuerWay): Promise<S3Credentials | null> {

@@ -46,35 +46,41 @@ export async function askForToken(request: IssuerRequest, way: IssuerWay = {}): 
   return { token, expiresAt: Math.min(1000 * end, Date.now() + 1000 * left) }
 }
 
-/** Returns the text of a successful answer. Each stage asks again, so one failed attempt must not end a long run. */
-export async function askPatiently(request: IssuerRequest, way: IssuerWay = {}): Promise<string> {
-  const deadline = performance.now() + PATIENCE_MS
-
-  for (let attempt = 0; ; attempt++) {
-    const outcome = await askOnce(request, way)
-    if (typeof outcome === 'string') return outcome
-
-    const pauseMs = PAUSES_MS[attempt]
-    if (!outcome.mayPass || pauseMs === undefined || performance.now() >= deadline) throw new Error(outcome.reason)
-    await sleep((pauseMs * (1 + Math.random())) / 2)
-  }
-}
-
-interface FailedAttempt {
-  readonly reason: string
-  readonly mayPass: boolean
-}
-
-async function askOnce(request: IssuerRequest, way: IssuerWay): Promise<string | FailedAttempt> {
-  const { origin } = new URL(request.url)
-  try {
+/** Returns the text of a successful answer. */
+export function askPatiently(request: IssuerRequest, way: IssuerWay = {}): Promise<string> {
+  return patiently(async () => {
     const { status, body } = await askIssuer({ ...request, answerMs: PATIENCE_MS }, way)
     if (status === 200) return String(body)
 
     const told = refusalAnswer.safeParse(parse(String(body))).data?.error_description
     const details = told === undefined ? '' : ` (${told.replace(/[^!-~]+/g, ' ').slice(0, REASON_CHARS_MAX)})`
-    return { reason: `${origin} answered with ${status}${details}`, mayPass: PASSING_STATUSES.includes(status) }
-  } catch (error) {
-    return { reason: messageOf(error), mayPass: true }
+    const { origin } = new URL(request.url)
+    throw new RefusedRequest(`${origin} answered with ${status}${details}`, PASSING_STATUSES.includes(status))
+  })
+}
+
+export class RefusedRequest extends Error {
+  /** Another attempt may succeed. */
+  readonly mayPass: boolean
+
+  constructor(message: string, mayPass: boolean) {
+    super(message)
+    this.mayPass = mayPass
   }
+}
+
+/** Retries a request for an identity. Each stage asks again, so one failed attempt must not end a long run. */
+export async function patiently<T>(ask: () => Promise<T>): Promise<T> {
+  const deadline = performance.now() + PATIENCE_MS
+
+  for (const pauseMs of PAUSES_MS) {
+    try {
+      return await ask()
+    } catch (error) {
+      const isFinal = error instanceof RefusedRequest && !error.mayPass
+      if (isFinal || performance.now() >= deadline) throw error
+    }
+    await sleep((pauseMs * (1 + Math.random())) / 2)
+  }
+  return await ask()
 }

@@ -1,0 +1,96 @@
+/** A cleanup that may not list versions and uploads only warns if the run may have left some. */
+
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { expect, it } from 'vitest'
+import { FOUR_RIGHTS } from '../../../bench/calibration/storage/aws-rules.ts'
+import { answerAsBucket, BUCKET_ENVIRONMENT } from '../../../bench/calibration/storage/bucket.ts'
+import { Service } from '../../../bench/calibration/storage/service.ts'
+import { parsePlan } from '../../../src/cli/plan/mod.ts'
+import { createEngine, resolveContainment, type StageContext } from '../../../src/io/mod.ts'
+import { context, onCleanup, runStage } from '../helpers.ts'
+import { sendError, setEnvironment } from './s3-servers.ts'
+import { doing, hideClouds, listen, planText } from './store-servers.ts'
+
+interface Case {
+  readonly name: string
+  readonly warns: readonly string[]
+  /** Of the plan. */
+  readonly keys?: object
+  readonly moreRights?: readonly string[]
+  /** Of the cleanup. */
+  readonly context?: Partial<StageContext>
+  /** Sees each request first. The bucket answers it unless this has. */
+  disturb?(request: IncomingMessage, response: ServerResponse): void
+}
+
+const IN_PARTS = { part_size: '5MiB' }
+const LATER = { cleanup_run: 'earlier' }
+
+function failParts({ url }: IncomingMessage, response: ServerResponse): void {
+  if (url?.includes('partNumber')) sendError(response, 400, 'BadDigest')
+}
+
+const CASES: readonly Case[] = [
+  { name: 'whole puts', warns: [] },
+  { name: 'whole puts of a lost agent', context: { gone: ['b'] }, warns: [] },
+  { name: 'whole puts of an earlier run', keys: LATER, warns: [] },
+  { name: 'complete uploads', keys: IN_PARTS, warns: [] },
+  { name: 'an aborted upload', keys: IN_PARTS, disturb: failParts, moreRights: ['s3:AbortMultipartUpload'], warns: [] },
+  { name: 'an upload that may not be aborted', keys: IN_PARTS, disturb: failParts, warns: ['UPLOADS_LEFT'] },
+  { name: 'uploads of a lost agent', keys: IN_PARTS, context: { gone: ['b'] }, warns: ['UPLOADS_LEFT'] },
+  { name: 'uploads of a replaced process', keys: IN_PARTS, context: { incarnation: 1 }, warns: ['UPLOADS_LEFT'] },
+  { name: 'uploads of an earlier run', keys: { ...IN_PARTS, ...LATER }, warns: ['UPLOADS_LEFT'] },
+  {
+    name: 'an upload whose first answer was lost',
+    keys: IN_PARTS,
+    disturb({ url, method }, response) {
+      if (method === 'POST' && url?.includes('uploads')) response.destroy()
+    },
+    warns: ['UPLOADS_LEFT'],
+  },
+  {
+    name: 'puts that got versions',
+    disturb({ method }, response) {
+      if (method === 'PUT') response.setHeader('x-amz-version-id', '1')
+    },
+    warns: ['VERSIONS_LEFT'],
+  },
+  {
+    name: 'deletes that left markers',
+    disturb({ method }, response) {
+      if (method === 'DELETE') response.setHeader('x-amz-delete-marker', 'true')
+    },
+    warns: ['VERSIONS_LEFT'],
+  },
+]
+
+it.each(CASES)('after $name, the cleanup warns of $warns', async ({ keys, moreRights = [], disturb, ...wanted }) => {
+  hideClouds()
+  setEnvironment(BUCKET_ENVIRONMENT)
+  const service = new Service({ ms: 0, rights: [...FOUR_RIGHTS, ...moreRights] })
+  const server = createServer((request, response) => {
+    disturb?.(request, response)
+    if (!response.writableEnded && !response.destroyed) answerAsBucket(service)(request, response)
+  })
+
+  const target = 's3://bucket/'
+  const engine = createEngine(resolveContainment([target], false), {
+    endpoint: `http://127.0.0.1:${await listen(server)}`,
+  })
+  onCleanup(() => engine.close())
+
+  const stages = [doing('put', 1, { op: 'put', path: 'new/', size: '6MiB' }), { name: 'cleanup', type: 'cleanup' }]
+  const codes: string[] = []
+  for (const [at, stage] of parsePlan(planText({ target, ...keys }, stages), 'plan.yaml').stages.entries()) {
+    const work = stage.workFor('a')
+    const result = await runStage(
+      engine,
+      work,
+      context({ sequence: at + 1, ...(work.type === 'cleanup' && wanted.context) }),
+    )
+    codes.push(...(result.diagnostics ?? []).map(({ code }) => code))
+  }
+
+  expect(codes.filter((code) => code.endsWith('_LEFT'))).toEqual(wanted.warns)
+  expect([...service.objects.keys()]).toEqual([])
+})
