@@ -1,6 +1,7 @@
 /** Paceline on Linux's own NFS server and clients, where the right answers are known. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { whyNoJudge } from '../fio-judge/storage.ts'
 import { UP_MS } from './lab.ts'
 import { answersOf, noGuest, type Ran, StorageLab } from './storage-lab.ts'
 
@@ -86,3 +87,17 @@ ${stage('hollow', 'get', 'direct:///mnt/1/names/hollow')}
     expect(code, output).toBe(8)
   })
 })
+
+// It has its own guest, because its export would keep the server's disk busy at a power failure.
+it.skipIf(noGuest !== null || whyNoJudge() !== null)(
+  "an NFS server can't tell five lines from fio's",
+  { timeout: 2 * UP_MS },
+  async ({ onTestFinished }) => {
+    const lab = new StorageLab('nfs.sh')
+    onTestFinished(() => lab.down())
+    await lab.up()
+
+    const judge = lab.startJudge('--on', 'nfs', '--seeds', '6,829,59,163,133')
+    expect((await judge.ended).code, judge.stdout + judge.stderr).toBe(0)
+  },
+)

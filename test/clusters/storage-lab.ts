@@ -75,6 +75,17 @@ export class StorageLab {
     return new Program(words, { cwd: this.folder, env: this.#env })
   }
 
+  /** Starts the judge of test/fio-judge in the lab. */
+  startJudge(...args: readonly string[]): Program {
+    const judge = [
+      `PACELINE_TEST_MAIN=${this.#main}`,
+      process.execPath,
+      path.join(here, '../fio-judge/main.ts'),
+      ...args,
+    ]
+    return new Program([this.script, ...this.#firstArgs, 'run', 'env', ...judge], { cwd: this.folder, env: this.#env })
+  }
+
   /** Runs a command of Paceline that makes a result folder. */
   async run(...args: readonly string[]): Promise<Ran> {
     const out = mkdtempSync(path.join(this.folder, 'results-'))

@@ -8,9 +8,11 @@ type Options = Record<string, string | number | true>
 const KIB = 1024
 /** A loop device queues 128 requests, and the guest's NFS server has 8 threads. */
 const IN_FLIGHT_MAX: Readonly<Record<Layer, number>> = { fuse: 256, ext4: 64, device: 64, nfs: 8 }
+/** The kernel would split larger blocks on their way to the storage. An NFS server passes them on page by page. */
+const BLOCK_KIB_MAX: Readonly<Record<Layer, number>> = { fuse: 1024, ext4: 128, device: 128, nfs: 4 }
 const BYTES_IN_FLIGHT_MAX = 2048 * KIB
-/** Blocks for each request in flight. With fewer, random requests would often follow each other by chance. */
-const ROUNDS = 64
+/** Blocks for each request in flight. With fewer, random requests would often follow each other by chance. On NFS, more take minutes to prepare. */
+const ROUNDS: Readonly<Record<Layer, number>> = { fuse: 64, ext4: 64, device: 64, nfs: 24 }
 const ALIASES: Readonly<Record<string, string>> = { rw: 'readwrite', bs: 'blocksize' }
 
 interface Choices {
@@ -40,8 +42,7 @@ export function fioLineOf(seed: number, layer: Layer, target: string, delayMs: n
   const jobs = dice.pick([1, 1, 1, 2, 3, 4, 8, 16].filter((count) => count <= IN_FLIGHT_MAX[layer]))
   const depth = dice.pick([1, 1, 1, 2, 4, 8, 16, 32, 128].filter((count) => jobs * count <= IN_FLIGHT_MAX[layer]))
 
-  // Below a file system or a device, the kernel splits larger blocks by the pages of their buffers.
-  const largest = Math.min(layer === 'fuse' ? 1024 * KIB : 128 * KIB, BYTES_IN_FLIGHT_MAX / (jobs * depth))
+  const largest = Math.min(BLOCK_KIB_MAX[layer] * KIB, BYTES_IN_FLIGHT_MAX / (jobs * depth))
   const blockBytes = KIB * dice.pick([4, 4, 8, 16, 64, 128, 256, 1024].filter((kib) => kib * KIB <= largest))
   const isTimed = rw.endsWith('rw') || dice.chance(0.65)
   const sharesFile = layer === 'device' || dice.chance(0.35)
@@ -91,7 +92,7 @@ function filesOf(
   target: string,
   dice: Prng,
 ): Options {
-  const bytes = ROUNDS * depth * blockBytes
+  const bytes = ROUNDS[layer] * depth * blockBytes
   const size = sizeText(bytes, dice)
   const isRandom = rw.startsWith('rand')
 

@@ -36,7 +36,9 @@ interface FioReport {
   }[]
 }
 
-const PACELINE = [process.execPath, fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))]
+/** In a guest, only a bundle starts within seconds. */
+const MAIN = process.env.PACELINE_TEST_MAIN ?? fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
+const PACELINE = [process.execPath, MAIN]
 const AGENT_CLOCK = fileURLToPath(new URL('agent-clock.cjs', import.meta.url))
 const TIMEOUT_MS = 300_000
 const EXIT_USAGE = 2

@@ -74,7 +74,7 @@ export class Storage {
 
   /** Far above the time that a client needs for a request, so that the storage sets the rate. A guest's system calls are slow. */
   get delayMs(): number {
-    return this.layer === 'nfs' ? 60 : 20
+    return this.layer === 'nfs' ? 160 : 20
   }
 
   /** Requests are only delayed during `work`. The log is in the order of their arrival. */

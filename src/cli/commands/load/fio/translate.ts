@@ -189,7 +189,8 @@ function syncOf(job: FioJob, { writes }: Requests): Translated {
 
   const notes = ['Our latency of a write includes its sync. fio shows the two separately.']
   if (call === 'fsync') notes.push("We call fdatasync, which doesn't wait for the file's times as fsync does.")
-  if (job.count('iodepth') > 1) notes.push('With a depth, fio may send more syncs than writes. We send one for each.')
+  if (job.count('iodepth') > 1)
+    notes.push('With a depth, fio queues its syncs as separate requests. Each of ours waits for its write.')
   return { words: ['--sync'], notes }
 }
 
