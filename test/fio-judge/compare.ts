@@ -47,7 +47,13 @@ export function differencesOf(fio: Measured, ours: Measured, facts: JobFacts, la
   check('files', 'bytes in the files', (side) => side.fileBytes)
   check('files', 'share of the busiest file', (side) => side.busiestShare, chance(fio.busiestShare))
   check('sizes', 'block size', (side) => side.blockBytes)
-  check('sizes', 'share of that size', (side) => side.blockShare, foreignShare)
+  // An NFS server splits writes, but not reads. So the sizes of a mix depend on its random choices.
+  check(
+    'sizes',
+    'share of that size',
+    (side) => side.blockShare,
+    layer === 'nfs' ? chance(fio.blockShare) : foreignShare,
+  )
   check('shares', 'share of reads', (side) => side.readShare, chance(fio.readShare) + foreignShare)
   check('shares', 'share of direct I/O', (side) => side.directShare)
 
