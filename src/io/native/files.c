@@ -602,11 +602,20 @@ static int64_t list(Files *io, int folder) {
 static void prefer_large_pages(Files *io, const Row *r) {
   double bytes = r->kind == RANGE || r->kind == WRITE ? r->length : r->kind == GET || r->kind == PUT ? r->size : 0;
   if (bytes >= 0 && bytes <= PAGE) return;
+  // Results only mention large pages from this size on (lanes/huge-pages.ts). Below it, a job must have the pages of fio.
+  enum { LARGE_BLOCK = 64 << 10 };
+  if (io->job && bytes < LARGE_BLOCK) return;
   io->keeps_pages = true;
   // The page after a block is only used by unaligned writes.
   size_t length = up(io->buffer_bytes - PAGE, LARGE_PAGE);
   madvise(io->buffer, length, MADV_HUGEPAGE);
   if (io->filler) madvise(io->filler->spare, length, MADV_HUGEPAGE);
+}
+
+void touch_buffer(Files *io, uint64_t block) {
+  Row r = {.kind = RANGE, .length = block};
+  if (!io->keeps_pages) prefer_large_pages(io, &r);
+  for (uint64_t at = 0; at < wanted(io, &r, block, 0); at += PAGE) io->buffer[at] = 0;
 }
 
 int64_t make_ready(Files *io, Row *r, const char *name) {

@@ -37,6 +37,8 @@ File *held_file(Files *io, const Row *r);
 File *find_file(Files *io, const Row *r);
 /** What a row would write first. It has no pages if the row writes nothing, or if that depends on a file that isn't open. */
 Piece first_piece(Files *io, Row *r);
+/** Gives the buffer its memory for direct blocks of this size. Otherwise the first row waits for that. */
+void touch_buffer(Files *io, uint64_t block);
 /** Does what isn't part of a row's latency, such as making contents. Returns 0, 1 if that took time, KEPT, or a failure. */
 int64_t make_ready(Files *io, Row *r, const char *name);
 /** Performs a row that is ready, and blocks the thread meanwhile. */

@@ -134,6 +134,15 @@ typedef struct {
   _Atomic Int watching; At watched;
 } Load;
 
+static inline Int largest_block(const Load *load) {
+  Int largest = 0;
+  for (Int i = 0; i < load->entry_count; i++) {
+    Int block = AT(Entry, load, load->entries)[i].block;
+    if (block > largest) largest = block;
+  }
+  return largest;
+}
+
 /** JavaScript and each lane own the load. A lane that hangs may outlive all others. */
 static inline void leave_load(Load *load) {
   if (atomic_fetch_sub(&load->owners, 1) == 1) free(load);

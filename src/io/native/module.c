@@ -76,7 +76,8 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
 static napi_value open_some(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   uint32_t count = a.number[0];
-  Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4], count == 1 && a.number[5] != 0, a.number[6]};
+  Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4], count == 1 && a.number[5] != 0, a.number[6],
+    .keeps_pages = a.number[7] != 0, .is_on_fuse = a.number[8] != 0};
   Thread **more_threads = realloc(threads, (thread_count + 1) * sizeof *threads);
   if (more_threads) threads = more_threads;
   Lane **more_lanes = realloc(lanes, (lane_count + count) * sizeof *lanes);
@@ -88,8 +89,6 @@ static napi_value open_some(napi_env env, napi_callback_info info) {
   if (opened) threads[thread_count++] = opened;
   for (uint32_t i = 0; opened && i < count; i++) {
     Lane *l = lanes[lane_count++] = opened->lanes[i];
-    l->io.keeps_pages = a.number[7] != 0;
-    l->io.is_on_fuse = a.number[8] != 0;
     napi_set_element(env, result, i, view(env, l->marks, l->shared_bytes));
   }
   return result;

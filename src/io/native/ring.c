@@ -59,6 +59,9 @@ Ring *open_ring(Lane **lanes, uint32_t count, enum Interface interface, int door
 
   bool is_one_job = lanes[0]->io.job && lanes[0]->io.job == lanes[count - 1]->io.job;
   for (uint32_t i = 0; i < count; i++) appoint_deputy(&ring->deputies[i], lanes[i], doorbell, !is_one_job);
+
+  // After the start, the lanes would get their pages one after another, which can take 200 ms for 64 of them.
+  for (uint32_t i = 0; i < count && lanes[i]->io.job; i++) touch_buffer(&lanes[i]->io, largest_block(lanes[i]->load));
   return ring;
 }
 

@@ -130,12 +130,7 @@ static bool map_queues(Uring *u, const struct io_uring_params *p) {
 }
 
 /** Larger blocks get large pages instead, which a pinned page would prevent. */
-static bool has_small_blocks(const Load *load) {
-  for (Int i = 0; load && i < load->entry_count; i++) {
-    if (AT(Entry, load, load->entries)[i].block > PAGE) return false;
-  }
-  return load;
-}
+static bool has_small_blocks(const Load *load) { return load && largest_block(load) <= PAGE; }
 
 /** Saves the kernel from finding and pinning a page for each request. False if it refuses, because of RLIMIT_MEMLOCK for example. */
 static bool pin_buffers(const Uring *u) {
