@@ -29,7 +29,7 @@ const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}
   Storage: ['endpoint', 'envFile', 'vmIdentity', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],
   Results: ['label', 'out', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
   'Live view': ['http', 'httpTokenFile', 'linger', 'metrics'],
-  'Other hosts': ['hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],
+  'Other hosts': ['load.agents', 'hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],
   Slurm: ['slurm', 'nodes'],
   Kubernetes: [
     'kubernetes',

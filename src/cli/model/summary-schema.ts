@@ -16,9 +16,9 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
  * diagnostics, answers and verdict. 4: checks, files.json, and diagnostics without sentences in the agents' reports. 5: the causes of checks.
  * 6: the work of lost processes is in the figures, and so are operations that were due and never sent. 7: reports say what a stage
- * has done to objects. 8: the label, and the settings of the hosts.
+ * has done to objects. 8: the label, and the settings of the hosts. 9: jobs.
  */
-export const FORMAT = 8
+export const FORMAT = 9
 
 /** Whether waiting counts in the figures of this format, and `max` and `errors` take the worst run. */
 export function countsWaiting(format: number): boolean {
@@ -59,7 +59,9 @@ export const absenceSchema = z.object({
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z.literal([1, 2, 3, 4, 5, 6, 7, FORMAT]).describe('format of the folder; later releases open all older ones'),
+  format: z
+    .literal([1, 2, 3, 4, 5, 6, 7, 8, FORMAT])
+    .describe('format of the folder; later releases open all older ones'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
   plan: number.describe('number of the plan in its run'),

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
-/** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4, 5, 6 and 7. */
+/** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4, 5, 6, 7 and 8. */
 export const RELEASES = [
   '13608b9',
   'a088e70',
@@ -15,6 +15,7 @@ export const RELEASES = [
   'd3d8a52',
   '1aaa4236',
   '56aa8953',
+  '078be1d3',
 ] as const
 
 export type Release = (typeof RELEASES)[number]

@@ -350,6 +350,11 @@ const SCENARIOS: readonly Scenario[] = [
     since: 'd3d8a52',
     command: ['diagnose', DATA, '--time', '1s', '--block-size', '64KiB', '--concurrency', '1'],
   },
+  {
+    name: 'line',
+    since: '078be1d3',
+    command: ['load', DATA, 'read', '--size', '8m', '--concurrency', '1,4', '--duration', '1s', '--label', 'old'],
+  },
 ]
 
 export function scenariosOf(release: Release): Scenario[] {

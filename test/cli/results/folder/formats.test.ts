@@ -5,7 +5,7 @@
  * Format 4: limits, failed operations and a failover test; a failover with a pause; promises; a curve with a limit.
  * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
  * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes.
- * Format 8: a label, and the settings of a mount. Each plan.yaml has the command that made it.
+ * Format 8: a label, and the settings of a mount. Format 9: jobs. Each plan.yaml has the command that made it.
  */
 
 import { execFile } from 'node:child_process'
@@ -151,7 +151,7 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label']
+const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label', '9/jobs']
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
@@ -181,6 +181,12 @@ it('the sample of format 8 keeps its label and its settings when it is rebuilt',
     label: 'no atime',
     storage: [{ settings: { mountOptions: 'rw,noatime', readAhead: expect.stringMatching(/^\d+KiB$/) } }],
   })
+})
+
+it('the sample of format 9 keeps its jobs when it is rebuilt', async () => {
+  await rm(path.join(folder, '9/jobs/summary.json'))
+  const { format, stages } = await rebuildResults(path.join(folder, '9/jobs'))
+  expect({ format, ...stages[1]?.agents[0] }).toMatchObject({ format: 9, jobs: 2, lanes: 8 })
 })
 
 it('the samples of all formats are in one comparison', async () => {
