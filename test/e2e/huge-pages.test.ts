@@ -18,7 +18,7 @@ it.each([
   await using cluster = await Cluster.create()
   const program = cluster.command(`load data ${words} --once --concurrency 2`.split(' '))
   expect((await program.ended).code, program.stderr).toBe(0)
-  expect(program.stdout.match(/had huge pages.*huge_pages: false/g) ?? []).toHaveLength(lines)
+  expect(program.stdout.match(/had huge pages.*huge_pages=false/g) ?? []).toHaveLength(lines)
 })
 
 it("a buffer that only asked for huge pages doesn't count, nor does other memory", () => {

@@ -31,6 +31,18 @@ it('checks and deletes the objects of an integrity stage in a bucket', async () 
   expect(runs.bucket.names()).toEqual([])
 })
 
+it('refuses the name of a result folder as the ID of its run', async () => {
+  await using runs = await Runs.create()
+  const name = 'local-1a-1-20270102T153814Z'
+  const out = path.join(runs.cluster.folder, 'earlier')
+  mkdirSync(path.join(out, name), { recursive: true })
+  writeFileSync(path.join(out, name, 'decisions.jsonl'), '')
+
+  const run = runs.start(planOf([INTEGRITY, CLEAN]), '--out', out, '--cleanup-run', name)
+  expect((await run.ended).code).toBe(2)
+  expect(run.stderr).toContain('Use --cleanup-run local-1a ')
+})
+
 it.skipIf(spawnSync('fio', ['--version']).status !== 0)('deletes the files of three kinds in a folder', async () => {
   await using runs = await Runs.create()
   const data = path.join(runs.cluster.folder, 'data')

@@ -1,5 +1,6 @@
 /** Judges generated or typed lines of fio; see README.md. */
 
+import console from 'node:console'
 import { parseArgs } from 'node:util'
 import { judge } from './judge.ts'
 import { LAYERS, Storage, whyNoJudge } from './storage.ts'

@@ -26,7 +26,11 @@ const DELETES_MAX = 1000
  * Null if AWS would take the request. Anonymous requests pass, as in a public bucket.
  * `body`: null if it isn't to be checked. `secrets`: by access key; the signatures of other keys count as right.
  */
-export function refusalOf(request: Request, body: Buffer | null, secrets: Readonly<Record<string, string>>): Refusal | null {
+export function refusalOf(
+  request: Request,
+  body: Buffer | null,
+  secrets: Readonly<Record<string, string>>,
+): Refusal | null {
   return refusalOfSignature(request, secrets) ?? refusalOfHeaders(request) ?? (body && refusalOfBody(request, body))
 }
 

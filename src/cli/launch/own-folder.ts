@@ -62,11 +62,14 @@ export async function launchInOwnFolder(
   return exit ?? launched
 }
 
+const WRONG_KEY = /SignatureDoesNotMatch|InvalidAccessKeyId/
+
 /** A bucket policy that demands a header only answers "access denied", and these commands have no plan to edit. */
 export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
   const isDenied = summary?.stages.some(
     ({ agents, failures }) =>
-      agents.some(({ code }) => code === 'FORBIDDEN') || failures.some(({ classes }) => classes.includes('denied')),
+      agents.some(({ code, reason = '' }) => code === 'FORBIDDEN' && !WRONG_KEY.test(reason)) ||
+      failures.some(({ classes }) => classes.includes('denied')),
   )
   if (!isDenied || !parents.some((parent) => supports(parent, 'encryption'))) return []
 

@@ -7,6 +7,7 @@ import { barrierLimits } from '../../barrier/mod.ts'
 import { type LeftBehind, newFilesTopic } from '../../io/mod.ts'
 import { type Plan, parsePlan, readablePlan, readPlanText, withLeftBehind } from '../plan/mod.ts'
 import { type ReadAttempt, type RunSummary, readAttempt, readHeard, safeName } from '../results/mod.ts'
+import { usageError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { sum } from '../shared/numbers.ts'
 import { say } from '../terminal/say.ts'
@@ -27,6 +28,8 @@ export async function withFactsFromResults(plan: Plan, file: string, { cleanupRu
   if (cleanupRun === null) return plan
 
   const dir = path.dirname(file)
+  refuseFolderName(cleanupRun, [path.join(dir, '..'), out ?? '.'])
+
   const isCopy = path.basename(file) === 'plan.yaml' && existsSync(path.join(dir, 'decisions.jsonl'))
   try {
     const own = isCopy ? await runIn(dir, cleanupRun) : null
@@ -40,6 +43,14 @@ export async function withFactsFromResults(plan: Plan, file: string, { cleanupRu
     say(`warning: ${what}: ${describeFailure(error).message}`)
     return plan
   }
+}
+
+/** The last screen shows the result folder, so users may take its name for the ID. That cleanup would pass, and leave the run's puts. */
+function refuseFolderName(typed: string, parents: readonly string[]): void {
+  const [, runId] = /^(.+)-\d+-\d{8}T\d{6}Z(-\d+)?$/.exec(typed) ?? []
+  if (runId === undefined || !parents.some((parent) => existsSync(path.join(parent, typed, 'decisions.jsonl')))) return
+
+  throw usageError(`--cleanup-run takes the ID of a run, but ${typed} is its result folder. Use --cleanup-run ${runId}`)
 }
 
 interface EarlierRun extends ReadAttempt {

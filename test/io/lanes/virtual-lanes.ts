@@ -6,6 +6,7 @@ import { ErrorCounter } from '../../../src/io/lanes/counters/error-counts.ts'
 import type { Job, LaneSeat } from '../../../src/io/lanes/jobs.ts'
 import { type LaneContext, startLane } from '../../../src/io/lanes/lane.ts'
 import { lanesOf } from '../../../src/io/lanes/lane-plan.ts'
+import { newCursors } from '../../../src/io/lanes/load/piles.ts'
 import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
 import { SharedWalks } from '../../../src/io/lanes/shared-walk.ts'
 import type { ExecuteWork } from '../../../src/io/mod.ts'
@@ -46,7 +47,7 @@ function jobFor(work: ExecuteWork): Job {
     remote: null,
     control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
     clock,
-    cursors: new SharedArrayBuffer(8 * work.ops.length),
+    cursors: newCursors(work.ops.length, seats.length),
     sources: work.ops.map(() => ({
       kind: 'objects',
       prepared: work.prepared.slice(0, 1).map((set) => ({
@@ -66,7 +67,16 @@ function jobFor(work: ExecuteWork): Job {
     replay: null,
     accelerators: null,
     leftovers: [],
-    kept: { rows: 16, files: 8, folders: 8, laneFolders: 8, transferBytes: 4096, rings: [], filesOfJobs: 1, hasFillers: false },
+    kept: {
+      rows: 16,
+      files: 8,
+      folders: 8,
+      laneFolders: 8,
+      transferBytes: 4096,
+      rings: [],
+      filesOfJobs: 1,
+      hasFillers: false,
+    },
     opLog: null,
     sentAt: 0,
   }

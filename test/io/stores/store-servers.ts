@@ -14,7 +14,9 @@ export const hasProgram = (name: string): boolean => spawnSync('sh', ['-c', `com
 
 /** No test may find the credentials or endpoints of the user. */
 export function hideClouds(): void {
-  const names = Object.keys(process.env).filter((name) => /^(AWS|AZURE|GS|GCE|GCS|GOOGLE|BOTO|STORAGE|IDENTITY|MSI)_/.test(name))
+  const names = Object.keys(process.env).filter((name) =>
+    /^(AWS|AZURE|GS|GCE|GCS|GOOGLE|BOTO|STORAGE|IDENTITY|MSI)_/.test(name),
+  )
   setEnvironment({ ...Object.fromEntries(names.map((name) => [name, undefined])), HOME: tempFolder() })
 }
 

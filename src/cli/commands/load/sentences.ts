@@ -82,6 +82,9 @@ export function adviceOnLoad(line: Line, target: Target, { status, summary }: Se
     return ['To store less, lower --size, --count or --duration. With --once, a put stops after --count objects']
   }
 
+  const hasWaited = stages.some(({ causes }) => causes.some(({ code }) => /^WAITED_FOR_LANES$|RATE_LAGGED$/.test(code)))
+  if (hasWaited && line.depth !== null) return ['To raise the concurrency of this line, raise --depth or --jobs']
+
   const hasRunOut = stages.some(({ causes }) => causes.some(({ code }) => code === 'OBJECTS_RAN_OUT'))
   return hasRunOut ? ['--count sets the number of objects. A mix keeps them if it puts more than it deletes'] : []
 }

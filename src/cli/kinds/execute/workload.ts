@@ -68,11 +68,11 @@ type WrittenLoad = Written<typeof workloadKeys>
 
 export const workloadSettings = [
   'concurrency',
-  'jobs',
-  'depth',
   'io_rate',
   'size',
   'block_size',
+  'jobs',
+  'depth',
   'agents',
   'threads',
   'endpoint',

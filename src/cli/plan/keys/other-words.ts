@@ -8,7 +8,7 @@ const advice: Readonly<Record<string, string>> = {
   '"io_rate", in operations per second and agent': 'rate rate_iops iops rps rps_limit thinktime',
   '"io_rate" in bytes per second and agent, such as 200MiB/s': 'limitread limitwrite bandwidth bwlimit',
   '"concurrency", the operations in progress on each agent': 'concurrent workers lanes queue_depth qd',
-  '"depth" in a stage of blocks, or else "concurrency"': 'iodepth',
+  '"concurrency", or "depth" in a stage of blocks': 'iodepth',
   '"jobs" in a stage of blocks, or else "concurrency"': 'numjobs jobs',
   '"duration"': 'runtime time_based timelimit time',
   '"warmup_period"': 'ramp_time warmup warm_up rampup',

@@ -98,7 +98,7 @@ export const IO_CAUSES = {
   },
   DEPTH_NOT_REACHED: {
     ...belowRow,
-    text: 'the depth was not reached: only {reached} of {lanes} operations were in flight on average',
+    text: 'the depth was not reached: only {reached} of {lanes} operations were in flight on average; more jobs may help',
   },
   DEPTH_BY_THREADS: {
     ...belowRow,
