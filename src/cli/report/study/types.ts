@@ -14,6 +14,10 @@ export interface Sweep {
   readonly headline: string
   /** One for each group and load. A group may lack some loads. */
   readonly points: readonly SweepPoint[]
+  /** The p99 that its steps must stay below. */
+  readonly limitUs?: number | undefined
+  /** A search chose its rates, so they differ from run to run. */
+  readonly isSearch?: boolean | undefined
 }
 
 export interface SweepAxis {
@@ -41,6 +45,8 @@ export interface SweepPoint {
   readonly at: readonly number[]
   /** By metric, for all operations together, in the metric's unit. An unknown figure is missing. */
   readonly figures: Readonly<Record<string, number>>
-  /** Missing unless the load wasn't a plain success. */
+  /** Missing unless the load wasn't a plain success. `bad`: it failed, or is outside the limit of its curve. */
   readonly tone?: Tone | undefined
+  /** `best`: the chosen step of a curve with a limit. */
+  readonly mark?: 'knee' | 'peak' | 'best' | undefined
 }
