@@ -30,6 +30,7 @@ export {
   hasObjectsOf,
 } from './engine/inventory/preparing.ts'
 export { folderRenameFault } from './engine/listings/folder-shares.ts'
+export { checkOwnFile } from './engine/listings/own-files.ts'
 export { samplesMax } from './engine/meters/samples.ts'
 export { crewOf } from './engine/plan/attendance.ts'
 export type { ReleasedStage } from './engine/plan/inventory-keeper.ts'
@@ -103,6 +104,7 @@ export {
 export { findOption } from './shared/mount-table.ts'
 export { blockOf, bytesOfMix, bytesOfOp, mayMatch, setsOfOp } from './shared/objects/amounts.ts'
 export { setsIn } from './shared/objects/collections.ts'
+export { dataSetOf, isKeptBase, KEPT_START, PER_AGENT_END } from './shared/objects/data-sets.ts'
 export { isWholeEpoch } from './shared/objects/epochs.ts'
 export { isPathOfFolders, namesFolders } from './shared/objects/folder-paths.ts'
 export { isOnRawDevice, parsePattern, placesOf } from './shared/objects/glob.ts'

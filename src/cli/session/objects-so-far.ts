@@ -70,7 +70,9 @@ export function preparedByOthers(plan: Plan, stages: readonly StageSummary[], ag
   for (const agent of viewers) {
     const inventory = inventoryAfter(plan, making, { agent, agents })
     const { lots } = assuming(inventory, setsIn(plan.claimFor(agent)), 'unsure')
-    const left = lots.filter((lot) => (!isGone(lot) || lot.mayRemain) && lot.set.baseUris.some(isStored))
+    const left = lots.filter(
+      (lot) => (!isGone(lot) || lot.mayRemain) && lot.set.baseUris.some(isStored) && lot.set.isKept !== true,
+    )
 
     const others = left.filter(({ author }) => author !== 'this run')
     const placeOf = ({ set }: Lot): string => `${isIsolated ? agent : ''} ${set.baseUris}`

@@ -69,6 +69,8 @@ interface Prepared {
   readonly data: DataSpec
   /** Files get their size without being written. Default: no. */
   readonly isHollow?: boolean
+  /** They are in a data set (objects/data-sets.ts), so the plan's cleanups leave them. Default: no. */
+  readonly isKept?: boolean
   /** The stage doesn't choose from it: its objects don't exist at that time, or are for another step. Default: no. */
   readonly isRepeat?: boolean
   /** The objects are in this folder below each base, such as `size-4KiB/`. Paths match them as if they weren't. Default: none. */
@@ -267,6 +269,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly versionedOpsMax?: number
   /** The result says which blocks the sequential and interleaved writes have reached. Default: no. */
   readonly tracksWrites?: boolean
+  /** The stage fails before its start if a write would meet a listed file that Paceline hasn't made. Default: no. */
+  readonly onlyOwnFiles?: boolean
   readonly warmupMs: number
   readonly rate: RateSpec
   /** Each agent works on the share of the agent this many places after it. Default: shares don't matter. */
@@ -341,6 +345,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly isShared?: boolean
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
   readonly removesFolders?: boolean
+  /** Folders of data sets, which are deleted too. Default: none. */
+  readonly dataSets?: readonly string[]
   /** Is deleted too. Its folders are below each of `bases`. */
   readonly leftBehind?: LeftBehind & OnStores & { readonly bases: readonly string[] }
   readonly sharing: SharingMode

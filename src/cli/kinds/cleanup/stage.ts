@@ -1,5 +1,6 @@
 /** Cleanup stages delete the objects that the plan's prepare names, and those that the run has put. */
 
+import { z } from 'zod'
 import {
   type Claim,
   type CleanupWork,
@@ -9,7 +10,8 @@ import {
   type SizeSpec,
 } from '../../../io/mod.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
-import { flag } from '../../language/schema-values.ts'
+import { flag, path } from '../../language/schema-values.ts'
+import { basesOf, type PrepareTemplate } from '../../language/storage.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
 import { secondsOfSets } from '../slow-storage.ts'
@@ -28,6 +30,8 @@ import {
   urisOf,
 } from '../work.ts'
 
+const DATA_SETS_MAX = 1000
+
 export const cleanup = stageKind({
   about:
     "Deletes the objects that the plan's prepare names, even if they were there before, and those that this run has put.",
@@ -37,6 +41,11 @@ export const cleanup = stageKind({
     remove_folders: flag()
       .prefault(false)
       .describe('Also remove the folders of the objects and the target itself, if they are empty.'),
+    data_sets: z
+      .array(path())
+      .max(DATA_SETS_MAX)
+      .prefault([])
+      .describe('Also delete the data sets in these folders; see objects.md.'),
     expected_objects: uncounted,
   },
   completion: 'tasks_done',
@@ -45,16 +54,17 @@ export const cleanup = stageKind({
   read(written) {
     const work = (on: Scene): CleanupWork => ({
       ...cleanupOf(on, written.concurrency),
-      ...markedSetsOf(on, on.whole.prepared),
+      ...markedSetsOf(on, temporaryOf(on.whole)),
+      ...dataSetsOf(written.data_sets, on.place),
       ...leftBehindOf(on),
       ...threadsOf(on, written.threads),
       ...(written.remove_folders ? { removesFolders: true } : {}),
     })
     return { metrics: [], parts: [{ work }], cleans: true }
   },
-  needs({ removesFolders, leftBehind }, { target, endpoints }) {
-    if (removesFolders === true) return { folders: endpoints ?? (target === null ? [] : [target]) }
-    return leftBehind === undefined ? {} : { folders: leftBehind.bases }
+  needs({ removesFolders, leftBehind, dataSets = [] }, { target, endpoints }) {
+    const targets = endpoints ?? (target === null ? [] : [target])
+    return { folders: [...(removesFolders === true ? targets : (leftBehind?.bases ?? [])), ...dataSets] }
   },
   describe: (work) => `deletes prepared and put objects, ${lanesText(work)}`,
   estimate: (work, agents) => secondsOfSets(work, agents, false),
@@ -65,7 +75,9 @@ export const cleanup = stageKind({
     const puts = works.flatMap(({ putUris }) => putUris).filter(isStored)
     const whose = cleanupRun === undefined ? 'this run puts' : `run ${cleanupRun} has put`
     const left = works.flatMap(placesLeftBehind)
+    const kept = works.flatMap(({ dataSets = [] }) => dataSets)
     const deleted = [
+      ...(kept.length === 0 ? [] : [`the kept objects in ${placesText(kept)}`]),
       ...(left.length === 0 ? [] : [`what an earlier run has left in ${placesText(left)}`]),
       ...(puts.length === 0 ? [] : [`what ${whose} into ${placesText(puts)}`]),
       ...(prepared.length === 0
@@ -73,7 +85,7 @@ export const cleanup = stageKind({
         : [`the prepared objects in ${placesText(prepared)}, even if they were there before`]),
     ]
     if (deleted.length === 0) return {}
-    const versions = [...prepared, ...puts].some(isRemote) ? ' It deletes all their versions.' : ''
+    const versions = [...prepared, ...puts, ...kept].some(isRemote) ? ' It deletes all their versions.' : ''
     const folders = works.some(({ removesFolders }) => removesFolders)
       ? ' It removes their folders if they are empty.'
       : ''
@@ -81,11 +93,22 @@ export const cleanup = stageKind({
   },
 })
 
+/** The prepares whose objects a cleanup deletes. A stage keeps all its sets, or none. */
+function temporaryOf({ prepared }: Whole): PrepareTemplate[] {
+  return prepared.filter(({ objects }) => !objects.some(({ set }) => set.isKept === true))
+}
+
+/** Endpoints are ways to one set, so the first is enough. */
+function dataSetsOf(folders: readonly string[], place: Place): Pick<CleanupWork, 'dataSets'> {
+  if (folders.length === 0) return {}
+  return { dataSets: folders.flatMap((folder) => basesOf(folder, null, place).slice(0, 1)) }
+}
+
 /** What the plan owns on one agent, with the data of skipped stages. A cleanup stage and `--cleanup-run` delete exactly this. */
 export function claimOf(plan: PlanContext, whole: Whole, place: AgentPlace): Claim {
   const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))
   return {
-    ...setsOf(whole.prepared, place),
+    ...setsOf(temporaryOf(whole), place),
     putUris: allPutUris(whole, place),
     putsAreLiteral: true,
     ...(putShards > 1 ? { putShards } : {}),

@@ -57,6 +57,9 @@ export const workloadKeys = {
     .describe(
       'Each agent works on the share of the agent this many places after it, so that no host reads its own cache.',
     ),
+  only_own_files: flag()
+    .optional()
+    .describe("Fail before the start if a write would meet a file that Paceline hasn't made. Default: false."),
   cache,
   ...stepped,
   ...answered,
@@ -187,6 +190,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
     rate: rateIn(on, written.io_rate),
     ...(on.mayOverload && on.searched !== undefined ? { errorShareMax: SEARCH_ERROR_SHARE_MAX } : {}),
     ...(on.mayOverload ? { mayOverload: true } : {}),
+    ...(written.only_own_files === true && { onlyOwnFiles: true }),
     ...(on.isPeak && { connectsAhead: true }),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
     ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),

@@ -1,7 +1,8 @@
 /** Prepare stages create objects with fixed names, for workloads to use. */
 
-import { meanBytes, type PrepareWork, treeFiles } from '../../../io/mod.ts'
+import { dataSetOf, isKeptBase, KEPT_START, meanBytes, type PrepareWork, treeFiles } from '../../../io/mod.ts'
 import { prepareKeys, type WrittenPrepare } from '../../language/schema-storage.ts'
+import { flag } from '../../language/schema-values.ts'
 import { type PrepareTemplate, readPrepare } from '../../language/storage.ts'
 import { formatBytes } from '../../shared/format.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
@@ -11,12 +12,19 @@ import { createdIn, lanesOf, lanesText, notePlaceless, ownedStoreOf, sizesText, 
 
 export const prepare = stageKind({
   about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
-  keys: { ...prepareKeys, concurrency: lanes, threads, expected_objects: uncounted },
+  keys: {
+    ...prepareKeys,
+    keep: flag().prefault(false).describe('Its objects are part of a data set, which cleanups leave; see objects.md.'),
+    concurrency: lanes,
+    threads,
+    expected_objects: uncounted,
+  },
   completion: 'tasks_done',
   isMadeUp: true,
   ends: 'when all objects exist, however long that takes',
   read(written, at): StageDraft<PrepareWork> {
-    const prepares = ownObjects(written, at) ?? at.plan.prepare
+    const own = ownObjects(written, at)
+    const prepares = written.keep ? keptObjects(own, at) : (own ?? at.plan.prepare)
     if (prepares === null) {
       at.source.problem(at.path, `: stage "${at.name}" needs a prepare section, or ensure_objects of its own`)
       return { metrics: [], parts: [] }
@@ -31,6 +39,10 @@ export const prepare = stageKind({
     })
     return { metrics: [], parts: [{ work }], prepares }
   },
+  // A data set has its lock above the objects.
+  needs: ({ objects }) => ({
+    folders: objects.flatMap(({ baseUris, isKept }) => (isKept === true ? baseUris.map(dataSetOf) : [])),
+  }),
   describe(work, shares) {
     const { objects, bytes } = amountOf(shares)
     const sizes = sizesText([...work.objects, ...work.trees].map(({ size }) => size))
@@ -57,6 +69,19 @@ function ownObjects(written: WrittenPrepare, { source, keys, path }: Reading): P
     if (source.has([...keys, key])) source.problem([...keys, key], 'needs ensure_objects in the same stage')
   }
   return null
+}
+
+function keptObjects(own: PrepareTemplate | null, { source, keys }: Reading): PrepareTemplate | null {
+  if (own === null) return null
+
+  const refuse = (why: string): void => source.problem([...keys, 'keep'], `: ${why}`)
+  if (own.tree !== null || own.prefixShards > 1)
+    refuse('a data set has no directory_structure and no key_prefix_shards')
+  for (const { baseUri, set } of own.objects) {
+    if (!isKeptBase(baseUri ?? '')) refuse(`each base_uri must end with a folder such as ${KEPT_START}1MiB/`)
+    if (set.isHollow === true) refuse('later runs would read the holes of fill: none')
+  }
+  return { ...own, objects: own.objects.map((one) => ({ ...one, set: { ...one.set, isKept: true } })) }
 }
 
 function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefined): PrepareWork {

@@ -115,6 +115,12 @@ export class KeptListings {
     const listed = await answer.finally(() => clearInterval(timer))
     tell()
 
+    for (const wanted of work.onlyOwnFiles === true ? performed : []) {
+      const listing = listed.objects.get(listingKey(wanted, work))?.listing
+      if (wanted.op.op !== 'write' || 'set' in wanted || listing === undefined) continue
+      await inThread(pool, watched, 'checkOwnFiles', listing, wanted.op.data, access)
+    }
+
     const since = this.#firstUnsettled(sequence)
     for (const query of this.#course === null ? [] : all) {
       const objects = listed.objects.get(query.key)

@@ -6,6 +6,7 @@
 import { urisOf } from '../../lanes/lane-plan.ts'
 import { describeOpError, IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
+import { dataSetOf } from '../../shared/objects/data-sets.ts'
 import { seatAmong } from '../../shared/objects/shares.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { kindOf } from '../../shared/schemes.ts'
@@ -63,12 +64,17 @@ export function wantedFolder(
   return { base: asFolder(base), lock, sharers, needsOthers, store }
 }
 
-/** For prepared objects. If each agent has its own, its marker is the lock. */
+/**
+ * For prepared objects. If each agent has its own, its marker is the lock. A data set has one lock for all its subfolders, because
+ * the cleanup that deletes it doesn't know them.
+ */
 export function locksOfObjects(work: PrepareWork | CleanupWork, context: StageContext, isRead: boolean): Wanted[] {
   const lock = work.sharing === 'isolated' ? markerOf(context.agent) : LOCK
-  return collectionsIn(work, context).map(({ logicalBases, sharers }) =>
-    wantedFolder(work, logicalBases, lock, sharers, isRead),
+  const prepared = collectionsIn(work, context).map(({ logicalBases, isKept, sharers }) =>
+    wantedFolder(work, isKept ? logicalBases.map(dataSetOf) : logicalBases, lock, sharers, isRead),
   )
+  const deleted = 'dataSets' in work ? (work.dataSets ?? []) : []
+  return [...prepared, ...deleted.map((folder) => wantedFolder(work, [folder], lock, undefined, false))]
 }
 
 export class Locks {
@@ -242,7 +248,9 @@ export class Locks {
 }
 
 /** The user may have made the folders of a file system, so they only go if the plan says so, and then with the target. */
-function levelsToRemove(base: string, { removesFolders }: CleanupWork, { targets = [] }: StageContext): number {
+function levelsToRemove(base: string, work: CleanupWork, { targets = [] }: StageContext): number {
+  const { removesFolders, dataSets = [] } = work
+  if (dataSets.includes(base)) return 1
   if (removesFolders !== true) return kindOf(base) === 'files' ? 0 : levelsBelow(base, targets)
 
   const hasTarget = targets.some((target) => base.startsWith(asFolder(target)))

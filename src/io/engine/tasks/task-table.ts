@@ -13,6 +13,7 @@ import { resolve } from '../inventory/resolve.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../listings/foreign-names.ts'
 import { makeLaneFolders } from '../listings/lane-folders.ts'
 import { listAll } from '../listings/op-listing.ts'
+import { checkOwnFiles } from '../listings/own-files.ts'
 import { fileGroups } from '../meters/touches/load-groups.ts'
 import { syncFileSystems } from './file-system-sync.ts'
 import { checkFolder } from './folder-check.ts'
@@ -22,6 +23,7 @@ import { checkSpace, checkSpaceForRepairs } from './space.ts'
 /** A task is cancelled by ending its thread. */
 export const TASKS = {
   checkFolder,
+  checkOwnFiles,
   checkSpace,
   checkSpaceForRepairs,
   foreignBases,

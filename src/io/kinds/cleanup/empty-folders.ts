@@ -9,6 +9,7 @@ import { causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
+import { keptFolders, ownDataSets } from './data-sets.ts'
 import { preparedShareOf } from './prepared-share.ts'
 
 /**
@@ -22,6 +23,7 @@ export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Owner
   const all = storesOf(lane)
   const { trees } = preparedShareOf(work, lane.job)
   removeNewFolders(lane, owned)
+  for (const folder of ownDataSets(work, lane.job)) removeKeptFolders(lane, lane.openStore(folder))
   for (const [at, { collection, stores }] of all.entries()) {
     const below = trees.find((tree) => tree.collection === at)?.subtrees.level ?? Number.POSITIVE_INFINITY
     for (const dir of collection.folders(below - 1)) for (const store of stores) removeFolder(lane, store, dir)
@@ -52,6 +54,16 @@ function removeNewFolders(lane: LaneContext, owned: Ownership): void {
     } catch (error) {
       if (!isMissing(error)) lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder, reason: messageOf(error) }))
     }
+  }
+}
+
+/** The folder of the data set itself goes with its lock. */
+function removeKeptFolders(lane: LaneContext, store: Store): void {
+  if (!(store instanceof FileStore)) return
+  try {
+    for (const dir of keptFolders(lane, store)) removeFolder(lane, store, dir)
+  } catch (error) {
+    if (!isMissing(error)) lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder: store.base, reason: messageOf(error) }))
   }
 }
 

@@ -8,6 +8,7 @@ import type { Leftovers } from '../../lanes/jobs.ts'
 import { isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { describeOpError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
+import { KEPT } from '../../shared/objects/data-sets.ts'
 import { type Owned, type Ownership, ownedPrepared } from '../../shared/objects/ownership.ts'
 import { seatAmong } from '../../shared/objects/shares.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
@@ -15,6 +16,7 @@ import type { CleanupWork } from '../../shared/types.ts'
 import { asFolder, isRemote, levelsBelow } from '../../shared/uri.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
+import { ownDataSets } from './data-sets.ts'
 import { mayHideUploads, mayHideVersions } from './denied-listings.ts'
 import { type Listed, objectsOf, wasFound } from './listing.ts'
 import { preparedShareOf, rangeOf } from './prepared-share.ts'
@@ -41,7 +43,7 @@ interface Place {
 
 /** Call it after the agent's last lane has ended. One note for each folder in which something stays. Only one agent looks at a shared folder. */
 export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
-  const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work)]
+  const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work), ...dataSetPlaces(lane, work)]
   for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)
 
   const { context } = lane.job
@@ -89,6 +91,16 @@ function putPlaces(lane: LaneContext, work: CleanupWork): Place[] {
     abortsUploads: share.isDealt(0),
     ranges,
     checked: ranges.filter((range) => range.kind === 'own' || wasFound(lane, range)),
+  }))
+}
+
+function dataSetPlaces(lane: LaneContext, work: CleanupWork): Place[] {
+  return ownDataSets(work, lane.job).map((folder) => ({
+    store: lane.openStore(folder),
+    owned: KEPT,
+    abortsUploads: true,
+    ranges: [KEPT],
+    checked: [KEPT],
   }))
 }
 
@@ -175,7 +187,8 @@ async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Prom
   let seen = 0
   try {
     for await (const batch of lane.openStore(folder).walk('')) {
-      for (const name of batch) if (ways.every((way) => owned.isForeign(way + name))) others.push(name)
+      for (const name of batch)
+        if (!isKept(folder + name) && ways.every((way) => owned.isForeign(way + name))) others.push(name)
       seen += batch.length
       if (seen >= NAMES_MAX) break
     }
@@ -185,6 +198,11 @@ async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Prom
   }
   if (others.length === 0) return null
   return causeOf('OBJECTS_STAY', valuesOf(folder, others, seen >= NAMES_MAX))
+}
+
+/** A copy is beside its source, which may be in a data set. */
+function isKept(uri: string): boolean {
+  return KEPT.hasObject(uri.slice(uri.lastIndexOf(`/${KEPT.start}`) + 1))
 }
 
 function valuesOf(folder: string, names: readonly string[], isPart: boolean) {

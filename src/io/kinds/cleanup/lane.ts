@@ -1,6 +1,6 @@
 /**
- * One lane of a cleanup. It only deletes objects that prepare stages and puts of this run created. On S3, a request deletes up to a
- * thousand objects with all their versions. hidden-objects.ts removes what listings don't show.
+ * One lane of a cleanup. It only deletes objects that prepare stages and puts of this run created, and the data sets that it names.
+ * On S3, a request deletes up to a thousand objects with all their versions. hidden-objects.ts removes what listings don't show.
  */
 
 import { HEAD } from '../../lanes/counters/board.ts'
@@ -35,6 +35,7 @@ import { isHarmlessRmdirError } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
+import { keptObjects, ownDataSets } from './data-sets.ts'
 import { LaneFolders } from './lane-folders.ts'
 import { filesIn, noteFound, objectsOf } from './listing.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
@@ -155,6 +156,7 @@ export class CleanupLane implements Script {
     yield* this.#removePrepared()
     yield* this.#removeTrees()
     yield* this.#removeUnsure()
+    yield* this.#removeDataSets()
 
     const { job, seat } = this.#lane
     for (const { puts, ranges } of this.#deletes.places) {
@@ -239,6 +241,18 @@ export class CleanupLane implements Script {
           if (isRemote(store.base)) yield* this.#removeListed(store, [from.index, at, section.start], list)
         }
       }
+    }
+  }
+
+  /** Threads take different sets. */
+  *#removeDataSets(): Generator<Next> {
+    const lane = this.#lane
+    const { job, seat } = lane
+    const own = ownDataSets(this.#work, job).filter((_, at) => at % job.threads === seat.index % job.threads)
+
+    for (const folder of this.#fromOwnStart(own)) {
+      const store = lane.openStore(folder)
+      yield* this.#removeListed(store, [folder], () => keptObjects(lane, store))
     }
   }
 

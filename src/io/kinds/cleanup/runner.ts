@@ -80,8 +80,8 @@ export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory:
   const { count } = preparedShareOf(work, launched.job)
   return (options) =>
     stage.watch(launched, options, {
-      // The number of puts is only known when their listings have ended.
-      done: () => (work.putUris.length > 0 ? null : objectsDone(launched.boards, count)),
+      // The number of puts and of kept objects is only known when their listings have ended.
+      done: () => (work.putUris.length > 0 || work.dataSets !== undefined ? null : objectsDone(launched.boards, count)),
       usualOp: 'delete',
     })
 }

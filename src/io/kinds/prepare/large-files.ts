@@ -1,6 +1,7 @@
 /**
  * Lets all lanes of an agent write a few large files together. One lane creates a file, all write its pieces, and the last page comes
- * last: only a complete file has the size by which a later prepare recognizes it.
+ * last: only a complete file has the size by which a later prepare recognizes it. In a data set, the page before it
+ * is written with a sync, so that this also holds after a power cut.
  */
 
 import type { Job } from '../../lanes/jobs.ts'
@@ -25,6 +26,8 @@ interface LargeFile {
   readonly put: Operation
   /** Where its last page begins. */
   readonly tail: number
+  /** Lanes write at the same time up to here. Each page after it waits for all before it. */
+  readonly alone: number
   state: 'new' | 'creating' | 'filling' | 'finishing' | 'done'
   /** Bytes that lanes have taken, and pieces that they are writing. */
   taken: number
@@ -51,7 +54,15 @@ export class LargeFiles {
         variant,
         data: collection?.data ?? null,
       })
-      return { put, tail: Math.floor((size - 1) / PAGE_BYTES) * PAGE_BYTES, state: 'new', taken: 0, running: 0 }
+      const tail = Math.floor((size - 1) / PAGE_BYTES) * PAGE_BYTES
+      return {
+        put,
+        tail,
+        alone: collection?.isKept === true ? tail - PAGE_BYTES : tail,
+        state: 'new',
+        taken: 0,
+        running: 0,
+      }
     })
   }
 
@@ -66,7 +77,7 @@ export class LargeFiles {
 
   #take(turn: number, op: Operation): boolean {
     const file = this.#files[turn]
-    const isWaiting = file?.state === 'filling' && file.taken === file.tail && file.running > 0
+    const isWaiting = file?.state === 'filling' && file.taken >= file.alone && file.running > 0
     if (file === undefined || isWaiting || (file.state !== 'new' && file.state !== 'filling')) return false
     const { store, size, keeps, data, variant, ref } = file.put
     op.renew()
@@ -79,9 +90,10 @@ export class LargeFiles {
       return true
     }
     if (file.taken === file.tail) file.state = 'finishing'
-    const end = file.state === 'finishing' ? size : Math.min(file.tail, file.taken + PIECE_BYTES)
+    const isAlone = file.taken >= file.alone
+    const end = isAlone ? Math.min(size, file.taken + PAGE_BYTES) : Math.min(file.alone, file.taken + PIECE_BYTES)
     Object.assign(op, { step: 'write', offset: file.taken, range: end - file.taken })
-    op.syncs = file.state === 'finishing' && file.put.syncs && 'end'
+    op.syncs = (file.state === 'finishing' ? file.put.syncs : isAlone) && 'end'
     file.taken = end
     return true
   }

@@ -38,6 +38,8 @@ export abstract class Collection {
   readonly sharers: readonly string[] | undefined
   /** A prepare gives the files their size without writing them. */
   readonly isHollow: boolean
+  /** It is in a data set. */
+  readonly isKept: boolean
   /** Tells it from collections with other places or names. */
   readonly id: string
   readonly #seed: number
@@ -55,6 +57,7 @@ export abstract class Collection {
     this.size = spec.size
     this.sharers = spec.sharers
     this.isHollow = spec.isHollow === true
+    this.isKept = spec.isKept === true
     this.id = `${this.logicalBases.join(' ')} ${subfolder}${kind}${mask}`
     this.#seed = hashText(mask)
   }
