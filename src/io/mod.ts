@@ -85,7 +85,8 @@ export { effectsOf } from './kinds/table.ts'
 export { postSchema, stateKeyOf, TOPICS, topicOf } from './kinds/topics.ts'
 export { jobsFault } from './lanes/job-seats.ts'
 export type { LaneWork } from './lanes/jobs.ts'
-export { byTenant, isLaneWork, laneGroups, mayRequest, mostLanes } from './lanes/lane-plan.ts'
+export { fileLanesLimit } from './lanes/lane-limit.ts'
+export { bySharedLanes, byTenant, isLaneWork, laneGroups, mayRequest, mostLanes } from './lanes/lane-plan.ts'
 export * from './public.ts'
 export type { Attempt } from './shared/attempts.ts'
 export { dedupRatio } from './shared/contents/repeats.ts'
@@ -93,6 +94,7 @@ export { userEnvironment } from './shared/environment.ts'
 export { ERROR_CLASSES, type ErrorClass, isFull, isOverload, isUnsupported, orElse } from './shared/errors.ts'
 export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
 export {
+  DEPTH_MAX,
   KEPT_LISTINGS_BYTES,
   LANES_MAX,
   PERF_SAMPLES_ALL_MAX,

@@ -47,8 +47,8 @@ export function threadsOf({ steps, place, plan }: Scene, own?: number): Pick<Exe
 /** "16 lanes per agent", or "16 lanes on 4 threads per agent" if the plan sets them. */
 export function lanesText(work: LaneWork): string {
   const { threads } = work
-  const hasTenants = 'ops' in work && work.ops.some(({ credentials }) => credentials !== undefined)
-  const lanes = hasTenants ? `up to ${plural(mostLanes(work), 'lane')}` : plural(work.concurrency, 'lane')
+  const hasGroups = 'ops' in work && work.ops.some((op) => (op.credentials ?? op.laneGroup) !== undefined)
+  const lanes = hasGroups ? `up to ${plural(mostLanes(work), 'lane')}` : plural(work.concurrency, 'lane')
   const shared =
     threads === undefined || !mayRequest(work) ? '' : ` on ${plural(Math.min(threads, mostLanes(work)), 'thread')}`
   return `${lanes}${shared} per agent`

@@ -304,6 +304,11 @@ export const workload = z
       io_rate: ioRate
         .optional()
         .describe('Its own rate. The entry then has lanes of its own: its concurrency, or as many as the stage.'),
+      lane_group: text('a name', entryNameCharsMax)
+        .optional()
+        .describe(
+          "Entries with this name share lanes that no others use. Each group has the stage's concurrency and jobs; see jobs.md.",
+        ),
       credentials: profiles
         .optional()
         .describe(

@@ -248,6 +248,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         ...(written.op === 'read' && written.blocks === 'written' && { blocks: written.blocks }),
         ...(written.folder === 'per_lane' ? { hasLaneFolders: true } : {}),
         ...(written.name === undefined ? {} : { name: written.name }),
+        ...(written.lane_group === undefined ? {} : { laneGroup: written.lane_group }),
         ...readTenant(source, written, path),
         ...(rate === undefined ? {} : { rate }),
         prefixShards: op === 'put' ? prefixShards : 1,

@@ -1,6 +1,6 @@
-/** Computes what a stage needs: folders, lanes, threads, open files, and memory for its statistics. */
+/** Computes what a stage needs: folders, lanes, buffers, and memory for its statistics. */
 
-import { CHUNK_BYTES, LANES_MAX, PAGE_BYTES } from '../shared/limits.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
 import { bytesOfMix } from '../shared/objects/amounts.ts'
 import { isOnRawDevice, placesOf } from '../shared/objects/glob.ts'
 import { putPatternsOf } from '../shared/objects/ownership.ts'
@@ -11,10 +11,8 @@ import { bytesPerSecondOf, isFixedRate } from '../shared/rates.ts'
 import { newSchedule, type SharedSchedule } from '../shared/schedule.ts'
 import type { ExecuteWork, RateSpec, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { asFolder, isRemote } from '../shared/uri.ts'
-import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
-import { openFilesMax } from '../system/open-files.ts'
 import { jobSeats } from './job-seats.ts'
-import type { KeptFiles, LaneSeat, LaneWork } from './jobs.ts'
+import type { LaneSeat, LaneWork } from './jobs.ts'
 
 export function isLaneWork(work: StageWork): work is LaneWork {
   return 'trees' in work && 'concurrency' in work
@@ -39,13 +37,6 @@ export function needsRequests(work: LaneWork): boolean {
 /** True if some of the stage's objects need no requests. */
 export function needsRows(work: LaneWork): boolean {
   return !urisOf(work).every(isRemote)
-}
-
-/** Maximum number of lanes of one engine. */
-export function lanesMax(work: LaneWork): number {
-  const ofLane = filesOfLane(work) + (mayRequest(work) ? partsOf(work) - 1 : 0)
-  const possible = Math.max(1, Math.floor((openFilesMax() - OTHER_FILES) / ofLane))
-  return needsRows(work) ? Math.min(possible, LANES_MAX) : possible
 }
 
 /** The most parts or ranges that a lane has under way, each on its own connection. */
@@ -97,9 +88,16 @@ export function byTenant<Entry extends Pick<LaneGroup, 'credentials'>>(entries: 
   return [...Map.groupBy(entries, ({ credentials }) => JSON.stringify(credentials)).values()]
 }
 
+/** The entries that share lanes, unless they have a rate of their own: those of one tenant in one `lane_group`. */
+export function bySharedLanes<Entry extends Pick<WorkloadOp, 'credentials' | 'laneGroup'>>(
+  entries: readonly Entry[],
+): Entry[][] {
+  return [...Map.groupBy(entries, ({ credentials, laneGroup }) => JSON.stringify([credentials, laneGroup])).values()]
+}
+
 /**
- * Each tenant has its own lanes, and so has an op with its own rate, so that they never wait for other ops. None if the agent has nothing
- * to do. `context` null: all ops.
+ * Each tenant and each `lane_group` has its own lanes, and so has an op with its own rate, so that they never wait for other ops. None if
+ * the agent has nothing to do. `context` null: all ops.
  */
 export function laneGroups(work: LaneWork, context: { readonly agent: string } | null): LaneGroup[] {
   const lanes = Math.max(1, work.concurrency)
@@ -113,7 +111,7 @@ export function laneGroups(work: LaneWork, context: { readonly agent: string } |
   )
 
   const weighted = own.filter(({ rate }) => rate === undefined)
-  const tenants = byTenant(weighted).map((ops) => {
+  const mixes = bySharedLanes(weighted).map((ops) => {
     const credentials = ops[0]?.credentials
     return {
       ops: ops.map(({ position }) => position),
@@ -122,7 +120,7 @@ export function laneGroups(work: LaneWork, context: { readonly agent: string } |
       credentials,
     }
   })
-  return [...tenants, ...apart].map((group) => (canKeepRate(group, work) ? group : { ...group, rate: NO_RATE }))
+  return [...mixes, ...apart].map((group) => (canKeepRate(group, work) ? group : { ...group, rate: NO_RATE }))
 }
 
 /** A rate in bytes needs an entry that moves some. Those may all be for other agents. */
@@ -132,7 +130,7 @@ function canKeepRate({ ops, rate }: LaneGroup, work: ExecuteWork): boolean {
 
 const weightOf = (ops: readonly WorkloadOp[]): number => ops.reduce((sum, { weight }) => sum + weight, 0)
 
-/** The stage's rate stays that of the agent: at 100 ops/s, tenants with the weights 3 and 1 get 75 and 25. */
+/** The stage's rate stays that of the agent: at 100 ops/s, groups with the weights 3 and 1 get 75 and 25. */
 function shareOfRate(rate: RateSpec, share: number): RateSpec {
   const { throughput } = rate
   if (throughput !== undefined) return { ...rate, throughput: { ...throughput, amount: throughput.amount * share } }
@@ -200,51 +198,6 @@ function bucketsOfPuts(work: ExecuteWork): number {
     for (let bucket = bucketOf(smallestOf(size)); bucket <= bucketOf(largestOf(size)); bucket++) buckets.add(bucket)
   }
   return buckets.size
-}
-
-/** Open files of the rest of the process (libraries, connections to other agents, logs), with a reserve. */
-const OTHER_FILES = 64
-/** Of each lane: a connection, or its folder, the file it works on and one that stays open. */
-const LANE_FILES = 3
-/** Kept open for ranged reads, by all lanes together. */
-const KEPT_MAX = 8192
-/** The same for jobs that jump between their files, if the system has no lower limit. */
-const RANDOM_KEPT_MAX = 2 ** 20
-const LANE_FOLDERS_MAX = 1024
-/** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
-const ROWS_MAX = 256
-const ROWS_MIN = 64
-/** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
-const ROWS_OF_ALL = 32_768
-
-/** A lane of a job has one file less, because the job keeps it. But each job's ring needs two: its doorbell and its io_uring. */
-function filesOfLane(work: LaneWork): number {
-  if (!isWorkload(work) || work.jobs === undefined) return LANE_FILES
-
-  const jobsOfLane = work.jobs === 'auto' ? 1 : Math.min(1, work.jobs / work.concurrency)
-  return Math.max(LANE_FILES, LANE_FILES - 1 + 2 * jobsOfLane)
-}
-
-const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
-
-/** `threads`: JavaScript threads. `openMax`: how many files the process may have open. */
-export function keptFiles(
-  work: LaneWork,
-  lanes: number,
-  threads: number,
-  openMax = openFilesMax(),
-): Omit<KeptFiles, 'hasFillers' | 'rings'> {
-  const left = Math.max(2, openMax - OTHER_FILES - filesOfLane(work) * lanes)
-  const isRandom = isWorkload(work) && work.ops.some(({ order = 'random' }) => order === 'random')
-  const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
-  return {
-    rows: Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
-    files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
-    laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
-    transferBytes: transferBytes(work),
-    folders,
-    filesOfJobs: Math.floor(Math.min(isRandom ? RANDOM_KEPT_MAX : KEPT_MAX, left / 2)),
-  }
 }
 
 /** A block is transferred in one system call, up to this size. */

@@ -1,14 +1,15 @@
 /** Decides which lanes on files work in a ring: one thread that keeps their requests in the kernel (native/ring.h). */
 
 import os from 'node:os'
-import { CHUNK_BYTES } from '../shared/limits.ts'
+import { CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
 import { supports } from '../shared/schemes.ts'
+import { total } from '../shared/total.ts'
 import type { ExecuteWork } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
 import type { RingPlan } from '../system/queue.ts'
 import { type JobSeat, jobSeats } from './job-seats.ts'
-import type { LaneWork } from './jobs.ts'
+import type { LaneSeat, LaneWork } from './jobs.ts'
 import { isPaced, isWorkload, transferBytes, urisOf } from './lane-plan.ts'
 
 /** From this many lanes per core, a disk with one queue is as fast with a thread on every core. */
@@ -22,15 +23,14 @@ const depthsOf = (seats: readonly JobSeat[]): number[] =>
   seats.filter(({ lane }) => lane === 0).map(({ depth }) => depth)
 
 /** In the order of the lanes. None if each lane makes blocking calls in a thread of its own. */
-export function ringsOf(work: LaneWork, seats: readonly JobSeat[]): RingPlan[] {
+export function ringsOf(work: LaneWork, seats: readonly Pick<LaneSeat, 'inJob' | 'peers'>[]): RingPlan[] {
   if (!isWorkload(work) || seats.length < 2) return []
 
-  const hasDepth = seats.some(({ depth }) => depth > 1)
+  const hasDepth = seats.some(({ inJob }) => inJob.depth > 1)
   const isCheap = savesCpuTime(work)
   if (isCheap && !hasDepth) {
-    const threads = ringsFor(seats.length, urisOf(work).every(isOneQueueDisk))
-    const shared = depthsOf(jobSeats(seats.length, threads)).filter((lanes) => lanes > 1)
-    return shared.map((lanes) => ({ lanes, interfaces: work.jobs === undefined ? ['uring'] : ['uring', 'aio'] }))
+    const groups = seats.filter(({ peers }) => peers.index === 0).map(({ peers }) => peers.count)
+    return sharedRings(work, groups)
   }
   if (work.jobs === undefined || !urisOf(work).every((uri) => supports(uri, 'direct'))) return []
   // A blocking write may hold the lock of its file until it ends, so jobs that share a file would take turns.
@@ -38,7 +38,20 @@ export function ringsOf(work: LaneWork, seats: readonly JobSeat[]): RingPlan[] {
 
   // io_uring leaves a request that may block to a pool of threads, in which later ones overtake it. On FUSE and NFS, each request may block.
   const prefersUring = isCheap && work.ops.every(({ order = 'random' }) => order === 'random')
-  return depthsOf(seats).map((lanes) => ({ lanes, interfaces: prefersUring ? ['uring', 'aio'] : ['aio', 'uring'] }))
+  const depths = depthsOf(seats.map(({ inJob }) => inJob))
+  return depths.map((lanes) => ({ lanes, interfaces: prefersUring ? ['uring', 'aio'] : ['aio', 'uring'] }))
+}
+
+/** For lanes that are streams of their own. `groups`: the lanes of each. No ring has two groups, so that a slow drive holds no other back. */
+function sharedRings(work: ExecuteWork, groups: readonly number[]): RingPlan[] {
+  const all = total(groups, (lanes) => lanes)
+  const threads = ringsFor(all, urisOf(work).every(isOneQueueDisk))
+  // Linux AIO may block while it sends, which holds up the other streams. That is still better than thousands of threads.
+  const interfaces: RingPlan['interfaces'] = work.jobs === undefined && all <= LANES_MAX ? ['uring'] : ['uring', 'aio']
+
+  return groups
+    .flatMap((lanes) => depthsOf(jobSeats(lanes, Math.max(1, Math.floor((threads * lanes) / all)))))
+    .map((lanes) => ({ lanes, interfaces: lanes > 1 ? interfaces : [] }))
 }
 
 /** How many threads the lanes share. A disk with one queue answers up to 40 % faster if some cores stay free for its interrupts. */

@@ -8,6 +8,8 @@ export const PAGE_BYTES = 4096
 
 /** Lanes of one engine that work on files. */
 export const LANES_MAX = 2048
+/** The same if they only read and write direct blocks. Such lanes usually share threads. */
+export const DEPTH_MAX = 8192
 
 /** Threads of one engine that send requests to object storage. */
 export const THREADS_MAX = 1024

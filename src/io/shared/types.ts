@@ -133,6 +133,8 @@ export interface WorkloadOp {
   readonly options?: OpOptions
   /** Profiles of its tenant, which has lanes of its own. Default: those of the plan. */
   readonly credentials?: readonly string[]
+  /** Entries with the same text share lanes and jobs that no other entry uses. Default: the entries without one do. */
+  readonly laneGroup?: string
   /** A delete removes this many objects with one request. */
   readonly batch?: number
   /** A put writes each object this many times. */

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { newPool } from '../../../src/io/engine/tasks/run-task.ts'
-import { jobSeats } from '../../../src/io/lanes/job-seats.ts'
+import { lanesOf } from '../../../src/io/lanes/lane-plan.ts'
 import { ringsFor, ringsOf } from '../../../src/io/lanes/rings.ts'
 import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
 import { isOnDevice } from '../../../src/io/stores/mounts.ts'
@@ -82,8 +82,10 @@ it.skipIf(!isOnDevice(tmpdir()))(
   'lanes share threads only for direct reads of ranges, because other operations may block',
   () => {
     const direct = op('get', `direct://${tmpdir()}/*`, { rangeBytes: 4096 })
-    const sharing = (ops: Parameters<typeof execute>[0], verify = false): boolean =>
-      ringsOf(execute(ops, { concurrency: 1024, verify }), jobSeats(1024)).length > 0
+    const sharing = (ops: Parameters<typeof execute>[0], verify = false): boolean => {
+      const work = execute(ops, { concurrency: 1024, verify })
+      return ringsOf(work, lanesOf(work, context(), 1024)).length > 0
+    }
     expect(sharing([direct])).toBe(true)
     for (const other of [
       { ...direct, uris: [`file://${tmpdir()}/*`] },

@@ -3,11 +3,10 @@
 import { CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
 import { getsFillers } from '../../lanes/fillers.ts'
 import type { LaneWork } from '../../lanes/jobs.ts'
+import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
 import {
   changedFolders,
-  keptFiles,
   laneGroups,
-  lanesMax,
   lanesOf,
   needsRequests,
   needsRows,
@@ -133,16 +132,17 @@ export class LaneStage {
   async launch(
     work: LaneWork,
     own: (lanes: number) => Partial<LaunchedJob> = () => ({}),
-    jobs?: number,
+    jobs?: AgentJobs,
   ): Promise<Launched> {
     const { pool, opLog } = this.runtime
     const groups = laneGroups(work, this.context)
-    const [wanted, possible] = [groups.reduce((sum, { lanes }) => sum + lanes, 0), lanesMax(work)]
-    if (wanted > possible) this.warnings.push(causeOf('FEWER_LANES', { wanted, possible }))
+    const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
+    const { most: possible, reason } = laneLimit(work, jobs)
+    if (wanted > possible) this.warnings.push(causeOf('FEWER_LANES', { wanted, possible, reason }))
     if (native() === null && urisOf(work).some((uri) => kindOf(uri) === 'files')) {
       this.warnings.push(causeOf('NO_NATIVE_MODULE', { reason: moduleAdvice() }))
     }
-    const lanes = lanesOf(work, this.context, possible, jobs)
+    const lanes = lanesOf(work, this.context, possible, jobs?.perGroup)
     const slots = slotsFor(work)
     const rows = rowsOf('ops' in work ? work : {})
     const host = { cpus: usableCpus(), memoryBytes: usableMemory() }
@@ -178,11 +178,8 @@ export class LaneStage {
       accelerators: null,
       leftovers: [],
       kept: {
-        ...keptFiles(work, lanes.length, threads.length),
-        rings: ringsOf(
-          work,
-          lanes.map(({ inJob }) => inJob),
-        ),
+        ...keptFiles(work, { lanes: lanes.length, threads: threads.length, jobs }),
+        rings: ringsOf(work, lanes),
         hasFillers: getsFillers(work, this.context, host.cpus),
         hugePages: !('hugePages' in work) || work.hugePages,
         isOnFuse: fuseFoldersOf(changedFolders(work)).length > 0,

@@ -338,6 +338,17 @@ export class LaneWatch {
     })
   }
 
+  /** The measured time of a named row's lane groups; null if it has none. In an epoch, a fast drive ends long before a slow one. */
+  #secondsOfRow({ op, job: name }: OpStats, boards: readonly Board[]): number | null {
+    const { seats, job } = this.#launched
+    const entries = 'ops' in job.work ? job.work.ops : []
+    const isOfRow = entries.map((entry) => entry.op === op && entry.name === name)
+    if (!entries.some(({ laneGroup }, at) => isOfRow[at] && laneGroup !== undefined)) return null
+
+    const own = boards.filter((_, lane) => seats[lane]?.ops.some((at) => isOfRow[at]))
+    return measuredSeconds(own, this.#load.durationMs)
+  }
+
   /** `bits`: see `encodeRounded`. Only an edition has more than 0. */
   #result(startAt: number, boards: readonly Board[], bits: number): StageResult {
     const counted = collectStats(boards, bits)
@@ -351,7 +362,7 @@ export class LaneWatch {
     const seconds = measuredSeconds(boards, this.#load.durationMs)
     const all = withWaiting(counted, waiting)
     const stats = withUnsent(all, unsentOf(this.#launched, endedAt)).map((one) =>
-      one.job === undefined ? one : { ...one, seconds },
+      one.job === undefined ? one : { ...one, seconds: this.#secondsOfRow(one, boards) ?? seconds },
     )
     const sum = (position: number): number => headSum(boards, position)
     return {

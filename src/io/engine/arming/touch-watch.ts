@@ -77,6 +77,7 @@ export async function sizesOf(uris: readonly string[]): Promise<number[]> {
 function shareOfRow(spec: WorkloadOp, all: readonly WorkloadOp[], weightOf: (spec: WorkloadOp) => number): number {
   const row = all.filter(({ op, name }) => op === spec.op && name === spec.name)
   if (row.some(({ rate, concurrency }) => rate !== undefined || concurrency !== null)) return 1
+  if (row.some(({ laneGroup }) => laneGroup !== spec.laneGroup)) return 1
   return weightOf(spec) / (total(row, weightOf) || 1)
 }
 

@@ -1,7 +1,8 @@
 /** Creates the folders of `folder: per_lane` before the start. Their parent lets only one be made at a time, so lanes would start late. */
 
 import type { Source } from '../../lanes/jobs.ts'
-import { lanesMax, lanesOf } from '../../lanes/lane-plan.ts'
+import { laneLimit } from '../../lanes/lane-limit.ts'
+import { lanesOf } from '../../lanes/lane-plan.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
@@ -21,7 +22,7 @@ export function laneFoldersOf(work: ExecuteWork, context: StageContext, sources:
   // Another agent may still be listing, and must not take them for folders that existed before the stage.
   if (work.ops.some(namesFolders)) return []
 
-  const lanes = lanesOf(work, context, lanesMax(work))
+  const lanes = lanesOf(work, context, laneLimit(work).most)
   return work.ops.flatMap((op, position) => {
     if (op.hasLaneFolders !== true || sources[position]?.kind !== 'fresh') return []
 

@@ -201,8 +201,9 @@ export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause
   const isRing = measuring.threads === 'shared' && result.firstByte === undefined
   // The lanes of a deep job are also idle while the file system takes no more requests. Its note on the depth says that.
   if (isRing && measuring.jobs !== undefined && measuring.jobs < lanes) return []
-  // A job ends with its own files, which may be fewer or smaller than those of the others.
-  const mayBeUneven = measuring.jobs !== undefined && work.isEpoch === true
+  const hasLaneGroups = work.ops.some(({ laneGroup }) => laneGroup !== undefined)
+  // A job or a lane group ends with its own files, which may be fewer, smaller or faster than those of the others.
+  const mayBeUneven = (measuring.jobs !== undefined || hasLaneGroups) && work.isEpoch === true
   const allWorking = mayBeUneven ? Math.min(1, result.firstLaneDoneSeconds / seconds) : 1
   // If the CPU was saturated, it was the limit.
   if (
@@ -213,7 +214,10 @@ export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause
     limits.push(causeOf('LANES_IDLE', { percent: Math.round(busyShare * 100) }))
   }
   const mean = ops / lanes
-  const sameWork = !mayBeUneven && work.ops.every(({ concurrency }) => concurrency === null)
+  const sameWork =
+    !mayBeUneven &&
+    !hasLaneGroups &&
+    work.ops.every(({ concurrency, rate }) => concurrency === null && rate === undefined)
   if (sameWork && mean >= LANE_OPS_MIN && laneOpsMin < mean * LANE_SHARE_MIN) {
     limits.push(causeOf('LANES_STARVED', { lanes, fewest: laneOpsMin, mean: Math.round(mean) }))
   }

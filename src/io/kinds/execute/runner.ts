@@ -40,7 +40,6 @@ import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import type { Launched, LaunchedJob } from '../../lanes/launched.ts'
 import { newCursors } from '../../lanes/load/piles.ts'
-import { countJobs } from '../../lanes/load/workload-load.ts'
 import { allowReads } from '../../shared/containment.ts'
 import { IoError, isOverload } from '../../shared/errors.ts'
 import { namesFolders } from '../../shared/objects/folder-paths.ts'
@@ -57,6 +56,7 @@ import { untilComputed, withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { loggedChanges } from '../replay/logged-changes.ts'
+import { jobsOfAgent } from './agent-jobs.ts'
 import { claimsOfWorkload } from './effects.ts'
 import { emptyListings } from './empty-listings.ts'
 import { withEnd } from './ends.ts'
@@ -358,13 +358,13 @@ class Workload {
     if (work.ops.some((op) => leavesTrail(op, work)))
       this.#writeLayouts = await compute(runtime, 'writeLayouts', load, work)
 
-    const jobs = countJobs({ ...load, lanes: 1 }, work)
+    const jobs = jobsOfAgent(load, work)
     const ownParts = (lanes: number): Partial<LaunchedJob> => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
       cursors: newCursors(work.ops.length, lanes),
       gateways: newGatewayLoads(work),
       entryTotals: newEntryTotals(work.ops.length),
-      writeProgress: newWriteProgress(work, Math.min(lanes, jobs ?? lanes)),
+      writeProgress: newWriteProgress(work, Math.min(lanes, jobs?.perGroup ?? lanes)),
       sources,
       readsMixedFiles: (this.#resolved ?? this.#devices)?.readsMixedFiles === true,
       listings,

@@ -235,7 +235,9 @@ export const IO_CAUSES = {
   },
   FEWER_LANES: {
     severity: 'warning',
-    text: 'The plan asks for {wanted} lanes; only {possible} are possible (see ulimit -n)',
+    text: 'The plan asks for {wanted} lanes; only {possible} are possible ({limit})',
+    // Results before format 9 have no reason.
+    phrases: ({ reason = 'see ulimit -n' }: { reason?: string }) => ({ limit: reason }),
   },
   LATENCIES_ROUNDED: {
     severity: 'warning',

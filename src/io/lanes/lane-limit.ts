@@ -1,0 +1,127 @@
+/** How many lanes an agent can have, and how they divide the descriptors that its process may have open. */
+
+import os from 'node:os'
+import { DEPTH_MAX, LANES_MAX } from '../shared/limits.ts'
+import { OPERATIONS } from '../shared/operations.ts'
+import { supports } from '../shared/schemes.ts'
+import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
+import { native } from '../system/native.ts'
+import { openFilesMax } from '../system/open-files.ts'
+import type { KeptFiles, LaneWork } from './jobs.ts'
+import { isWorkload, mayRequest, needsRows, partsOf, transferBytes, urisOf } from './lane-plan.ts'
+
+export interface LaneLimit {
+  readonly most: number
+  /** A clause that names the limit. */
+  readonly reason: string
+}
+
+/** The jobs of one agent. */
+export interface AgentJobs {
+  readonly perGroup: number
+  readonly all: number
+  /** The descriptors that they need to keep all their files open. */
+  readonly handles: number
+}
+
+/** Open files of the rest of the process (libraries, connections to other agents, logs), with a reserve. */
+const OTHER_FILES = 64
+/** Of each lane: a connection, or its folder, the file it works on and one that stays open. */
+const LANE_FILES = 3
+/** A lane that only reads and writes blocks has its folder and one file. */
+const BLOCK_LANE_FILES = 2
+/** A doorbell and an io_uring. */
+const RING_FILES = 2
+/** Kept open for ranged reads, by all lanes together. */
+const KEPT_MAX = 8192
+/** The same for jobs that jump between their files, if the system has no lower limit. */
+const RANDOM_KEPT_MAX = 2 ** 20
+const LANE_FOLDERS_MAX = 1024
+/** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
+const ROWS_MAX = 256
+const ROWS_MIN = 64
+/** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
+const ROWS_OF_ALL = 32_768
+
+const format = (count: number): string => count.toLocaleString('en-US')
+
+/** The limit on any host. It counts the lanes of all lane groups together. */
+export function fileLanesLimit(isDirectBlocks: boolean): LaneLimit {
+  if (isDirectBlocks) {
+    return { most: DEPTH_MAX, reason: `an agent keeps at most ${format(DEPTH_MAX)} direct blocks in flight` }
+  }
+  const ofBlocks = `${format(DEPTH_MAX)} if it only reads and writes direct blocks`
+  return { most: LANES_MAX, reason: `an agent has at most ${format(LANES_MAX)} lanes on files, or ${ofBlocks}` }
+}
+
+export function hasOnlyDirectBlocks(work: LaneWork): boolean {
+  if (!isWorkload(work) || work.replay != null || work.pace !== undefined) return false
+  return work.ops.every(({ op }) => OPERATIONS[op].isOnBlocks) && urisOf(work).every((uri) => supports(uri, 'direct'))
+}
+
+/** The lowest limit for this work in this process. `openMax`: how many files the process may have open. */
+export function laneLimit(work: LaneWork, jobs?: AgentJobs, openMax = openFilesMax()): LaneLimit {
+  const ofDescriptors = {
+    most: lanesWithin(openMax - OTHER_FILES, work, jobs),
+    reason: `ulimit -n lets the agent have only ${format(openMax)} files open`,
+  }
+  if (!needsRows(work)) return ofDescriptors
+
+  // Without the C module, each lane is a thread of JavaScript.
+  const ofEngine =
+    native() === null
+      ? { most: LANES_MAX, reason: `an agent without the C module has at most ${format(LANES_MAX)} lanes on files` }
+      : fileLanesLimit(hasOnlyDirectBlocks(work))
+  return ofDescriptors.most < ofEngine.most ? ofDescriptors : ofEngine
+}
+
+/** The most lanes that get by with this many descriptors; at least 1. */
+function lanesWithin(descriptors: number, work: LaneWork, jobs: AgentJobs | undefined): number {
+  if (keepsAllOpen(descriptors, work, jobs)) return Number.POSITIVE_INFINITY
+
+  const { ofLane, rings } = descriptorsOf(work, jobs)
+  // There are no more rings than lanes.
+  const lanes = Math.max((descriptors - RING_FILES * rings) / ofLane, descriptors / (ofLane + RING_FILES))
+  return Math.max(1, Math.floor(lanes))
+}
+
+/** `rings`: the most that the agent may have. */
+function descriptorsOf(work: LaneWork, jobs: AgentJobs | undefined): { ofLane: number; rings: number } {
+  if (jobs !== undefined) return { ofLane: BLOCK_LANE_FILES, rings: jobs.all }
+  if (hasOnlyDirectBlocks(work)) return { ofLane: BLOCK_LANE_FILES, rings: os.availableParallelism() }
+  return { ofLane: LANE_FILES + (mayRequest(work) ? partsOf(work) - 1 : 0), rings: 0 }
+}
+
+/**
+ * If jobs in rings keep all their files open, their depth costs no descriptors: only a lane that opens a file gets its folder, and the
+ * others borrow that file. Half of what is left after rings and folders is for such files: see `keptFiles`.
+ */
+function keepsAllOpen(descriptors: number, work: LaneWork, jobs: AgentJobs | undefined): boolean {
+  if (jobs === undefined || !hasOnlyDirectBlocks(work) || native() === null) return false
+  return jobs.handles <= KEPT_MAX && RING_FILES * jobs.all + 3 * jobs.handles <= descriptors
+}
+
+const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
+
+/** `threads`: JavaScript threads. `openMax`: how many files the process may have open. */
+export function keptFiles(
+  work: LaneWork,
+  { lanes, threads, jobs }: { readonly lanes: number; readonly threads: number; readonly jobs: AgentJobs | undefined },
+  openMax = openFilesMax(),
+): Omit<KeptFiles, 'hasFillers' | 'rings'> {
+  const descriptors = openMax - OTHER_FILES
+  const { ofLane, rings } = descriptorsOf(work, jobs)
+  const ofLanes = jobs !== undefined && keepsAllOpen(descriptors, work, jobs) ? jobs.handles : ofLane * lanes
+  const left = Math.max(2, descriptors - ofLanes - RING_FILES * Math.min(rings, lanes))
+
+  const isRandom = isWorkload(work) && work.ops.some(({ order = 'random' }) => order === 'random')
+  const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
+  return {
+    rows: Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
+    files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
+    laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
+    transferBytes: transferBytes(work),
+    folders,
+    filesOfJobs: Math.floor(Math.min(isRandom ? RANDOM_KEPT_MAX : KEPT_MAX, left / 2)),
+  }
+}
