@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 
 const PAGE = new URL('../../docs/guide/other-tools.md', import.meta.url)
+const PLANS = new URL('../../examples/other-tools/', import.meta.url)
 /** Of each job on the page. */
 export const LANES = 4
 const FOLDER_ON_PAGE = '/mnt/bench'
@@ -19,7 +20,7 @@ export interface Phase {
 }
 
 export interface Job {
-  /** Its heading on the page. */
+  /** Its heading on the page. In lower case and with dashes, it names the file of its plan. */
   readonly title: string
   readonly programs: readonly string[]
   /** Each phase has one operation for each name. Otherwise its operations are blocks. */
@@ -27,7 +28,7 @@ export interface Job {
   /** The files and folders that the tool's operations work on. */
   readonly items: RegExp
   readonly phases: readonly Phase[]
-  /** Texts of the page, each with the smaller one that replaces it. `names`: for each lane. */
+  /** Texts of the page or the plan, each with the smaller one that replaces it. `names`: for each lane. */
   smaller(names: number): Readonly<Record<string, string>>
 }
 
@@ -129,19 +130,20 @@ export const JOBS: readonly Job[] = [
   },
 ]
 
-/** The tool's commands as words, and the plan. Throws if the page has changed, because the job would then run at its full size. */
+/** The tool's commands as words, and the plan. Throws if either has changed, because the job would then run at its full size. */
 export function textsOf(job: Job, names: number, folder: string): { commands: string[][]; plan: string } {
   const sections = readFileSync(PAGE, 'utf8').split(/^### /m)
   let section = sections.find((one) => one.startsWith(`${job.title}\n`)) ?? ''
+  let plan = readFileSync(new URL(`${job.title.toLowerCase().replaceAll(' ', '-')}.yaml`, PLANS), 'utf8')
   for (const [text, smaller] of Object.entries(job.smaller(names))) {
-    if (!section.includes(text))
-      throw new Error(`"${job.title}" in the guide has no "${text}". Update bench/peers/jobs.ts.`)
+    if (!section.includes(text) && !plan.includes(text))
+      throw new Error(`"${job.title}" has no "${text}" in the guide or its plan. Update bench/peers/jobs.ts.`)
     section = section.replaceAll(text, smaller)
+    plan = plan.replaceAll(text, smaller)
   }
 
   const inFolder = (text: string): string => text.replaceAll(FOLDER_ON_PAGE, () => folder)
   const [, lines = ''] = /```text\n(.*?)\n```/s.exec(section) ?? []
-  const [, plan = ''] = /```yaml\n(.*?)```/s.exec(section) ?? []
   const commands = lines.split('\n').map((line) => line.replaceAll('"', '').split(' ').map(inFolder))
   return { commands, plan: inFolder(plan) }
 }
