@@ -66,7 +66,8 @@ export function urisOf(work: LaneWork): string[] {
   const sets = work.objects.flatMap(({ baseUris }) => baseUris)
   const trees = work.trees.flatMap(({ baseUris }) => baseUris)
   const puts = 'putUris' in work ? putPatternsOf(work).map(({ folder }) => folder) : []
-  return [...sets, ...trees, ...puts]
+  const dataSets = 'putUris' in work ? (work.dataSets ?? []) : []
+  return [...sets, ...trees, ...puts, ...dataSets]
 }
 
 /** Whether an agent performs an op. */
