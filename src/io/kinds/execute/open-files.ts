@@ -1,18 +1,46 @@
-/** A lane that chooses blocks of more files than it keeps open measures the opens too. Pure. */
+/** The files that a workload opens: how many descriptors its jobs need, and a note if it has to open files again and again. Pure. */
 
 import type { Job } from '../../lanes/jobs.ts'
-import { isOwnOp } from '../../lanes/lane-plan.ts'
+import type { AgentJobs } from '../../lanes/lane-limit.ts'
+import { isOwnOp, laneGroups } from '../../lanes/lane-plan.ts'
+import { countJobs } from '../../lanes/load/workload-load.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { kindOf } from '../../shared/schemes.ts'
+import { total } from '../../shared/total.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { objectsIn } from './supply.ts'
+
+/** Undefined for a workload without jobs. */
+export function jobsOfAgent(
+  load: Pick<Job, 'context' | 'sources' | 'listings'>,
+  work: ExecuteWork,
+): AgentJobs | undefined {
+  const perGroup = countJobs({ ...load, lanes: 1 }, work)
+  if (perGroup === undefined) return undefined
+
+  const handlesOf = (position: number, jobs: number): number => {
+    const files = objectsIn(load.sources[position], load.listings)
+    const { skew, order, blocks } = work.ops[position] ?? {}
+    const usesAllFiles = skew !== undefined || order === 'interleaved' || blocks !== undefined
+    // Otherwise jobs only share the files at the ends of their stretches.
+    return usesAllFiles ? jobs * files : jobs + files
+  }
+
+  const groups = laneGroups(work, load.context).map(({ ops, lanes }) => ({ ops, jobs: Math.min(perGroup, lanes) }))
+  return {
+    perGroup,
+    all: total(groups, ({ jobs }) => jobs),
+    handles: total(groups, ({ ops, jobs }) => total(ops, (position) => handlesOf(position, jobs))),
+  }
+}
 
 /** In other orders, a lane finishes one file before it opens the next. */
 function jumpsBetweenFiles(op: WorkloadOp): boolean {
   return blockOf(op) > 0 && (op.order ?? 'random') === 'random' && op.uris.some((uri) => kindOf(uri) === 'files')
 }
 
+/** A lane that chooses blocks of more files than it keeps open measures the opens too. */
 export function reopenNotes(
   { context, sources, listings, kept, lanes }: Pick<Job, 'lanes' | 'context' | 'sources' | 'listings' | 'kept'>,
   { ops, shift, jobs, sharing }: ExecuteWork,
