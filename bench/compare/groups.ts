@@ -15,10 +15,12 @@ import { openResults, parsePlan } from '../../src/cli/mod.ts'
 import { normal, TEN_STAGES } from '../../test/cli/report/compare/generated.ts'
 import {
   alarmsOfSingleRuns,
+  failedHistories,
   falseAlarms,
   falseClaims,
   falseSames,
   HIDDEN_DIFFERENCES,
+  NOISES,
   namedLosses,
 } from '../../test/cli/report/compare/known-truth.ts'
 import { MS, sketchOf } from '../../test/cli/results/runs.ts'
@@ -39,6 +41,11 @@ function printShares(trials: number): void {
   print('5 equal groups of 3 runs, a sure difference', falseClaims(trials, 5, 3))
   print('10 equal runs of one group, a lasting change', falseClaims(trials, 1, 10))
   print('2 equal runs of one stage, an alarm at any limit', alarmsOfSingleRuns(trials, 1))
+
+  for (const [name, noise] of Object.entries(NOISES)) {
+    print(`20 healthy nights with ${name} noise, exit code 7`, failedHistories(trials, 1, noise, 2))
+    print(`the last five of them lose 15 %, exit code 7`, failedHistories(trials, 0.85, noise, 2))
+  }
 
   for (const layout of ['two labels', 'before and after'] as const)
     print(`one step loses 30 %, ${layout}, named as sure`, namedLosses(trials, layout))

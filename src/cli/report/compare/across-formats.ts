@@ -2,7 +2,6 @@
 
 import { PAUSE_MS_MIN } from '../../../io/mod.ts'
 import { metricOf, readingIn } from '../../model/mod.ts'
-import { SAME_SHARE } from './changes.ts'
 import type { MeasuredStep } from './table/steps.ts'
 
 export interface Recounted {
@@ -17,6 +16,8 @@ export interface Recounted {
 type Rule = (older: MeasuredStep, newer: MeasuredStep, metric: string, op: string | null) => Recounted | null
 
 const ANY = Number.POSITIVE_INFINITY
+/** The factors are estimates from rounded times. One that is within this share of 1 shows no other way of counting. */
+const ROUNDING = 0.03
 /** The starts of equal sections differ by less than this, ms. */
 const SAME_START_MS = 500
 
@@ -93,7 +94,7 @@ function wholeTime(older: MeasuredStep, newer: MeasuredStep, metric: string): Re
   )
 
   const factor = isRate(metric) ? Math.max(1, ...factors) : 1
-  return factor > 1 + SAME_SHARE ? { how: "divides its work by the stage's whole time", factor } : null
+  return factor > 1 + ROUNDING ? { how: "divides its work by the stage's whole time", factor } : null
 }
 
 /** By the newer rule, the older run's pause would be at least as long as its slowest operation. */
@@ -117,7 +118,7 @@ function lostWorkCounts(older: MeasuredStep, _: MeasuredStep, metric: string): R
 
 function lastAnswer(older: MeasuredStep, _: MeasuredStep, metric: string): Recounted | null {
   const factor = older.counting.withoutLastAnswer
-  if (!isRate(metric) || factor >= 1 - SAME_SHARE) return null
+  if (!isRate(metric) || factor >= 1 - ROUNDING) return null
 
   return { how: 'keeps the wait for a slow last answer out of its rates', factor, mayLookWorse: true }
 }
@@ -158,7 +159,5 @@ function waitingCounts(older: MeasuredStep, newer: MeasuredStep, metric: string,
     return varies ? { how: `takes the worst run for ${metric}`, factor: ANY } : null
   }
   const factor = isRate(metric) ? older.counting.overstated : 1
-  return factor > 1 + SAME_SHARE
-    ? { how: 'keeps operations that ended after the stage out of its rates', factor }
-    : null
+  return factor > 1 + ROUNDING ? { how: 'keeps operations that ended after the stage out of its rates', factor } : null
 }

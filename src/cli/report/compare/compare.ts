@@ -4,10 +4,11 @@ import type { RunSummary } from '../../model/mod.ts'
 import type { PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { notesOf, runNamesOf, unjudgedOf, warningsOf } from './caveats.ts'
-import { type Group, groupsOf, sidesOf, singleRuns, stateOf } from './groups.ts'
+import { type Group, groupsOf, singleRuns, stateOf } from './groups.ts'
 import { comparedRows, comparedStages, comparedTotal } from './judged-figures.ts'
 import { gridOf, tableRowOf } from './rows.ts'
-import { firstSentence, isOverTime } from './sentence/first-sentence.ts'
+import { firstSentence } from './sentence/first-sentence.ts'
+import { isOverTime, sidesOf } from './sides.ts'
 import { matchedSteps } from './table/matching.ts'
 import { type MeasuredRun, measuredRun } from './table/runs.ts'
 import { type DifferingSetting, differingSettings, inBrief, NOT_SET, type Settings } from './table/settings.ts'
@@ -57,11 +58,11 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
   const groups = groupsOf(runs, baseline)
   const columns = groups.length > 1 ? groups : singleRuns(runs)
   const steps = matchedSteps(runs)
-  const grid = gridOf(steps, columns)
+  const grid = gridOf(steps, columns, groups.length > 1 ? [] : runs)
 
   const followed = followedRows(grid, runs)
   const { text, tone, row, best = null } = firstSentence({ runs, groups, grid, followed }, unread.length)
-  const sides = sidesOf(groups, oldest, newest, baseline !== null)
+  const sides = sidesOf(groups, runs, baseline !== null)
   const names = runNamesOf(runs, columns)
   const indexes = new Map(runs.map((run, at) => [run, at]))
 
@@ -89,7 +90,7 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
       settings: settingsOfColumns(columns),
       best,
       leadingRow: row === undefined ? null : grid.rows.indexOf(row),
-      judged: `${sides.other.name} against ${sides.base.name}`,
+      judged: sides.words,
       notes: notesOf(grid, groups.length > 1),
       charts: lineCharts(grid, groups.length > 1 ? 'groups' : 'runs'),
     },

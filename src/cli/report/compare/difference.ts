@@ -1,4 +1,4 @@
-/** The one place that decides whether a figure is better, worse or the same in one set of runs as in another. Pure. */
+/** The one place that decides whether a figure is better, worse or the same in one set of runs as in another: for rows, trends and `--fail-above`. Pure. */
 
 import { metricOf } from '../../model/mod.ts'
 import { factorOfFormats } from './across-formats.ts'
@@ -9,7 +9,9 @@ import {
   intervalOf,
   pairedRatio,
   pooledRatio,
+  type Scatter,
   scatterOf,
+  sharedRatio,
   singleEstimate,
   typicalOf,
   unpooledRatio,
@@ -18,7 +20,7 @@ import { type Figure, measurementIn } from './table/matching.ts'
 import { isSound, type MeasuredRun } from './table/runs.ts'
 import { isMeanOfSlices, LOGGED } from './table/slices.ts'
 import type { MeasuredStep, Measurement } from './table/steps.ts'
-import type { Difference, Finding, Source } from './types.ts'
+import type { Difference, Finding, JudgedDifference, Source } from './types.ts'
 
 /** Figures are the same if the whole interval lies within this share. */
 export const SAME_WITHIN = 0.05
@@ -31,6 +33,8 @@ const SOURCES = [undefined, 'seconds', 'repeat', 'runs'] as const
 
 interface Sourced extends Estimate {
   readonly source: Source
+  /** Its error comes from all runs of a history. */
+  readonly isShared?: true
 }
 
 /** One figure in a set of runs. */
@@ -41,7 +45,7 @@ export interface Sample {
   /** One for each run. */
   readonly measurements: readonly Measurement[]
   /** In the run with the oldest result format. */
-  readonly step: MeasuredStep
+  readonly step: MeasuredStep | undefined
 }
 
 export interface Decided extends Difference {
@@ -70,17 +74,23 @@ export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | 
   return { value, estimate: value > 0 ? bestEstimate(value, measurements) : null, measurements, step }
 }
 
+/** A run or a level of a history, whose runs show the noise. `value` is above 0. `variance`: 1 for one run, 1/4 for a level of four. */
+export function sampleInHistory(value: number, scatter: Scatter, variance: number, step?: MeasuredStep): Sample {
+  const { deviation, freedom } = scatter
+  const estimate = { ...singleEstimate(value), error: deviation * Math.sqrt(variance), freedom }
+
+  return {
+    value: Number(value.toPrecision(13)),
+    estimate: { ...estimate, source: 'runs', isShared: true },
+    measurements: [],
+    step,
+  }
+}
+
 function bestEstimate(value: number, measurements: readonly Measurement[]): Sourced | null {
+  const values = measurements.map((one) => one.value)
   const [only] = measurements
-  if (only === undefined) return null
-  if (measurements.length > 1)
-    return {
-      ...estimateOf(
-        value,
-        measurements.map((one) => one.value),
-      ),
-      source: 'runs',
-    }
+  if (only === undefined || values.length > 1) return { ...estimateOf(value, values), source: 'runs' }
   if (only.repeats.length > 1) return { ...estimateOf(value, only.repeats), source: 'repeat' }
 
   // The log may have another column than the metric, so it only gives the error.
@@ -98,6 +108,7 @@ function ratioOf(base: Sample, other: Sample, metric: string): Sourced | null {
   const before = base.estimate
   const after = other.estimate
   if (before === null || after === null || before.source !== after.source) return ratioOfUnlike(base, other)
+  if (before.isShared) return { ...sharedRatio(before, after), source: 'runs' }
   if (before.source === 'runs') return { ...unpooledRatio(before, after), source: 'runs' }
   if (before.source === 'repeat') return { ...pooledRatio(before, after), source: 'repeat' }
 
@@ -129,15 +140,25 @@ export function isHalvedRate(metric: string, ratio: number): boolean {
   return metricOf(metric)?.isRate === true && ratio <= 0.5 + 1e-9
 }
 
-/** `tests`: the number of differences in the comparison, of which some would look real by chance. */
-export function differenceOf({ metric, op }: Figure, base: Sample, other: Sample, tests: number): Decided {
+/**
+ * `tests`: the number of differences in the comparison, of which some would look real by chance. It only makes `isSure` stricter.
+ * `tries`: the number of ways in which this figure was compared. It widens every interval.
+ */
+export function differenceOf(
+  { metric, op }: Pick<Figure, 'metric' | 'op'>,
+  base: Sample,
+  other: Sample,
+  tests: number,
+  tries = 1,
+): Decided {
   const ratio = base.value === other.value ? 1 : other.value / base.value
   const estimate = ratioOf(base, other, metric)
   const factor = factorOfFormats(base.step, other.step, metric, op)
   const own = withoutFactor(ratio, factor ?? 1, metric)
 
   const scale = own === ratio ? 1 : own / ratio
-  const intervalAt = (chance: number): Interval | null => estimate && scaled(intervalOf(estimate, chance), scale)
+  const intervalAt = (chance: number): Interval | null =>
+    estimate && scaled(intervalOf(estimate, chance / tries), scale)
   const alarmChance = ALARM_CHANCES[estimate?.source ?? 'seconds']
   const interval = intervalAt(CHANCE)
 
@@ -161,6 +182,35 @@ export function differenceOf({ metric, op }: Figure, base: Sample, other: Sample
     ownChange: Number.isFinite(own) ? own - 1 : null,
     mayBeOfFormat: factor === null,
   }
+}
+
+/** Reads the `noise` of a decision. A `change` of null rose from 0. */
+export function exceedsNoise(change: number | null, noise: number | null | undefined): boolean {
+  return change === null || Math.abs(change) > (noise ?? 0)
+}
+
+/** What a decision means for `--fail-above`; null if it is within `limit`. It reads only released fields, which saved comparisons have too. */
+export function alarmOf(metric: string, judged: JudgedDifference, limit: number): 'worse' | 'noise' | 'unknown' | null {
+  const { change, ownChange = change, noise, mayBeOfFormat, verdict } = judged
+  const sign = metricOf(metric)?.better === 'lower' ? 1 : -1
+  if (ownChange === null ? verdict !== 'worse' : sign * ownChange <= limit) return null
+
+  if (mayBeOfFormat) return 'unknown'
+  if (ownChange === null || isHalvedRate(metric, 1 + ownChange)) return 'worse'
+  if (noise !== undefined) return exceedsNoise(ownChange, noise) ? 'worse' : 'noise'
+  // A longer stage gives no estimate for metrics that aren't logged, so the limit alone decides.
+  return LOGGED[metric] === undefined ? 'worse' : 'unknown'
+}
+
+/** The released `verdict` has no word for "can't tell". It then gives the direction, unless equal runs vary as much. */
+export function verdictOf(
+  metric: string,
+  { answer, ownChange, noise }: Pick<Decided, 'answer' | 'ownChange' | 'noise'>,
+): JudgedDifference['verdict'] {
+  if (answer !== 'unknown') return answer
+
+  const differs = exceedsNoise(ownChange, Math.max(SAME_WITHIN, noise ?? 0))
+  return differs ? directionOf(metric, 1 + (ownChange ?? 1)) : 'same'
 }
 
 export function isChange(answer: Finding | undefined): answer is 'better' | 'worse' {

@@ -22,12 +22,6 @@ export interface Group {
   readonly settings: Settings
 }
 
-/** What `--fail-above` judges. */
-export interface Sides {
-  readonly base: Group
-  readonly other: Group
-}
-
 interface Gathered {
   readonly label: string | null
   readonly runs: MeasuredRun[]
@@ -133,17 +127,4 @@ export function stateOf({ runs }: Group): TableColumn['state'] {
   return runs.every(({ about, troubled }) => about.verdict === 'passed' && troubled.length === 0)
     ? 'passed'
     : 'doubtful'
-}
-
-/** `isChosen`: the user has named the baseline. */
-export function sidesOf(groups: readonly Group[], oldest: MeasuredRun, newest: MeasuredRun, isChosen: boolean): Sides {
-  const [base] = groups
-  const other = groups.find(({ runs }) => runs.includes(newest))
-  const isByGroup = groups.length > 1 && (isChosen || groups.some(({ label }) => label !== null))
-  if (!isByGroup || base === undefined || other === undefined) {
-    return { base: alone(oldest, 'the oldest'), other: alone(newest, 'the newest run') }
-  }
-  if (other !== base) return { base, other }
-
-  return { base: alone(base.runs[0] ?? oldest, 'its oldest'), other: alone(newest, `the newest run of ${base.name}`) }
 }

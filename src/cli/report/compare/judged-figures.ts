@@ -2,14 +2,15 @@
 
 import { LISTING_METRICS, metricOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { SAME_SHARE } from './changes.ts'
-import { type Decided, differenceOf, directionOf, sampleOf } from './difference.ts'
-import { type Sides, stateOf } from './groups.ts'
+import { type Decided, differenceOf, isHalvedRate, sampleOf, verdictOf } from './difference.ts'
+import { stateOf } from './groups.ts'
+import { historyOf } from './history.ts'
 import { nameOfMetric } from './rows.ts'
+import type { Sides } from './sides.ts'
 import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
 import type { MeasuredRun } from './table/runs.ts'
 import { isMix } from './table/steps.ts'
-import type { ComparedMeasure, ComparedRow, ComparedStage } from './types.ts'
+import type { ComparedMeasure, ComparedRow, ComparedStage, JudgedDifference } from './types.ts'
 
 /** Every stage has these beside its own metrics. The values are their names in `rows`. */
 const USUAL = { ops: 'ops/s', throughput: 'MiB/s', p50: 'p50 us', p99: 'p99 us', errors: 'errors' }
@@ -79,54 +80,49 @@ function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): 
   }
   if (having.length < Math.min(2, runs.length) || values.every((value) => !value)) return null
 
-  // If a side lacks it, the first and the last run that have it are compared, but not judged.
+  // Each run of a shell loop has only some loads, so the ends of a history are the first and the last run that have the figure.
+  // If a group lacks it, such runs are compared too, but not judged.
   const isInBoth = [sides.base, sides.other].every((side) => sampleOf(figure, side.runs) !== null)
-  const before = isInBoth ? sides.base.runs : having.slice(0, 1)
-  const after = isInBoth ? sides.other.runs : having.slice(-1)
+  const inHistory = sides.history.filter((run) => releasedValue(run, figure) !== null)
+  const own = inHistory.length > 1 ? inHistory : having
+  const before = isInBoth ? sides.base.runs : own.slice(0, 1)
+  const after = isInBoth ? sides.other.runs : own.slice(-1)
   if (metric === 'errors') return { ...plain, ...changeOfErrors(figure, before, after) }
 
   const base = sampleOf(figure, before)
   const other = sampleOf(figure, after)
   if (base === null || other === null) return null
 
-  const decided = differenceOf(figure, base, other, 1)
-  const { change, ownChange, noise, mayBeOfFormat, answer } = decided
+  // From five runs on, levels are compared. Half the rate of the oldest run still fails, even if that run was an outlier.
+  const ends = differenceOf(figure, base, other, 1)
+  const history = historyOf(figure, sides.history)
+  const levels = history?.scatter && !isHalvedRate(metric, 1 + (ends.ownChange ?? 0)) ? history : null
+  const decided = levels?.run ?? ends
+
   return {
     ...plain,
-    isJudged: isInBoth && step.newest.main.includes(metric),
+    isJudged: (isInBoth || own === inHistory) && step.newest.main.includes(metric),
+    ...releasedOf(metric, decided),
+    answer: stateOf(sides.other) === 'failed' && decided.answer !== 'worse' ? 'unknown' : decided.answer,
+    ...(levels?.level && { level: { ...releasedOf(metric, levels.level), hasRecovered: levels.hasRecovered } }),
+  }
+}
+
+function releasedOf(metric: string, decided: Decided): JudgedDifference {
+  const { change, ownChange, noise, mayBeOfFormat } = decided
+  return {
     change,
     ...(ownChange !== null && ownChange !== change && { ownChange }),
     ...(mayBeOfFormat && { mayBeOfFormat }),
     ...(noise !== null && { noise }),
-    verdict: releasedVerdict(metric, decided),
-    answer: stateOf(sides.other) === 'failed' && answer !== 'worse' ? 'unknown' : answer,
+    verdict: verdictOf(metric, decided),
   }
 }
 
-function changeOfErrors(
-  figure: Figure,
-  ...sides: readonly (readonly MeasuredRun[])[]
-): Pick<ComparedMeasure, 'change' | 'verdict'> {
+function changeOfErrors(figure: Figure, ...sides: readonly (readonly MeasuredRun[])[]): JudgedDifference {
   const [before = 0, after = 0] = sides.map((runs) => sum(runs, (run) => releasedValue(run, figure) ?? 0) / runs.length)
   const change = before === 0 ? null : after / before - 1
+  const answer = before === after ? 'same' : 'unknown'
 
-  return {
-    change,
-    verdict: releasedVerdict('errors', {
-      answer: before === after ? 'same' : 'unknown',
-      ownChange: change,
-      noise: null,
-    }),
-  }
-}
-
-/** This field has no word for "can't tell". It then says what it always has: the direction, unless equal runs vary as much. */
-function releasedVerdict(
-  metric: string,
-  { answer, ownChange, noise }: Pick<Decided, 'answer' | 'ownChange' | 'noise'>,
-): ComparedMeasure['verdict'] {
-  if (answer !== 'unknown') return answer
-
-  const change = ownChange ?? Number.POSITIVE_INFINITY
-  return Math.abs(change) < Math.max(SAME_SHARE, noise ?? 0) ? 'same' : directionOf(metric, 1 + change)
+  return { change, verdict: verdictOf('errors', { answer, ownChange: change, noise: null }) }
 }

@@ -1,9 +1,8 @@
 /** Whether a comparison found a change for the worse. Pure. */
 
-import { metricOf, type Verdict } from '../../model/mod.ts'
+import type { Verdict } from '../../model/mod.ts'
 import { formatChange, formatShare, listed } from '../../shared/format.ts'
-import { isHalvedRate } from './difference.ts'
-import { LOGGED } from './table/slices.ts'
+import { alarmOf } from './difference.ts'
 import type { ComparedMeasure, Comparison } from './types.ts'
 
 export interface Judgement {
@@ -24,33 +23,26 @@ export interface JudgedChange extends Pick<ComparedMeasure, 'name' | 'change' | 
 
 export function judge({ stages, totals = [], unjudged }: Comparison, limit: number): Judgement {
   const changes = [...stages, ...totals].flatMap(({ stage, op, measures }) =>
-    measures.flatMap((measure): JudgedChange[] => {
-      const { name, metric, isJudged, change, noise, ownChange = change } = measure
-      const sign = metricOf(metric)?.better === 'lower' ? 1 : -1
-      const isWorse = ownChange === null ? measure.verdict === 'worse' : sign * ownChange > limit
-      if (!isJudged || !isWorse) return []
-      return [
-        {
-          stage,
-          op,
-          name,
-          change,
-          ...(noise === undefined ? {} : { noise }),
-          ...(measure.mayBeOfFormat && { mayBeOfFormat: true }),
-          verdict: verdictOf({ ...measure, change: ownChange }),
-        },
-      ]
-    }),
+    measures.flatMap((measure) =>
+      measure.isJudged ? changeOf(measure, limit).map((one) => ({ stage, op, ...one })) : [],
+    ),
   )
   return { limit, changes, ...(unjudged.length === 0 ? {} : { unjudged }) }
 }
 
-function verdictOf({ metric, change, noise, mayBeOfFormat }: ComparedMeasure): JudgedChange['verdict'] {
-  if (mayBeOfFormat) return 'unknown'
-  if (change === null || isHalvedRate(metric, 1 + change)) return 'worse'
-  if (noise !== undefined) return Math.abs(change) > noise ? 'worse' : 'noise'
-  // A longer stage gives no estimate for metrics that aren't logged, so the limit alone decides.
-  return LOGGED[metric] === undefined ? 'worse' : 'unknown'
+/** That of the newest level or of the newest run, whichever fails. None if both are within the limit. */
+function changeOf(measure: ComparedMeasure, limit: number): Omit<JudgedChange, 'stage' | 'op'>[] {
+  const { name, metric, level } = measure
+  const isOver = level?.hasRecovered && alarmOf(metric, measure, limit) === null
+  const compared = level === undefined || isOver ? [measure] : [level, measure]
+
+  const changes = compared.flatMap((one) => {
+    const { change, noise, mayBeOfFormat } = one
+    const verdict = alarmOf(metric, one, limit)
+    if (verdict === null) return []
+    return { name, change, ...(noise !== undefined && { noise }), ...(mayBeOfFormat && { mayBeOfFormat }), verdict }
+  })
+  return changes.sort((a, b) => Number(b.verdict === 'worse') - Number(a.verdict === 'worse')).slice(0, 1)
 }
 
 /** A comparison that couldn't be made never passes. The exit code is that of the verdict. */

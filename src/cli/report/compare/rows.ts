@@ -2,10 +2,12 @@
 
 import { countsInTotals } from '../../../io/mod.ts'
 import { LISTING_METRICS, metricOf } from '../../model/mod.ts'
-import { CHANCE, differenceOf, type Sample, sampleOf } from './difference.ts'
+import { CHANCE, differenceOf, type Sample, sampleInHistory, sampleOf } from './difference.ts'
 import { type Group, stateOf } from './groups.ts'
+import { historyOf } from './history.ts'
 import { intervalOf } from './statistics.ts'
 import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
+import type { MeasuredRun } from './table/runs.ts'
 import { isMix } from './table/steps.ts'
 import type { Difference, TableCell, TableRow } from './types.ts'
 
@@ -46,14 +48,23 @@ export function isTelling({ role }: Pick<TableRow, 'role'>): boolean {
   return role === 'headline' || role === 'further'
 }
 
-export function gridOf(steps: readonly MatchedStep[], columns: readonly Group[]): Grid {
+/** `history`: all runs if each is a column, else none. From five runs on, they show the noise of each other. */
+export function gridOf(
+  steps: readonly MatchedStep[],
+  columns: readonly Group[],
+  history: readonly MeasuredRun[],
+): Grid {
   const figures = steps.flatMap(figuresOf)
   const pairs = (columns.length * (columns.length - 1)) / 2
   const tests = Math.max(1, pairs * figures.filter(isTelling).length)
   const hasFailed = columns.map((column) => stateOf(column) === 'failed')
 
   const rows = figures.map((figure) => {
-    const samples = columns.map(({ runs }) => sampleOf(figure, runs))
+    const scatter = historyOf(figure, history)?.scatter
+    const samples = columns.map(({ runs }) => {
+      const sample = sampleOf(figure, runs)
+      return scatter && sample && sample.value > 0 ? sampleInHistory(sample.value, scatter, 1, sample.step) : sample
+    })
     const [base = null] = samples
 
     const cells = samples.map((sample, at) => {

@@ -14,6 +14,11 @@ export interface Estimate {
   readonly freedom: number
 }
 
+/** How much single measurements vary: the standard deviation of their logarithms. */
+export interface Scatter extends Pick<Estimate, 'freedom'> {
+  readonly deviation: number
+}
+
 export interface Interval {
   readonly low: number
   readonly high: number
@@ -67,6 +72,12 @@ export function unpooledRatio(base: Estimate, other: Estimate): Estimate {
   // Two runs often agree by chance. Beside ten that vary, they would then count as exact.
   const freedom = error ** 4 / sum([base, other], (one) => one.error ** 4 / one.freedom)
   return { ...pooled, error: Math.max(error, pooled.error), freedom }
+}
+
+/** The same if both errors come from one `Scatter`. */
+export function sharedRatio(base: Estimate, other: Estimate): Estimate {
+  const error = Math.hypot(base.error, other.error)
+  return { center: other.center - base.center, mean: other.mean - base.mean, error, freedom: base.freedom }
 }
 
 /** A ratio whose error comes from pairs of measurements, so that what both sides share is no noise. */

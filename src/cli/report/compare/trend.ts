@@ -1,14 +1,13 @@
 /** Follows each row over the runs, in order of time, and finds its lasting changes. Pure. */
 
-import { isCurve, metricOf, readingIn } from '../../model/mod.ts'
+import { isCurve, readingIn } from '../../model/mod.ts'
 import type { Tone } from '../shown.ts'
-import { type Change, changeOfFew, courseOf } from './changes.ts'
-import { differenceOf, isChange, sampleOf } from './difference.ts'
+import { differenceOf, directionOf, isChange, sampleOf } from './difference.ts'
+import { historyOf, historyOfValues, valuesIn } from './history.ts'
 import { type Grid, type GridRow, isTelling } from './rows.ts'
 import { unitOf } from './sentence/words.ts'
-import { measurementIn } from './table/matching.ts'
 import { isSound, type MeasuredRun } from './table/runs.ts'
-import type { Series } from './types.ts'
+import type { Change, Series } from './types.ts'
 
 export interface FollowedRow {
   readonly row: GridRow
@@ -21,9 +20,7 @@ export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]
   const telling = rows.filter(isTelling)
 
   return telling.flatMap((row) => {
-    const values = runs.map((run) =>
-      row.step.inRuns.get(run)?.isWhole ? (measurementIn(run, row)?.value ?? null) : null,
-    )
+    const values = valuesIn(row, runs)
     const having = runs.filter((_, at) => values[at] !== null)
     const first = sampleOf(row, having.slice(0, 1))
     const last = sampleOf(row, having.slice(1).slice(-1))
@@ -43,19 +40,31 @@ export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]
     const believed = (changes: readonly Change[]): Change[] =>
       changes.filter((one) => endsSound || toneOf(metric, one) !== 'good')
 
-    const strict = courseOf(values, telling.length)
-    const course = strict?.changes.length === 0 ? courseOf(values) : strict
-    if (course !== null)
-      return {
-        row,
-        series: { ...about, noise: course.noise, changes: believed(course.changes) },
-        isSure: course === strict,
-      }
+    const history = historyOf(row, runs, telling.length)
+    if (history !== null) {
+      const { noise, changes, isSure } = history
+      return { row, series: { ...about, noise, changes: believed(changes) }, isSure }
+    }
 
     const { answer, isSure, noise } = differenceOf(row, first, last, tests)
     const changes = isChange(answer) ? believed(changeOfFew(values)) : []
     return { row, series: { ...about, noise, changes }, isSure }
   })
+}
+
+/** Where a known change from the first to the last of a few runs began: at the largest jump. None if the runs go up and down. */
+export function changeOfFew(all: readonly (number | null)[]): Change[] {
+  const known = all.flatMap((value, at) => (value === null ? [] : { at, value }))
+  const from = known[0]?.value ?? 0
+  const to = known.at(-1)?.value ?? 0
+  const shares = known.slice(1).map(({ value }, before) => (value - (known[before]?.value ?? 0)) / (to - from))
+  if (from === to || shares.some((share) => share < -1 / 3)) return []
+
+  const largest = Math.max(...shares)
+  const isStep = largest > 0.6
+  return [
+    { kind: isStep ? 'step' : 'drift', since: known[isStep ? shares.indexOf(largest) + 1 : 1]?.at ?? 0, from, to },
+  ]
 }
 
 /** The answer of each load curve, whichever step gave it. Chance may move a knee, so the first sentence reads the steps instead. */
@@ -73,14 +82,8 @@ export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
     )
     if (values.filter((value) => value !== null).length < 2) return []
 
-    return {
-      stage,
-      metric,
-      unit: unitOf({ metric }),
-      isHeadline: true,
-      values,
-      ...(courseOf(values) ?? { noise: null, changes: [] }),
-    }
+    const { noise = null, changes = [] } = historyOfValues({ metric, op: null }, values) ?? {}
+    return { stage, metric, unit: unitOf({ metric }), isHeadline: true, values, noise, changes }
   })
 }
 
@@ -91,7 +94,7 @@ export function shareOf({ from, to }: Pick<Change, 'from' | 'to'>): number | nul
 
 /** One run proves nothing, so it only gets a warning, and only if it is worse. */
 export function toneOf(metric: string, { kind, from, to }: Change): Tone | undefined {
-  const isBetter = to > from === (metricOf(metric)?.better === 'higher')
+  const isBetter = directionOf(metric, to / from) === 'better'
   if (kind === 'newest') return isBetter ? undefined : 'warning'
   return isBetter ? 'good' : 'bad'
 }

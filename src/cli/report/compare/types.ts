@@ -2,7 +2,6 @@
 
 import type { Unit, Verdict } from '../../model/mod.ts'
 import type { Chart, Tone } from '../shown.ts'
-import type { Change } from './changes.ts'
 import type { Curve } from './released-curves.ts'
 import type { Interval } from './statistics.ts'
 import type { DifferingSetting } from './table/settings.ts'
@@ -137,7 +136,7 @@ export interface ComparedStage {
   readonly measures: readonly ComparedMeasure[]
 }
 
-export interface ComparedMeasure {
+export interface ComparedMeasure extends JudgedDifference {
   /** `IOPS`, `Throughput`, `p50`, `p99`, `Errors`, or the title of another metric. */
   readonly name: string
   readonly metric: string
@@ -146,6 +145,12 @@ export interface ComparedMeasure {
   readonly isJudged: boolean
   /** Null for runs without it. */
   readonly values: readonly (number | null)[]
+  readonly answer?: Finding
+  /** From five runs on: the newest level against the oldest, if they differ. `hasRecovered`: the newest run is surely better again. */
+  readonly level?: JudgedDifference & { readonly hasRecovered: boolean }
+}
+
+export interface JudgedDifference {
   /** Between the runs that `--fail-above` judges, -0.15 for 15 % less; null if it can't be calculated. */
   readonly change: number | null
   /** The share by which equal runs may differ, 0.04 for 4 %. Missing if it isn't known. */
@@ -156,7 +161,6 @@ export interface ComparedMeasure {
   readonly mayBeOfFormat?: true
   /** It can't say "can't tell", which `answer` can. */
   readonly verdict: 'better' | 'worse' | 'same'
-  readonly answer?: Finding
 }
 
 export interface Trend {
@@ -181,4 +185,14 @@ export interface Series {
   readonly noise: number | null
   /** In order of time. `since` is an index of the runs. */
   readonly changes: readonly Change[]
+}
+
+export interface Change {
+  /** `step`: to a new level; `drift`: little by little; `newest`: only the newest run differs, so it may be an outlier. */
+  readonly kind: 'step' | 'drift' | 'newest'
+  /** Index of the first run that shows it. */
+  readonly since: number
+  /** The levels before and after it. */
+  readonly from: number
+  readonly to: number
 }

@@ -1,10 +1,14 @@
 /** Seeded series of nightly runs: steps and drifts are found, noise and outliers aren't. */
 
 import { describe, expect, it } from 'vitest'
-import { changeOfFew, courseOf } from '../../../../src/cli/report/compare/changes.ts'
+import { type History, historyOfValues } from '../../../../src/cli/report/compare/history.ts'
+import { changeOfFew } from '../../../../src/cli/report/compare/trend.ts'
 import { Prng } from '../../../sim/prng.ts'
 
 const SERIES = 200
+
+const courseOf = (values: readonly (number | null)[]): History | null =>
+  historyOfValues({ metric: 'ops', op: null }, values)
 
 /** The changes of many series of `length` runs, whose values vary by 3 % around 1,000 times `level`. */
 function changesOf(length: number, level: (at: number) => number) {

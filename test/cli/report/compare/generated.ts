@@ -28,6 +28,8 @@ export interface Generated {
   readonly rate?: Level
   /** A factor for all latencies. */
   readonly latency?: Level
+  /** Another factor for the p99 alone. */
+  readonly tail?: number
   /** The rate in each second of the first iteration. */
   readonly seconds?: readonly number[]
   readonly summary?: Partial<RunSummary>
@@ -40,6 +42,7 @@ export function generatedRun({
   label,
   rate = BASE_RATE,
   latency = 1,
+  tail = 1,
   seconds = [],
   summary,
 }: Generated): MeasuredRun {
@@ -53,7 +56,7 @@ export function generatedRun({
 
   const stages = template.stages.map((stage) => {
     const levelOf = (level: Level): number => (typeof level === 'number' ? level : level(stage.name))
-    return { ...stage, metrics: scaled(stage.metrics, levelOf(rate) / BASE_RATE, levelOf(latency)) }
+    return { ...stage, metrics: scaled(stage.metrics, levelOf(rate) / BASE_RATE, levelOf(latency), tail) }
   })
   const answers = template.answers.map((answer) => ({
     ...answer,
@@ -67,8 +70,11 @@ export function generatedRun({
   )
 }
 
-function scaled(metrics: readonly Reading[], rate: number, latency: number): Reading[] {
-  return metrics.map((one) => ({ ...one, value: one.value * (one.unit === 'us' ? latency : rate) }))
+function scaled(metrics: readonly Reading[], rate: number, latency: number, tail: number): Reading[] {
+  return metrics.map((one) => {
+    const factor = (one.unit === 'us' ? latency : rate) * (one.name === 'p99' ? tail : 1)
+    return { ...one, value: one.value * factor }
+  })
 }
 
 function rowOf(stage: string, second: number, ops: number): PerfRow {

@@ -13,10 +13,12 @@ import { Prng } from '../../../sim/prng.ts'
 import {
   alarmsOfSingleRuns,
   claimsDifference,
+  failedHistories,
   failsAbove,
   falseClaims,
   falseSames,
   HIDDEN_DIFFERENCES,
+  NOISES,
   namedLosses,
   noisyGroups,
 } from './known-truth.ts'
@@ -43,6 +45,14 @@ it('equal single runs rarely raise an alarm, although neighbouring seconds are a
   expect(alarmsOfSingleRuns(2000, 1)).toBeLessThanOrEqual(0.01)
   expect(alarmsOfSingleRuns(500, 0.8)).toBeGreaterThan(0.99)
 })
+
+it.each(Object.entries(NOISES))(
+  '20 nights with %s noise rarely fail, unless the last five lost 15 percent',
+  (_, noise) => {
+    expect(failedHistories(1000, 1, noise)).toBeLessThanOrEqual(0.02)
+    expect(failedHistories(300, 0.85, noise)).toBeGreaterThanOrEqual(0.9)
+  },
+)
 
 it('the sentence, the table, the page, Markdown, JSON and the exit code agree', () => {
   const random = new Prng(2)

@@ -24,8 +24,8 @@ export function noisyGroups(random: Prng, groups: number, rounds: number, truth:
   })
 }
 
-function shareOf(trials: number, holds: (random: Prng) => boolean): number {
-  const random = new Prng(1)
+function shareOf(trials: number, holds: (random: Prng) => boolean, seed = 1): number {
+  const random = new Prng(seed)
   return Array.from({ length: trials }, () => holds(random)).filter(Boolean).length / trials
 }
 
@@ -84,4 +84,25 @@ export function alarmsOfSingleRuns(trials: number, factor: number): number {
     return loggedRun(seconds)
   }
   return shareOf(trials, (random) => failsAbove(compareMany([runOf(random, 1000), runOf(random, 1000 * factor)]), 0))
+}
+
+/** Each has a standard deviation of 1. */
+export const NOISES: Readonly<Record<string, (random: Prng) => number>> = {
+  normal,
+  uniform: (random) => Math.sqrt(12) * (random.next() - 0.5),
+}
+
+/**
+ * How often `--fail-above 10%` fails 20 nightly runs of one stage, if the rate of the last five is `factor` times the usual one.
+ * The rate, the mean and the p99 each vary by 5 % on their own, and only the rate shows the loss: the hardest case for both bounds.
+ */
+export function failedHistories(trials: number, factor: number, noise: (random: Prng) => number, seed = 1): number {
+  const nightOf = (random: Prng, night: number): MeasuredRun => {
+    const [rate = 1, mean = 1, p99 = 1] = Array.from({ length: 3 }, () => 1 + 0.05 * noise(random))
+    return loggedRun(Array(5).fill(1000 * rate * (night < 15 ? 1 : factor)), { latency: mean, tail: p99 / mean })
+  }
+  const fails = (random: Prng): boolean =>
+    failsAbove(compareMany(Array.from({ length: 20 }, (_, night) => nightOf(random, night))), 0.1)
+
+  return shareOf(trials, fails, seed)
 }

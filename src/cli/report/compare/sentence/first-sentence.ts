@@ -3,8 +3,9 @@
 import { listed, plural } from '../../../shared/format.ts'
 import { type Group, stateOf } from '../groups.ts'
 import { type Grid, isMeasured } from '../rows.ts'
+import { isOverTime } from '../sides.ts'
 import type { MeasuredRun } from '../table/runs.ts'
-import { differingSettings, inBrief, isOfHosts } from '../table/settings.ts'
+import { differingSettings, inBrief } from '../table/settings.ts'
 import type { FollowedRow } from '../trend.ts'
 import { changeSentence, describeRun, sentenceOfRuns } from './over-time.ts'
 import { rankingSentence } from './ranking.ts'
@@ -16,19 +17,6 @@ export interface Compared {
   readonly groups: readonly Group[]
   readonly grid: Grid
   readonly followed: readonly FollowedRow[]
-}
-
-/** Whether the runs are one test over time. Settings of the hosts may change on the way, but they don't take turns. */
-export function isOverTime(groups: readonly Group[], runs: readonly MeasuredRun[]): boolean {
-  if (groups.length === 1) return true
-  if (groups.some(({ label }) => label !== null)) return false
-  if (!differingSettings(groups.map(({ settings }) => settings)).every(({ key }) => isOfHosts(key))) return false
-
-  // With a change before most runs, somebody tries settings.
-  const groupOf = new Map(groups.flatMap((group) => group.runs.map((run) => [run, group])))
-  const inOrder = runs.map((run) => groupOf.get(run))
-  const changes = inOrder.slice(1).filter((group, at) => group !== inOrder[at]).length
-  return 2 * changes <= runs.length
 }
 
 /** With its full stop. `unread`: how many folders couldn't be read. */

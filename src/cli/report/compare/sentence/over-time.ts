@@ -3,11 +3,12 @@
 import type { Unit } from '../../../model/mod.ts'
 import { formatDate, formatPercent, formatValue, plural } from '../../../shared/format.ts'
 import type { Tone } from '../../shown.ts'
-import { type Change, RUNS_MIN } from '../changes.ts'
 import { differenceOf, isChange, sampleOf } from '../difference.ts'
+import { RUNS_MIN } from '../history.ts'
 import { type Grid, type GridRow, isMeasured } from '../rows.ts'
 import { isSound, type MeasuredRun } from '../table/runs.ts'
 import { type FollowedRow, latestOf, shareOf, toneOf } from '../trend.ts'
+import type { Change } from '../types.ts'
 import { figuresText, figureText, openQuestionIn, type Sentence, unitOf, withUnit } from './words.ts'
 
 interface Found extends FollowedRow {
