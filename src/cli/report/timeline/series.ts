@@ -9,7 +9,7 @@ import type { Samples } from './stage-samples.ts'
 /** What an agent did from the end of its last row up to `second`. */
 export type SeriesRow = Pick<PerfRow, 'second' | 'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us'>
 
-/** `start`: seconds between the agreed start of the stage and that of the agent. */
+/** `start`: seconds between the start of the load and that of the agent. */
 interface AgentRows {
   readonly name: string
   readonly start: number
@@ -21,19 +21,22 @@ export function seriesOf(
   samples: readonly Samples[],
   observed: readonly Observation[] = [],
 ): StageSeries[] {
-  const step = stepOf(stages, samples)
-  return stages.flatMap(({ sequence, from, agents }) => {
-    const startOf = (agent: string) => Math.max(0, (agents.find(({ name }) => name === agent)?.from ?? from) - from)
+  const seconds = sum(stages, ({ from, agents }) => Math.max(from, ...agents.map(({ to }) => to)) - from)
+  const step = stepOf(samples, seconds, pointsOfEach(new Set(samples.map(({ agent }) => agent)).size))
+  return stages.flatMap(({ sequence, from: released, agents }) => {
+    const startOf = (agent: string) => Math.max(released, agents.find(({ name }) => name === agent)?.from ?? released)
     const own = samples.filter((one) => one.sequence === sequence)
     // Only folders of format 5 have these rows: their samples lack the work of lost processes.
     const heard = observed.filter(({ work }) => work?.sequence === sequence)
     const names = new Set([...own.map(({ agent }) => agent), ...heard.map(({ name }) => name)])
+    // Agents get ready after the release. That wait would look like a slow first second.
+    const from = Math.min(...[...names].map(startOf))
     const rows = [...names].map((name) => {
       const former = heard.flatMap((one) => (one.name === name ? (one.work?.rows ?? []) : []))
       const reported = own.find(({ agent }) => agent === name)?.rows ?? []
       return {
         name,
-        start: startOf(name),
+        start: startOf(name) - from,
         rows: inOrder([...former.map((row) => ({ ...row, p50Us: 0 })), ...reported]),
       }
     })
@@ -51,15 +54,13 @@ function inOrder(rows: readonly SeriesRow[]): SeriesRow[] {
   return kept
 }
 
-/** The samples' own interval, or a multiple of it if there are too many for one page. */
-function stepOf(stages: readonly ReportStage[], samples: readonly Samples[]): number {
+/** The samples' own interval, or a multiple of it if `seconds` would have more than `most` intervals. */
+export function stepOf(samples: readonly Samples[], seconds: number, most: number): number {
   const intervals = samples.flatMap(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
   const interval = medianOf(intervals) || 1
   // Rounds jitter away: to whole seconds, or to tenths for shorter intervals.
   const own = interval >= 0.75 ? Math.round(interval) : Math.max(0.1, Math.round(interval * 10) / 10)
-  const agents = new Set(samples.map(({ agent }) => agent)).size
-  const seconds = sum(stages, ({ from, agents }) => Math.max(from, ...agents.map(({ to }) => to)) - from)
-  return own * Math.max(1, Math.ceil(seconds / own / pointsOfEach(agents)))
+  return own * Math.max(1, Math.ceil(seconds / own / most))
 }
 
 /** `round` shortens the values for a page that contains many. */
