@@ -180,6 +180,14 @@ export const METRICS = {
 
 export type MetricName = keyof typeof METRICS
 
+/** From `mean` to `max`. An operation has each of them in the field NAMEUs. */
+export const LATENCY_METRICS: readonly string[] = Object.entries<Metric>(COMMON_METRICS).flatMap(([name, { tail }]) =>
+  tail === undefined ? [] : name,
+)
+
+/** From `p50` to `p999`. */
+export const PERCENTILE_METRICS: readonly string[] = LATENCY_METRICS.filter((name) => /^p\d+$/.test(name))
+
 /** Each listing has them, but older results don't know their values. */
 export const LISTING_METRICS: readonly string[] = ['names', 'names_per_listing'] satisfies MetricName[]
 

@@ -1,6 +1,7 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
+import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS } from '../model/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'
@@ -82,9 +83,18 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     events: eventsOf(summary, { stages, agents, leaders }),
     series,
     curves,
+    latencies: LATENCY_METRICS.map(latencyColumnOf),
     yaml: plan,
     ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
+  }
+}
+
+function latencyColumnOf(metric: string): ReportData['latencies'][number] {
+  const title = metricOf(metric)?.title ?? metric
+  return {
+    title: PERCENTILE_METRICS.includes(metric) ? title : title.charAt(0).toUpperCase() + title.slice(1),
+    key: `${metric}Us` as ReportData['latencies'][number]['key'],
   }
 }
 

@@ -44,6 +44,8 @@ export interface ReportData extends Readonly<Summary> {
   readonly events: readonly ReportEvent[]
   readonly series: readonly StageSeries[]
   readonly curves: readonly LatencyCurve[]
+  /** The columns of the tables of latencies. */
+  readonly latencies: readonly { readonly title: string; readonly key: keyof OpFigures & `${string}Us` }[]
   /** As submitted. */
   readonly yaml: string
   /** Names of the files beside the page; empty for pages without a folder. */

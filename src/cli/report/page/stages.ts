@@ -16,7 +16,7 @@ import { resultsPart } from './results.ts'
 import { cell, type Detail, detailsTable } from './table.ts'
 import { folded } from './view.ts'
 
-export function stagesSection({ stages, overview }: ReportData): HTMLElement {
+export function stagesSection({ stages, overview, latencies }: ReportData): HTMLElement {
   if (stages.length === 0) return section('results', 'Results', muted('No stage has finished yet.'))
   const rowsOf = (stage: ReportStage, { ops }: { readonly ops: readonly OpFigures[] } = stage) =>
     ops.map((one) => ({ stage, ...one }))
@@ -24,12 +24,13 @@ export function stagesSection({ stages, overview }: ReportData): HTMLElement {
   const byAgent = () =>
     stages.flatMap((stage) => stage.agents.flatMap((agent) => rowsOf(stage, agent).map((row) => ({ agent, ...row }))))
   const names = stages.some(({ ops }) => ops.some(isListing)) ? NAMES : []
+  const figures = [...FIGURES, ...latencies.map(latencyColumn)]
   const details = [
     folded('ops', 'All percentiles', () =>
-      detailsTable('Results by stage and operation, all agents', byOp(), [STAGE, ...FIGURES, ...names]),
+      detailsTable('Results by stage and operation, all agents', byOp(), [STAGE, ...figures, ...names]),
     ),
     folded('by agent', 'Results by agent', () =>
-      detailsTable('Results by stage, agent and operation', byAgent(), [...BY_AGENT, ...names]),
+      detailsTable('Results by stage, agent and operation', byAgent(), [STAGE, AGENT, ...figures, CPU, ...names]),
     ),
     folded('stages', 'Run times, waits and policies', () => detailsTable('Stages', stages, STAGES)),
   ]
@@ -48,15 +49,6 @@ export function stageName({ stages, open }: ReportData, sequence: number): strin
 type Row = OpFigures & { readonly stage: ReportStage }
 
 const STAGE: Detail<Row> = ['Stage', ({ stage }) => `${stage.sequence} ${stage.name}`]
-const LATENCIES = {
-  Mean: 'meanUs',
-  p50: 'p50Us',
-  p90: 'p90Us',
-  p95: 'p95Us',
-  p99: 'p99Us',
-  'p99.9': 'p999Us',
-  Max: 'maxUs',
-} as const
 
 const FIGURES: readonly Detail<Row>[] = [
   ['Op', ({ op }) => op],
@@ -67,14 +59,13 @@ const FIGURES: readonly Detail<Row>[] = [
   ],
   ['IOPS', ({ opsPerSecond }) => cell(opsPerSecond, formatRate)],
   ['MiB/s', ({ mibPerSecond }) => cell(mibPerSecond || null, formatRate)],
-  ...Object.entries(LATENCIES).map(
-    ([title, key]): Detail<Row> => [
-      title,
-      (row) => cell(row.count === 0 && !row.unanswered ? null : row[key], (us) => formatMeasured(us, 'us')),
-      { unit: 'us' },
-    ],
-  ),
 ]
+
+function latencyColumn({ title, key }: ReportData['latencies'][number]): Detail<Row> {
+  const cellOf = (row: Row) =>
+    cell(row.count === 0 && !row.unanswered ? null : row[key], (us) => formatMeasured(us, 'us'))
+  return [title, cellOf, { unit: 'us' }]
+}
 
 function isListing({ op, count }: Pick<Row, 'op' | 'count'>): boolean {
   return (op === 'list' || op === 'versions') && count > 0
@@ -94,11 +85,13 @@ function whoseTime({ processes = [], partial, lateByMs, seconds }: AgentFigures)
   return lateByMs === undefined ? '' : ' (since its return)'
 }
 
-const BY_AGENT: readonly Detail<Row & { readonly agent: AgentFigures }>[] = [
-  STAGE,
-  ['Agent', ({ agent }) => agent.name + whoseTime(agent)],
-  ...FIGURES,
-  ['CPU', ({ agent }) => cell(agent.cpu.host, formatPercent), { hint: "CPU use of the agent's whole host" }],
+type AgentDetail = Detail<Row & { readonly agent: AgentFigures }>
+
+const AGENT: AgentDetail = ['Agent', ({ agent }) => agent.name + whoseTime(agent)]
+const CPU: AgentDetail = [
+  'CPU',
+  ({ agent }) => cell(agent.cpu.host, formatPercent),
+  { hint: "CPU use of the agent's whole host" },
 ]
 
 const WAIT = { unit: 'ms', hint: 'Longest time that an agent waited for the others' }

@@ -13,6 +13,7 @@ import {
   isNarrow,
   type MetricExpectation,
   metricOf,
+  PERCENTILE_METRICS,
   type RunSummary,
   resultOf,
   type StageOutline,
@@ -50,8 +51,6 @@ const STORAGE_FAILURES: readonly string[] = [
   'STORE_REFUSED',
   'CONNECTION_LOST',
 ] satisfies IoErrorCode[]
-
-const PERCENTILES = ['p50', 'p90', 'p95', 'p99', 'p999']
 
 /** `first`: the sequence of the first iteration without a release. */
 export function standingCauses(
@@ -165,10 +164,10 @@ function brokenLimits(
 
     const share = isNarrow(limit) ? 0 : shareDone(result, limit, work)
     if (share === 0 || (tail === undefined && limit.metric !== 'errors')) return false
-    if (!PERCENTILES.includes(limit.metric)) return missed({ ...limit, limit: limit.limit / share }).length > 0
+    if (!PERCENTILE_METRICS.includes(limit.metric)) return missed({ ...limit, limit: limit.limit / share }).length > 0
 
     // After a fifth of the operations, a slow p90 means that over 2 % of all are slow, which breaks a limit for the p99.
-    const telling = PERCENTILES.filter((metric) => (metricOf(metric)?.tail ?? 0) * share > (tail ?? 0))
+    const telling = PERCENTILE_METRICS.filter((metric) => (metricOf(metric)?.tail ?? 0) * share > (tail ?? 0))
     return telling.some((metric) => missed({ ...limit, metric }).length > 0)
   }
 
