@@ -7,7 +7,7 @@ import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { refuseFioFlags } from '../../src/cli/commands/load/fio/offer.ts'
 import { describeFailure } from '../../src/cli/shared/failure.ts'
-import { LANES_MAX } from '../../src/io/mod.ts'
+import { DEPTH_MAX } from '../../src/io/mod.ts'
 import { read } from '../docs/pages.ts'
 import { fioLineOf } from '../fio-judge/generate.ts'
 import { planOf } from './translate.ts'
@@ -34,6 +34,7 @@ const JOB = '--name=t --directory=/mnt/x --size=1G'
 const DIRECT = `${JOB} --direct=1 --ioengine=libaio`
 const TIMED = `${DIRECT} --time_based --runtime=30`
 const DEVICE = '--name=t --filename=/dev/none --direct=1 --ioengine=libaio'
+const DRIVES = `${DEVICE} --filename=/dev/no1:/dev/no2:/dev/no3`
 
 it.each([
   [JOB, 'file:///mnt/x read --size 1GiB --block-size 4KiB --jobs 1 --depth 1 --once'],
@@ -95,10 +96,31 @@ it.each([
   [`${TIMED} --rate=1m --rate_process=poisson`, '--io-rate 1MiB/s --set io_rate.distribution=exponential'],
   [`${TIMED} --rw=randrw --rwmixread=90 --rate_iops=100`, 'randread:50,randwrite:50'],
   [`${TIMED} --rw=randrw --rate_iops=300,100 --numjobs=2`, '--io-rate 800'],
-  [`${TIMED} --numjobs=64 --iodepth=1024`, `--jobs 64 --depth ${LANES_MAX / 64}`],
+  [`${TIMED} --numjobs=64 --iodepth=1024`, `--jobs 64 --depth ${DEPTH_MAX / 64}`],
   [`${DEVICE} --size=100%`, '/dev/none read --block-size'],
   [`${DEVICE} --rw=write --filesize=2500G`, '--size 2500GiB'],
   [`${DEVICE} --rw=randrw --offset=1g --size=2g`, '--size 2GiB --set offset=1GiB'],
+  [
+    `${DIRECT} --directory=/a:/b --numjobs=8 --iodepth=4`,
+    '/a /b read --size 1GiB --block-size 4KiB --jobs 4 --depth 4',
+  ],
+  [
+    `${DIRECT} --directory=/a:/b:/c --numjobs=2 --rate_iops=50`,
+    '/a /b read --size 1GiB --block-size 4KiB --jobs 1 --depth 1 --once --io-rate 50',
+  ],
+  [
+    `--direct=1 --filename=/a/f:/b/f --size=1g --numjobs=2`,
+    '/a /b read --size 512MiB --count 1 --block-size 4KiB --jobs 1',
+  ],
+  [
+    `${DRIVES} --numjobs=6 --iodepth=8 --size=3g`,
+    '/dev/no1 /dev/no2 /dev/no3 read --size 1GiB --block-size 4KiB --jobs 2 --depth 8',
+  ],
+  [`${DRIVES} --numjobs=4 --iodepth=24 --rate_iops=300`, '--jobs 2 --depth 16 --once --io-rate 400'],
+  [
+    '--direct=1 --ioengine=libaio --numjobs=4 --iodepth=128 --name=a --filename=/dev/no1 --name=b --filename=/dev/no2',
+    '/dev/no1 /dev/no2 read --block-size 4KiB --jobs 4 --depth 128',
+  ],
 ])('the line for %s has "%s"', async (fio, words) => {
   const line = lineIn(await answerTo(fio))
   expect(line).toContain(words)
@@ -111,6 +133,9 @@ it.each([
   [`${TIMED} --iodepth=8 --iodepth_batch=8`, 'in batches'],
   [`${TIMED} --cpus_allowed=0-3`, 'nothing for --cpus_allowed=0-3'],
   [`${JOB} --ramp_time=5`, '--ramp_time=5 is left out'],
+  [DRIVES, 'a slow one holds the others back'],
+  [DRIVES, 'equal shares for the targets give 3'],
+  [`${DIRECT} --directory=/a:/b --numjobs=3`, 'Here each gets 2'],
   [`${DEVICE} --rw=write`, 'destroys the data on /dev/none'],
   [`${DEVICE} --rw=randrw`, 'the first 1GiB'],
   [`${DIRECT} --bs=4KiB`, 'is 4,000 bytes'],
@@ -136,7 +161,7 @@ it.each([
   '--fsync=32',
   '--rate_iops=,100',
   '--name=second',
-  '--directory=/mnt/a:/mnt/b',
+  '--filename=/a/1:/a/2:/b/1',
 ])('%s gets no line, but the way to fio itself', async (option) => {
   const answer = await answerTo(`${JOB} --rw=rw ${option}`)
   expect(answer).toContain(option)

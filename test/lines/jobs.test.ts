@@ -44,7 +44,9 @@ it.for([
   ['/mnt/x get --depth 1,8', '/mnt/x get --concurrency 1,8'],
   ['/mnt/x read --jobs 3 --concurrency 8', '/mnt/x read --jobs 3 --depth 3'],
   ['/mnt/x read --jobs 2 --depth 2 --concurrency 8', '/mnt/x read --jobs 2 --depth 2'],
-  ['/mnt/x read --jobs 16 --depth 1024', '/mnt/x read --jobs 16 --depth 128'],
+  ['/mnt/x read --jobs 16 --depth 1024', '/mnt/x read --jobs 16 --depth 512'],
+  ['/mnt/x /mnt/y read --jobs 16 --depth 512', '/mnt/x /mnt/y read --jobs 16 --depth 256'],
+  ['file:///mnt/x read --concurrency 4096', 'file:///mnt/x read --concurrency 2048'],
 ] as const)('%s is refused, and offers %s', async ([line, offered]) => {
   expect(await workingLine(line)).toBe(offered)
 })

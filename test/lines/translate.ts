@@ -4,17 +4,16 @@ import { parseCommandLine } from '../../src/cli/arguments/parse-arguments.ts'
 import { checkedPlan } from '../../src/cli/commands/load/checked-plan.ts'
 import type { Line } from '../../src/cli/commands/load/line.ts'
 import { checkLine, type Room } from '../../src/cli/commands/load/refusals.ts'
-import { siteOf, withAgentsCounted } from '../../src/cli/commands/load/site.ts'
+import { chooseTargets, siteOf } from '../../src/cli/commands/load/site.ts'
 import { stagesOfLine } from '../../src/cli/commands/load/translate.ts'
-import { chooseTarget } from '../../src/cli/commands/own-target.ts'
 import { localPeerNames, type Plan, withAgents } from '../../src/cli/plan/mod.ts'
 import { pacelineArguments } from '../docs/pages.ts'
 
 /** `text`: all after "paceline load". */
 export async function planOf(text: string, room?: Room): Promise<Plan> {
   const { options: line } = parseCommandLine(pacelineArguments(`paceline load ${text}`) ?? [], {}) as { options: Line }
-  const target = await chooseTarget('load', line.target, { ...line, endpoint: null })
-  const site = siteOf(line, target, (await withAgentsCounted(target.command)).agents)
+  const { targets, agents } = await chooseTargets(line)
+  const site = siteOf(line, targets, agents)
   checkLine(line, site, room)
 
   const plan = await checkedPlan(line, site, stagesOfLine(line, site))

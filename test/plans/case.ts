@@ -34,6 +34,7 @@ export interface Entry extends OtherKeys {
   /** Names, or numbers from 1. */
   agents?: (string | number)[]
   credentials?: string[]
+  lane_group?: string
   size?: number | SizeRange
   block_size?: number
   batch_size?: number

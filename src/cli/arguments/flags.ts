@@ -17,6 +17,8 @@ export interface About {
   readonly takesOperands?: true | 'all'
   /** One of these words may follow a switch, and is then its value. */
   readonly words?: readonly string[]
+  /** An optional operand only takes words with this character, and only before those of later operands. */
+  readonly mark?: string
 }
 
 const table = z.registry<About>()
@@ -38,6 +40,17 @@ export const REPEATS_MAX = 64
 
 export function repeatable<T extends z.ZodType>(value: string, type: T, help: string, most = REPEATS_MAX) {
   return flag(value, z.array(type).max(most, `was given more than ${most} times`).readonly().default([]), help)
+}
+
+/** More operands of the kind before it. `mark` tells them from those that follow. */
+export function further<T extends z.ZodType>(value: string, type: T, mark: string) {
+  const own = z
+    .array(type)
+    .max(REPEATS_MAX - 1, `there can be at most ${REPEATS_MAX}`)
+    .readonly()
+    .default([])
+  table.add(own, { value, help: '', mark })
+  return own
 }
 
 /** A flag that a shell pattern can follow, as in `--compare nightly/*`. */

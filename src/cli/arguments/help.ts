@@ -77,10 +77,10 @@ function entryLines(name: string, text: string): string[] {
 }
 
 export function usageOf({ name, operands }: CommandSpec): string {
-  return [
-    name,
-    ...operands.map(({ required, value }) => (required || value?.endsWith('...') ? value : `[${value}]`)),
-  ].join(' ')
+  const shown = operands.map(({ required, value, mark }) =>
+    required || (value?.endsWith('...') && mark === undefined) ? value : `[${value}]`,
+  )
+  return [name, ...shown].join(' ')
 }
 
 export function sentence(text: string): string {

@@ -14,8 +14,8 @@ import {
   secretFile,
   settings,
 } from './common-flags.ts'
-import { count, duration, flag, optional, place, repeatable, toggle, toggleOr } from './flags.ts'
-import { blockSizes, depths, endpoints, objectCount, phase, rates, sizes } from './load-values.ts'
+import { count, duration, flag, further, optional, peerName, place, repeatable, toggle, toggleOr } from './flags.ts'
+import { blockSizes, concurrencies, depths, endpoints, objectCount, phase, rates, sizes } from './load-values.ts'
 
 const WEEK_MS = 7 * 86_400_000
 
@@ -24,6 +24,7 @@ export const load = command({
   summary: 'run exactly the load that one line names, on a folder, a bucket or a raw device',
   options: {
     target: flag('TARGET', place),
+    otherTargets: further('TARGET...', place, '/'),
     phases: repeatable('PHASE...', phase, ''),
     size: optional(
       'SIZE,...',
@@ -40,7 +41,7 @@ export const load = command({
       blockSizes,
       'size of each read, write or range (default: 4KiB if random, else 1MiB); in a put or get of a file, that of each call',
     ),
-    concurrency: optional('N,...', depths, 'queue depth of each agent: jobs times depth (default: 16)'),
+    concurrency: optional('N,...', concurrencies, 'queue depth of each agent: jobs times depth (default: 16)'),
     jobs: optional(
       'N,...',
       depths,
@@ -69,14 +70,24 @@ export const load = command({
       'sync each put of a file, and each write; "--sync end" syncs writes once, within the measured time',
     ),
     verify: toggle('compare all that is read with what was written'),
-    existing: toggle('read the existing objects of the target and its subfolders; write and delete nothing'),
+    data: optional(
+      'NAME',
+      peerName,
+      'keep prepared data in this folder below the target, and use what earlier lines have kept there',
+    ),
+    deleteData: toggle('delete the data set that --data names, and measure nothing'),
+    existing: toggle(
+      "use the existing objects of the target and its subfolders; with --allow, also write blocks to a device or to Paceline's files",
+    ),
     noCleanup: toggle('keep the data, and print the lines that read it again and delete it'),
     notShared: toggle('each host has its own storage under this name, such as a local disk'),
     printPlan: toggle('print the plan of this line, and run nothing'),
     set: settings(
       'set any other key of a plan, such as create_bucket=true, part_size=8MiB, checksum=md5, folder=per_lane or expect.p99_below=5ms; may be repeated',
     ),
-    allow: allow('for a raw device: permit writes, which destroy its data. Name exactly that device'),
+    allow: allow(
+      'permit writes to a raw device, which destroy its data, or with --existing; repeat it for each target',
+    ),
     ...hosts,
     port,
     agents: agents('number of local agents (default: 1) or pods (default: 3)'),
@@ -89,13 +100,17 @@ export const load = command({
     ),
     ...launching,
   },
-  rules: [lingerAlone, ...hostRules([])],
+  rules: [
+    lingerAlone,
+    { given: ['deleteData'], without: ['data'], error: '--delete-data needs --data NAME' },
+    ...hostRules([]),
+  ],
   intro: [
     'Phases run in order. Each is an operation, or a mix such as get:70,put:30. Whole objects or files: put, get, stat, list, delete. Blocks: read and write in order, randread and randwrite at random; in a bucket, these reads get ranges. Files also have mkdir, rmdir, rename and setattr, and buckets copy, tag, versions and multi_delete.',
     'A phase uses what an earlier one has written; other data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give lists to one or two flags: each combination gets a row.',
   ],
   notes: [
-    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C.',
+    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C. With several targets of one kind, flags count for each.',
     'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile in ~/.aws, or --vm-identity. Other hosts do not get your environment: give them these variables with --env-file.',
     'On a raw device, a line that only reads never writes. Without --size, a line that reads and writes uses the first 1GiB, and others the whole device.',
     exitCodes,
@@ -119,7 +134,7 @@ const OTHER_FLAGS: Readonly<Record<string, string>> = {
   '--sync': '--fsync --fdatasync',
   '--sync end': '--end_fsync -e',
   '--verify': '--do_verify',
-  '--no-cleanup': '--keep-data --noclear --keep -k',
+  '--data NAME, or --no-cleanup': '--keep-data --noclear --keep -k',
   '--existing': '--list-existing --skip-prepare',
   '--not-shared': '--nosvcshare',
   '--print-plan': '--dry-run --dryrun',

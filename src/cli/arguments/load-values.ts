@@ -1,7 +1,7 @@
 /** The phases and the lists of `paceline load`. Pure. */
 
 import { z } from 'zod'
-import { OPS, type OpName } from '../../io/mod.ts'
+import { DEPTH_MAX, OPS, type OpName } from '../../io/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
 import { binarySpelling, parseByteRate, parseCount, parseSize, within } from '../language/quantities.ts'
 import { wordsOfList } from '../language/ranges.ts'
@@ -14,6 +14,7 @@ export type Phase = readonly { readonly op: LoadOp; readonly weight: number }[]
 
 const LOAD_OPS: readonly LoadOp[] = [...OPS, 'randread', 'randwrite', 'multi_delete']
 const LIST_LENGTH_MAX = 100
+const ADVICE_ON_TARGETS = 'The target comes first, and further ones need a slash, as in ./b'
 
 /** What fio, warp and elbencho call a phase. */
 const OTHER_PHASES: ReadonlyMap<string, string> = new Map([
@@ -39,11 +40,12 @@ export const phase = path.transform((text, context): Phase => {
 
   for (const part of text.toLowerCase().split(',')) {
     const [, word = '', weight] = /^([a-z_-]+)(?::(\d{1,6}(?:\.\d{1,3})?)%?)?$/.exec(part.trim()) ?? []
-    if (word === '')
-      return refuse(
-        context,
-        `"${text}" must be an operation such as get, or a mix such as get:70,put:30. The target comes first`,
-      )
+    if (word === '') {
+      const advice = text.includes('/')
+        ? 'Targets come before the phases, and --allow takes one path'
+        : ADVICE_ON_TARGETS
+      return refuse(context, `"${text}" must be an operation such as get, or a mix such as get:70,put:30. ${advice}`)
+    }
 
     const op = LOAD_OPS.find((one) => one === word)
     if (op === undefined) return refuse(context, `"${word}" isn't an operation: ${adviceOnOp(word)}`)
@@ -61,7 +63,7 @@ export const phase = path.transform((text, context): Phase => {
 
 function adviceOnOp(word: string): string {
   const meant = OTHER_PHASES.get(word) ?? nearestWord(word, LOAD_OPS)
-  return meant === undefined ? `use ${LOAD_OPS.join(', ')}` : `did you mean ${meant}?`
+  return meant === undefined ? `use ${LOAD_OPS.join(', ')}. ${ADVICE_ON_TARGETS}` : `did you mean ${meant}?`
 }
 
 /** Values with commas between them. `read` returns undefined for a wrong one. */
@@ -85,7 +87,10 @@ const bytesOf = (text: string): number | undefined => parseSize(binarySpelling(t
 
 export const sizes = listOf('a size such as 4k or 1g', (text) => within(bytesOf(text), 0, 2 ** 50))
 export const blockSizes = listOf('a size from 1 byte to 1g, such as 4k', (text) => within(bytesOf(text), 1, 2 ** 30))
-export const depths = listOf('a number from 1 to 65536', (text) => within(parseCount(text), 1, 65_536))
+const countsUpTo = (most: number) => listOf(`a number from 1 to ${most}`, (text) => within(parseCount(text), 1, most))
+export const concurrencies = countsUpTo(65_536)
+/** Only files and devices have jobs. */
+export const depths = countsUpTo(DEPTH_MAX)
 
 /** Operations per second, or bytes per second as plans write them. */
 export const rates = listOf('operations per second such as 500, or bytes such as 200MiB/s', (text) => {

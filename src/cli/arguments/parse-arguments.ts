@@ -118,7 +118,7 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
       if (operand === null) throw usageError(`paceline ${command} takes no operand: got "${token.value}"`)
-      const next = operands.find(({ key, repeatable }) => repeatable || values[key] === undefined)
+      const next = operandFor(token.value, spec, values)
       if (next === undefined) {
         if (taker === undefined) {
           throw usageError(`paceline ${command} takes one ${operands.at(-1)?.value}: got "${token.value}" as well`)
@@ -153,6 +153,13 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     )
   }
   throw usageError(`${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
+}
+
+function operandFor(word: string, { operands }: CommandSpec, values: Values): FlagSpec | undefined {
+  return operands.find(({ key, repeatable, mark }, at) => {
+    if (mark === undefined) return repeatable || values[key] === undefined
+    return word.includes(mark) && operands.slice(at + 1).every((later) => values[later.key] === undefined)
+  })
 }
 
 function flagValue({ name, value: placeholder, words }: FlagSpec, value: string | undefined): string | boolean {

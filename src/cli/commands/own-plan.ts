@@ -13,7 +13,11 @@ export const CLEANUP: Keys = {
 }
 
 /** Writes a raw device in order, without being a result. `end`: the key that ends it. */
-export function deviceFill(blockSize: string, end: Keys, region: Keys = {}): Keys {
+export function deviceFill(
+  blockSize: string,
+  end: Keys,
+  region: Keys = {},
+): Keys & { readonly workload: readonly Keys[] } {
   const workload = [{ op: 'write', ...region, block_size: blockSize, pattern: 'sequential', sync: 'end' }]
   return { name: 'fill', type: 'execute', setup: true, ...end, concurrency: 4, workload }
 }

@@ -116,14 +116,22 @@ export function usableDevice(place: string, allow: readonly string[]): ReturnTyp
 }
 
 /** What to say after reads of a device that the run hasn't written. `bytes`: the part that it has read; null: all. */
-export function adviceOnFill({ place, command }: Target, bytes: number | null, notShared = false): string[] {
+export function adviceOnFill(
+  targets: readonly [Target, ...Target[]],
+  bytes: number | null,
+  notShared = false,
+): string[] {
+  const [{ command }] = targets
+  const places = targets.map(({ place }) => place)
   const size = bytes === null ? null : sizeText(bytes)
   const agents = command.kubernetes ? (command.agents?.toString() ?? null) : null
-  const flags = flagWords({ once: true, size, notShared, ...placeFlags(command), agents, allow: place })
+  const flags = flagWords({ once: true, size, notShared, ...placeFlags(command), agents, allow: places })
 
   return [
-    'To fill the device first, which destroys its data:',
-    commandLine([...srunWords(command), 'paceline', 'load', place, 'write', ...flags]),
+    places.length > 1
+      ? 'To fill the devices first, which destroys their data:'
+      : 'To fill the device first, which destroys its data:',
+    commandLine([...srunWords(command), 'paceline', 'load', ...places, 'write', ...flags]),
   ]
 }
 

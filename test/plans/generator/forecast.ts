@@ -175,7 +175,7 @@ class Forecast {
       const mix = workload.filter((other) => performs(agent, other))
       const share = weightOf(entry) / mix.reduce((sum, other) => sum + weightOf(other), 0)
       const followsWeights = mix.every(
-        (other) => (other.credentials ?? other.io_rate ?? other.concurrency) === undefined,
+        (other) => (other.credentials ?? other.lane_group ?? other.io_rate ?? other.concurrency) === undefined,
       )
 
       if (mix.length === 1 && tasks !== undefined) least += Math.floor(tasks / (entry.versions ?? 1))

@@ -200,6 +200,7 @@ function addRoles(random: Prng, given: Case, stage: Stage, workload: readonly En
     if (random.chance(0.15)) entry.name = `entry-${at + 1}`
     if (random.chance(0.08)) entry.concurrency = 1
     if (random.chance(0.05)) entry.io_rate = 200
+    if (random.chance(0.1)) entry.lane_group = random.pick(['left', 'right'])
   }
 }
 

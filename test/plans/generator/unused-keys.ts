@@ -57,6 +57,10 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
     keys: { execute: 'files_per_job', hybrid: 'files_per_job' },
   },
   {
+    reason: 'They are about the data of earlier runs. test/e2e/load-data.test.ts has them.',
+    keys: { prepare: 'keep', cleanup: 'data_sets', execute: 'only_own_files', hybrid: 'only_own_files' },
+  },
+  {
     reason: 'They say how agents are started.',
     keys: { distributed: 'agent_ready_timeout ssh', agents: 'address' },
   },

@@ -30,7 +30,7 @@ function asTyped(sentence: string): string {
 
 /** Whatever `--set` changes, the line stays in its folder, and one that only reads existing data writes nothing. */
 function checkPlaces(plan: Plan, agents: readonly string[], line: Line, { kind, uris }: Site): void {
-  const isReadOnly = line.existing || (kind === 'device' && opsIn(...line.phases).every(changesNothing))
+  const isReadOnly = (line.existing || kind === 'device') && opsIn(...line.phases).every(changesNothing)
   const plain = (uri: string): string => localPath(uri) ?? uri
   const advice = 'For that, give the output of --print-plan to "paceline run"'
 
@@ -39,5 +39,12 @@ function checkPlaces(plan: Plan, agents: readonly string[], line: Line, { kind, 
 
     const isInside = uris.some((own) => isBelow(plain(uri), plain(own))) && !uri.includes('/../')
     if (!isInside) throw usageError(`--set would let this line use ${uri}, outside its own folder. ${advice}`)
+  }
+
+  const works = line.existing ? plan.stages.map((stage) => stage.workFor(agents[0] ?? '', agents)) : []
+  for (const work of works.filter((one) => 'ops' in one)) {
+    const mayWrite = kind === 'device' || work.onlyOwnFiles === true
+    const other = work.ops.find(({ op }) => !changesNothing(op) && !(op === 'write' && mayWrite))
+    if (other !== undefined) throw usageError(`--set would let this line ${other.op} any existing file. ${advice}`)
   }
 }

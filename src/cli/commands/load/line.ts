@@ -18,9 +18,37 @@ export type Line = Options<'load'>
 /** All that the translation knows besides the line. */
 export interface Site {
   readonly kind: Target['kind']
-  /** Where the plan works, through each gateway. */
+  /** Where the plan works: in each target, or in the only one through each gateway. */
   readonly uris: readonly string[]
+  /** One for each target. */
+  readonly places: readonly Place[]
   readonly agents: number
+}
+
+/** How the plan names what is in one target. Each start is empty, or ends with a slash. */
+export interface Place {
+  /** Of its rows and its lanes. Null for the only target. */
+  readonly name: string | null
+  /** Starts the paths of temporary or existing objects. For a device, it is the whole path. */
+  readonly own: string
+  /** Starts the paths in the data set. */
+  readonly kept: string
+}
+
+export const USUAL_DEPTH = 16
+
+export function targetsOf({ target, otherTargets }: Line): string[] {
+  return [target, ...otherTargets]
+}
+
+/** The part of a line that names these. */
+export function withTargets([target = '', ...otherTargets]: readonly string[]): Pick<Line, 'target' | 'otherTargets'> {
+  return { target, otherTargets }
+}
+
+/** A line without phases and flags. */
+export function usualLine(target: string): Line {
+  return load.schema.parse({ target }).options
 }
 
 /** The flags that take lists. The first one changes slowest. */
@@ -112,7 +140,7 @@ export function sizeSet(line: Line): SizeSpec | undefined {
 /** The whole command, to be copied. */
 export function lineText(line: Line): string {
   const { target, phases, size, blockSize, duration, warmup, linger, runAs } = line
-  const usual: Readonly<Record<string, unknown>> = load.schema.parse({ target }).options
+  const usual: Readonly<Record<string, unknown>> = usualLine(target)
   const values: Readonly<Record<string, unknown>> = {
     ...line,
     size: size?.map(shortSizeText),
@@ -130,5 +158,5 @@ export function lineText(line: Line): string {
 
     return flagWords({ [key]: value === true || (repeatable && Array.isArray(value)) ? value : String(value) })
   })
-  return commandLine([...srunWords(line), 'paceline', 'load', target, ...phases.map(phaseText), ...flags])
+  return commandLine([...srunWords(line), 'paceline', 'load', ...targetsOf(line), ...phases.map(phaseText), ...flags])
 }

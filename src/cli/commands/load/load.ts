@@ -7,37 +7,30 @@ import { tellEnd } from '../../session/ending.ts'
 import { plural } from '../../shared/format.ts'
 import { printJson } from '../../terminal/json.ts'
 import { say } from '../../terminal/say.ts'
-import { chooseTarget, type Target } from '../own-target.ts'
 import { checkedPlan } from './checked-plan.ts'
-import { isOnBlocks, type Line, opsIn, type Site } from './line.ts'
+import type { Line, Site } from './line.ts'
 import { checkLine } from './refusals.ts'
-import { adviceOnLoad, adviceOnMount, announcementOf, linesOnKept } from './sentences.ts'
+import { adviceOnLoad, adviceOnMount, announcementOf, linesOnDataSet, linesOnKept } from './sentences.ts'
 import { changesWrites, notesOnSecrets } from './settings.ts'
-import { roomOf, siteOf, withAgentsCounted } from './site.ts'
+import { chooseTargets, roomOf, siteOf, type Targets } from './site.ts'
 import type { Stage } from './stages.ts'
-import { stagesOfLine } from './translate.ts'
+import { hasTemporaryData, stagesOfLine } from './translate.ts'
 
 /** Returns the exit code. */
 export async function runLoad(line: Line): Promise<number> {
-  // The text of the plan will have what --set and --no-cleanup say.
-  const flags = { ...line, endpoint: line.endpoint?.[0] ?? null, set: [], noCleanup: false }
-  const mayBeDevice = opsIn(...line.phases).every(isOnBlocks) && !line.target.endsWith('/')
-  const chosen = await chooseTarget('load', line.target, flags, mayBeDevice)
-  const { command, agents } = await withAgentsCounted(chosen.command)
-  const target = { ...chosen, command }
-
-  const site = siteOf(line, target, agents)
+  const { targets, agents } = await chooseTargets(line)
+  const site = siteOf(line, targets, agents)
   checkLine(line, site)
 
   const stages = stagesOfLine(line, site)
   const plan = await checkedPlan(line, site, stages)
   if (line.printPlan) return printPlan(plan, line, site)
 
-  checkLine(line, site, await roomOf(line, target))
+  checkLine(line, site, await roomOf(line, targets))
   for (const note of notesOnSecrets(line)) say(`note: ${note}`)
 
-  const announcement = changesWrites(line) ? undefined : announcementOf(line, target, site, stages)
-  return await start(line, target, site, stages, plan.yaml, announcement)
+  const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages)
+  return await start(line, targets, site, stages, plan.yaml, announcement)
 }
 
 function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): number {
@@ -51,32 +44,40 @@ function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): 
 
 async function start(
   line: Line,
-  target: Target,
+  targets: Targets,
   site: Site,
   stages: readonly Stage[],
   text: string,
   announcement?: string,
 ): Promise<number> {
-  const { kind, place, command } = target
+  const places = targets.map(({ place }) => place)
+  const [{ command: typed }] = targets
+  // A plan needs --allow to delete a data set. This flag says the same.
+  const command = line.deleteData && typed.allow.length === 0 ? { ...typed, allow: site.uris } : typed
   const rows = new Map(stages.map(({ keys, row }) => [keys.name, row ?? keys.name]))
   const show: typeof tellEnd = (end, runId, started, _, advice = []) =>
     tellEnd(end, runId, started, rows, [
       ...advice,
-      ...adviceOnLoad(line, target, end),
+      ...adviceOnLoad(line, targets, end),
       ...adviceOnMount(line, site, end),
+      ...linesOnDataSet(line, targets, stages, end),
     ])
 
-  if (kind === 'device' || line.existing) return await launch(command, { text, announcement, tell: show })
-  if (!line.noCleanup) return await launchInOwnFolder(command, text, [place], announcement, { show })
+  if (!hasTemporaryData(line, site, stages)) {
+    const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) =>
+      show(end, runId, started, rows, line.data === null ? [] : adviceOnDenial(end, places))
+    return await launch(command, { text, announcement, tell })
+  }
+  if (!line.noCleanup) return await launchInOwnFolder(command, text, places, announcement, { show })
 
   const tell: typeof tellEnd = (end, runId, started) => {
-    const denial = adviceOnDenial(end, [place])
+    const denial = adviceOnDenial(end, places)
     const hasBegun = (end.summary?.stages.length ?? 0) > 1
     if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, rows, denial)
 
     // Without its plan, an end offers no second line that deletes the data.
     const { source: _, ...kept } = end
-    show(kept, runId, started, rows, [...denial, ...linesOnKept(line, target, end, end.results.dir, started)])
+    show(kept, runId, started, rows, [...denial, ...linesOnKept(line, targets, stages, end, end.results.dir, started)])
   }
   return await launch(command, { text, announcement, tell })
 }

@@ -1,7 +1,7 @@
 /** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
 
 import { barrierLimits } from '../../../barrier/mod.ts'
-import { isRemote, LANES_MAX, listsNames, type OpName, supports } from '../../../io/mod.ts'
+import { fileLanesLimit, isRemote, listsNames, localPath, type OpName, supports } from '../../../io/mod.ts'
 import { flagName } from '../../arguments/flags.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { shortSizeText } from '../../language/quantities.ts'
@@ -9,6 +9,7 @@ import { storageOfOp } from '../../language/schema-storage.ts'
 import { usageError } from '../../shared/errors.ts'
 import { formatBytes, formatCount, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { deletingData, LOAD_FLAGS } from './data-set.ts'
 import {
   changesNothing,
   combinationsOf,
@@ -29,12 +30,16 @@ import {
   runsOnce,
   type Site,
   sizeSet,
+  targetsOf,
+  USUAL_DEPTH,
+  usualLine,
+  withTargets,
   writesData,
 } from './line.ts'
-import { USUAL_DEPTH, USUAL_DURATION_MS } from './stages.ts'
+import { USUAL_DURATION_MS } from './stages.ts'
 import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
-/** What is known about a storage of this machine. */
+/** What is known about a storage of this machine, for each target. */
 export interface Room {
   /** The free space of a folder, or the size of a device. */
   readonly bytes?: number | null
@@ -42,6 +47,8 @@ export interface Room {
   readonly sectorBytes?: number
   /** The operations that its file system refuses. */
   readonly lacks?: readonly OpName[]
+  /** The folder that --data names exists, so it may have the objects already. */
+  readonly hasDataSet?: boolean
 }
 
 interface Fault {
@@ -59,6 +66,7 @@ const MIB = 2 ** 20
 const CURES_MAX = 40
 
 const RULES: readonly Rule[] = [
+  ofDataSet,
   ofOperations,
   ofMount,
   ofExisting,
@@ -82,7 +90,8 @@ export function checkLine(line: Line, site: Site, room: Room = {}): void {
   if (cured === null) throw usageError(fault.why)
 
   const destroys = site.kind === 'device' && opsIn(...cured.phases).some(writesData)
-  const offer = `This line would work${destroys ? ', and destroy the data on the device' : ''}:`
+  const devices = site.places.length > 1 ? 'devices' : 'device'
+  const offer = `This line would work${destroys ? `, and destroy the data on the ${devices}` : ''}:`
   throw usageError([fault.why, offer, lineText(cured)].join('\n'))
 }
 
@@ -100,7 +109,7 @@ export function curedLine(given: Line, site: Site, room: Room): Line | null {
 }
 
 function faultOf(line: Line, site: Site, room: Room): Fault | null {
-  for (const rule of RULES) {
+  for (const rule of line.deleteData ? [ofDataSet, ofDeletion] : RULES) {
     const [fault] = rule(line, site, room)
     if (fault !== undefined) return fault
   }
@@ -115,6 +124,36 @@ function replacing({ phases }: Line, op: LoadOp, other?: LoadOp): Partial<Line> 
       : phase.map((entry) => (entry.op === op ? { ...entry, op: other } : entry)),
   )
   return { phases: changed.filter((phase) => phase.length > 0) }
+}
+
+function* ofDataSet({ data, deleteData, existing, noCleanup, phases }: Line, { kind }: Site): Iterable<Fault> {
+  if (data === null) return
+
+  if (kind === 'device') {
+    const why = 'A raw device has no folder for --data. With --existing, a line uses it as it is, and fills nothing'
+    yield { why, cure: { data: null, deleteData: false, existing: !deleteData && phases.length > 0 } }
+  }
+  if (existing) {
+    yield { why: '--data uses the objects that exist in its set, so it needs no --existing', cure: { existing: false } }
+  }
+  if (noCleanup) {
+    yield {
+      why: '--data keeps the prepared objects, and always deletes puts. Leave out --no-cleanup',
+      cure: { noCleanup: false },
+    }
+  }
+}
+
+function* ofDeletion(line: Line): Iterable<Fault> {
+  const usual = usualLine(line.target)
+  const flag = LOAD_FLAGS.find((one) => line[one] !== usual[one])
+  if (line.phases.length === 0 && flag === undefined) return
+
+  const idle = flag === undefined ? 'phases' : `--${flagName(flag)}`
+  yield {
+    why: `--delete-data deletes the whole set and measures nothing, so it takes no ${idle}`,
+    cure: deletingData(line),
+  }
 }
 
 const ON_DEVICES: Partial<Record<LoadOp, LoadOp>> = { get: 'read', put: 'write' }
@@ -160,15 +199,27 @@ function* ofMount(line: Line, _: Site, { lacks = [] }: Room): Iterable<Fault> {
   }
 }
 
-function* ofExisting(line: Line, { kind }: Site): Iterable<Fault> {
+function* ofExisting(line: Line, { kind, uris }: Site): Iterable<Fault> {
   if (!line.existing) return
 
-  for (const op of opsIn(...line.phases).filter((one) => !changesNothing(one))) {
-    const cure = kind === 'device' ? replacing(line, op) : { existing: false }
-    yield { why: `--existing only reads, and ${op} would change the target`, cure }
+  const ops = opsIn(...line.phases)
+  for (const op of ops.filter((one) => !changesNothing(one) && !isOnBlocks(one))) {
+    yield {
+      why: `--existing only takes reads, and writes of blocks, but ${op} would change the target`,
+      cure: { existing: false },
+    }
   }
-  if (kind === 'device') return
+  if (kind === 'device') {
+    const why = '--verify needs a device that this line has filled, but --existing fills nothing'
+    if (line.verify) yield { why, cure: { verify: false } }
+    return
+  }
 
+  const write = ops.find(writesData)
+  if (write !== undefined && line.allow.length === 0) {
+    const why = `With --existing, ${write} overwrites the files that Paceline has kept there, so it needs --allow for the target`
+    yield { why, cure: { allow: uris.map((uri) => localPath(uri) ?? uri) } }
+  }
   if (line.size !== null) {
     yield { why: '--size has no effect: with --existing, the objects have their own sizes', cure: { size: null } }
   }
@@ -246,23 +297,22 @@ function* ofJobs(line: Line, { kind }: Site): Iterable<Fault> {
   }
 }
 
-function* ofDepth(line: Line, { kind }: Site): Iterable<Fault> {
-  const { concurrency, jobs, depth } = line
-  if (kind === 'objects' || Math.max(...(concurrenciesOf(line) ?? [])) <= LANES_MAX) return
+function* ofDepth(line: Line, { kind, places }: Site): Iterable<Fault> {
+  const { target, phases, concurrency, jobs, depth } = line
+  const { most, reason } = fileLanesLimit(phases.every(hasOnlyBlocks) && !target.startsWith('file:'))
+  const ofTarget = Math.floor(most / places.length)
+  if (kind === 'objects' || Math.max(...(concurrenciesOf(line) ?? [])) <= ofTarget) return
 
-  const upTo = (values: readonly number[] | null, most: number): number[] | null =>
-    values && [...new Set(values.map((value) => Math.min(value, most)))]
-  if (concurrency !== null) {
-    yield {
-      why: `On files and devices, --concurrency can be at most ${LANES_MAX}`,
-      cure: { concurrency: upTo(concurrency, LANES_MAX) },
-    }
-  }
+  const isTooHigh = `${places.length > 1 ? ` times ${places.length} targets` : ''} is too high: ${reason}`
+  const upTo = (values: readonly number[] | null, limit: number): number[] | null =>
+    values && [...new Set(values.map((value) => Math.min(value, limit)))]
+  if (concurrency !== null)
+    yield { why: `--concurrency${isTooHigh}`, cure: { concurrency: upTo(concurrency, ofTarget) } }
 
-  const fewer = upTo(jobs, LANES_MAX)
+  const fewer = upTo(jobs, ofTarget)
   yield {
-    why: `--jobs times --depth can be at most ${LANES_MAX}`,
-    cure: { jobs: fewer, depth: upTo(depth, Math.floor(LANES_MAX / Math.max(...(fewer ?? [1])))) },
+    why: `--jobs times --depth${isTooHigh}`,
+    cure: { jobs: fewer, depth: upTo(depth, Math.floor(ofTarget / Math.max(...(fewer ?? [1])))) },
   }
 }
 
@@ -270,15 +320,22 @@ function* ofDevice(line: Line, { kind }: Site, room: Room): Iterable<Fault> {
   const { target, allow, count, size, verify } = line
   if (kind !== 'device') return
 
+  const targets = targetsOf(line)
   const ops = opsIn(...line.phases)
   const write = ops.find(writesData)
   if (target.startsWith('file://')) {
-    yield { why: 'A raw device is only used with direct I/O', cure: { target: target.slice('file://'.length) } }
-  }
-  if (write !== undefined && allow.length === 0) {
     yield {
-      why: `${write} destroys the data on ${target}, so it needs --allow for that device`,
-      cure: { allow: [target] },
+      why: 'A raw device is only used with direct I/O',
+      cure: withTargets(targets.map((one) => one.slice('file://'.length))),
+    }
+  }
+  // Only its host knows whether an --allow with another name means a device.
+  const unnamed = targets.filter((one) => !allow.includes(one))
+  if (write !== undefined && new Set(allow).size < targets.length) {
+    const which = unnamed.length === 1 ? 'that device' : 'each of them'
+    yield {
+      why: `${write} destroys the data on ${unnamed.join(', ')}, so it needs --allow for ${which}`,
+      cure: { allow: [...new Set(allow), ...unnamed] },
     }
   }
   if (count !== null && count > 1) {
@@ -294,13 +351,13 @@ function* ofDevice(line: Line, { kind }: Site, room: Room): Iterable<Fault> {
   for (const flag of ['size', 'blockSize'] as const) {
     if (room.bytes == null || Math.max(...(line[flag] ?? [])) <= room.bytes) continue
     yield {
-      why: `--${flagName(flag)} is larger than the ${formatBytes(room.bytes)} of ${target}`,
+      why: `--${flagName(flag)} is larger than the ${formatBytes(room.bytes)} of ${targets.length > 1 ? 'the smallest device' : target}`,
       cure: { [flag]: null },
     }
   }
 
   // The blocks of a fill must divide the size, and a small size is also the default block.
-  const mayFill = write !== undefined && ops.some(readsData)
+  const mayFill = write !== undefined && ops.some(readsData) && !line.existing
   if (size?.some((bytes) => bytes % PAGE_BYTES !== 0 && (mayFill || bytes < MIB))) {
     const rounded = size.map((bytes) => Math.max(PAGE_BYTES, bytes - (bytes % (bytes < MIB ? PAGE_BYTES : MIB))))
     yield { why: 'On a raw device, this --size must be a multiple of 4KiB', cure: { size: [...new Set(rounded)] } }
@@ -420,7 +477,11 @@ function* ofSpace(line: Line, site: Site, room: Room): Iterable<Fault> {
   const { size, count } = withDefaults(line, site)
   if (site.kind === 'device' || size === null || count === null) return
 
-  const { objects, bytes } = storedBy(stagesOfLine(line, site).filter(({ mayStoreLess }) => !mayStoreLess))
+  // The agents find out how much of a data set is there.
+  const stages = stagesOfLine(line, site).filter(
+    ({ mayStoreLess, isKept }) => !mayStoreLess && !(isKept && room.hasDataSet),
+  )
+  const { objects, bytes } = storedBy(stages)
   const isSizeSet = sizeSet(line) !== undefined
   const fewer = (share: number): Partial<Line> => ({
     size: isSizeSet ? null : size,

@@ -2,11 +2,13 @@
 
 import { CHANGES_OF_FILES, isFull, isUnsupported } from '../../../io/mod.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
+import type { RunSummary } from '../../model/mod.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { formatBytes, plural, withoutZeros } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
-import { adviceOnFill, type Target } from '../own-target.ts'
+import { adviceOnFill } from '../own-target.ts'
+import { deletingData } from './data-set.ts'
 import {
   changesNothing,
   concurrenciesOf,
@@ -18,23 +20,56 @@ import {
   phaseOf,
   readsData,
   type Site,
+  withTargets,
   writesData,
 } from './line.ts'
 import { curedLine } from './refusals.ts'
 import { CONTENT_KEYS, getsInParts, PART_KEYS } from './settings.ts'
-import { ownPlace } from './site.ts'
+import { dataSetIn, ownPlace, type Targets, uriOf } from './site.ts'
 import type { Stage } from './stages.ts'
-import { storedBy, USUAL_DEVICE_BYTES, usesStartOfDevice } from './translate.ts'
+import { makesFolder, storedBy, USUAL_DEVICE_BYTES, usesStartOfDevice } from './translate.ts'
 
 const amount = (bytes: number): string => withoutZeros(formatBytes(bytes))
 
 /** All that the line writes and deletes. */
-export function announcementOf(line: Line, target: Target, site: Site, stages: readonly Stage[]): string {
-  if (site.kind === 'device') return aboutDevice(line, target, site)
-  if (line.existing) return `The load only reads what is in ${ownPlace(line, target)}`
+export function announcementOf(line: Line, targets: Targets, site: Site, stages: readonly Stage[]): string {
+  const all = (placeIn: typeof ownPlace): string => targets.map((target) => placeIn(line, target)).join(', ')
+  const each = targets.length > 1 ? ' in each target' : ''
+  const ops = opsIn(...line.phases)
 
+  if (site.kind === 'device') return aboutDevices(line, targets, site)
+  if (line.deleteData) return `This deletes the objects that --data has kept, and nothing else, in ${all(dataSetIn)}`
+  if (line.existing && ops.every(changesNothing)) return `The load only reads what is in ${all(ownPlace)}`
+  if (line.existing) return `The load overwrites blocks of the files in ${all(ownPlace)}, if Paceline has made them all`
+
+  const temporary = stages.filter(({ isKept }) => !isKept)
   const end = line.noCleanup ? 'stays' : 'is deleted at the end'
-  return `The load creates ${createdText(line, site, stages)} in a new folder, which ${end}: ${ownPlace(line, target)}`
+  const created = `The load creates ${createdText(line, site, temporary)}${each} in a new folder, which ${end}: ${all(ownPlace)}`
+  if (line.data === null) return created
+
+  const kept = stages.filter(({ isKept }) => isKept)
+  if (kept.length === 0) return `No phase uses the data set. ${created}`
+
+  const { objects, bytes } = storedBy(kept)
+  const needed = `${plural(objects, site.kind === 'objects' ? 'object' : 'file')} (${amount(bytes)})${each}`
+  return [
+    `The load uses ${needed} of a data set, which stays: ${all(dataSetIn)}.`,
+    'It first writes those that are missing or incomplete.',
+    ...changesOf(kept),
+    ...(makesFolder(stages) ? [created] : []),
+  ].join(' ')
+}
+
+const CHANGES_OF_KEPT: Readonly<Record<string, string>> = {
+  write: 'It overwrites blocks in them.',
+  setattr: 'It sets their times.',
+  tag: 'It sets their tags.',
+  copy: 'It makes copies beside them, which are deleted at the end.',
+}
+
+function changesOf(kept: readonly Stage[]): string[] {
+  const ops = kept.flatMap(({ keys: { workload = [] } }) => workload.map(({ op }) => String(op)))
+  return [...new Set(ops)].flatMap((op) => CHANGES_OF_KEPT[op] ?? [])
 }
 
 function createdText({ phases, once, ioRate }: Line, { kind }: Site, stages: readonly Stage[]): string {
@@ -49,11 +84,17 @@ function createdText({ phases, once, ioRate }: Line, { kind }: Site, stages: rea
   const upTo = stages.some(({ mayStoreLess }) => mayStoreLess) ? 'up to ' : ''
   const known = `${upTo}${plural(objects, thing)}${bytes === 0 ? '' : ` (${amount(bytes)})`}`
   if (!once && ops.some(makes)) return `${known}, and as many more ${asItCan},`
-  return ops.includes('copy') ? `${known}, and copies of them,` : known
+  const copies = stages.some(({ keys }) => keys.workload?.some(({ op }) => op === 'copy'))
+  return copies ? `${known}, and copies of them,` : known
 }
 
-function aboutDevice(line: Line, { place, isHere }: Target, site: Site): string {
-  const sized = line.size === null ? `all of ${place}` : `the first ${amount(Math.max(...line.size))} of ${place}`
+function aboutDevices(line: Line, targets: Targets, site: Site): string {
+  const [{ isHere }] = targets
+  const place = `${targets.length > 1 ? 'each of ' : ''}${targets.map((target) => target.place).join(', ')}`
+  const sized =
+    line.size === null
+      ? `${targets.length > 1 ? '' : 'all of '}${place}`
+      : `the first ${amount(Math.max(...line.size))} of ${place}`
   const part = usesStartOfDevice(line, site) ? `up to ${amount(USUAL_DEVICE_BYTES)} at the start of ${place}` : sized
   const what = opsIn(...line.phases).some(writesData)
     ? `The load overwrites ${part}. The data there is lost.`
@@ -64,10 +105,10 @@ function aboutDevice(line: Line, { place, isHere }: Target, site: Site): string 
 }
 
 /** Advice in the words of the flags. */
-export function adviceOnLoad(line: Line, target: Target, { status, summary }: SessionEnd): string[] {
-  if (target.kind === 'device') {
-    const isUnfilled = status === 'completed' && opsIn(...line.phases).every(changesNothing)
-    return isUnfilled ? adviceOnFill(target, line.size && Math.max(...line.size), line.notShared) : []
+export function adviceOnLoad(line: Line, targets: Targets, { status, summary }: SessionEnd): string[] {
+  if (targets[0].kind === 'device') {
+    const isUnfilled = status === 'completed' && !line.existing && opsIn(...line.phases).every(changesNothing)
+    return isUnfilled ? adviceOnFill(targets, line.size && Math.max(...line.size), line.notShared) : []
   }
 
   const stages = summary?.stages ?? []
@@ -98,20 +139,69 @@ export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionE
   return cured === null || cured === line ? [] : ['On a mounted bucket, this line would work:', lineText(cured)]
 }
 
-/** For --no-cleanup. `folder`: the results. */
-export function linesOnKept(line: Line, target: Target, end: SessionEnd, folder: string, started: Started): string[] {
-  const done = end.summary?.stages.flatMap((stage) => stage.ops) ?? []
-  const countOf = (name: string): number => sum(done, ({ op, count }) => (op === name ? count : 0))
-  const isReadable = end.status === 'completed' && countOf('put') > countOf('delete')
+/** For --data: what the line has found or deleted there. */
+export function linesOnDataSet(
+  line: Line,
+  targets: Targets,
+  stages: readonly Stage[],
+  { summary, status }: SessionEnd,
+): string[] {
+  if (line.data === null || summary === null) return []
 
+  const countIn = (done: RunSummary['stages'], name: string): number =>
+    sum(
+      done.flatMap(({ ops }) => ops),
+      ({ op, count }) => (op === name ? count : 0),
+    )
+  if (line.deleteData)
+    return summary.stages.length > 1 ? [`Deleted ${plural(countIn(summary.stages, 'delete'), 'object')}`] : []
+
+  const prepares = summary.stages.filter(
+    ({ name, type }) => type === 'prepare' && stages.some(({ keys, isKept }) => isKept && keys.name === name),
+  )
+  if (prepares.length === 0) return []
+
+  const written = countIn(prepares, 'put')
+  const what = written === 0 ? 'had all that this line needs' : `has got ${plural(written, 'new object')}`
   return [
-    ...(isReadable ? ['To read the data again:', lineText(readingAgain(line, target))] : []),
-    'To delete the data:',
-    cleanupLine(folder, end, target.command.runId, started),
+    `The data set ${line.data} ${status === 'completed' ? `${what}, and stays` : 'stays'}. To delete it:`,
+    lineText({ ...deletingData(line), ...withTargets(targets.map((target) => uriOf(line, target))) }),
   ]
 }
 
-function readingAgain(line: Line, target: Target): Line {
+/** For --no-cleanup. `folder`: the results. */
+export function linesOnKept(
+  line: Line,
+  targets: Targets,
+  stages: readonly Stage[],
+  end: SessionEnd,
+  folder: string,
+  started: Started,
+): string[] {
+  const done = end.summary?.stages.flatMap((stage) => stage.ops) ?? []
+  const countOf = (name: string): number => sum(done, ({ op, count }) => (op === name ? count : 0))
+  const isReadable = end.status === 'completed' && countOf('put') > countOf('delete')
+  const readings = isReadable
+    ? foldersToRead(line, stages).map((one) => lineText(readingAgain(line, targets, one)))
+    : []
+
+  return [
+    ...(readings.length > 0 ? ['To read the data again:', ...readings] : []),
+    'To delete the data:',
+    cleanupLine(folder, end, targets[0].command.runId, started),
+  ]
+}
+
+/** Below the line's own folder. With several sizes, it is the last one of each that still has objects. */
+function foldersToRead({ size }: Line, stages: readonly Stage[]): string[] {
+  if (size === null || size.length === 1) return ['']
+
+  const used = stages.flatMap(({ uses }) => uses ?? [])
+  const left = used.filter(({ folder }) => !used.some((one) => one.deletesAll && one.folder === folder))
+  return size.flatMap((bytes) => left.findLast((one) => one.size === bytes)?.folder ?? [])
+}
+
+function readingAgain(line: Line, targets: Targets, folder: string): Line {
   const ops = opsIn(...line.phases)
   const read = ops.find(readsData) ?? (ops.some(isOnBlocks) ? 'read' : 'get')
   const ofWrites = ['create_bucket', 'checksum', 'sign_payload']
@@ -120,7 +210,7 @@ function readingAgain(line: Line, target: Target): Line {
 
   return {
     ...line,
-    target: ownPlace(line, target),
+    ...withTargets(targets.map((target) => ownPlace(line, target) + folder)),
     phases: [phaseOf(read)],
     existing: true,
     noCleanup: false,

@@ -52,6 +52,10 @@ export const CONTENT_KEYS = ['fill', 'dedup_factor', 'compress_factor']
 const DATA_KEYS = ['size', ...CONTENT_KEYS]
 export const PART_KEYS = ['part_size', 'part_concurrency']
 
+/** Keys that would give a data set other objects than the names of its folders say, or let a phase remove them. */
+const CHANGES_DATA =
+  /ensure_objects|key_prefix_shards|directory_structure|\b(op|path|type|keep|workload|data_sets)$|steps\.size/
+
 /** Each KEY=VALUE as `run` takes it. Throws PacelineError USAGE. */
 export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
   return line.set.flatMap((typed) => {
@@ -60,6 +64,8 @@ export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
     const [first = ''] = key.split('.')
 
     checkSetting(key, word, line)
+    // The translation has put it after the path of each target.
+    if (key === 'path' && line.otherTargets.length > 0) return []
     if (PART_KEYS.includes(key) && getsInParts(line)) return placesOfParts(line, stages).map((place) => place + word)
     if (!STAGE_KEYS.includes(first) && !ENTRY_KEYS.includes(first)) return word
 
@@ -84,7 +90,7 @@ function placesOfParts({ phases }: Line, stages: readonly Stage[]): string[] {
   return opsIn(...phases).includes('put') ? ['', ...gets] : gets
 }
 
-function checkSetting(key: string, word: string, { size, ioRate, existing }: Line): void {
+function checkSetting(key: string, word: string, { size, ioRate, existing, data }: Line): void {
   const refuse = (why: string): never => {
     throw usageError(`--set ${key}: ${why}`)
   }
@@ -93,6 +99,7 @@ function checkSetting(key: string, word: string, { size, ioRate, existing }: Lin
   if (key === 'size' && size !== null) refuse('it would replace --size. Leave one out')
   if (key === 'io_rate' && ioRate !== null) refuse('it would replace --io-rate. Leave one out')
   if (key === 'path' && !existing) refuse('needs --existing, whose objects it chooses')
+  if (data !== null && CHANGES_DATA.test(key)) refuse('it could spoil the data set for later lines. Leave out --data')
   if (key === 'fill' && /none/i.test(word)) refuse('reads would meet holes. A write with --once gets empty files')
 }
 
@@ -100,7 +107,7 @@ function checkSetting(key: string, word: string, { size, ioRate, existing }: Lin
 function placesOf(key: string, { keys, row }: Stage): string[] {
   if (row === undefined && !DATA_KEYS.includes(key)) return []
   if (STAGE_KEYS.includes(key)) return ['']
-  if (keys.workload === undefined) return ['ensure_objects.1.']
+  if (keys.workload === undefined) return keys.ensure_objects?.map((_, at) => `ensure_objects.${at + 1}.`) ?? []
 
   return keys.workload.flatMap((entry, at) => (takes(entry, key) ? `workload.${at + 1}.` : []))
 }

@@ -1,8 +1,8 @@
 /** Finds out where a line works, and with how many agents. */
 
-import { stat } from 'node:fs/promises'
+import { opendir, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { bucketFault, supports, unsupportedOps } from '../../../io/mod.ts'
+import { bucketFault, checkOwnFile, IoError, isMark, supports, unsupportedOps } from '../../../io/mod.ts'
 import { isSlurmTask } from '../../arguments/where.ts'
 import { hasRange } from '../../language/ranges.ts'
 import { ownFolderIn } from '../../launch/own-folder.ts'
@@ -10,18 +10,60 @@ import { readHostList } from '../../launch/remote/host-list.ts'
 import { askAboutJob } from '../../launch/slurm/ask.ts'
 import { listedHosts } from '../../launch/ssh/maker.ts'
 import { whileAnswering } from '../../session/mounts.ts'
-import { usageError } from '../../shared/errors.ts'
-import { badTarget, deviceUri, type Target, usableDevice, writableDisk } from '../own-target.ts'
-import { changesNothing, type Line, lineText, opsIn, plainOp, type Site } from './line.ts'
+import { inputError, usageError } from '../../shared/errors.ts'
+import { badTarget, chooseTarget, deviceUri, type Target, usableDevice, writableDisk } from '../own-target.ts'
+import { contentsOf } from './data-set.ts'
+import {
+  changesNothing,
+  isOnBlocks,
+  type Line,
+  lineText,
+  opsIn,
+  type Place,
+  plainOp,
+  type Site,
+  targetsOf,
+  valueSet,
+} from './line.ts'
 import type { Room } from './refusals.ts'
+import { checkTargets } from './several-targets.ts'
 
 /** Of Slurm and Kubernetes. */
 const USUAL_AGENTS = 3
 
+/** A look at this many files finds most foreign ones before the start. The agents look at all. */
+const FILES_CHECKED = 1000
+const SECTOR_BYTES_MIN = 512
+
 type Run = Target['command']
 
+/** They all have the same command. */
+export type Targets = readonly [Target, ...Target[]]
+
+/** Writes nothing. */
+export async function chooseTargets(line: Line): Promise<{ targets: Targets; agents: number }> {
+  // The text of the plan will have what --set and --no-cleanup say.
+  const flags = { ...line, endpoint: line.endpoint?.[0] ?? null, set: [], noCleanup: false }
+  const choose = (target: string): Promise<Target> =>
+    chooseTarget(
+      'load',
+      target,
+      flags,
+      opsIn(...line.phases).every(isOnBlocks) && !line.deleteData && !target.endsWith('/'),
+    )
+
+  const first = await choose(line.target)
+  const others: Target[] = []
+  for (const target of line.otherTargets) others.push(await choose(target))
+  await checkTargets(line, [first, ...others])
+
+  const allow = [...new Set([first, ...others].flatMap((target) => target.command.allow))]
+  const { command, agents } = await withAgentsCounted({ ...first.command, allow })
+  return { targets: [{ ...first, command }, ...others.map((target) => ({ ...target, command }))], agents }
+}
+
 /** The plan divides --count among the agents, so the command gets flags that start exactly that many. */
-export async function withAgentsCounted(command: Run): Promise<{ command: Run; agents: number }> {
+async function withAgentsCounted(command: Run): Promise<{ command: Run; agents: number }> {
   const { SLURM_JOB_ID, SLURM_STEP_NODELIST = '' } = process.env
   if (isSlurmTask(command)) return { command, agents: readHostList(SLURM_STEP_NODELIST).length }
 
@@ -39,31 +81,57 @@ export async function withAgentsCounted(command: Run): Promise<{ command: Run; a
   return { command: listed, agents: Math.max(1, hosts.length) }
 }
 
-/** Where the line works, as a target of a plan or of another line. */
-export function ownPlace(line: Line, { kind, place, command }: Target): string {
+/** A target as a plan or another line names it. A folder ends with a slash. */
+export function uriOf(line: Line, { kind, place }: Target): string {
   if (kind === 'device') return deviceUri(place)
-
-  const scheme = /^(file|direct):\/\//.exec(line.target)?.[0] ?? ''
-  return `${scheme}${line.existing ? place.replace(/\/+$/, '') : ownFolderIn(place, command.runId)}/`
+  return `${/^(file|direct):\/\//.exec(line.target)?.[0] ?? ''}${place.replace(/\/+$/, '')}/`
 }
 
-export function siteOf(line: Line, target: Target, agents: number): Site {
-  const { kind, place } = target
-  const uri = ownPlace(line, target)
-  if (kind !== 'objects') return { kind, agents, uris: [uri] }
+/** The same for the place of the line's temporary or existing objects. */
+export function ownPlace(line: Line, target: Target): string {
+  const uri = uriOf(line, target)
+  return target.kind === 'device' || line.existing ? uri : `${ownFolderIn(uri, target.command.runId)}/`
+}
 
-  if (hasRange(uri.split('/')[2] ?? '')) {
-    throw badTarget(
-      'load',
-      place,
-      "name several gateways with a flag, as in s3://bucket --endpoint 'http://gw[1-4]:9000'",
-    )
+export function dataSetIn(line: Line, target: Target): string {
+  return `${uriOf(line, target)}${line.data}/`
+}
+
+export function siteOf(line: Line, targets: Targets, agents: number): Site {
+  const [first] = targets
+  const { kind, command } = first
+  const uris = targets.map((target) => (line.data === null ? ownPlace(line, target) : uriOf(line, target)))
+  if (kind === 'objects') for (const target of targets) checkBucket(target)
+
+  if (targets.length > 1) {
+    const places = targets.map((target, at) => ({
+      name: nameOf(targetsOf(line)[at] ?? '', at),
+      own: kind === 'device' ? `direct://${target.place}` : ownPlace(line, target),
+      kept: dataSetIn(line, target),
+    }))
+    return { kind, agents, uris, places }
   }
-  const fault = bucketFault(uri)
-  if (fault !== null) throw badTarget('load', place, fault)
 
-  const gateways = line.endpoint ?? []
-  return { kind, agents, uris: gateways.length > 1 ? throughEach(uri, gateways) : [uri] }
+  // The slash in front lets comparisons recognize the folder of a run.
+  const own = line.data === null ? '' : `${ownFolderIn('', command.runId)}/`
+  const places: Place[] = [{ name: null, own, kept: `${line.data}/` }]
+  const gateways = kind === 'objects' ? (line.endpoint ?? []) : []
+  return { kind, agents, places, uris: gateways.length > 1 ? throughEach(uris[0] ?? '', gateways) : uris }
+}
+
+/** Names of entries are limited, and an operation may follow this one. */
+const NAME_CHARS_MAX = 80
+
+function nameOf(typed: string, at: number): string {
+  const name = typed.replace(/^(file|direct):\/\//, '').replace(/(?<=.)\/+$/, '')
+  return name.length <= NAME_CHARS_MAX ? name : `${at + 1}:…${name.slice(4 - NAME_CHARS_MAX)}`
+}
+
+function checkBucket({ place }: Target): void {
+  const uri = `${place.replace(/\/+$/, '')}/`
+  const advice = "name several gateways with a flag, as in s3://bucket --endpoint 'http://gw[1-4]:9000'"
+  const fault = hasRange(uri.split('/')[2] ?? '') ? advice : bucketFault(uri)
+  if (fault !== null) throw badTarget('load', place, fault)
 }
 
 /** A URI only has the host and the port of its gateway. The agents take http or https from the first endpoint. */
@@ -81,23 +149,94 @@ function throughEach(uri: string, gateways: readonly string[]): string[] {
   )
 }
 
-/** Throws if a folder or a device of this machine can't be used. The agents check other storage themselves. */
-export async function roomOf(line: Line, { kind, place, isHere }: Target): Promise<Room> {
-  if (!isHere || kind === 'objects') return {}
-  if (kind === 'device') return usableDevice(place, opsIn(...line.phases).every(changesNothing) ? [] : line.allow)
+/** What holds for each target. Throws if a folder or a device of this machine can't be used. The agents check other storage themselves. */
+export async function roomOf(line: Line, targets: Targets): Promise<Room> {
+  const rooms: TargetRoom[] = []
+  for (const target of targets) rooms.push(await roomIn(line, target))
 
-  if (!line.existing) {
-    const disk = await writableDisk('load', place, 'Name a folder, or read this file with --existing')
-    // If no file can be written, the validation says why.
-    const trying = unsupportedOps(place, opsIn(...line.phases).map(plainOp)).catch(() => [])
-    return { bytes: disk.freeBytes, files: disk.freeFiles, lacks: await whileAnswering(place, trying) }
+  // Folders on one file system divide its space.
+  const leastOf = (key: 'bytes' | 'files'): number | null => {
+    const shares = rooms.flatMap(({ volume, [key]: free }) => {
+      const sharers = volume === undefined ? 1 : rooms.filter((room) => room.volume === volume).length
+      return free == null ? [] : Math.floor(free / sharers)
+    })
+    return shares.length === 0 ? null : Math.min(...shares)
+  }
+  return {
+    bytes: leastOf('bytes'),
+    files: leastOf('files'),
+    sectorBytes: Math.max(SECTOR_BYTES_MIN, ...rooms.map(({ sectorBytes = 0 }) => sectorBytes)),
+    lacks: rooms.flatMap(({ lacks = [] }) => lacks),
+    hasDataSet: rooms.some(({ hasDataSet }) => hasDataSet),
+  }
+}
+
+interface TargetRoom extends Room {
+  /** The number of its file system. */
+  readonly volume?: number
+}
+
+async function roomIn(line: Line, { kind, place, isHere }: Target): Promise<TargetRoom> {
+  const onlyReads = opsIn(...line.phases).every(changesNothing)
+  if (!isHere || kind === 'objects') return {}
+  if (kind === 'device') return usableDevice(place, onlyReads ? [] : line.allow)
+
+  if (line.existing) {
+    await checkExists(line, place)
+    if (onlyReads) return {}
+    if (valueSet(line, 'path') === undefined) await whileAnswering(place, checkFirstFiles(line, place))
   }
 
+  const disk = await writableDisk('load', place, 'Name a folder, or read this file with --existing')
+  // If no file can be written, the validation says why.
+  const trying = unsupportedOps(place, opsIn(...line.phases).map(plainOp)).catch(() => [])
+  return {
+    bytes: disk.freeBytes,
+    files: disk.freeFiles,
+    lacks: await whileAnswering(place, trying),
+    volume: (await whileAnswering(place, stat(place))).dev,
+    hasDataSet: await hasDataSet(line, place),
+  }
+}
+
+async function hasDataSet({ data, deleteData }: Line, place: string): Promise<boolean> {
+  if (data === null) return false
+
+  const looking = stat(path.join(place, data)).catch(() => null)
+  const found = await whileAnswering(place, looking)
+  if (found?.isDirectory() === false)
+    throw badTarget('load', place, `${data} isn't a folder. Choose another name for --data`)
+  if (found === null && deleteData) throw badTarget('load', place, `it has no data set ${data}`)
+  return found !== null
+}
+
+async function checkExists(line: Line, place: string): Promise<void> {
   const looking = stat(place).catch(({ code }: NodeJS.ErrnoException) => {
     throw badTarget('load', place, `this folder can't be found (${code}). Correct its name, or mount its file system`)
   })
-  if ((await whileAnswering(place, looking)).isDirectory()) return {}
+  if ((await whileAnswering(place, looking)).isDirectory()) return
+  if (line.otherTargets.length > 0)
+    throw badTarget('load', place, "it isn't a folder. Name its folder, and add --set path=NAME")
 
-  const inFolder = { ...line, target: path.dirname(line.target), set: [...line.set, `path=${path.basename(place)}`] }
+  const allow = line.allow.map((one) => (path.resolve(one) === place ? path.dirname(place) : one))
+  const inFolder = {
+    ...line,
+    allow,
+    target: path.dirname(line.target),
+    set: [...line.set, `path=${path.basename(place)}`],
+  }
   throw badTarget('load', place, `it isn't a folder\nThis line would work:\n${lineText(inFolder)}`)
+}
+
+async function checkFirstFiles(line: Line, place: string): Promise<void> {
+  let seen = 0
+  try {
+    for await (const entry of await opendir(place, { recursive: true })) {
+      if (entry.isFile() && !isMark(entry.name)) checkOwnFile(path.join(entry.parentPath, entry.name), contentsOf(line))
+      if (++seen === FILES_CHECKED) return
+    }
+  } catch (error) {
+    // The agents report a folder that can't be read.
+    if (error instanceof IoError && error.code === 'NOT_ALLOWED') throw inputError('BAD_TARGET', error.message)
+  }
 }

@@ -3,9 +3,10 @@
 import { listsNames, meanBytes } from '../../../io/mod.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import type { Amount } from '../../kinds/kind.ts'
-import { durationText, shortSizeText } from '../../language/quantities.ts'
+import { durationText, parseByteRate, shortSizeText } from '../../language/quantities.ts'
 import { sum } from '../../shared/numbers.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
+import { keptFolderOf } from './data-set.ts'
 import {
   concurrenciesOf,
   hasOnlyBlocks,
@@ -16,18 +17,21 @@ import {
   listsOf,
   makes,
   opsIn,
+  type Place,
   plainOp,
   readsData,
   removes,
   runsOnce,
   type Site,
   sizeSet,
+  USUAL_DEPTH,
+  valueSet,
   writesData,
 } from './line.ts'
+import type { SetupLanes } from './setup-lanes.ts'
 
 const MIB = 2 ** 20
 const USUAL_BLOCK_BYTES = { random: 4096, sequential: MIB }
-export const USUAL_DEPTH = 16
 export const USUAL_DURATION_MS = 10_000
 
 const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
@@ -40,16 +44,24 @@ const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
 }
 
 export interface Stage {
-  readonly keys: Keys & { readonly name: string; readonly workload?: readonly Keys[] }
+  readonly keys: Keys & {
+    readonly name: string
+    readonly workload?: readonly Keys[]
+    readonly ensure_objects?: readonly Keys[]
+  }
   /** Its name in the last table, which has the size and the depth beside it. Missing if it only creates data. */
   readonly row?: string
-  /** What all agents store in it. Missing if that is nothing, or has no bound. */
+  /** What all agents store in it, in each target. Missing if that is nothing, or has no bound. */
   readonly stores?: Amount
   /** A time limit may keep it from storing all of that. */
   readonly mayStoreLess?: boolean
+  /** The objects that it prepares or uses are in the data set. */
+  readonly isKept?: boolean
+  /** The folder of the objects that it puts or uses, and their size unless it has steps over that. */
+  readonly uses?: { readonly folder: string; readonly size: number | undefined; readonly deletesAll: boolean }
 }
 
-/** One run through all phases, on data of its own. */
+/** One run through all phases. */
 export interface Pass {
   /** It has a count and a size, unless it works on a device or on existing data. Its lists become steps. */
   readonly line: Line
@@ -66,13 +78,22 @@ export interface Pass {
 /** Objects that later phases can use. */
 interface Stock {
   readonly folder: string
-  readonly isPrepared: boolean
+  readonly origin: 'put' | 'prepared' | 'kept'
 }
 
-export function stagesOf(pass: Pass, site: Site): Stage[] {
-  const writer = new StageWriter(pass, site)
-  for (const at of pass.line.phases.keys()) writer.addPhase(at)
-  return writer.stages
+/** For a device, and for existing objects. */
+const NO_STOCK: Stock = { folder: '', origin: 'put' }
+
+/** The prepared objects that all later passes can use, by their size and whether they are kept. */
+type Shelf = Map<string, Stock & { readonly count: number }>
+
+export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes): Stage[] {
+  const shelf: Shelf = new Map()
+  return passes.flatMap((pass) => {
+    const writer = new StageWriter(pass, site, lanes, shelf)
+    for (const at of pass.line.phases.keys()) writer.addPhase(at)
+    return writer.stages
+  })
 }
 
 class StageWriter {
@@ -80,6 +101,8 @@ class StageWriter {
   readonly #pass: Pass
   readonly #line: Line
   readonly #site: Site
+  readonly #setupLanes: SetupLanes
+  readonly #shelf: Shelf
   /** How often each name of a stage or a folder was used. */
   readonly #names = new Map<string, number>()
   /** Null until a phase needs or puts objects, and after they are deleted. */
@@ -89,10 +112,12 @@ class StageWriter {
   /** The last phase that made anything made folders. So a stat or a rename means those, as in mdtest. */
   #isAboutFolders = false
 
-  constructor(pass: Pass, site: Site) {
+  constructor(pass: Pass, site: Site, lanes: SetupLanes, shelf: Shelf) {
     this.#pass = pass
     this.#line = pass.line
     this.#site = site
+    this.#setupLanes = lanes
+    this.#shelf = shelf
   }
 
   addPhase(at: number): void {
@@ -100,7 +125,7 @@ class StageWriter {
     const ops = opsIn(phase)
     const isOnDevice = this.#site.kind === 'device'
 
-    if (isOnDevice && at === 0) this.#fillDevice()
+    if (isOnDevice && at === 0 && !this.#line.existing) this.#fillDevice()
     if (!isOnDevice && !this.#line.existing) this.#provide(ops, at)
     this.#measure(phase)
     this.#forgetRemoved(ops)
@@ -110,20 +135,28 @@ class StageWriter {
   #provide(ops: readonly LoadOp[], at: number): void {
     if (ops.every(makes)) {
       this.#isAboutFolders = !ops.includes('put')
-      if (ops.includes('put')) this.#objects = { folder: this.#newFolder('data'), isPrepared: false }
+      if (ops.includes('put')) this.#objects = { folder: this.#newFolder('data'), origin: 'put' }
       if (ops.includes('mkdir')) this.#folders = this.#newFolder('folders')
       return
     }
 
-    if (this.#objects === null && ops.some((op) => !makes(op) && !this.#usesFolders(op))) this.#prepare(at)
+    const onObjects = ops.filter((op) => !makes(op) && !this.#usesFolders(op))
+    const takesAway = onObjects.some((op) => removes(op) || op === 'rename')
+    const origin = this.#line.data === null || takesAway ? 'prepared' : 'kept'
+    if (onObjects.length > 0 && this.#objects?.origin !== origin && this.#objects?.origin !== 'put') {
+      this.#objects = this.#prepared(at, origin)
+    }
     if (this.#folders === null && ops.includes('rmdir')) this.#makeFolders()
   }
 
   /** Beside a get, deletes only take from one half. Later phases go on with the rest of a put, but a prepare must give them --count. */
   #forgetRemoved(ops: readonly LoadOp[]): void {
     const sparesHalf = ops.some((op) => !removes(op) && !makes(op) && !listsNames(op) && !this.#usesFolders(op))
-    const staysInUse = sparesHalf && this.#objects?.isPrepared === false
-    if (ops.map(plainOp).includes('delete') && !staysInUse) this.#objects = null
+    const staysInUse = sparesHalf && this.#objects?.origin === 'put'
+    if (ops.map(plainOp).includes('delete') && !staysInUse) {
+      for (const [key, { folder }] of this.#shelf) if (folder === this.#objects?.folder) this.#shelf.delete(key)
+      this.#objects = null
+    }
 
     if (ops.includes('rmdir')) {
       this.#folders = null
@@ -135,19 +168,39 @@ class StageWriter {
     return op === 'mkdir' || op === 'rmdir' || (this.#isAboutFolders && (op === 'stat' || op === 'rename'))
   }
 
-  #prepare(at: number): void {
-    const { notShared, duration } = this.#line
-    const folder = this.#newFolder('data')
-    const isHollow = this.#writesNewFiles(at)
+  /** Takes the objects from the shelf. It adds a prepare for those that are missing there. */
+  #prepared(at: number, origin: 'prepared' | 'kept'): Stock {
+    const { notShared, duration, size } = this.#line
+    const { agents, places } = this.#site
+    const isKept = origin === 'kept'
+    const isHollow = !isKept && this.#writesNewFiles(at)
     const count = notShared ? this.#countOfAgent : (this.#line.count ?? 0)
-    const set = { base_uri: folder, count, ...this.#size(), ...(isHollow && { fill: 'none' }) }
 
-    this.#objects = { folder, isPrepared: true }
+    // A phase uses all objects in its folder, so a larger stock is of no use.
+    const key = `${origin} ${size}`
+    const shelved = isHollow ? undefined : this.#shelf.get(key)
+    const earlier = shelved !== undefined && shelved.count <= count ? shelved : undefined
+    if (earlier?.count === count) return earlier
+
+    const folder = earlier?.folder ?? (isKept ? keptFolderOf(this.#line) : this.#newFolder('data'))
+    const stock = { folder, origin, count }
+    if (!isHollow) this.#shelf.set(key, stock)
+
+    const set = { count, ...this.#size(), ...(isHollow && { fill: 'none' }) }
     this.stages.push({
-      keys: { name: this.#name('prepare'), type: 'prepare', ensure_objects: [set] },
-      stores: this.#amountOf(notShared ? count * this.#site.agents : count),
+      keys: {
+        name: this.#name('prepare'),
+        type: 'prepare',
+        ...(isKept && { keep: true }),
+        ...this.#setupLanes.ofPrepare(count, this.#line),
+        ...(places.length > 1 && { prepare_strategy: 'parallel' }),
+        ensure_objects: places.map((place) => ({ base_uri: pathIn(place, stock), ...set })),
+      },
+      stores: this.#amountOf((count - (earlier?.count ?? 0)) * (notShared ? agents : 1)),
       mayStoreLess: isHollow && duration !== null,
+      isKept,
     })
+    return stock
   }
 
   /**
@@ -187,15 +240,27 @@ class StageWriter {
     while ((size?.[0] ?? MIB) % block !== 0) block /= 2
 
     const fill = deviceFill(shortSizeText(block), { epochs: 1 }, this.#size())
-    this.stages.push({ keys: { ...fill, name: this.#name('fill') } })
+    const workload = this.#site.places.flatMap((place) =>
+      fill.workload.map((entry) => ({ ...entry, ...deviceIn(place), ...lanesIn(place) })),
+    )
+    this.stages.push({ keys: { ...fill, name: this.#name('fill'), ...this.#setupLanes.ofFill(block), workload } })
   }
 
   #makeFolders(): void {
-    this.#folders = this.#newFolder('folders')
-    const workload = [{ op: 'mkdir', path: this.#folders }]
+    const folder = this.#newFolder('folders')
+    const workload = this.#site.places.map((place) => ({ op: 'mkdir', path: place.own + folder, ...lanesIn(place) }))
+    const tasks = this.#tasks(this.#countOfAgent)
 
+    this.#folders = folder
     this.stages.push({
-      keys: { name: this.#name('prepare'), type: 'hybrid', setup: true, expected_tasks: this.#countOfAgent, workload },
+      keys: {
+        name: this.#name('prepare'),
+        type: 'hybrid',
+        setup: true,
+        ...tasks,
+        ...this.#setupLanes.ofFolders(),
+        workload,
+      },
       stores: { objects: this.#countOfAgent * this.#site.agents, bytes: 0 },
     })
   }
@@ -204,7 +269,15 @@ class StageWriter {
     const line = this.#line
     const ops = opsIn(phase)
     const name = this.#name(phase.length > 1 ? 'mixed' : ops.join())
-    const workload = phase.map(({ op, weight }) => ({ ...this.#entry(op, ops), ...(phase.length > 1 && { weight }) }))
+    const stocks = ops.map((op) => this.#stockOf(op, ops))
+    const workload = this.#site.places.flatMap((place) =>
+      phase.map(({ op, weight }, at) => ({
+        ...this.#entry(op, ops, place, stocks[at] ?? NO_STOCK),
+        ...(phase.length > 1 && { weight }),
+      })),
+    )
+    const used = stocks.find((stock) => stock === this.#objects)
+    const overwritesFiles = line.existing && this.#site.kind === 'files' && ops.some(writesData)
 
     const lists = listsOf(line).filter((flag) => flag !== 'blockSize' || ops.some((op) => this.#hasBlocks(op)))
     const steps = Object.fromEntries(lists.map((flag) => [STEP_KEYS[flag], this.#valuesOf(flag)]))
@@ -219,8 +292,11 @@ class StageWriter {
         ...this.#rate(),
         ...(lists.length > 0 && { steps }),
         ...(dropsCache && { cache: 'drop' }),
+        ...(overwritesFiles && { only_own_files: true }),
         workload,
       },
+      isKept: used?.origin === 'kept',
+      ...(used && { uses: { folder: used.folder, size: line.size?.[0], deletesAll: ops.every(removes) } }),
       row: name.slice(0, name.length - this.#pass.suffix.length) + this.#pass.rowSuffix(phase),
       ...(line.once && ops.every(makes) && { stores: this.#madeOnce(ops), mayStoreLess: line.duration !== null }),
     })
@@ -256,14 +332,19 @@ class StageWriter {
 
     const ops = opsIn(phase)
     const limit = duration !== null && { max_duration: durationText(duration) }
-    if (ops.every(makes)) return { type: 'hybrid', expected_tasks: this.#countOfAgent, ...limit, ...repeated }
+    if (ops.every(makes)) return { type: 'hybrid', ...this.#tasks(this.#countOfAgent), ...limit, ...repeated }
     // One listing goes through all objects.
-    if (ops.every(listsNames)) return { type: 'hybrid', expected_tasks: 1, ...limit, ...repeated }
+    if (ops.every(listsNames)) return { type: 'hybrid', ...this.#tasks(1), ...limit, ...repeated }
     return { type: 'execute', epochs: repeat ?? 1, ...limit }
   }
 
+  /** The targets divide the tasks of a stage, and its rate. */
+  #tasks(ofTarget: number): Keys {
+    return { expected_tasks: ofTarget * this.#site.places.length }
+  }
+
   #rate(): Keys {
-    const [rate, ...others] = this.#line.ioRate ?? []
+    const [rate, ...others] = this.#valuesOf('ioRate')
     if (rate === undefined || others.length > 0) return {}
 
     if (typeof rate === 'string') return { io_rate: { throughput: rate } }
@@ -271,16 +352,17 @@ class StageWriter {
   }
 
   /** `beside`: all operations of its phase. */
-  #entry(op: LoadOp, beside: readonly LoadOp[]): Keys {
+  #entry(op: LoadOp, beside: readonly LoadOp[], place: Place, stock: Stock): Keys {
     const { sync } = this.#line
     const isOnDevice = this.#site.kind === 'device'
     // Results would have one row for read and randread.
     const needsName = beside.some((other) => other !== op && plainOp(other) === plainOp(op))
 
     return {
-      ...(needsName && { name: op }),
+      ...lanesIn(place),
+      ...(needsName && { name: place.name === null ? op : `${place.name} ${op}` }),
       op: isOnBlocks(op) ? plainOp(op) : op,
-      ...(!isOnDevice && { path: this.#pathOf(op, beside) }),
+      ...(isOnDevice ? deviceIn(place) : { path: pathIn(place, stock) + this.#wildcardsOf(op, place) }),
       ...((op === 'put' || isOnDevice) && this.#size()),
       ...(this.#hasBlocks(op) && { block_size: shortSizeText(this.#blockBytes(op)) }),
       ...(isOnBlocks(op) && { pattern: patternOf(op) }),
@@ -289,15 +371,24 @@ class StageWriter {
     }
   }
 
-  #pathOf(op: LoadOp, beside: readonly LoadOp[]): string {
-    if (this.#line.existing) return listsNames(op) ? '/' : '**'
+  #stockOf(op: LoadOp, beside: readonly LoadOp[]): Stock {
+    if (this.#line.existing || this.#site.kind === 'device') return NO_STOCK
 
     // In a mix, new objects only join the others if deletes take them again.
     const remover = op === 'put' ? 'delete' : 'rmdir'
-    if (makes(op) && !beside.every(makes) && !beside.map(plainOp).includes(remover)) return this.#newFolder('new')
+    if (makes(op) && !beside.every(makes) && !beside.map(plainOp).includes(remover))
+      return { folder: this.#newFolder('new'), origin: 'put' }
 
-    const folder = (this.#usesFolders(op) ? this.#folders : this.#objects?.folder) ?? ''
-    return makes(op) || listsNames(op) || op === 'rmdir' ? folder : `${folder}*`
+    return this.#usesFolders(op) ? { folder: this.#folders ?? '', origin: 'put' } : (this.#objects ?? NO_STOCK)
+  }
+
+  /** Follows the folder in the path of an entry. */
+  #wildcardsOf(op: LoadOp, { own }: Place): string {
+    if (!this.#line.existing) return makes(op) || listsNames(op) || op === 'rmdir' ? '' : '*'
+
+    // In a plan with one target, --set does this itself.
+    if (own === '') return listsNames(op) ? '/' : '**'
+    return valueSet(this.#line, 'path') ?? (listsNames(op) ? '' : '**')
   }
 
   #hasBlocks(op: LoadOp): boolean {
@@ -317,6 +408,7 @@ class StageWriter {
   }
 
   #valuesOf(flag: ListFlag): readonly (string | number)[] {
+    if (flag === 'ioRate') return this.#line.ioRate?.map((rate) => multiplied(rate, this.#site.places.length)) ?? []
     return (flag === 'size' || flag === 'blockSize' ? this.#line[flag]?.map(shortSizeText) : this.#line[flag]) ?? []
   }
 
@@ -350,6 +442,27 @@ class StageWriter {
     this.#names.set(word, number)
     return `${word}${number === 1 ? '' : number}${this.#pass.suffix}`
   }
+}
+
+function pathIn({ own, kept }: Place, { folder, origin }: Stock): string {
+  return (origin === 'kept' ? kept : own) + folder
+}
+
+/** The only device is the plan's target. */
+function deviceIn({ name, own }: Place): Keys {
+  return name === null ? {} : { path: own }
+}
+
+/** Gives each of several targets its own lanes and rows. */
+function lanesIn({ name }: Place): Keys {
+  return name === null ? {} : { name, lane_group: name }
+}
+
+function multiplied(rate: number | string, factor: number): number | string {
+  if (typeof rate === 'number') return rate * factor
+
+  const { amount = 0, unit = '' } = parseByteRate(rate) ?? {}
+  return `${Number((amount * factor).toPrecision(15))}${unit}`
 }
 
 function patternOf(op: LoadOp): 'random' | 'sequential' {

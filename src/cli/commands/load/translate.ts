@@ -1,11 +1,11 @@
 /** Translates a line of `paceline load` into a plan. The same line gives the same load on every storage of its kind. Pure. */
 
 import { listsNames } from '../../../io/mod.ts'
-import type { Phase } from '../../arguments/load-values.ts'
+import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import type { Amount } from '../../kinds/kind.ts'
 import { shortSizeText, sizeText } from '../../language/quantities.ts'
 import { sum } from '../../shared/numbers.ts'
-import { CLEANUP, planText } from '../own-plan.ts'
+import { CLEANUP, type Keys, planText } from '../own-plan.ts'
 import {
   combinationsOf,
   hasOnlyBlocks,
@@ -23,6 +23,7 @@ import {
   sizeSet,
   writesData,
 } from './line.ts'
+import { SetupLanes } from './setup-lanes.ts'
 import { type Pass, type Stage, stagesOf } from './stages.ts'
 
 const MIB = 2 ** 20
@@ -43,9 +44,10 @@ export function hasFileForEachJob({ jobs, count, existing }: Line, { kind }: Sit
 }
 
 function stagesOfPasses(line: Line, site: Site, countsJobs = false): Stage[] {
-  return passesOf(line, site, countsJobs).flatMap((pass) => stagesOf(pass, site))
+  return stagesOf(passesOf(line, site, countsJobs), site, new SetupLanes(line, site))
 }
 
+/** In each target. */
 export function storedBy(stages: readonly Stage[]): Amount {
   return {
     objects: sum(stages, ({ stores }) => stores?.objects ?? 0),
@@ -53,32 +55,60 @@ export function storedBy(stages: readonly Stage[]): Amount {
   }
 }
 
-export function usesStartOfDevice({ phases, size }: Line, { kind }: Site): boolean {
+export function usesStartOfDevice({ phases, size, existing }: Line, { kind }: Site): boolean {
   const ops = opsIn(...phases)
-  return kind === 'device' && size === null && ops.some(readsData) && ops.some(writesData)
+  return kind === 'device' && size === null && !existing && ops.some(readsData) && ops.some(writesData)
 }
 
 export function planOfLine(line: Line, site: Site, stages: readonly Stage[]): string {
-  const { verify, notShared, existing } = line
-  const { kind, uris, agents } = site
+  const { verify, notShared } = line
+  const { kind, uris, places, agents } = site
   // A plan only verifies a device of several hosts if it says whether they share it.
   const saysSharing = notShared || (kind === 'device' && verify && agents > 1)
 
   const keys = {
-    target: uris[0],
-    ...(uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
+    ...(places.length === 1 && { target: uris[0] }),
+    ...(places.length === 1 && uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
     ...(usesStartOfDevice(line, site) && { max_size: sizeText(USUAL_DEVICE_BYTES) }),
     ...(verify && { verify }),
     ...(kind === 'objects' && { error_handling: { measure_throttling: true } }),
     ...(saysSharing && { distributed: { shared_filesystem: !notShared } }),
   }
-  const cleanup = kind === 'device' || existing ? [] : [CLEANUP]
-  return planText('load', keys, [...stages.map((stage) => stage.keys), ...cleanup])
+  return planText('load', keys, [...stages.map((stage) => stage.keys), ...cleanupOf(line, site, stages)])
+}
+
+/** Whether the line creates anything that it deletes again. */
+export function hasTemporaryData({ phases, existing }: Line, { kind }: Site, stages: readonly Stage[]): boolean {
+  if (kind === 'device' || existing) return false
+  return opsIn(...phases).includes('copy') || makesFolder(stages)
+}
+
+/** Whether the line works in a new folder. */
+export function makesFolder(stages: readonly Stage[]): boolean {
+  return stages.some(({ keys, isKept }) => !isKept || keys.workload?.some(({ op }) => makes(op as LoadOp)))
+}
+
+function cleanupOf(line: Line, site: Site, stages: readonly Stage[]): Keys[] {
+  const { phases, data, deleteData } = line
+  if (!deleteData && !hasTemporaryData(line, site, stages)) return []
+
+  const isCounted = !deleteData && !opsIn(...phases).some((op) => makes(op) || op === 'copy')
+  const objects = isCounted ? storedBy(stages.filter(({ isKept }) => !isKept)).objects : Number.POSITIVE_INFINITY
+  // With a data set, the plan's target is the user's folder, which must stay.
+  const { remove_folders: _, ...sparingFolders } = CLEANUP
+
+  return [
+    {
+      ...(data === null ? CLEANUP : sparingFolders),
+      ...new SetupLanes(line, site).ofCleanup(objects),
+      ...(deleteData && { data_sets: site.places.map(({ kept }) => kept) }),
+    },
+  ]
 }
 
 /** The line with a size and a count, if it makes its own objects. */
 export function withDefaults(line: Line, site: Site): Line {
-  if (site.kind === 'device' || line.existing) return line
+  if (site.kind === 'device' || line.existing || line.deleteData) return line
 
   const bytesOfAgent = (size: readonly number[], count: number): number =>
     storedBy(stagesOfPasses({ ...line, size, count }, site)).bytes / site.agents
@@ -118,14 +148,21 @@ function passesOf(line: Line, site: Site, countsJobs: boolean): Pass[] {
   const isRepeatable = keepsItsData(line, site)
   // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
   const hasLimits = lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))
-  if (isRepeatable && !hasLimits && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag)))) {
-    const sharesFiles = line.set.some((word) => /\b(skew|interleaved|blocks)\b/.test(word))
-    const hasSpareFiles = countsJobs && lists.includes('jobs') && !sharesFiles
+  // Data that stays needs a folder for each size, so that later lines can read one of them.
+  const keepsSizes = lists.includes('size') && (line.data !== null || line.noCleanup)
+  const variesFiles = countsJobs && lists.includes('jobs')
+  const usesAllFiles = !line.phases.every(hasOnlyBlocks) || (line.once && opsIn(...line.phases).some(writesData))
+  const sharesFiles = line.set.some((word) => /\b(skew|interleaved|blocks)\b/.test(word))
+  const hasSpareFiles = variesFiles && !usesAllFiles && !sharesFiles
+
+  const needsPasses = !isRepeatable || hasLimits || keepsSizes || (variesFiles && usesAllFiles)
+  if (!needsPasses && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag)))) {
     return [{ line, suffix: '', rowSuffix: () => '', hasEqualGaps: false, hasSpareFiles }]
   }
 
   const runs = isRepeatable ? 1 : (line.repeat ?? 1)
-  return combinationsOf(line).flatMap((one) =>
+  const countsEach = variesFiles && !hasSpareFiles
+  return (countsEach && line.data !== null ? byJobs(line) : combinationsOf(line)).flatMap((one) =>
     Array.from({ length: runs }, (_, before): Pass => {
       const run = runs > 1 ? [`run${before + 1}`] : []
       const wordsFor = (flags: readonly ListFlag[]): string[] => [
@@ -135,21 +172,27 @@ function passesOf(line: Line, site: Site, countsJobs: boolean): Pass[] {
       ]
 
       return {
-        line: { ...one, ...(!isRepeatable && { repeat: null }), ...(countsJobs && { count: filesOfJobs(one, site) }) },
+        line: { ...one, ...(!isRepeatable && { repeat: null }), ...(countsEach && { count: filesOfJobs(one, site) }) },
         suffix: wordsFor(lists).join('-').replace('@', 'at').replace('/s', ''),
         rowSuffix: (phase) => wordsFor(lists.filter((flag) => !isInRow(flag, phase))).join(' '),
         hasEqualGaps: lists.includes('ioRate'),
-        hasSpareFiles: false,
+        hasSpareFiles,
       }
     }),
   )
 }
 
+/** A data set only grows. So if each combination must use all files that the line has prepared, the fewest jobs come first. */
+function byJobs(line: Line): Line[] {
+  const ofSizes = Map.groupBy(combinationsOf(line), ({ size }) => size?.[0]).values()
+  return [...ofSizes].flatMap((same) => same.sort((a, b) => (a.jobs?.[0] ?? 0) - (b.jobs?.[0] ?? 0)))
+}
+
 /** Whether each phase can run again and again, and each time finds the data that it found first. */
-function keepsItsData({ phases, once }: Line, { kind }: Site): boolean {
+function keepsItsData({ phases, once, data, existing }: Line, { kind }: Site): boolean {
   const ops = opsIn(...phases)
   const handsOn = phases.slice(0, -1).some((phase) => opsIn(phase).every(makes))
-  const fillsFiles = once && kind === 'files' && ops.map(plainOp).includes('write')
+  const fillsFiles = once && kind === 'files' && data === null && !existing && ops.map(plainOp).includes('write')
   return !ops.some(removes) && !handsOn && !fillsFiles
 }
 

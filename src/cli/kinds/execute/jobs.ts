@@ -1,7 +1,7 @@
 /** The jobs of a workload. Two of `jobs`, `depth` and `concurrency` give the third. */
 
 import { z } from 'zod'
-import { type ExecuteWork, jobsFault, supports, type WorkloadOp } from '../../../io/mod.ts'
+import { DEPTH_MAX, type ExecuteWork, jobsFault, supports, type WorkloadOp } from '../../../io/mod.ts'
 import { lanesMax, objectsMax } from '../../language/schema-storage.ts'
 import { count, notThis, oneOf } from '../../language/schema-values.ts'
 import { asFolder, isRelative, type OpTemplate } from '../../language/storage.ts'
@@ -11,12 +11,12 @@ import type { Reading, Scene, Written } from '../kind.ts'
 
 export const jobKeys = {
   jobs: z
-    .union([oneOf(['auto']), count(1, lanesMax)], {
-      error: ({ input }) => notThis(`auto, or a number from 1 to ${lanesMax}`, input),
+    .union([oneOf(['auto']), count(1, DEPTH_MAX)], {
+      error: ({ input }) => notThis(`auto, or a number from 1 to ${DEPTH_MAX}`, input),
     })
     .optional()
     .describe("Blocks: divide each agent's lanes among this many jobs, like fio's numjobs; see jobs.md."),
-  depth: count(1, lanesMax).optional().describe("Blocks: the queue depth of each job, like fio's iodepth."),
+  depth: count(1, DEPTH_MAX).optional().describe("Blocks: the queue depth of each job, like fio's iodepth."),
   files_per_job: count(1, objectsMax).optional().describe('The most files that each job uses. Default: no limit.'),
 }
 
@@ -60,8 +60,8 @@ export function checkJobs(written: WrittenJobs, ops: readonly OpTemplate[], at: 
     refuse('depth', 'with jobs: auto, use concurrency')
   } else if (jobs.length > 0 && lanes.length > 0) {
     refuse('depth', 'two of jobs, depth and concurrency give the third. Leave one out')
-  } else if (Math.max(...jobs) * Math.max(...depths) > lanesMax) {
-    refuse('depth', `jobs times depth can be at most ${lanesMax}`)
+  } else if (Math.max(...jobs) * Math.max(...depths) > DEPTH_MAX) {
+    refuse('depth', `jobs times depth can be at most ${DEPTH_MAX}`)
   }
 }
 
@@ -104,7 +104,8 @@ function isDirect({ uris }: WorkloadOp): boolean {
 }
 
 /** ", in 4 jobs"; empty without jobs. */
-export function jobsText({ jobs }: ExecuteWork): string {
+export function jobsText({ jobs, ops }: ExecuteWork): string {
   if (jobs === undefined) return ''
-  return jobs === 'auto' ? ', in a job for each file' : `, in ${plural(jobs, 'job')}`
+  if (jobs === 'auto') return ', in a job for each file'
+  return `, in ${plural(jobs, 'job')}${ops.some(({ laneGroup }) => laneGroup !== undefined) ? ' for each lane group' : ''}`
 }

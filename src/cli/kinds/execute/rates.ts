@@ -1,7 +1,7 @@
 /** The fixed rates of a workload: which one an iteration has, which have no meaning, and how a run announces them. */
 
 import {
-  byTenant,
+  bySharedLanes,
   bytesPerSecondOf,
   type ExecuteWork,
   isFixedRate,
@@ -53,9 +53,9 @@ export function checkByteRates(written: WrittenRepeats, ops: readonly OpTemplate
   }
 
   const path = placeOfByteRate(written, at)
-  const tenants = byTenant(running.map(({ op }) => op).filter(({ rate }) => rate === undefined))
-  if (path === null || tenants.every((own) => own.some(movesBytes))) return
-  refuse(path, `${tenants.length > 1 ? 'a tenant of ' : ''}stage "${at.name}"`)
+  const groups = bySharedLanes(running.map(({ op }) => op).filter(({ rate }) => rate === undefined))
+  if (path === null || groups.every((own) => own.some(movesBytes))) return
+  refuse(path, `${groups.length > 1 ? 'a tenant or lane group of ' : ''}stage "${at.name}"`)
 }
 
 /** Null if the stage has no rate in bytes. */

@@ -50,6 +50,9 @@ export const prepare = stageKind({
   },
   estimate: (work, agents) => secondsOfSets(work, agents, true) + work.postDelayMs / 1000,
   effects: ({ iterations }) => ({
+    sentences: iterations.flat().some(({ work }) => work.objects.some(({ isKept }) => isKept))
+      ? ['Objects of a data set are only written if they are missing or incomplete, and they stay.']
+      : [],
     writes: iterations.map((shares) => ({
       amount: amountOf(shares),
       places: shares

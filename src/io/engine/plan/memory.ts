@@ -2,9 +2,12 @@
 
 import { mayGetFillers } from '../../lanes/fillers.ts'
 import type { LaneWork } from '../../lanes/jobs.ts'
+import { fileLanesLimit, hasOnlyDirectBlocks } from '../../lanes/lane-limit.ts'
 import {
+  hasJobs,
   isLaneWork,
   isWorkload,
+  laneGroups,
   mayRequest,
   mostLanes,
   needsRows,
@@ -16,7 +19,6 @@ import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
 import { mostThreads } from '../../lanes/thread-count.ts'
 import {
   EPOCH_OBJECTS_MAX,
-  LANES_MAX,
   LISTED_OBJECTS_MAX,
   PAGE_BYTES,
   REPLAYED_OPS_MAX,
@@ -38,6 +40,8 @@ const WORKER_BYTES = 40 * MIB
 const LARGE_PAGE_BYTES = 2 * MIB
 /** The counters that a lane on files uses for one op, and its share of the rows. */
 const COUNTERS_BYTES = MIB / 4
+/** The lanes of jobs get no large pages for blocks below this size, and have fewer rows. */
+const SMALL_BLOCK = { bytes: 64 * 1024, countersBytes: 32 * 1024 }
 /** A request in progress: its socket, and a chunk of its body before and after TLS has encrypted it. */
 const REQUEST_BYTES = 2.5 * MIB
 /** A name in a listing or an operation of a log, while it is read. Names of up to about 100 bytes fit. */
@@ -86,12 +90,15 @@ function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
   if (!hasFiles) return 0
   const buffer = Math.ceil((transferBytes(work) + PAGE_BYTES) / LARGE_PAGE_BYTES) * LARGE_PAGE_BYTES
   const buffers = mayGetFillers(work) ? 2 : 1
-  const ops = isWorkload(work) ? Math.max(1, work.ops.length) : 1
+  const ops = Math.max(1, ...laneGroups(work, null).map((group) => group.ops.length))
   const hasLongCalls = isWorkload(work) && work.ops.some(({ callBytes }) => callBytes !== undefined)
   const worker = WORKER_BYTES + (hasLongCalls ? buffer : 0)
-  return (
-    WORKER_BYTES + Math.min(mostLanes(work), LANES_MAX) * (hasModule ? buffers * buffer + ops * COUNTERS_BYTES : worker)
-  )
+  const lanes = Math.min(mostLanes(work), fileLanesLimit(hasModule && hasOnlyDirectBlocks(work)).most)
+  if (!hasModule) return WORKER_BYTES + lanes * worker
+
+  const block = isWorkload(work) && hasJobs(work) ? Math.max(...work.ops.map((op) => op.blockBytes ?? buffer)) : buffer
+  if (block >= SMALL_BLOCK.bytes) return WORKER_BYTES + lanes * (buffers * buffer + ops * COUNTERS_BYTES)
+  return WORKER_BYTES + lanes * (block + PAGE_BYTES + ops * SMALL_BLOCK.countersBytes)
 }
 
 function entriesOf(work: ExecuteWork): number {

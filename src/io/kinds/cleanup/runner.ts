@@ -25,6 +25,11 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   // The former process has deleted some of the objects.
   takeUp: (work) => (work.mode === 'strict' ? { ...work, mode: 'tolerant' } : work),
   effects: (work) => ({ cleans: work, owns: work }),
+  losses: ({ dataSets = [] }) =>
+    dataSets.map((uri) => ({
+      uri,
+      what: `The cleanup deletes the data set in ${uri}, which this plan doesn't create`,
+    })),
   locks: (work, context) => locksOfObjects(work, context, false),
   async arm(work, context, runtime, inventory) {
     try {

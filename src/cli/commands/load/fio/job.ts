@@ -28,6 +28,8 @@ export function noLineFor(what: string): PacelineError {
   )
 }
 
+const startsJob = ({ name, value }: FioOption): boolean => name === 'name' && value !== 'global'
+
 /** The constructor and all methods throw PacelineError USAGE. */
 export class FioJob {
   readonly #options: readonly FioOption[]
@@ -38,8 +40,22 @@ export class FioJob {
     const others = options.filter(({ name, value }) => !name || OFF_VALUES.get(name)?.includes(value) === false)
     if (others.length > 0) throw noLineFor(others.map(({ typed }) => typed).join(', '))
 
-    const jobs = options.filter(({ name, value }) => name === 'name' && value !== 'global')
-    if (jobs.length > 1) throw noLineFor(`several jobs: ${jobs.map(({ typed }) => typed).join(', ')}`)
+    const jobs = options.filter(startsJob)
+    const ofJobs = options.slice(options.findIndex(startsJob))
+    const differOnlyInPlace = ofJobs.every(
+      (one) => startsJob(one) || ['filename', 'directory'].includes(one.name ?? ''),
+    )
+    if (jobs.length > 1 && !differOnlyInPlace)
+      throw noLineFor(`several jobs: ${jobs.map(({ typed }) => typed).join(', ')}`)
+  }
+
+  /** One for each `name`, with the options before the first one. They differ only in their places. */
+  sections(): FioJob[] {
+    const starts = this.#options.flatMap((one, at) => (startsJob(one) ? at : []))
+    if (starts.length < 2) return [this]
+
+    const common = this.#options.slice(0, starts[0])
+    return starts.map((start, at) => new FioJob([...common, ...this.#options.slice(start, starts[at + 1])]))
   }
 
   /** Of options that set the same thing, the last one counts. */

@@ -14,7 +14,7 @@ export function layoutOf(job: FioJob, place: FioPlace, requests: Requests): Tran
 }
 
 function inFolder(job: FioJob, place: FioPlace, { blockBytes, isRandom }: Requests): Translated {
-  const jobs = job.count('numjobs')
+  const { jobs } = place
   const filesOfJob = place.sharedFiles || job.count('nrfiles')
   const count = place.sharedFiles || jobs * filesOfJob
   const ofJob = bytesOf(job, 'size', place)
@@ -22,7 +22,7 @@ function inFolder(job: FioJob, place: FioPlace, { blockBytes, isRandom }: Reques
   const words: string[] = []
   const notes: string[] = []
 
-  const share = ofJob && filesOfJob > 1 ? roundedDown(ofJob / filesOfJob, blockBytes) : ofJob
+  const share = ofJob && filesOfJob * place.spread > 1 ? roundedDown(ofJob / filesOfJob, blockBytes) : ofJob
   const bytes = ofFile ?? (share === undefined ? place.bytes : spanOfJobs(job, place, share))
   if (bytes === null)
     notes.push('The job has no size, so this line uses our default. Add --size with that of your file.')
@@ -97,7 +97,10 @@ function notesOnSharing(job: FioJob, place: FioPlace, { isRandom, reads, writes 
 /** Undefined if the option is missing or 0, or if it means the whole of an unknown size. */
 function bytesOf(job: FioJob, name: string, place: FioPlace): number | undefined {
   const [, percent] = /^(\d+)%$/.exec(job.text(name) ?? '') ?? []
-  if (percent === undefined) return job.number(name) || undefined
+  if (percent === undefined) {
+    // A job divides its size among its files.
+    return Math.floor((job.number(name) ?? 0) / (name === 'size' ? place.spread : 1)) || undefined
+  }
   if (percent === '0' || (percent === '100' && name === 'size')) return undefined
 
   if (place.bytes === null)

@@ -30,7 +30,10 @@ export async function refuseFioFlags(argv: readonly string[]): Promise<void> {
     commandLine(['paceline', ...ours]),
   ]
   if (place.kind === 'device' && requestsOf(job).writes) {
-    lines.push(`It destroys the data on ${printable(place.target)}, so it only runs if --allow names that device.`)
+    const which = place.targets.length > 1 ? 'each of them' : 'that device'
+    lines.push(
+      `It destroys the data on ${printable(place.targets.join(', '))}, so it only runs if --allow names ${which}.`,
+    )
   }
   if (words.includes('--count') && ownWords.some((word) => OF_AGENTS.includes(word))) {
     lines.push('--count is for all agents together. Multiply it by their number if each should have its own files.')

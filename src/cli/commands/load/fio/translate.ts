@@ -1,6 +1,6 @@
 /** Our line for a fio job, and where the two loads still differ. Pure. */
 
-import { LANES_MAX } from '../../../../io/mod.ts'
+import { fileLanesLimit } from '../../../../io/mod.ts'
 import { durationText, shortSizeText } from '../../../language/quantities.ts'
 import { formatCount } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
@@ -28,21 +28,33 @@ export function translateJob(job: FioJob, place: FioPlace): Translated {
     blocksOf(job, place, requests),
     queueOf(job, place, requests),
     endOf(job, place, requests),
-    rateOf(job, requests),
+    rateOf(job, place, requests),
     syncOf(job, requests),
     cacheOf(job, place, requests),
     tuningsOf(job),
+    notesOnTargets(job, place),
   ]
   return { words: parts.flatMap(({ words }) => words), notes: parts.flatMap(({ notes }) => notes) }
 }
 
-function targetOf({ kind, target }: FioPlace, { isDirect }: Requests): Translated {
-  if (isDirect) return { words: [target], notes: [] }
-  if (kind === 'files') return { words: [`file://${target}`], notes: [] }
+function targetOf({ kind, targets }: FioPlace, { isDirect }: Requests): Translated {
+  if (isDirect) return { words: targets, notes: [] }
+  if (kind === 'files') return { words: targets.map((target) => `file://${target}`), notes: [] }
   return {
-    words: [target],
+    words: targets,
     notes: ['Without --direct=1, fio uses the page cache. On a device, we only use direct I/O.'],
   }
+}
+
+function notesOnTargets(job: FioJob, { targets, jobs, spread }: FioPlace): Translated {
+  if (spread > 1) {
+    const note = `Each job of fio takes turns among the ${spread} targets, so a slow one holds the others back. Here each has its own jobs.`
+    return { words: [], notes: [note] }
+  }
+
+  const isUneven = job.sections().length === 1 && jobs * targets.length !== job.count('numjobs')
+  const note = `fio gives some directories fewer of its ${job.typed('numjobs')}. Here each gets ${jobs}.`
+  return { words: [], notes: isUneven ? [note] : [] }
 }
 
 function phaseOf(job: FioJob, requests: Requests): Translated {
@@ -68,24 +80,30 @@ function blocksOf(job: FioJob, { kind }: FioPlace, { blockBytes, isDirect, write
   return { words: ['--block-size', shortSizeText(blockBytes), ...zeros], notes: [] }
 }
 
-function queueOf(job: FioJob, { kind, sharedFiles }: FioPlace, { isDirect, writes }: Requests): Translated {
+function queueOf(job: FioJob, place: FioPlace, { isDirect, writes }: Requests): Translated {
+  const { kind, sharedFiles, targets } = place
   const engine = job.text('ioengine') ?? 'psync'
   const isBlocking = BLOCKING_ENGINES.includes(engine)
   if (!isBlocking && !QUEUEING_ENGINES.includes(engine)) throw noLineFor(job.typed('ioengine'))
 
-  const jobs = job.count('numjobs')
-  if (jobs > LANES_MAX) throw noLineFor(`more than ${formatCount(LANES_MAX)} jobs: ${job.typed('numjobs')}`)
-
+  const { most } = fileLanesLimit(isDirect || kind === 'device')
   const asked = job.count('iodepth')
   const reached = isBlocking || !isDirect ? 1 : asked
-  const depth = Math.min(reached, Math.floor(LANES_MAX / jobs))
+  const { jobs, depth: wanted } = queueOfTarget(place.jobs, reached)
+  const allJobs = jobs * targets.length
+  if (allJobs > most) throw noLineFor(`more than ${formatCount(most)} jobs: ${job.typed('numjobs')}`)
+
+  const depth = Math.min(wanted, Math.floor(most / allJobs))
+  const ofFio = Math.round(place.jobs * targets.length * reached)
   const notes: string[] = []
 
   if (reached < asked) notes.push(`The depth is 1 despite ${job.typed('iodepth')}: ${whyNoDepth(engine)}.`)
-  if (depth < reached) {
-    notes.push(
-      `fio has ${formatCount(jobs * reached)} requests in flight, but one agent can have at most ${formatCount(LANES_MAX)}.`,
-    )
+  if (allJobs * depth !== ofFio) {
+    const ours =
+      depth < wanted
+        ? `one agent can have at most ${formatCount(most)}`
+        : `equal shares for the targets give ${formatCount(allJobs * depth)}`
+    notes.push(`fio has ${formatCount(ofFio)} requests in flight, but ${ours}.`)
   }
   if (isBlocking && isDirect && writes && jobs > 1 && kind === 'files' && sharedFiles > 0) {
     notes.push("On FUSE, fio's blocking writes to one file may wait for each other. Ours overlap, as with libaio.")
@@ -94,6 +112,14 @@ function queueOf(job: FioJob, { kind, sharedFiles }: FioPlace, { isDirect, write
     notes.push('fio sends or collects its requests in batches, so its queue may be less full than ours.')
   }
   return { words: ['--jobs', String(jobs), '--depth', String(depth)], notes }
+}
+
+/** Whole jobs with about the same number of requests in flight: a third of 4 jobs at depth 24 is 2 jobs at depth 16. */
+function queueOfTarget(share: number, depth: number): { jobs: number; depth: number } {
+  const inFlight = Math.max(1, Math.round(share * depth))
+  let jobs = Math.min(inFlight, Math.ceil(share))
+  while (inFlight % jobs !== 0) jobs--
+  return { jobs, depth: inFlight / jobs }
 }
 
 function whyNoDepth(engine: string): string {
@@ -156,11 +182,11 @@ function ratesOf(job: FioJob, { shares }: Requests): number[] | null {
   return rates
 }
 
-function rateOf(job: FioJob, requests: Requests): Translated {
+function rateOf(job: FioJob, { jobs }: FioPlace, requests: Requests): Translated {
   const rates = ratesOf(job, requests)
   if (rates === null) return NOTHING
 
-  const total = sum(rates) * job.count('numjobs')
+  const total = Math.max(1, Math.round(sum(rates) * jobs))
   const isInBytes = job.last('rate') !== undefined
   const words = ['--io-rate', isInBytes ? `${shortSizeText(total)}/s` : String(total)]
 

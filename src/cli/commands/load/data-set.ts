@@ -1,0 +1,68 @@
+/** `--data`: where the objects of a line are in its data set, and how that set is deleted. Pure. */
+
+import { createHash } from 'node:crypto'
+import { type DataSpec, KEPT_START, PER_AGENT_END } from '../../../io/mod.ts'
+import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
+import { parseCount, shortSizeText } from '../../language/quantities.ts'
+import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, usualLine, valueSet } from './line.ts'
+
+/** A wrong value counts as the default, because the check of the plan refuses it. */
+export function contentsOf(line: Line): DataSpec {
+  const factorOf = (key: string): number => parseCount(valueSet(line, key) ?? '1') ?? 1
+  return {
+    fill: /zero/i.test(valueSet(line, 'fill') ?? '') ? 'zero' : 'random',
+    dedupFactor: factorOf('dedup_factor'),
+    compressFactor: factorOf('compress_factor'),
+  }
+}
+
+/** Such as `kept-1GiB-compress2/`. It has all that decides about the bytes of an object, so no line meets other contents than it expects. */
+export function keptFolderOf(line: Line): string {
+  const { fill, dedupFactor, compressFactor } = contentsOf(line)
+  const factors = [
+    ...(dedupFactor > 1 ? [`dedup${dedupFactor}`] : []),
+    ...(compressFactor > 1 ? [`compress${compressFactor}`] : []),
+  ]
+  const words = [sizeWord(line), ...(fill === 'zero' ? [fill] : factors)]
+  return `${KEPT_START}${words.join('-')}${line.notShared ? PER_AGENT_END : ''}/`
+}
+
+function sizeWord(line: Line): string {
+  const size = sizeSet(line) ?? { kind: 'fixed', bytes: line.size?.[0] ?? 0 }
+  if (size.kind === 'fixed') return shortSizeText(size.bytes)
+
+  return `${size.kind}-${createHash('sha256').update(JSON.stringify(size)).digest('hex').slice(0, 8)}`
+}
+
+/** The flags that only say what is measured. */
+export const LOAD_FLAGS = [
+  'size',
+  'count',
+  'blockSize',
+  'jobs',
+  'depth',
+  'duration',
+  'once',
+  'warmup',
+  'ioRate',
+  'repeat',
+  'sync',
+  'verify',
+] as const
+
+/** The line that deletes the data set of this one. */
+export function deletingData(line: Line): Line {
+  const usual = usualLine(line.target)
+  const highest = Math.max(...(concurrenciesOf(line) ?? []))
+  const needed = REQUEST_KEYS.filter((key) => key !== 'create_bucket')
+
+  return {
+    ...line,
+    ...Object.fromEntries(LOAD_FLAGS.map((flag) => [flag, usual[flag]])),
+    phases: [],
+    deleteData: true,
+    concurrency: highest > USUAL_DEPTH ? [highest] : null,
+    label: null,
+    set: line.set.filter((word) => needed.includes(plainSetting(word).split(/[.=]/)[0] ?? '')),
+  }
+}
