@@ -1,25 +1,32 @@
-/** Each plan of the guide's page "From other tools" runs with its command, and does the work of the other tool. Only the amounts are smaller. */
+/** Each line of the guide's page "From other tools", and each plan in examples/other-tools, does the work of the other tool. Only the amounts are smaller. */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { pacelineArguments, read } from '../docs/pages.ts'
+import { pacelineArguments, read, root } from '../docs/pages.ts'
 import { Cluster } from './cluster.ts'
 import { expectPassed } from './outputs.ts'
 import { startGateway } from './tenant-gateway.ts'
 
 const CREDENTIALS = { AWS_ACCESS_KEY_ID: 'AKTEST', AWS_SECRET_ACCESS_KEY: 'a-secret' }
 
-const examples = read('docs/guide/other-tools.md')
+const jobs = read('docs/guide/other-tools.md')
   .split(/^### /m)
-  .filter((section) => section.includes('```yaml'))
+  .filter((section) => /^paceline /m.test(section))
   .map((section) => ({
     title: section.slice(0, section.indexOf('\n')),
-    plan: /```yaml\n(.*?)```/s.exec(section)?.[1] ?? '',
-    command: /^paceline run .*/m.exec(section)?.[0] ?? '',
     lines: section.replaceAll('\\\n', '').match(/^paceline load .*/gm) ?? [],
+  }))
+
+/** The comments at the top of a plan name its job on the page, and its command. */
+const examples = readdirSync(path.join(root, 'examples/other-tools'))
+  .map((name) => read(`examples/other-tools/${name}`))
+  .map((plan) => ({
+    title: /^# The job "(.*?)"/.exec(plan)?.[1] ?? '',
+    plan,
+    command: /^# Command: (.*)/m.exec(plan)?.[1] ?? '',
   }))
 
 /** Each GiB becomes 4 MiB, and each phase has 40 files or folders. */
@@ -31,8 +38,6 @@ function small(plan: string): string {
     .replace(/count: \d{3,}/, 'count: 20')
     .replaceAll('expected_tasks: 10000', 'expected_tasks: 40')
     .replace(/(?<!block_)size: 1MiB/g, 'size: 1KiB')
-    .replace('size: 128MiB', 'size: 1KiB')
-    .replace('1MiB, 16MiB]', '8KiB, 16KiB]')
 }
 
 const some = expect.toSatisfy((count: number) => count > 0)
@@ -45,7 +50,6 @@ const COUNTS: Readonly<Record<string, readonly object[]>> = {
   'warp put with large objects': [{ put: some }],
   'warp mixed': [{ get: some, stat: some, put: some, delete: some }],
   'warp list': [{ list: some }],
-  'warp with several sizes': [{ get: some }, { get: some }, { get: some }],
   'elbencho with large files': [{ write: 4 }, { read: 4 }, { read: some }],
   'elbencho with many files': phases('put', 'stat', 'get', 'delete'),
   'IOR with a file for each rank': [{ write: 16 }, { read: 16 }],
@@ -54,8 +58,8 @@ const COUNTS: Readonly<Record<string, readonly object[]>> = {
   'mdtest with folders and files': phases('mkdir', 'stat', 'rename', 'rmdir', 'put', 'stat', 'get', 'delete'),
 }
 
-it('each plan of the page has its counts here', () => {
-  expect(examples.map(({ title }) => title)).toEqual(Object.keys(COUNTS))
+it('each job of the page has its counts here', () => {
+  expect(jobs.map(({ title }) => title)).toEqual(Object.keys(COUNTS))
 })
 
 it.for(examples)('$title', { timeout: 180_000 }, async ({ title, plan, command }) => {
@@ -66,7 +70,9 @@ it.for(examples)('$title', { timeout: 180_000 }, async ({ title, plan, command }
   const mount = path.join(cluster.folder, 'bench')
   mkdirSync(mount)
   const args = pacelineArguments(command.replace('http://127.0.0.1:9000', gateway.endpoint)) ?? []
-  writeFileSync(path.join(cluster.folder, args[1] ?? ''), small(plan).replaceAll('/mnt/bench', mount))
+  const copy = path.join(cluster.folder, args[1] ?? '')
+  mkdirSync(path.dirname(copy), { recursive: true })
+  writeFileSync(copy, small(plan).replaceAll('/mnt/bench', mount))
 
   const program = cluster.command(args, { env: CREDENTIALS })
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
@@ -87,29 +93,25 @@ function smallLine(line: string): string {
     .replace(/--duration \d+s/, '--duration 1s')
     .replace(/--count \d{3,}/, '--count 40')
     .replace(/--size (1|128)m/, '--size 1k')
-    .replace('1m,16m', '8k,16k')
     .replace('--endpoint', '--set create_bucket=true --endpoint')
 }
 
-it.for(examples.filter(({ title }) => title !== 'IOR with a deadline'))(
-  '$title, as a line',
-  async ({ title, lines }) => {
-    await using cluster = await Cluster.create()
-    await using gateway = await startGateway()
-    const mount = path.join(cluster.folder, 'data')
+it.for(jobs.filter(({ lines }) => lines.length > 0))('$title, as a line', async ({ title, lines }) => {
+  await using cluster = await Cluster.create()
+  await using gateway = await startGateway()
+  const mount = path.join(cluster.folder, 'data')
 
-    const loads: RunSummary['stages'] = []
-    for (const line of lines) {
-      const typed = smallLine(line).replace('http://127.0.0.1:9000', gateway.endpoint).replace('/mnt/bench', mount)
-      const program = cluster.command(pacelineArguments(`${typed} --json`) ?? [], { env: CREDENTIALS })
-      expect((await program.ended).code, program.stderr).toBe(0)
+  const loads: RunSummary['stages'] = []
+  for (const line of lines) {
+    const typed = smallLine(line).replace('http://127.0.0.1:9000', gateway.endpoint).replace('/mnt/bench', mount)
+    const program = cluster.command(pacelineArguments(`${typed} --json`) ?? [], { env: CREDENTIALS })
+    expect((await program.ended).code, program.stderr).toBe(0)
 
-      const summary: RunSummary = JSON.parse(program.stdout).summary
-      expectPassed(summary, ['reached_storage'])
-      loads.push(...summary.stages.filter(({ type }) => type === 'execute' || type === 'hybrid'))
-    }
+    const summary: RunSummary = JSON.parse(program.stdout).summary
+    expectPassed(summary, ['reached_storage'])
+    loads.push(...summary.stages.filter(({ type }) => type === 'execute' || type === 'hybrid'))
+  }
 
-    expect(loads.map(({ ops }) => Object.fromEntries(ops.map(({ op, count }) => [op, count])))).toEqual(COUNTS[title])
-    expect([...(await gateway.keysIn('bench')), ...readdirSync(mount)]).toEqual([])
-  },
-)
+  expect(loads.map(({ ops }) => Object.fromEntries(ops.map(({ op, count }) => [op, count])))).toEqual(COUNTS[title])
+  expect([...(await gateway.keysIn('bench')), ...readdirSync(mount)]).toEqual([])
+})
