@@ -11,13 +11,24 @@ import { whyNoNamespaces } from './netns.ts'
 import { root, StageSet } from './stage-set.ts'
 
 const launchers = path.join(root, 'examples/launchers')
+const HOSTS = ['host1', 'host2', 'host3']
 const skipped = whyNoNamespaces()
 
-/** The page's command lines, in order, with the host that runs them. */
-function typedLines(set: StageSet, file: string): { who: string; line: string }[] {
-  const page = readFileSync(path.join(root, file), 'utf8').replace(/\\\n\s*/g, ' ')
-  const lines = [...page.matchAll(/^(host\d|laptop)\$ (.*)$/gm)]
-  return lines.map(([, who = '', line = '']) => ({ who, line: line.replace('file:///mnt/bench/', set.target) }))
+/** The guide's lines for nodes, and then those of the reference, each with the host that runs it. */
+function typedLines(set: StageSet): { who: string; line: string }[] {
+  const pages = ['guide', 'reference'].map((part) =>
+    readFileSync(path.join(root, 'docs', part, 'many-hosts.md'), 'utf8'),
+  )
+  const lines = [...pages.join('').matchAll(/^(each-host|laptop)\$ +(.*)$/gm)]
+
+  return lines.flatMap(([, who = '', line = '']) => {
+    if (who === 'laptop') return { who, line }
+    // All hosts of the test have one host name, so a node's default name wouldn't tell them apart.
+    return HOSTS.map((host) => ({
+      who: host,
+      line: `${line.replace('file:///mnt/bench/', set.target)} --name ${host}`,
+    }))
+  })
 }
 
 function expectResults(set: StageSet, home: string): void {
@@ -29,7 +40,7 @@ function expectResults(set: StageSet, home: string): void {
 describe.skipIf(skipped !== null)('on three hosts', () => {
   it('the commands of docs/reference/many-hosts.md work as they are written', async () => {
     await using set = await StageSet.create(3)
-    const typed = typedLines(set, 'docs/reference/many-hosts.md')
+    const typed = typedLines(set)
     expect(typed.length).toBeGreaterThanOrEqual(6)
     const met: Promise<void>[] = []
     for (const { who, line } of typed) {
@@ -49,10 +60,10 @@ describe.skipIf(skipped !== null)('on three hosts', () => {
       await Promise.all(met)
       const { code, text } = await set.run(who, line)
       expect(code, `${line}\n${text}`).toBe(0)
-      if (line.includes(' status ')) for (const host of ['host1', 'host2', 'host3']) expect(text).toContain(host)
+      if (line.includes(' status ')) for (const host of HOSTS) expect(text).toContain(host)
     }
     expect((await stat(path.join(set.homeOf('host1'), 'run.key'))).mode & 0o077).toBe(0)
-    for (const home of ['laptop', 'host1', 'host2', 'host3']) expectResults(set, home)
+    for (const home of ['laptop', ...HOSTS]) expectResults(set, home)
   })
 })
 
