@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { Asking, askingTopic } from '../../engine/channel/asking.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
 import type { Data } from '../../shared/results/result-values.ts'
+import { now, sleep } from '../../system/clock.ts'
 import { type Ledger, ledgerSchema } from './data.ts'
 import type { Clock } from './load.ts'
 
@@ -49,7 +50,7 @@ export async function auditTwice(options: SecondReadsOptions): Promise<Objects> 
   }
   const at = agents.indexOf(agent)
   const [before = '', next = ''] = [agents.at(at - 1), agents[(at + 1) % agents.length]]
-  const { asking, wrong, right } = offerAnswers(channel, clock, run)
+  const { asking, wrong, right, dropClock } = offerAnswers(channel, clock, run)
   const ask = async (other: string, question: Question): Promise<Objects> =>
     decode((await asking.insist(other, question, signal)) ?? [], ledgers)
   try {
@@ -61,14 +62,24 @@ export async function auditTwice(options: SecondReadsOptions): Promise<Objects> 
   } finally {
     wrong.resolve([])
     right.resolve([])
+    dropClock()
   }
 }
 
-/** A neighbour may ask after this agent has ended the stage. So the answers stay until the plan ends, and must not hold on to the audit. */
-function offerAnswers(channel: Channel, clock: Clock, scope: string) {
+/**
+ * A neighbour may ask after this agent has ended the stage. So the answers stay until the plan ends, and must not hold on to the audit.
+ * The audit's clock does that, with megabytes for each run. Only questions need a clock, so call `dropClock` after the last one.
+ */
+function offerAnswers(channel: Channel, auditClock: Clock, scope: string) {
   const answers = { wrong: Promise.withResolvers<Chosen[]>(), right: Promise.withResolvers<Chosen[]>() }
   const answer = (question: Question): Promise<Chosen[]> => answers[question].promise
-  return { ...answers, asking: new Asking({ channel, clock, scope, topic: secondReadsTopic, answer }) }
+
+  let current = auditClock
+  const clock = { now: () => current.now(), sleep: (ms: number) => current.sleep(ms) }
+  const dropClock = (): void => {
+    current = { now, sleep }
+  }
+  return { ...answers, dropClock, asking: new Asking({ channel, clock, scope, topic: secondReadsTopic, answer }) }
 }
 
 function encode(objects: Objects): Chosen[] {
