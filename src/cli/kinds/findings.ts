@@ -7,8 +7,9 @@ import { consistency } from './consistency/findings.ts'
 import { fio } from './fio/findings.ts'
 import { integrity } from './integrity/findings.ts'
 import { kvCache } from './kv-cache/findings.ts'
+import { replay } from './replay/findings.ts'
 
-const table = [integrity, consistency, checkpoint, accelerators, kvCache, fio] as const
+const table = [integrity, consistency, checkpoint, accelerators, kvCache, fio, replay] as const
 
 /** The intersection of one member of all findings that have it. */
 type Merged<Key extends string, List = typeof table> = List extends readonly [infer First, ...infer Rest]

@@ -105,6 +105,8 @@ export interface Findings<Own = object> {
   }
   /** Its operations all end at about the same moment, so its samples don't show how much its rate varies. */
   endsAtOnce?(stage: Own): boolean
+  /** Its rate follows a log or its consumers, so a change of the rate says nothing about the storage. */
+  setsOwnPace?(stage: Own, type: string): boolean
   /** Up to format 5, its `seconds` lasted until its last answer, however late that came. */
   waitedForLastAnswer?(stage: { readonly type: string }): boolean
 }

@@ -1,7 +1,7 @@
 /** Chooses the headline of a stage: the one value that answers what the stage asks. Pure. */
 
 import { countsInTotals } from '../../io/mod.ts'
-import { FINDINGS } from '../kinds/findings.ts'
+import { FINDINGS, type KindValues } from '../kinds/findings.ts'
 import { sum } from '../shared/numbers.ts'
 import type { AnswerPoint, Reading } from './answer-schema.ts'
 import { metricOf, readingIn } from './metrics.ts'
@@ -41,7 +41,7 @@ export function headlineOf(
 }
 
 /** False if the operations of an iteration only look for faults, so that their speed says nothing. */
-export function isMeasurement(stage: StageSummary): boolean {
+export function isMeasurement(stage: KindValues): boolean {
   return !FINDINGS.some((kind) => kind.isNoMeasurement?.(stage))
 }
 
@@ -60,7 +60,8 @@ function asksForLatency(results: readonly StageSummary[]): boolean {
   return agents.length > 0 && agents.every(({ lanes, latencyFrom }) => lanes === 1 || latencyFrom === 'intended_start')
 }
 
-function isLarge(results: readonly StageSummary[]): boolean {
+/** Whether people ask for the throughput of these iterations, and not for their operations per second. */
+export function isLarge(results: readonly Pick<StageSummary, 'ops'>[]): boolean {
   const ops = results.flatMap((one) => one.ops).filter(({ op }) => countsInTotals(op))
   return sum(ops, ({ bytes }) => bytes) / sum(ops, ({ count }) => count) >= LARGE_BYTES
 }

@@ -13,6 +13,7 @@ import {
   readingIn,
   rowOf,
   type StageSummary,
+  sentenceOf,
   speedOf,
   VERDICTS,
 } from '../model/mod.ts'
@@ -34,6 +35,8 @@ import { mergedSentence } from './warnings.ts'
 
 /** People say IOPS for these operations, which use blocks of a file. */
 const ON_BLOCKS = ['read', 'write', 'trim']
+/** Below one line, this many iterations get a sentence about their figures. The others are only named. */
+const FIGURE_NOTES_MAX = 3
 
 /** A part without operations, such as an audit, has no line if the sentence of its stage covers it. It may have the headline. */
 export function partsWithLines(parts: readonly Part[]): Part[] {
@@ -61,9 +64,10 @@ export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
       repeat === chosen.repeat &&
       steps.every((step, at) => isSize(step) || step.value === chosen.steps[at]?.value),
   )
+  const otherSizes = sizes.filter((point) => point !== chosen)
   return sizes.map((point) => {
     const own = [name, ...point.steps.filter(isSize).map(({ value }) => value)].join('-')
-    if (point === chosen) return { ...headlineLine(part, notes), name: own, answers: name }
+    if (point === chosen) return { ...headlineLine(part, notes, otherSizes), name: own, answers: name }
 
     // Without points, it repeats none of the totals of the stage.
     return headlineLine(
@@ -73,8 +77,8 @@ export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
   })
 }
 
-/** `notes`: what else the line must say, such as the step that it comes from. */
-export function headlineLine(part: Part, notes: readonly Line[]): Headline {
+/** `notes`: what else the line must say, such as the step that it comes from. `apart`: the points that have lines of their own. */
+export function headlineLine(part: Part, notes: readonly Line[], apart: Part['points'] = []): Headline {
   const { name, headline, chosen, verdict } = part
   const { metrics, results } = chosen
   const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
@@ -96,6 +100,7 @@ export function headlineLine(part: Part, notes: readonly Line[]): Headline {
     tone: VERDICTS[verdict].tone,
     notes: [
       ...notes,
+      ...figureNotesOf(part, apart),
       ...answersOf(part),
       ...(hasSpeed ? namesIn(chosen) : []),
       ...(hasSpeed ? failuresIn(results) : []),
@@ -153,7 +158,7 @@ function rangeOf(values: readonly number[]): string {
 
 export function isNoteOfStage({ code }: Cause): boolean {
   const row = rowOf(code)
-  return row?.severity === 'note' && row.shown === 'as_answer'
+  return row?.severity === 'note' && (row.shown === 'as_answer' || row.shown === 'with_figures')
 }
 
 /** A total, such as the verified reads, counts all steps. Other notes, such as how long the storage took to recover, are about the chosen step. */
@@ -161,9 +166,32 @@ function answersOf({ chosen, points }: Part): Line[] {
   const ofAllSteps = [...new Set(points.flatMap(({ all }) => all))]
 
   return [
-    ...answersIn(chosen.all, (cause) => isNoteOfStage(cause) && !isTotal(cause)),
+    ...answersIn(chosen.all, (cause) => isNoteOfStage(cause) && !isTotal(cause) && !isAboutFigures(cause)),
     ...answersIn(ofAllSteps, isTotal),
   ]
+}
+
+function isAboutFigures({ code }: Cause): boolean {
+  return rowOf(code)?.shown === 'with_figures'
+}
+
+/**
+ * A line stands for all steps and runs of its part, so it has the notes of each, such as a rate that didn't hold. The chosen step
+ * comes first. Early rounds that no figure counts are expected to differ.
+ */
+function figureNotesOf({ chosen, points }: Part, apart: Part['points']): Line[] {
+  const ofPoints = [chosen, ...points.filter((point) => !apart.includes(point))].flatMap(({ results }) => results)
+  const iterations = [...new Set(ofPoints)]
+  const notes = iterations.flatMap(({ name, causes }) =>
+    causes.filter(isAboutFigures).map((cause) => ({ name, text: sentenceOf(cause).text })),
+  )
+
+  const told = notes
+    .slice(0, FIGURE_NOTES_MAX)
+    .map(({ name, text }) => (iterations.length > 1 ? `${name}: ${text}` : text))
+  const others = notes.slice(FIGURE_NOTES_MAX).map(({ name }) => name)
+  const rest = others.length === 0 ? [] : [`likewise ${listed(others)}`]
+  return [...told, ...rest].map((text) => ({ text }))
 }
 
 function isTotal(cause: Cause): boolean {

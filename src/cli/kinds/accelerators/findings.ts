@@ -81,6 +81,7 @@ export const accelerators = {
   causesOfStage,
   causesOfIteration: ({ accelerators }) => (accelerators?.busy === null ? [causeOf('TOO_FEW_BATCHES', {})] : []),
   causesOfChosen,
+  setsOwnPace: ({ accelerators }) => accelerators !== undefined,
   consumers: {
     busyIn: ({ accelerators }) => accelerators?.busy,
     countIn: ({ accelerators }) => accelerators?.count,

@@ -1,7 +1,7 @@
 /** Causes about the course of a load: its errors, pauses, commands and rate, and the data that it read. Pure. */
 
 import type { CauseRows, CauseValues } from '../../../io/mod.ts'
-import { formatShare } from '../../shared/format.ts'
+import { formatSeconds, formatShare, formatValue, withoutZeros } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { failure } from './cause.ts'
 
@@ -40,6 +40,19 @@ function endingPhrase(what: string, { isOpen, lost }: Ending): string {
 
 function throttledInAll(all: readonly CauseValues[]): CauseValues {
   return { throttled: totalOf(all, 'throttled'), answered: totalOf(all, 'answered') }
+}
+
+/** The rates are in `unit`. The change began at second `from` of the load, and ended at second `until`. */
+type RateChange = { before: number; after: number; unit: 'ops/s' | 'MiB/s'; from: number; until: number }
+
+/** "fell from 39 to 8 ops/s after 12 s", "rose from 200 MiB/s to 1.2 GiB/s within the first 3m 20s". */
+function describeRateChange({ before, after, unit, from, until }: RateChange): string {
+  const rate = (value: number): string => withoutZeros(formatValue(value, unit))
+  const change = `${after < before ? 'fell' : 'rose'} from ${rate(before)} to ${rate(after)}${unit === 'ops/s' ? ' ops/s' : ''}`
+  const time = (seconds: number): string => (seconds < 60 ? `${seconds} s` : formatSeconds(seconds))
+
+  if (time(from) === time(until)) return `${change} after ${time(from)}`
+  return from === 0 ? `${change} within the first ${time(until)}` : `${change} between ${time(from)} and ${time(until)}`
 }
 
 export const LOAD_CAUSES = {
@@ -230,6 +243,13 @@ export const LOAD_CAUSES = {
     text: 'The stage ended before the rate and the p99 were steady at their level before "{name}": that takes at least {seconds} s',
   },
 
+  RATE_CHANGED: {
+    severity: 'note',
+    shown: 'with_figures',
+    merge: 'never',
+    when: "The rate didn't hold: it fell or rose during an iteration, so its figures are a mean of different rates",
+    text: describeRateChange,
+  },
   NOT_STEADY: {
     severity: 'warning',
     checks: ['steady'],

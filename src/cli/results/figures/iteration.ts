@@ -42,6 +42,7 @@ import { actionsOf } from './command-results.ts'
 import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
 import { mergedStats } from './merged.ts'
+import { changedRateIn } from './rates/rate-note.ts'
 import { reportedCauses } from './reported-causes.ts'
 import { stageSeconds } from './stage-time.ts'
 import { startSpread } from './start-spread.ts'
@@ -75,9 +76,8 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const planned = record.outline.stages
     .flatMap(({ iterations }) => iterations)
     .find((one) => one.sequence === stage.sequence)
-  const onlySetsUp = record.outline.stages.some(
-    ({ metrics, iterations }) => metrics.length === 0 && iterations.some((one) => one === planned),
-  )
+  const outlined = record.outline.stages.find(({ iterations }) => iterations.some((one) => one === planned))
+  const onlySetsUp = outlined?.metrics.length === 0
   // A process that comes back does work without a duration from its beginning, or not at all. Named parts have their own times.
   const isTimed = ({ result }: AgentStage): boolean => planned?.expectedSeconds !== null || result.parts !== undefined
   const isPart = (one: AgentStage): boolean => one.partial || (!processesOf(one).some(isWhole) && isTimed(one))
@@ -151,6 +151,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const causes = [
     ...reportedCauses(stage, facts),
     ...wrongDataIn(stage, record),
+    ...(onlySetsUp ? [] : changedRateIn(stage, facts, outlined?.type ?? '', planned)),
     ...(facts.killed === undefined ? missedKills(stage) : []),
   ]
   const effects = causes.map(({ code }) => rowOf(code)?.effect)

@@ -53,8 +53,9 @@ interface Display {
    * - `as_answer`: the user asked for it, so a warning stands among the checks, and a note below its stage.
    * - `for_run`: it isn't about the speed of its own stage, so it is shown even if that stage only sets up.
    * - `in_comparisons`: a figure means something else than usual, so a comparison with other runs says it.
+   * - `with_figures`: the figures of its iteration hide something, so a note stands below every row and comparison that has them.
    */
-  readonly shown?: 'as_answer' | 'for_run' | 'in_comparisons'
+  readonly shown?: 'as_answer' | 'for_run' | 'in_comparisons' | 'with_figures'
   /**
    * How the causes of several agents or iterations share a line. Default: a number that differs becomes a range, "2 to 9 s".
    * - `never`: each has its own line.
