@@ -70,6 +70,7 @@ export {
   jobHasLogs,
   jobLeaves,
   jobNumjobs,
+  jobOptions,
 } from './kinds/fio/groups.ts'
 export { isTimeBased } from './kinds/fio/job-clock.ts'
 export { JobLineError } from './kinds/fio/job-file.ts'

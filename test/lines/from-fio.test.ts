@@ -92,7 +92,7 @@ it.each([
   [`${JOB} --rw=rw --rwmixread=10 --rwmixwrite=30`, ' read:70,write:30 '],
   [`${JOB} --rw=randrw --rwmixread=100`, ' randread --size'],
   [`${TIMED} --numjobs=4 --rate=500k`, '--io-rate 2000KiB/s'],
-  [`${TIMED} --numjobs=4 --rate_iops=100`, '--io-rate 400 --set io_rate.distribution=fixed'],
+  [`${TIMED} --numjobs=4 --rate_iops=100`, '--io-rate 400'],
   [`${TIMED} --rate=1m --rate_process=poisson`, '--io-rate 1MiB/s --set io_rate.distribution=exponential'],
   [`${TIMED} --rw=randrw --rwmixread=90 --rate_iops=100`, 'randread:50,randwrite:50'],
   [`${TIMED} --rw=randrw --rate_iops=300,100 --numjobs=2`, '--io-rate 800'],

@@ -94,7 +94,7 @@ export function wordsOf({
     blocks.length > 0 && `--block-size ${inK(blocks)}`,
     count && `--count ${count}`,
     ms === null ? '--once' : `--duration ${ms}ms`,
-    rate && `--io-rate ${rate} --set io_rate.distribution=fixed`,
+    rate && `--io-rate ${rate}`,
     repeat > 1 && `--repeat ${repeat}`,
     agents > 1 && `--agents ${agents}`,
     notShared && '--not-shared',

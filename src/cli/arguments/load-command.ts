@@ -1,7 +1,6 @@
 /** The flags of `paceline load`, and those of other tools that mean the same. */
 
 import {
-  agents,
   allow,
   command,
   envFile,
@@ -11,11 +10,22 @@ import {
   launching,
   lingerAlone,
   port,
+  type Rule,
   secretFile,
   settings,
 } from './common-flags.ts'
 import { count, duration, flag, further, optional, peerName, place, repeatable, toggle, toggleOr } from './flags.ts'
-import { blockSizes, concurrencies, depths, endpoints, objectCount, phase, rates, sizes } from './load-values.ts'
+import {
+  agentCounts,
+  blockSizes,
+  concurrencies,
+  depths,
+  endpoints,
+  objectCount,
+  phase,
+  rates,
+  sizes,
+} from './load-values.ts'
 
 const WEEK_MS = 7 * 86_400_000
 
@@ -62,7 +72,7 @@ export const load = command({
     ioRate: optional(
       'RATE,...',
       rates,
-      'fixed rate of each agent: 500 operations a second, or 200MiB/s (default: no limit)',
+      'fixed rate of each agent: 500 operations a second, or 200MiB/s, with even gaps (default: no limit)',
     ),
     repeat: optional('N', count(100), 'measure this many times'),
     sync: toggleOr(
@@ -90,7 +100,11 @@ export const load = command({
     ),
     ...hosts,
     port,
-    agents: agents('number of local agents (default: 1) or pods (default: 3)'),
+    agents: optional(
+      'N,...',
+      agentCounts,
+      'number of local agents (default: 1), pods (default: 3) or Slurm nodes; with --hosts, the first N hosts work (default: all)',
+    ),
     secretFile,
     envFile,
     endpoint: optional(
@@ -103,7 +117,9 @@ export const load = command({
   rules: [
     lingerAlone,
     { given: ['deleteData'], without: ['data'], error: '--delete-data needs --data NAME' },
-    ...hostRules([]),
+    // Here, --agents also chooses among hosts.
+    ...hostRules([]).filter((rule: Rule) => !rule.with?.includes('agents')),
+    { given: ['nodes'], with: ['agents'], error: '--nodes: --agents also sets the number of nodes. Leave one out' },
   ],
   intro: [
     'Phases run in order. Each is an operation, or a mix such as get:70,put:30. Whole objects or files: put, get, stat, list, delete. Blocks: read and write in order, randread and randwrite at random; in a bucket, these reads get ranges. Files also have mkdir, rmdir, rename and setattr, and buckets copy, tag, versions and multi_delete.',

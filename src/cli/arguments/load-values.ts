@@ -6,6 +6,7 @@ import { expandEndpoints } from '../language/endpoints.ts'
 import { binarySpelling, parseByteRate, parseCount, parseSize, within } from '../language/quantities.ts'
 import { wordsOfList } from '../language/ranges.ts'
 import { nearestWord } from '../shared/nearest.ts'
+import { AGENTS_MAX } from './common-flags.ts'
 import { path, url } from './flags.ts'
 
 export type LoadOp = OpName | 'randread' | 'randwrite' | 'multi_delete'
@@ -91,6 +92,7 @@ const countsUpTo = (most: number) => listOf(`a number from 1 to ${most}`, (text)
 export const concurrencies = countsUpTo(65_536)
 /** Only files and devices have jobs. */
 export const depths = countsUpTo(DEPTH_MAX)
+export const agentCounts = countsUpTo(AGENTS_MAX)
 
 /** Operations per second, or bytes per second as plans write them. */
 export const rates = listOf('operations per second such as 500, or bytes such as 200MiB/s', (text) => {

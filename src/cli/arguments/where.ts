@@ -2,7 +2,8 @@
 
 import type { Options } from './command-table.ts'
 
-type Where = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'slurm' | 'kubernetes' | 'agents'> & {
+type Where = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'slurm' | 'kubernetes'> & {
+  readonly agents: number | readonly number[] | null
   readonly ssh?: boolean
 }
 

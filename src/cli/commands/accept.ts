@@ -167,7 +167,7 @@ async function runOne({ name, runId, parents, plan }: Prepared, command: Options
   const folders = parents.map((parent) => ownFolderIn(parent, runId))
   const announcement = `It works in a new folder, which is deleted at the end: ${folders.join(' and ')}`
   const own = { ...command, plan: `${name}.yaml`, runId }
-  const exit = await launchInOwnFolder(own, plan.yaml, parents, announcement, { show: keep })
+  const exit = await launchInOwnFolder(own, { text: plan.yaml, announcement }, parents, { show: keep })
   const end = ends.at(-1)
   const reason = end === undefined ? 'no results arrived' : whyOf(end)
   return { summary: end?.summary ?? null, folder: end?.results?.dir ?? null, reason, exit }

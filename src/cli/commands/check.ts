@@ -15,5 +15,6 @@ export async function checkTarget(given: Options<'check'>): Promise<number> {
   const { command, parents } = await waysOf('check', ways, given)
   const uris = parents.map((parent) => `${isObjects ? '' : 'file://'}${ownFolderIn(parent, command.runId)}/`)
   const announcement = `The check takes ${timeOfCheck(given.duration)}. Agents race for small ${isObjects ? 'objects' : 'files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
-  return await launchInOwnFolder(command, planOfCheck(uris, given.duration, given.promises), parents, announcement)
+  const text = planOfCheck(uris, given.duration, given.promises)
+  return await launchInOwnFolder(command, { text, announcement }, parents)
 }

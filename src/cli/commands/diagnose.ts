@@ -25,7 +25,7 @@ export async function diagnoseTargets(given: Options<'diagnose'>): Promise<numbe
     ? `It stores about ${amount(LARGE.objects * given.blockSize)}, and each agent puts up to ${amount(PUT_BYTES_MAX)} in each turn of writes`
     : `Each agent stores about ${amount(LARGE.files * LARGE.blocksPerFile * given.blockSize)}, and overwrites and reads it`
   const announcement = `Hosts and endpoints take turns of ${withoutZeros(formatSeconds(given.time / 1000))} with three loads. ${data}. All is in a new folder, which is deleted at the end: ${uris.join(' and ')}`
-  return await launchInOwnFolder(command, text, parents, announcement, { advise: adviceOn, exitOf })
+  return await launchInOwnFolder(command, { text, announcement }, parents, { advise: adviceOn, exitOf })
 }
 
 function adviceOn({ summary }: SessionEnd): string[] {

@@ -21,7 +21,7 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
   try {
     if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
 
-    const exit = await dispatch(parseCommandLine(argv, process.env))
+    const exit = await dispatch(parseCommandLine(argv, process.env), argv)
     repeatVerdict()
     return exit
   } catch (error) {
@@ -45,7 +45,7 @@ export function printFailure(error: unknown): number {
 }
 
 /** Loads each command only when needed: loading libp2p alone takes longer than most commands do. */
-async function dispatch(command: CommandLine): Promise<number> {
+async function dispatch(command: CommandLine, argv: readonly string[]): Promise<number> {
   switch (command.name) {
     case 'help': {
       const { renderHelp } = await import('../arguments/help.ts')
@@ -60,7 +60,7 @@ async function dispatch(command: CommandLine): Promise<number> {
     case 'run':
       return await runPlan(command.options)
     case 'load':
-      return await (await import('./load/load.ts')).runLoad(command.options)
+      return await (await import('./load/load.ts')).runLoad(command.options, argv)
     case 'profile':
       return await (await import('./profile.ts')).profileTarget(command.options)
     case 'check':

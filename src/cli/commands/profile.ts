@@ -33,7 +33,7 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
 
   const who = agents === 1 ? 'It stores' : 'Each agent stores'
   const announcement = `The profile takes about ${withoutZeros(formatSeconds(given.time / 1000))}. ${who} up to ${withoutZeros(formatBytes(bytes))} in a new folder, overwrites and reads that data, and deletes it at the end: ${target}`
-  return await launchInOwnFolder(command, text, [place], announcement, {
+  return await launchInOwnFolder(command, { text, announcement }, [place], {
     advise: (end) => [
       ...noteOnData(end, bytes),
       ...noteOnEarlyEnds(end, given.only !== null),

@@ -3,7 +3,7 @@
 import path from 'node:path'
 import type { Options } from '../arguments/command-table.ts'
 import { besideVerdict, type Damage, VERDICTS } from '../model/mod.ts'
-import { isDiagnosed, renderTable, writeReport } from '../report/mod.ts'
+import { isDiagnosed, overviewOf, renderPhases, renderTable, writeReport } from '../report/mod.ts'
 import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../results/mod.ts'
 import { shortPath } from '../session/ending.ts'
 import { PacelineError } from '../shared/errors.ts'
@@ -34,7 +34,12 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
     const last = isDiagnosed(summary)
       ? `report: ${printable(page)}`
       : verdictLine(summary.verdict, besideVerdict(summary, page), look.color)
-    process.stdout.write(`${renderTable(summary, look)}\n\n${last}\n`)
+    const { line } = summary
+    const table =
+      line === undefined
+        ? [renderTable(summary, look)]
+        : [printable(line), renderPhases(summary, overviewOf(summary), look)]
+    process.stdout.write(`${[...table, last].join('\n\n')}\n`)
   }
   return summary.damaged === undefined ? 0 : VERDICTS.unfinished.exit
 }

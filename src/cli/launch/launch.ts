@@ -15,9 +15,14 @@ import { shellWord } from '../shared/width.ts'
 import { runWithLauncher } from './launchers.ts'
 import { fittedExample } from './quickstart.ts'
 
-interface Generated {
-  /** A plan that the command has made, instead of the file `command.plan`. */
+/** A plan that the command has made, instead of the file `command.plan`. */
+export interface MadePlan extends Pick<Launch, 'announcement'> {
   readonly text: string
+  /** The line of `paceline load` that it comes from. */
+  readonly line?: string
+}
+
+interface Generated extends MadePlan {
   /** Folders that only this run uses. The hosts of a launcher remove them at the end. */
   readonly ownFolders: readonly string[]
   /** `--resume` may go on with it, although the command has made it. */
@@ -29,6 +34,7 @@ export async function launch(
   command: Options<'run'>,
   {
     text,
+    line,
     inputs = [],
     tell = tellEnd,
     ownFolders = [],
@@ -45,7 +51,7 @@ export async function launch(
       ? await readPlanFile(command.plan, skipped, null, command.set)
       : await planOfText(own, command.plan, skipped, null, command.set)
   const plan = await withFactsFromResults(read, command.plan, command)
-  const noted = { note: { origin: originOf(command, plan, inputs, isResumable) } }
+  const noted = { note: { origin: { ...originOf(command, plan, inputs, isResumable), line } } }
 
   const requests = requestSettingsOf(plan).join(', ')
   const whole = announcement && requests ? `Requests use ${requests}. ${announcement}` : announcement

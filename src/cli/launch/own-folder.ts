@@ -14,7 +14,7 @@ import { ownFolderName, removeOwnFolder } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { say } from '../terminal/say.ts'
-import { launch } from './launch.ts'
+import { launch, type MadePlan } from './launch.ts'
 import { removalCommand } from './remote/started.ts'
 
 /** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
@@ -40,25 +40,24 @@ export interface Ending {
 }
 
 /**
- * `text`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)` of its `parents`: all folders or all URIs.
+ * `made`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)` of its `parents`: all folders or all URIs.
  * With an `announcement`, the plan's details are left out before and after the run. Returns the exit code.
  */
 export async function launchInOwnFolder(
   command: Options<'run'> & { readonly runId: string },
-  text: string,
+  made: MadePlan,
   parents: readonly string[],
-  announcement?: string,
   { advise = () => [], exitOf = ({ exit }) => exit, show = tellEnd }: Partial<Ending> = {},
 ): Promise<number> {
   let exit: number | undefined
   const tellOwn: typeof tellEnd = (end, runId, started) => {
     exit = exitOf(end)
-    show({ ...end, exit }, runId, started, announcement === undefined ? 'full' : 'brief', [
+    show({ ...end, exit }, runId, started, made.announcement === undefined ? 'full' : 'brief', [
       ...adviceOnDenial(end, parents),
       ...advise(end),
     ])
   }
-  const launched = await launchAndRemove(command, text, parents, announcement, tellOwn)
+  const launched = await launchAndRemove(command, made, parents, tellOwn)
   return exit ?? launched
 }
 
@@ -83,9 +82,8 @@ export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string
 
 async function launchAndRemove(
   command: Options<'run'> & { readonly runId: string },
-  text: string,
+  made: MadePlan,
   parents: readonly string[],
-  announcement: string | undefined,
   tellOwn: typeof tellEnd,
 ): Promise<number> {
   for (const signal of RARE_SIGNALS) {
@@ -101,16 +99,16 @@ async function launchAndRemove(
       : `delete the objects below ${own.join('/ and ')}/`
     say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
   }
-  if (!isFolder) return await launchWithObjects(command, text, announcement, tellOwn)
+  if (!isFolder) return await launchWithObjects(command, made, tellOwn)
   let isHurried = false
   // Without its plan, an end offers no --cleanup-run.
   const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) => {
     isHurried = end.status === 'interrupted'
     tellOwn(end, runId, started)
   }
-  if (hasLauncher(command)) return await launch(command, { text, tell, announcement, ownFolders: own })
+  if (hasLauncher(command)) return await launch(command, { ...made, tell, ownFolders: own })
   try {
-    return await launch(command, { text, tell, announcement })
+    return await launch(command, { ...made, tell })
   } finally {
     // Further tasks on a node start no peer, and end while the plan runs.
     if (!isTask || Number(process.env.SLURM_LOCALID) === 0) for (const one of own) await removeHere(one, isHurried)
@@ -127,8 +125,7 @@ async function removeHere(folder: string, isHurried: boolean): Promise<void> {
 /** Only agents can delete objects, so a second run does that. */
 async function launchWithObjects(
   command: Options<'run'> & { readonly runId: string },
-  text: string,
-  announcement: string | undefined,
+  made: MadePlan,
   tellOwn: typeof tellEnd,
 ): Promise<number> {
   const unfinished: [SessionEnd, Started][] = []
@@ -136,13 +133,13 @@ async function launchWithObjects(
     if (end.status === 'accepted' || describeLeftovers(end, runId, started).length === 0) tellOwn(end, runId, started)
     else unfinished.push([end, started])
   }
-  const exit = await launch(command, { text, tell, announcement })
+  const exit = await launch(command, { ...made, tell })
   for (const [end, started] of unfinished) {
     const { source: _, ...tidy } = end
     const hasEvidence =
       end.summary?.verdict === 'data_lost' ||
       end.summary?.stages.some(({ causes }) => causes.some(({ code }) => code === 'EVIDENCE_KEPT'))
-    const cleanup = hasEvidence ? text : withOwnFolders(text, end)
+    const cleanup = hasEvidence ? made.text : withOwnFolders(made.text, end)
     // After a second Ctrl-C, the user doesn't want to wait for another run.
     const isTidy = end.status !== 'interrupted' && (await cleanUp(command, cleanup)) && !hasEvidence
     tellOwn(isTidy ? tidy : end, command.runId, started)

@@ -1,6 +1,7 @@
 /** What results need to know about the stages of a plan. It is stored in the result folder, so that no reader parses the plan. */
 
 import { z } from 'zod'
+import { loadSchema } from './load.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -70,6 +71,8 @@ const iterationSchema = z.object({
   onlyOps: z.array(z.object({ agents: z.array(text), ops: z.array(text) })).optional(),
   /** Only with `--prepare-only`: the objects that must exist afterwards, for each group of agents that shares them. */
   dueObjects: z.array(z.object({ agents: z.array(text), objects: z.number() })).optional(),
+  /** What the plan asks of each agent. Missing if it only sets up, if its kind doesn't say, and before format 9. */
+  load: loadSchema.optional(),
 })
 
 const stageOutlineSchema = z.object({
@@ -101,6 +104,8 @@ const stageOutlineSchema = z.object({
   requirement: text.optional(),
   /** The first stage with its workload, if agents or endpoints take turns in one of these stages. They are judged together. */
   sameWorkloadAs: text.optional(),
+  /** Stages with the same name here are one sweep, and those with equal loads are repeats. */
+  sweep: text.optional(),
   iterations: z.array(iterationSchema),
 })
 

@@ -16,7 +16,7 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
  * diagnostics, answers and verdict. 4: checks, files.json, and diagnostics without sentences in the agents' reports. 5: the causes of checks.
  * 6: the work of lost processes is in the figures, and so are operations that were due and never sent. 7: reports say what a stage
- * has done to objects. 8: the label, and the settings of the hosts. 9: jobs.
+ * has done to objects. 8: the label, and the settings of the hosts. 9: jobs, loads, and the typed line.
  */
 export const FORMAT = 9
 
@@ -64,6 +64,7 @@ export const summarySchema = z.object({
     .describe('format of the folder; later releases open all older ones'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
+  line: text.optional().describe('the line of `paceline load` as it was typed, without secrets'),
   plan: number.describe('number of the plan in its run'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z

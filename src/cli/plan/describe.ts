@@ -9,10 +9,11 @@ import {
   signedBy,
   storeNeeds,
   THREAD_BYTES,
+  type WorkloadOp,
 } from '../../io/mod.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from '../kinds/mod.ts'
 import { nowhere } from '../language/storage.ts'
-import type { IterationOutline, Outline, StageOutline } from '../model/mod.ts'
+import { type IterationOutline, joinedLoads, type Load, type Outline, type StageOutline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { describeSteps } from './describe-steps.ts'
@@ -135,12 +136,13 @@ function memoryNotes(entriesBytes: number, threads: number): string[] {
 export function describedOutline(plan: Plan, agents: readonly { readonly name: string }[]): Outline {
   const members = agents.map(({ name }) => name)
   const groups = plan.alike(members)
+  const earlierPuts: WorkloadOp[] = []
   const stages = plan.outline.stages.map((stage) => {
     // Runs and rounds repeat the same work.
     const alike = Map.groupBy(stage.iterations, ({ part, steps, role }) => JSON.stringify([part, steps, role]))
     const iterations = [...alike.values()].flatMap((own) => {
       const first = plan.stages[(own[0]?.sequence ?? 0) - 1]
-      const work = first === undefined ? {} : outlineOfWork(plan, stage, first, members)
+      const work = first === undefined ? {} : outlineOfWork(plan, stage, first, members, earlierPuts)
       return own.map((one) => ({ ...one, ...work }))
     })
     return { ...stage, iterations: iterations.sort((a, b) => a.sequence - b.sequence) }
@@ -162,12 +164,14 @@ export function describedOutline(plan: Plan, agents: readonly { readonly name: s
   }
 }
 
+/** It adds the puts of this iteration to `earlierPuts`. */
 function outlineOfWork(
   plan: Plan,
   { metrics, limits = [] }: StageOutline,
   iteration: PlanStage,
   members: readonly string[],
-): Pick<IterationOutline, 'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects'> {
+  earlierPuts: WorkloadOp[],
+): Pick<IterationOutline, 'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects' | 'load'> {
   const { type, turn, workFor } = iteration
   const describe = (shares: Shares): string =>
     shares[0] === undefined ? '' : kinds[type].describe(shares[0].work, shares)
@@ -178,12 +182,17 @@ function outlineOfWork(
   const otherWork = metrics.length === 0 ? [] : otherWorkIn(iteration, members, plan.alike(members))
   const onlyOps = limits.some(({ isOfEachAgent }) => isOfEachAgent) ? onlyOpsIn(ofAll) : []
   const dueObjects = plan.onlyPrepares ? dueObjectsIn(ofAll) : []
+
+  const loads =
+    metrics.length === 0 ? [] : ofAll.flatMap<Load>(({ work }) => kinds[type].load?.(work, earlierPuts) ?? [])
+  earlierPuts.push(...ofAll.flatMap(({ work }) => ('ops' in work ? work.ops.filter(({ op }) => op === 'put') : [])))
   return {
     description,
     ...(turn !== undefined && description !== descriptionOfAll && { descriptionOfAll }),
     ...(otherWork.length > 0 && { otherWork }),
     ...(onlyOps.length > 0 && { onlyOps }),
     ...(dueObjects.length > 0 && { dueObjects }),
+    ...(loads.length > 0 && { load: joinedLoads(loads) }),
   }
 }
 

@@ -61,7 +61,7 @@ export {
   unpackJournal,
 } from './folder/journal.ts'
 export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './folder/observed.ts'
-export { outlineIn } from './folder/old-formats.ts'
+export { outlineIn, withLoads } from './folder/old-formats.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithoutKill, rewindResults } from './folder/rebuild.ts'

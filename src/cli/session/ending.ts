@@ -5,15 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { besideVerdict, VERDICTS, type Verdict } from '../model/mod.ts'
 import type { Plan } from '../plan/mod.ts'
-import {
-  checkLines,
-  describeEnd,
-  overviewOf,
-  type RowNames,
-  renderOverview,
-  renderPhases,
-  type TableOptions,
-} from '../report/mod.ts'
+import { checkLines, describeEnd, overviewOf, renderOverview, renderPhases, type TableOptions } from '../report/mod.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted, lookOf, say, sayVerdict } from '../terminal/say.ts'
@@ -33,8 +25,8 @@ export interface Launch extends Pick<SessionOptions, 'noted'> {
   readonly tell: typeof tellEnd
 }
 
-/** `brief`: without the table of stages. Names of rows: only the table of `paceline load`. */
-type View = 'full' | 'brief' | RowNames
+/** `brief`: without the table of stages. A line of `paceline load` always has its own table. */
+type View = 'full' | 'brief'
 
 /** For the ends of the command, which aren't ends of the plan. */
 const OWN_ENDS = {
@@ -99,7 +91,7 @@ function describeResults({ summary, killed, results }: SessionEnd, view: View): 
   const shown = { ...overview, checks }
   const look = lookOf(process.stdout)
   const text =
-    typeof view === 'string' ? renderOverview(shown, look, view === 'brief') : renderPhases(summary, shown, view, look)
+    summary.line === undefined ? renderOverview(shown, look, view === 'brief') : renderPhases(summary, shown, look)
   return `\n${[...folder, text, ...death].filter((block) => block !== '').join('\n\n')}\n`
 }
 

@@ -1,6 +1,7 @@
 /** Submits one plan for a person: shows its progress, writes the results, reports how it ended. */
 
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
+import { orElse } from '../../io/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import { Contact } from '../control/contact.ts'
@@ -22,7 +23,7 @@ import {
 } from '../control/progress.ts'
 import { TimedCommands } from '../control/timed-commands.ts'
 import { newSubmission } from '../control/trace-parent.ts'
-import { exitAfterSignal, exitOf } from '../model/mod.ts'
+import { exitAfterSignal, exitOf, type Outline } from '../model/mod.ts'
 import { describedOutline, type Plan } from '../plan/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import {
@@ -57,6 +58,7 @@ import { printable } from '../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
 import { isWatched, say } from '../terminal/say.ts'
+import { linesOnFinishedRow } from './finished-row.ts'
 import type { Killed } from './kill.ts'
 import { longestRunMs } from './longest-run.ts'
 import { ResumeCheck } from './resume/checking.ts'
@@ -146,6 +148,7 @@ class Session {
   readonly #options: SessionOptions
   readonly #display: ProgressDisplay
   #view: PlanView
+  #outline: Outline
   readonly #recorder = new Recorder<OpenFolder>((_, error) => this.#unwritten('could not write the results', error))
   readonly #editions = new Editions()
   readonly #toldReleases = new Set<string>()
@@ -173,6 +176,7 @@ class Session {
     this.#resumeCheck = new ResumeCheck(options.noted?.past)
     this.#contact = new Contact(options.mesh)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
+    this.#outline = options.plan.outline
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
     const isTerminal = isWatched(process.stderr)
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
@@ -313,8 +317,8 @@ class Session {
     this.#accepted = decision.plan.number
     if (decision.kind === 'start') {
       // Only the names of the agents say which of them have the same work.
-      const outline = describedOutline(this.#options.plan, decision.members)
-      this.#view = { ...this.#view, stages: stageViews(outline) }
+      this.#outline = describedOutline(this.#options.plan, decision.members)
+      this.#view = { ...this.#view, stages: stageViews(this.#outline) }
       if (toRecord.length === 0) this.#show({ ...this.#view, isResuming: true })
     }
     if (toRecord.length === 0) return
@@ -323,8 +327,15 @@ class Session {
     this.#editions.settle(decision)
     // The process that submitted the plan may have run some of them already.
     if (this.#options.attachedTo === null) this.#commands.decided(decision)
+    if (!this.#options.quiet) this.#printRow()
     this.#show(withDecision(this.#view, decision, unilateral, now))
     for (const one of toRecord) this.#write(one)
+  }
+
+  /** If a report can't be read, the results at the end say so. */
+  #printRow(): void {
+    const lines = orElse(() => linesOnFinishedRow(this.#options.runId, this.#decisions, this.#outline), [])
+    if (lines.length > 0) this.#display.print(lines.join('\n'))
   }
 
   #tellRelease({ name, version }: { readonly name: string; readonly version: string }): void {

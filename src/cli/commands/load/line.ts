@@ -22,6 +22,7 @@ export interface Site {
   readonly uris: readonly string[]
   /** One for each target. */
   readonly places: readonly Place[]
+  /** All that are started. With a list of --agents, some rows have fewer. */
   readonly agents: number
 }
 
@@ -52,7 +53,7 @@ export function usualLine(target: string): Line {
 }
 
 /** The flags that take lists. The first one changes slowest. */
-const LISTS = ['size', 'blockSize', 'jobs', 'depth', 'concurrency', 'ioRate'] as const
+const LISTS = ['size', 'blockSize', 'agents', 'jobs', 'depth', 'concurrency', 'ioRate'] as const
 export type ListFlag = (typeof LISTS)[number]
 
 export function listsOf(line: Line): ListFlag[] {

@@ -1,6 +1,6 @@
 /** `paceline load`: runs the plan that one line stands for, or refuses the line before anything is written. */
 
-import { launch } from '../../launch/launch.ts'
+import { launch, type MadePlan } from '../../launch/launch.ts'
 import { adviceOnDenial, launchInOwnFolder } from '../../launch/own-folder.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { tellEnd } from '../../session/ending.ts'
@@ -15,9 +15,10 @@ import { changesWrites, notesOnSecrets } from './settings.ts'
 import { chooseTargets, roomOf, siteOf, type Targets } from './site.ts'
 import type { Stage } from './stages.ts'
 import { hasTemporaryData, stagesOfLine } from './translate.ts'
+import { typedLine } from './typed-line.ts'
 
-/** Returns the exit code. */
-export async function runLoad(line: Line): Promise<number> {
+/** `words`: all after "paceline". Returns the exit code. */
+export async function runLoad(line: Line, words: readonly string[]): Promise<number> {
   const { targets, agents } = await chooseTargets(line)
   const site = siteOf(line, targets, agents)
   checkLine(line, site)
@@ -30,7 +31,7 @@ export async function runLoad(line: Line): Promise<number> {
   for (const note of notesOnSecrets(line)) say(`note: ${note}`)
 
   const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages)
-  return await start(line, targets, site, stages, plan.yaml, announcement)
+  return await start(line, targets, site, stages, { text: plan.yaml, announcement, line: typedLine(words) })
 }
 
 function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): number {
@@ -47,16 +48,14 @@ async function start(
   targets: Targets,
   site: Site,
   stages: readonly Stage[],
-  text: string,
-  announcement?: string,
+  made: MadePlan,
 ): Promise<number> {
   const places = targets.map(({ place }) => place)
   const [{ command: typed }] = targets
   // A plan needs --allow to delete a data set. This flag says the same.
   const command = line.deleteData && typed.allow.length === 0 ? { ...typed, allow: site.uris } : typed
-  const rows = new Map(stages.map(({ keys, row }) => [keys.name, row ?? keys.name]))
   const show: typeof tellEnd = (end, runId, started, _, advice = []) =>
-    tellEnd(end, runId, started, rows, [
+    tellEnd(end, runId, started, 'brief', [
       ...advice,
       ...adviceOnLoad(line, targets, end),
       ...adviceOnMount(line, site, end),
@@ -65,19 +64,22 @@ async function start(
 
   if (!hasTemporaryData(line, site, stages)) {
     const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) =>
-      show(end, runId, started, rows, line.data === null ? [] : adviceOnDenial(end, places))
-    return await launch(command, { text, announcement, tell })
+      show(end, runId, started, 'brief', line.data === null ? [] : adviceOnDenial(end, places))
+    return await launch(command, { ...made, tell })
   }
-  if (!line.noCleanup) return await launchInOwnFolder(command, text, places, announcement, { show })
+  if (!line.noCleanup) return await launchInOwnFolder(command, made, places, { show })
 
   const tell: typeof tellEnd = (end, runId, started) => {
     const denial = adviceOnDenial(end, places)
     const hasBegun = (end.summary?.stages.length ?? 0) > 1
-    if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, rows, denial)
+    if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, 'brief', denial)
 
     // Without its plan, an end offers no second line that deletes the data.
     const { source: _, ...kept } = end
-    show(kept, runId, started, rows, [...denial, ...linesOnKept(line, targets, stages, end, end.results.dir, started)])
+    show(kept, runId, started, 'brief', [
+      ...denial,
+      ...linesOnKept(line, targets, stages, end, end.results.dir, started),
+    ])
   }
-  return await launch(command, { text, announcement, tell })
+  return await launch(command, { ...made, tell })
 }

@@ -258,7 +258,7 @@ function* ofLists(line: Line, site: Site): Iterable<Fault> {
   // A plan also has a validation and a cleanup. The first comparison spares the translation of a huge line.
   const most = barrierLimits.stagesMax - 2
   const measured = line.phases.length * combinationsOf(line).length * (line.repeat ?? 1)
-  if (measured > most || measured + stagesOfLine(line, site).filter(({ row }) => row === undefined).length > most) {
+  if (measured > most || measured + stagesOfLine(line, site).filter(({ isMeasured }) => !isMeasured).length > most) {
     const why = `The phases, lists and --repeat make ${formatCount(measured)} measurements. With their prepares, a run can have ${most}`
     yield { why, cure: line.repeat === null ? shorter : { repeat: null } }
   }

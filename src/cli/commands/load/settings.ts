@@ -104,8 +104,8 @@ function checkSetting(key: string, word: string, { size, ioRate, existing, data 
 }
 
 /** The starts of the key's paths within a stage. */
-function placesOf(key: string, { keys, row }: Stage): string[] {
-  if (row === undefined && !DATA_KEYS.includes(key)) return []
+function placesOf(key: string, { keys, isMeasured }: Stage): string[] {
+  if (!isMeasured && !DATA_KEYS.includes(key)) return []
   if (STAGE_KEYS.includes(key)) return ['']
   if (keys.workload === undefined) return keys.ensure_objects?.map((_, at) => `ensure_objects.${at + 1}.`) ?? []
 

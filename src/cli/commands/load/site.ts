@@ -11,6 +11,7 @@ import { askAboutJob } from '../../launch/slurm/ask.ts'
 import { listedHosts } from '../../launch/ssh/maker.ts'
 import { whileAnswering } from '../../session/mounts.ts'
 import { inputError, usageError } from '../../shared/errors.ts'
+import { plural } from '../../shared/format.ts'
 import { badTarget, chooseTarget, deviceUri, type Target, usableDevice, writableDisk } from '../own-target.ts'
 import { contentsOf } from './data-set.ts'
 import {
@@ -43,7 +44,13 @@ export type Targets = readonly [Target, ...Target[]]
 /** Writes nothing. */
 export async function chooseTargets(line: Line): Promise<{ targets: Targets; agents: number }> {
   // The text of the plan will have what --set and --no-cleanup say.
-  const flags = { ...line, endpoint: line.endpoint?.[0] ?? null, set: [], noCleanup: false }
+  const flags = {
+    ...line,
+    agents: line.agents && Math.max(...line.agents),
+    endpoint: line.endpoint?.[0] ?? null,
+    set: [],
+    noCleanup: false,
+  }
   const choose = (target: string): Promise<Target> =>
     chooseTarget(
       'load',
@@ -68,17 +75,24 @@ async function withAgentsCounted(command: Run): Promise<{ command: Run; agents: 
   if (isSlurmTask(command)) return { command, agents: readHostList(SLURM_STEP_NODELIST).length }
 
   if (command.slurm) {
-    const job = command.nodes === null && SLURM_JOB_ID ? await askAboutJob(SLURM_JOB_ID) : null
-    const nodes = command.nodes ?? (job?.nodes.size || USUAL_AGENTS)
-    return { command: { ...command, nodes }, agents: nodes }
+    const wanted = command.nodes ?? command.agents
+    const job = wanted === null && SLURM_JOB_ID ? await askAboutJob(SLURM_JOB_ID) : null
+    const nodes = wanted ?? (job?.nodes.size || USUAL_AGENTS)
+    return { command: { ...command, nodes, agents: null }, agents: nodes }
   }
 
   const hosts = await listedHosts(command)
   if (hosts === null) return { command, agents: command.agents ?? USUAL_AGENTS }
 
+  const agents = command.agents ?? Math.max(1, hosts.length)
+  if (command.agents !== null && agents > hosts.length) {
+    const advice = 'Each host has one agent, so name more hosts, or lower --agents'
+    throw usageError(`--agents: ${agents} is more than the ${plural(hosts.length, 'host')} of this line. ${advice}`)
+  }
+
   // The file may be a pipe, which can only be read once.
-  const listed = { ...command, hosts: command.hosts ?? hosts.join(), hostsFile: null }
-  return { command: listed, agents: Math.max(1, hosts.length) }
+  const used = agents < hosts.length ? hosts.slice(0, agents).join() : (command.hosts ?? hosts.join())
+  return { command: { ...command, hosts: used, hostsFile: null, agents: null }, agents }
 }
 
 /** A target as a plan or another line names it. A folder ends with a slash. */

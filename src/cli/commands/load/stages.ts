@@ -18,6 +18,7 @@ import {
   makes,
   opsIn,
   type Place,
+  phaseText,
   plainOp,
   readsData,
   removes,
@@ -37,6 +38,7 @@ export const USUAL_DURATION_MS = 10_000
 const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
   size: 'size',
   blockSize: 'block_size',
+  agents: 'agents',
   jobs: 'jobs',
   depth: 'depth',
   concurrency: 'concurrency',
@@ -49,8 +51,8 @@ export interface Stage {
     readonly workload?: readonly Keys[]
     readonly ensure_objects?: readonly Keys[]
   }
-  /** Its name in the last table, which has the size and the depth beside it. Missing if it only creates data. */
-  readonly row?: string
+  /** Missing if it only creates data. */
+  readonly isMeasured?: true
   /** What all agents store in it, in each target. Missing if that is nothing, or has no bound. */
   readonly stores?: Amount
   /** A time limit may keep it from storing all of that. */
@@ -67,11 +69,9 @@ export interface Pass {
   readonly line: Line
   /** Ends the names of its stages and folders: "-4KiB-x8". */
   readonly suffix: string
-  /** Ends the name of a phase's row. */
-  readonly rowSuffix: (phase: Phase) => string
-  /** Its rate is one of a list. Such rates have equal gaps, as steps do. */
-  readonly hasEqualGaps: boolean
-  /** Its files are for the most jobs of a list, and each job of a smaller step must still use only one. */
+  /** Only this many of the agents work. Missing if all do, or if steps say it. */
+  readonly working?: number
+  /** Its files are for the most jobs or agents of a list, and each job of a smaller step must still use only one. */
   readonly hasSpareFiles: boolean
 }
 
@@ -189,7 +189,7 @@ class StageWriter {
     const set = { count, ...this.#size(), ...(isHollow && { fill: 'none' }) }
     this.stages.push({
       keys: {
-        name: this.#name('prepare'),
+        ...this.#named('prepare'),
         type: 'prepare',
         ...(isKept && { keep: true }),
         ...this.#setupLanes.ofPrepare(count, this.#line),
@@ -243,7 +243,7 @@ class StageWriter {
     const workload = this.#site.places.flatMap((place) =>
       fill.workload.map((entry) => ({ ...entry, ...deviceIn(place), ...lanesIn(place) })),
     )
-    this.stages.push({ keys: { ...fill, name: this.#name('fill'), ...this.#setupLanes.ofFill(block), workload } })
+    this.stages.push({ keys: { ...fill, ...this.#named('fill'), ...this.#setupLanes.ofFill(block), workload } })
   }
 
   #makeFolders(): void {
@@ -254,7 +254,7 @@ class StageWriter {
     this.#folders = folder
     this.stages.push({
       keys: {
-        name: this.#name('prepare'),
+        ...this.#named('prepare'),
         type: 'hybrid',
         setup: true,
         ...tasks,
@@ -268,7 +268,7 @@ class StageWriter {
   #measure(phase: Phase): void {
     const line = this.#line
     const ops = opsIn(phase)
-    const name = this.#name(phase.length > 1 ? 'mixed' : ops.join())
+    const named = this.#named(phase.length > 1 ? 'mixed' : ops.join(), phaseText(phase))
     const stocks = ops.map((op) => this.#stockOf(op, ops))
     const workload = this.#site.places.flatMap((place) =>
       phase.map(({ op, weight }, at) => ({
@@ -280,24 +280,28 @@ class StageWriter {
     const overwritesFiles = line.existing && this.#site.kind === 'files' && ops.some(writesData)
 
     const lists = listsOf(line).filter((flag) => flag !== 'blockSize' || ops.some((op) => this.#hasBlocks(op)))
-    const steps = Object.fromEntries(lists.map((flag) => [STEP_KEYS[flag], this.#valuesOf(flag)]))
+    const { working } = this.#pass
+    const steps = {
+      ...Object.fromEntries(lists.map((flag) => [STEP_KEYS[flag], this.#valuesOf(flag)])),
+      ...(working !== undefined && { agents: [working] }),
+    }
     // As fio's `invalidate`, which is on by default.
     const dropsCache = this.#site.uris.some((uri) => uri.startsWith('file:')) && ops.some(readsData)
 
     this.stages.push({
       keys: {
-        name,
+        ...named,
         ...this.#end(phase),
         ...Object.fromEntries(Object.entries(this.#lanes(phase)).filter(([key]) => !(key in steps))),
         ...this.#rate(),
-        ...(lists.length > 0 && { steps }),
+        ...(Object.keys(steps).length > 0 && { steps }),
         ...(dropsCache && { cache: 'drop' }),
         ...(overwritesFiles && { only_own_files: true }),
         workload,
       },
       isKept: used?.origin === 'kept',
       ...(used && { uses: { folder: used.folder, size: line.size?.[0], deletesAll: ops.every(removes) } }),
-      row: name.slice(0, name.length - this.#pass.suffix.length) + this.#pass.rowSuffix(phase),
+      isMeasured: true,
       ...(line.once && ops.every(makes) && { stores: this.#madeOnce(ops), mayStoreLess: line.duration !== null }),
     })
   }
@@ -310,15 +314,15 @@ class StageWriter {
     const total = { concurrency: concurrenciesOf(this.#line)?.[0] ?? usual }
     if (kind === 'objects' || !hasOnlyBlocks(phase)) return total
 
+    const files = this.#pass.hasSpareFiles && { files_per_job: 1 }
     if (jobs !== null) {
-      const files = this.#pass.hasSpareFiles && { files_per_job: 1 }
       const needsDepth = concurrency === null && (jobs.length > 1 || (depth?.length ?? 0) > 1)
       return { jobs: jobs[0], ...(needsDepth ? { depth: depth?.[0] ?? 1 } : total), ...files }
     }
-    if (depth !== null) return { depth: depth[0], ...(concurrency === null ? { jobs: 1 } : total) }
+    if (depth !== null) return { depth: depth[0], ...(concurrency === null ? { jobs: 1, ...files } : total) }
 
     const keepsLanes = uris.some((uri) => uri.startsWith('file:')) || hasSkew(this.#line)
-    return keepsLanes ? total : { ...total, jobs: 'auto' }
+    return keepsLanes ? total : { ...total, jobs: files ? 1 : 'auto', ...files }
   }
 
   /** The type of a phase's stage, and the keys that end it. */
@@ -348,7 +352,7 @@ class StageWriter {
     if (rate === undefined || others.length > 0) return {}
 
     if (typeof rate === 'string') return { io_rate: { throughput: rate } }
-    return { io_rate: { iops: rate, ...(this.#pass.hasEqualGaps && { distribution: 'fixed' }) } }
+    return { io_rate: { iops: rate, distribution: 'fixed' } }
   }
 
   /** `beside`: all operations of its phase. */
@@ -413,7 +417,11 @@ class StageWriter {
   }
 
   get #countOfAgent(): number {
-    return Math.ceil((this.#line.count ?? 0) / this.#site.agents)
+    return Math.ceil((this.#line.count ?? 0) / this.#workers)
+  }
+
+  get #workers(): number {
+    return this.#pass.working ?? this.#site.agents
   }
 
   /** Each size has this many objects. */
@@ -428,7 +436,7 @@ class StageWriter {
     const others = listsOf(this.#line).filter((flag) => flag !== 'size')
     const times = others.reduce((product, flag) => product * this.#valuesOf(flag).length, this.#line.repeat ?? 1)
 
-    const { objects, bytes } = this.#amountOf(times * this.#countOfAgent * this.#site.agents)
+    const { objects, bytes } = this.#amountOf(times * this.#countOfAgent * this.#workers)
     return { objects, bytes: ops.includes('put') ? bytes : 0 }
   }
 
@@ -436,11 +444,25 @@ class StageWriter {
     return `${this.#name(word)}/`
   }
 
-  /** "get", then "get2". With a dash, it would look like a step of the first one. */
+  /**
+   * The name of a stage, and that of its sweep if it's another. `what` tells the loads of one word apart: different mixes are one
+   * sweep, as they are if each has its own line.
+   */
+  #named(word: string, what = word): Stage['keys'] {
+    const name = this.#name(word)
+    const sweep = this.#numbered(word, `sweep of ${what}`)
+    return { name, ...(sweep !== name && { sweep }) }
+  }
+
   #name(word: string): string {
-    const number = (this.#names.get(word) ?? 0) + 1
-    this.#names.set(word, number)
-    return `${word}${number === 1 ? '' : number}${this.#pass.suffix}`
+    return this.#numbered(word, word) + this.#pass.suffix
+  }
+
+  /** "get", then "get2". With a dash, it would look like a step of the first one. */
+  #numbered(word: string, counter: string): string {
+    const number = (this.#names.get(counter) ?? 0) + 1
+    this.#names.set(counter, number)
+    return `${word}${number === 1 ? '' : number}`
   }
 }
 

@@ -36,15 +36,16 @@ const USUAL_BYTES_MAX = 2 * GIB
 export const USUAL_DEVICE_BYTES = GIB
 
 export function stagesOfLine(line: Line, site: Site): Stage[] {
-  return stagesOfPasses(withDefaults(line, site), site, hasFileForEachJob(line, site))
+  return stagesOfPasses(withDefaults(line, site), site, line)
 }
 
 export function hasFileForEachJob({ jobs, count, existing }: Line, { kind }: Site): boolean {
   return jobs !== null && count === null && kind === 'files' && !existing
 }
 
-function stagesOfPasses(line: Line, site: Site, countsJobs = false): Stage[] {
-  return stagesOf(passesOf(line, site, countsJobs), site, new SetupLanes(line, site))
+/** `typed`: the line before it got its defaults. */
+function stagesOfPasses(line: Line, site: Site, typed = line): Stage[] {
+  return stagesOf(passesOf(line, site, typed), site, new SetupLanes(line, site))
 }
 
 /** In each target. */
@@ -139,53 +140,60 @@ function usualSize({ phases }: Line): number {
   return ops.some(movesData) || ops.includes('copy') ? MIB : 4096
 }
 
-/**
- * One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. `countsJobs`: the
- * line's count comes from its jobs.
- */
-function passesOf(line: Line, site: Site, countsJobs: boolean): Pass[] {
+/** One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. */
+function passesOf(line: Line, site: Site, typed: Line): Pass[] {
   const lists = listsOf(line)
   const isRepeatable = keepsItsData(line, site)
   // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
   const hasLimits = lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))
   // Data that stays needs a folder for each size, so that later lines can read one of them.
   const keepsSizes = lists.includes('size') && (line.data !== null || line.noCleanup)
-  const variesFiles = countsJobs && lists.includes('jobs')
+  const variesFiles = countsFilesByList(typed, site)
   const usesAllFiles = !line.phases.every(hasOnlyBlocks) || (line.once && opsIn(...line.phases).some(writesData))
   const sharesFiles = line.set.some((word) => /\b(skew|interleaved|blocks)\b/.test(word))
   const hasSpareFiles = variesFiles && !usesAllFiles && !sharesFiles
 
   const needsPasses = !isRepeatable || hasLimits || keepsSizes || (variesFiles && usesAllFiles)
-  if (!needsPasses && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag)))) {
-    return [{ line, suffix: '', rowSuffix: () => '', hasEqualGaps: false, hasSpareFiles }]
+  if (!needsPasses && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag, line)))) {
+    return [{ line, suffix: '', hasSpareFiles }]
   }
 
   const runs = isRepeatable ? 1 : (line.repeat ?? 1)
   const countsEach = variesFiles && !hasSpareFiles
-  return (countsEach && line.data !== null ? byJobs(line) : combinationsOf(line)).flatMap((one) =>
-    Array.from({ length: runs }, (_, before): Pass => {
-      const run = runs > 1 ? [`run${before + 1}`] : []
-      const wordsFor = (flags: readonly ListFlag[]): string[] => [
-        '',
-        ...flags.map((flag) => wordFor(flag, one)),
-        ...run,
-      ]
+  const countsAgents = !variesFiles && typed.count === null && line.data === null && (line.once || !isRepeatable)
 
+  return (countsEach && line.data !== null ? byFiles(line, site) : combinationsOf(line)).flatMap((one) => {
+    const [working = site.agents] = one.agents ?? []
+    const count = countsEach
+      ? filesOfJobs(one, { ...site, agents: working })
+      : one.count && (countsAgents ? (one.count / site.agents) * working : one.count)
+
+    return Array.from({ length: runs }, (_, before): Pass => {
+      const words = ['', ...lists.map((flag) => wordFor(flag, one)), ...(runs > 1 ? [`run${before + 1}`] : [])]
       return {
-        line: { ...one, ...(!isRepeatable && { repeat: null }), ...(countsEach && { count: filesOfJobs(one, site) }) },
-        suffix: wordsFor(lists).join('-').replace('@', 'at').replace('/s', ''),
-        rowSuffix: (phase) => wordsFor(lists.filter((flag) => !isInRow(flag, phase))).join(' '),
-        hasEqualGaps: lists.includes('ioRate'),
+        line: { ...one, ...(!isRepeatable && { repeat: null }), count },
+        suffix: words.join('-').replace('@', 'at').replace('/s', ''),
+        ...(working < site.agents && { working }),
         hasSpareFiles,
       }
-    }),
-  )
+    })
+  })
 }
 
-/** A data set only grows. So if each combination must use all files that the line has prepared, the fewest jobs come first. */
-function byJobs(line: Line): Line[] {
+/** Whether the line has a file for each job or agent by default, and a list of those. */
+function countsFilesByList(typed: Line, site: Site): boolean {
+  const lists = listsOf(typed)
+  if (hasFileForEachJob(typed, site)) return lists.includes('jobs') || lists.includes('agents')
+
+  const hasFileForEachAgent = hasFileForEachJob({ ...typed, jobs: [1] }, site) && typed.phases.every(hasOnlyBlocks)
+  return hasFileForEachAgent && lists.includes('agents')
+}
+
+/** A data set only grows. So if each combination must use all files that the line has prepared, the fewest files come first. */
+function byFiles(line: Line, site: Site): Line[] {
+  const filesOf = (one: Line): number => filesOfJobs(one, { ...site, agents: one.agents?.[0] ?? site.agents })
   const ofSizes = Map.groupBy(combinationsOf(line), ({ size }) => size?.[0]).values()
-  return [...ofSizes].flatMap((same) => same.sort((a, b) => (a.jobs?.[0] ?? 0) - (b.jobs?.[0] ?? 0)))
+  return [...ofSizes].flatMap((same) => same.sort((a, b) => filesOf(a) - filesOf(b)))
 }
 
 /** Whether each phase can run again and again, and each time finds the data that it found first. */
@@ -196,7 +204,9 @@ function keepsItsData({ phases, once, data, existing }: Line, { kind }: Site): b
   return !ops.some(removes) && !handsOn && !fillsFiles
 }
 
-function takesSteps(phase: Phase, flag: ListFlag): boolean {
+function takesSteps(phase: Phase, flag: ListFlag, { once }: Line): boolean {
+  // --count is for all agents together, so each agent's share depends on their number.
+  if (flag === 'agents') return !(once && opsIn(phase).every(makes))
   if (flag === 'jobs' || flag === 'depth') return hasOnlyBlocks(phase)
   return flag !== 'size' || takesStepsOverSize(phase)
 }
@@ -210,16 +220,7 @@ function takesStepsOverSize(phase: Phase): boolean {
 
 function wordFor(flag: ListFlag, line: Line): string {
   if (flag === 'concurrency') return `x${line.concurrency}`
-  if (flag === 'jobs' || flag === 'depth') return `${flag}${line[flag]}`
+  if (flag === 'agents' || flag === 'jobs' || flag === 'depth') return `${flag}${line[flag]}`
   if (flag === 'ioRate') return `@${line.ioRate}`
   return `${flag === 'size' ? '' : 'bs'}${line[flag]?.map(shortSizeText)}`
-}
-
-/** Whether the column "size x depth" shows the flag's value. */
-function isInRow(flag: ListFlag, phase: Phase): boolean {
-  const moving = opsIn(phase).filter(movesData)
-  if (flag === 'size') return moving.length > 0 && !moving.some(isOnBlocks)
-  if (flag === 'blockSize') return moving.length > 0 && moving.every(isOnBlocks)
-  if (flag === 'jobs' || flag === 'depth') return hasOnlyBlocks(phase)
-  return flag === 'concurrency'
 }

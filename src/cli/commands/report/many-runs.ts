@@ -42,7 +42,7 @@ export async function listFolders(dirs: readonly string[], options: Options<'rep
   const listed = runs.map(({ about, answers }) => ({ ...about, answers }))
   const last = await writeCsv(runs, options)
   if (runs.length > 1 && options.csv === null) {
-    last.push(`To compare them: paceline report --compare ${shellWord(options.dir.replace(/\/+$/, ''))}/*/`)
+    last.push(`To compare them: paceline report --compare ${shellWord(options.dir.replace(/(.)\/+$/, '$1'))}`)
   }
 
   const exit = exitOfUnread(unread)

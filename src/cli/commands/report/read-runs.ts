@@ -12,7 +12,7 @@ import {
   onePerRun,
   type RunIdentity,
 } from '../../report/mod.ts'
-import { damageError, hasResultFiles, readDecisions, readInspected, readPerf } from '../../results/mod.ts'
+import { damageError, hasResultFiles, readDecisions, readInspected, readPerf, withLoads } from '../../results/mod.ts'
 import { describeFailure } from '../../shared/failure.ts'
 import { plural } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
@@ -84,9 +84,10 @@ async function readRun(dir: string): Promise<ReadRun> {
   if (summary.damaged !== undefined) throw damageError(dir, summary.damaged)
 
   const [start] = await readDecisions(dir)
-  const plan = comparedKeysOf(await readFile(path.join(dir, 'plan.yaml'), 'utf8'), summary.agents)
+  const yaml = await readFile(path.join(dir, 'plan.yaml'), 'utf8')
+  const plan = comparedKeysOf(yaml, summary.agents)
   const log = await readPerf(dir, summary)
-  const run = measuredRun(summary, {
+  const run = measuredRun(withLoads(summary, yaml), {
     folder: path.basename(path.resolve(dir)),
     log,
     plan,

@@ -5,7 +5,9 @@ import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
 import { expandOps, type OpTemplate } from '../../language/storage.ts'
+import { loadFrom } from '../../model/mod.ts'
 import { formatGibibytes, plural } from '../../shared/format.ts'
+import { shortSizeText } from '../../shared/quantities.ts'
 import { expectOf, threads, workloadOps } from '../keys.ts'
 import { type Part, type Scene, stageKind } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
@@ -84,6 +86,8 @@ export const checkpoint = stageKind({
     const who = ranks === null ? 'one rank per agent' : plural(ranks, 'rank')
     return `${stagesAgo === null ? 'writes' : 'reads'} ${formatGibibytes(bytes)} by ${who}`
   },
+  load: ({ checkpoint, concurrency }) =>
+    loadFrom({ size: checkpoint && shortSizeText(checkpoint.bytes), ranks: checkpoint?.ranks, concurrency }),
   needs({ checkpoint, sharing, ops }, { members }) {
     if (checkpoint?.stagesAgo !== null) return {}
     const ranks = checkpoint.ranks ?? members.count

@@ -17,6 +17,7 @@ import { length, uncounted, untilSteady } from '../keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
 import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
+import { loadOfWorkload } from './load.ts'
 import { opsOfAllSteps } from './sizes.ts'
 import {
   describeLoad,
@@ -92,6 +93,7 @@ export const execute = stageKind({
   },
   describe: (work, shares) =>
     work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency, shares),
+  load: loadOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,
 })

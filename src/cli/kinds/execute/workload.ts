@@ -236,7 +236,7 @@ function requestTexts({ op, partBytes, options = {} }: WorkloadOp): string[] {
 }
 
 /** "zipf 1.1", or "80% on the hot 20%". */
-function skewText(skew: SkewSpec): string {
+export function skewText(skew: SkewSpec): string {
   if (skew.kind === 'zipf') return `zipf ${skew.exponent}`
 
   const percent = (fraction: number): string => `${Number((100 * fraction).toPrecision(12))}%`

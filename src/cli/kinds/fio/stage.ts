@@ -14,11 +14,13 @@ import {
   jobLeaves,
   jobNames,
   jobNumjobs,
+  jobOptions,
   jobVariables,
   onlyRaised,
 } from '../../../io/mod.ts'
 import { scalarOf } from '../../language/job-files.ts'
 import { argument, text } from '../../language/schema-values.ts'
+import { joinedLoads, loadFrom } from '../../model/mod.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, steppedProgram, untilSteady } from '../keys.ts'
 import { type Part, type Reading, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
@@ -26,6 +28,12 @@ import { environmentOf, placesText } from '../work.ts'
 
 /** Variables that every command has; see `commandEnvironment` in src/io. */
 const ALWAYS_SET = /^(PATH|HOME|TMPDIR|PACELINE_(RUN_ID|PEER|PLAN|STAGE|SEQUENCE|MEMBERS))$/
+
+/** The options that change fio's requests. */
+const LOAD_OPTIONS = [
+  ...['rw', 'rwmixread', 'rwmixwrite', 'bs', 'bsrange', 'bssplit', 'size', 'random_distribution'],
+  ...['iodepth', 'numjobs', 'ioengine', 'direct', 'rate', 'rate_iops', 'sync', 'fsync', 'fdatasync'],
+]
 
 const keys = {
   job: argument().optional().describe('Text of a fio job file. Sections after a stonewall get a barrier of their own.'),
@@ -83,6 +91,7 @@ export const fio = stageKind({
     phase === 'layout'
       ? 'creates the files of the next stage'
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
+  load: ({ job, env }) => joinedLoads(jobOptions(job, env, LOAD_OPTIONS).map(loadFrom)),
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
   leaves: { what: 'Files that fio created', places: ({ job, env }) => jobLeaves(job, env), causes: ['FIO_FILES_LEFT'] },
   estimate({ phase, job, env, group }, agents) {

@@ -4,6 +4,7 @@ import { type ExecuteWork, OPERATIONS } from '../../../io/mod.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
+import { loadOfWorkload } from '../execute/load.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
   describeLoad,
@@ -69,6 +70,7 @@ export const hybrid = stageKind({
     return { metrics, parts: [part], ...opsOfAllSteps(written, ops) }
   },
   describe: describeLoad,
+  load: loadOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,
 })

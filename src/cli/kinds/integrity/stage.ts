@@ -14,7 +14,9 @@ import {
 import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { count, duration, flag, size } from '../../language/schema-values.ts'
+import { loadFrom } from '../../model/mod.ts'
 import { formatBytes, formatCount, plural } from '../../shared/format.ts'
+import { shortSizeText } from '../../shared/quantities.ts'
 import { expectOf, length, repeat, turns } from '../keys.ts'
 import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
@@ -90,6 +92,13 @@ export const integrity = stageKind({
     const lanes = Math.max(concurrency, bases.length)
     return memory.garbage + lanes * (own + objectCopies * size) + agents * objects * memory.ledgerEntry
   },
+  load: ({ size, concurrency, opsPerSecond, throughput, syncs }) =>
+    loadFrom({
+      size: shortSizeText(size),
+      concurrency,
+      io_rate: throughput === undefined ? opsPerSecond : `${throughput.amount}${throughput.unit}`,
+      sync: syncs,
+    }),
   describe({ phase, objects, size, opsPerSecond, patienceMs, limitMs }) {
     const wait =
       limitMs === undefined ? `waits up to ${patienceMs / 1000} s for the storage` : `takes up to ${limitMs / 1000} s`

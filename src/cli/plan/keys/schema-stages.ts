@@ -84,6 +84,11 @@ const listedKeys = {
     .describe(
       'Name in results and events. Default: the type, and from the second stage of a type on with a number: execute-2.',
     ),
+  sweep: name()
+    .optional()
+    .describe(
+      'Stages with the same name here are one [sweep](comparisons.md#rows) in reports, as steps are. Those with equal loads are its repeats.',
+    ),
   order: count(0, 1_000_000_000)
     .optional()
     .describe('Stages run in this order. If one has a number, each needs its own. Default: the order of the list.'),

@@ -16,7 +16,7 @@ import { blockSize, lanesMax } from '../../language/schema-storage.ts'
 import { anyRate, count, size } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
-import type { IterationOutline } from '../../model/mod.ts'
+import { axisRank, type IterationOutline } from '../../model/mod.ts'
 import { checkPeakSteps } from './peak-steps.ts'
 import type { ClassifiedSteps } from './step-kinds.ts'
 import { readTurns, type Turns } from './turns.ts'
@@ -176,22 +176,6 @@ export function readRepeats(
     rounds: readRounds(written, at),
     runs,
   }
-}
-
-/** Of two settings, the one that says more about the load is the x axis. Of two variables, it is the first. */
-function axisRank(setting: string): number {
-  return [
-    'accelerators',
-    'io_rate',
-    'concurrency',
-    'depth',
-    'jobs',
-    'threads',
-    'agents',
-    'env',
-    'block_size',
-    'size',
-  ].indexOf(setting.replace(/\..*/, ''))
 }
 
 /** `axis`: the setting that changes along a curve. */

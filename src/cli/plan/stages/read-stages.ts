@@ -24,7 +24,7 @@ import { classifySteps } from './step-kinds.ts'
 /** What the user wrote as one stage. */
 export interface Stage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
   readonly type: StageType
-  readonly common: WrittenCommon
+  readonly common: WrittenCommon & Pick<WrittenStage, 'sweep'>
   readonly repeats: Repeats
   readonly during: readonly PlannedCommand[]
   /** The limits on the whole stage. */
@@ -140,7 +140,7 @@ function readListed(stage: WrittenStage, path: Path, around: Surroundings): Stag
 
 function readStage(
   type: StageType,
-  common: WrittenCommon & Pick<WrittenStage, 'name'>,
+  common: WrittenCommon & Pick<WrittenStage, 'name' | 'sweep'>,
   config: WrittenRepeats,
   path: Path,
   keys: Path,

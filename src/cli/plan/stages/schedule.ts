@@ -186,6 +186,7 @@ export class Schedule {
       ...(stage.promises && { promises: [...stage.promises] }),
       ...(stage.common.requirement && { requirement: stage.common.requirement }),
       ...sameWorkloadOf(stage, [...byStage.keys()]),
+      ...(stage.common.sweep && { sweep: stage.common.sweep }),
       iterations: own.map((one) => {
         const { sequence, name, part, steps, repeat, role } = one
         const { policy } = barrierOf(one, written)

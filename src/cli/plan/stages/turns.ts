@@ -1,7 +1,7 @@
 /** The settings `agent` and `endpoint` of `steps`: the same load on one agent at a time, or through one endpoint at a time. */
 
 import type { Reading } from '../../kinds/mod.ts'
-import { endpointNames } from '../../shared/endpoint-names.ts'
+import { endpointNames } from '../../model/endpoint-names.ts'
 import { plainName } from '../../shared/names.ts'
 
 /** With more agents than this, `agent: sample` chooses some. A choice has at most this many too. */

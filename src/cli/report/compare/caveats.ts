@@ -5,12 +5,13 @@ import { listed, plural } from '../../shared/format.ts'
 import { mergedSentence } from '../warnings.ts'
 import { recounted } from './across-formats.ts'
 import { countedRuns, sampleOf } from './difference.ts'
-import { type Group, letterOf } from './groups.ts'
+import { columnsOfOneGroup, type Group, letterOf } from './groups.ts'
 import { type Grid, isMeasured, isTelling, nameOfMetric } from './rows.ts'
 import type { Sides } from './sides.ts'
-import type { MatchedStep } from './table/matching.ts'
+import { droppingIn, type MatchedStep } from './table/matching.ts'
 import { failureOf, type MeasuredRun } from './table/runs.ts'
-import { differingSettings, inBrief } from './table/settings.ts'
+import { differingSettings, inBrief, type Settings } from './table/settings.ts'
+import type { Study } from './table/study.ts'
 
 /** What sentences call each run: by its column alone, and with its own name. */
 export type RunNames = ReadonlyMap<MeasuredRun, { readonly column: string; readonly full: string }>
@@ -32,12 +33,15 @@ function calledIn(names: RunNames, { name, runs: [only, ...others] }: Group): st
   return only === undefined || others.length > 0 ? name : (names.get(only)?.full ?? name)
 }
 
-export function warningsOf(grid: Grid, groups: readonly Group[], names: RunNames): string[] {
+export function warningsOf(grid: Grid, { groups, steps, settingsOf }: Study, names: RunNames): string[] {
+  const sweepsAgents = steps.some(({ varying }) => varying.includes('agents'))
+
   return [
-    ...groups.flatMap(mixedSettings),
+    ...groups.flatMap(({ name, runs }) => mixedSettings(name, runs.map(settingsOf))),
     ...grid.columns.flatMap((column) => failuresIn(column, names)),
-    ...unmatched(grid, names),
-    ...differences([...names.keys()]),
+    ...unmatched(grid, steps, names),
+    ...differences([...names.keys()], sweepsAgents),
+    ...changedRates(steps, names),
     ...recounts(grid, names),
     ...[...names].flatMap(([{ troubled }, { full }]) =>
       troubled.map(({ name, outcome }) => `${full}: stage ${name} is ${outcome}`),
@@ -47,8 +51,8 @@ export function warningsOf(grid: Grid, groups: readonly Group[], names: RunNames
   ]
 }
 
-function mixedSettings({ name, runs }: Group): string[] {
-  const differing = differingSettings(runs.map(({ settings }) => settings)).map(inBrief)
+function mixedSettings(name: string, settings: readonly Settings[]): string[] {
+  const differing = differingSettings(settings).map(inBrief)
   const texts = differing.map(
     ({ key, values }) => `${key} (${listed([...new Set(values)].filter((value) => value !== null))})`,
   )
@@ -82,7 +86,8 @@ function failuresIn({ runs }: Group, names: RunNames): string[] {
 }
 
 /** Steps, and then single figures, that some columns lack. */
-function unmatched({ columns, rows }: Grid, names: RunNames): string[] {
+function unmatched({ columns, rows }: Grid, all: readonly MatchedStep[], names: RunNames): string[] {
+  const dropping = new Map(columns.map((column) => [column, droppingIn(all, column.runs)]))
   const whose = (own: readonly Group[]): string => listed(own.map((column) => calledIn(names, column)))
   const steps: { name: string; where: string }[] = []
   const figures: { name: string; where: string }[] = []
@@ -91,7 +96,7 @@ function unmatched({ columns, rows }: Grid, names: RunNames): string[] {
     const having = columns.filter((_, at) => own.some(({ cells }) => cells[at]))
     if (having.length < columns.length) steps.push({ name: step.name, where: whose(having) || 'runs that failed' })
 
-    const inPart = having.filter(({ runs }) => countedRuns(runs).some((run) => !step.inRuns.has(run)))
+    const inPart = having.filter((column) => countedRuns(column.runs).some((run) => dropping.get(column)?.(run, step)))
     if (inPart.length > 0) steps.push({ name: step.name, where: `some runs of ${whose(inPart)}` })
 
     for (const { op, metric, cells } of own.filter(isTelling)) {
@@ -112,7 +117,7 @@ function unmatched({ columns, rows }: Grid, names: RunNames): string[] {
   return [...sentences(steps, 'stage', 'stages'), ...sentences(figures, 'the', 'the')]
 }
 
-function differences(runs: readonly MeasuredRun[]): string[] {
+function differences(runs: readonly MeasuredRun[], sweepsAgents: boolean): string[] {
   const differing = (what: string, values: readonly string[]): string[] => {
     const known = [...new Set(values)].filter((value) => value !== '')
     return known.length > 1 ? [`the ${what} differ: ${listed(known, 8)}`] : []
@@ -121,15 +126,24 @@ function differences(runs: readonly MeasuredRun[]): string[] {
   const lacksPlan = runs.some(({ settings }) => settings.plan === null)
   return [
     ...(lacksPlan && new Set(runs.map(({ hash }) => hash)).size > 1 ? ['the plans differ'] : []),
-    ...differing(
-      'numbers of agents',
-      runs.map(({ agents }) => `${agents.length}`),
-    ),
+    ...differing('numbers of agents', sweepsAgents ? [] : runs.map(({ agents }) => `${agents.length}`)),
     ...differing(
       'versions of Paceline',
       runs.map(({ version }) => version),
     ),
   ]
+}
+
+/** One sentence for each row, about its newest run with a rate that didn't hold. */
+function changedRates(steps: readonly MatchedStep[], names: RunNames): string[] {
+  return steps.flatMap(({ title, inRuns }) => {
+    const changed = [...inRuns].filter(([, own]) => own.entry === null && own.rateChanges.length > 0)
+    const [run, own] = changed.at(-1) ?? []
+    if (run === undefined) return []
+
+    const others = changed.length > 1 ? `, and it changed in ${plural(changed.length - 1, 'earlier run')}` : ''
+    return `${names.get(run)?.full}: the rate of ${title} ${own?.rateChanges.at(-1)}${others}. Its figures are the mean of such rates`
+  })
 }
 
 /** One sentence for each way in which the oldest and the newest result format count figures differently. */
@@ -182,37 +196,67 @@ export function unjudgedOf(steps: readonly MatchedStep[], sides: Sides, names: R
   if (runs.size === 1 && names.size > 1)
     return ['the newest run is the only run of the baseline: choose another --baseline']
 
-  // Older runs of its group must not stand in for what the newest run lacks.
-  const newest = { ...sides.other, runs: sides.other.runs.slice(-1) }
-  const failures = [...runs].flatMap((run) => failureOf(run, names.get(run)?.full ?? '') ?? [])
-  return [...failures, ...new Set(lacking(steps, sides.base, newest, calledIn(names, newest)))]
+  const { base, other } = withOtherLines(sides, steps)
+  // A loop has a newest run for each row.
+  const newest = steps.flatMap(({ inRuns }) => other.runs.findLast((run) => inRuns.has(run)) ?? [])
+  const failures = [...new Set([...base.runs, ...runs, ...newest])].flatMap(
+    (run) => failureOf(run, names.get(run)?.full ?? '') ?? [],
+  )
+  if (other.runs.length === 0) return [...failures, 'each load was measured only once, so there is nothing to compare']
+
+  const last = other.runs.slice(-1)
+  const missing = lacking(steps, base, other, names)
+  const isNew = last.some(
+    (run) => !steps.some((step) => step.newest.main.length > 0 && step.inRuns.has(run) && step.inRuns.size > 1),
+  )
+  const unjudged = sides.history.length > 1 && missing.length === 0 && isNew
+  return [...failures, ...new Set(missing), ...(unjudged ? ['the newest run has no load that an older run has'] : [])]
 }
 
-function lacking(steps: readonly MatchedStep[], base: Group, other: Group, called: string): string[] {
+/** Over time, the runs of one label may be the lines of a loop. Then the first loop is the baseline, and all later runs answer. */
+function withOtherLines(sides: Sides, steps: readonly MatchedStep[]): Pick<Sides, 'base' | 'other'> {
+  const { base, other, history } = sides
+  const [first, ...later] = columnsOfOneGroup(history, steps)
+  if (first === undefined || history.length < 2 || other.label === null) return sides
+
+  const rest = new Set(later.flatMap(({ runs }) => runs))
+  return { base: { ...base, runs: first.runs }, other: { ...other, runs: history.filter((run) => rest.has(run)) } }
+}
+
+function lacking(steps: readonly MatchedStep[], base: Group, other: Group, names: RunNames): string[] {
+  const hasDropped = droppingIn(steps, other.runs)
   const pairs = steps.flatMap((step) => {
-    const [before, after] = [base, other].map(({ runs }) => runs.flatMap((run) => step.inRuns.get(run) ?? []).at(-1))
-    return before === undefined || before.main.length === 0 ? [] : { step, before, after }
+    const before = base.runs.flatMap((run) => step.inRuns.get(run) ?? []).at(-1)
+    // Older runs of its group must not stand in for what a newer run of the same test lacks.
+    const newest = other.runs.findLast((run) => step.inRuns.has(run) || hasDropped(run, step))
+    const side = { ...other, runs: newest === undefined ? other.runs.slice(-1) : [newest] }
+    return before === undefined || before.main.length === 0
+      ? []
+      : { step, before, after: newest && step.inRuns.get(newest), side }
   })
   if (pairs.length === 0) return ['the first run has no measured stage']
 
   // A curve may end at another step than before, as long as the two have a step in common.
-  const common = pairs.filter(({ after }) => after !== undefined).map(({ before }) => before)
-  const curves = new Set(common.filter(({ name, part }) => name?.startsWith(`${part}-`)).map(({ part }) => part))
-  const stages = new Set(common.map(({ name }) => name))
+  const common = pairs.filter(({ after }) => after !== undefined).map(({ step }) => step)
+  const curves = new Set(common.filter(({ varying }) => varying.length > 0).map(({ phase }) => phase))
+  const present = steps.filter(({ inRuns }) => other.runs.some((run) => inRuns.has(run)))
+  const phases = new Set([...common, ...present.filter(({ varying }) => varying.length > 0)].map(({ phase }) => phase))
 
-  return pairs.flatMap(({ step, before: { part, main }, after }) => {
-    if (after === undefined && curves.has(part)) return []
+  return pairs.flatMap(({ step, before: { main }, after, side }) => {
+    const { phase, name } = step
+    const called = calledIn(names, side)
+    if (after === undefined && curves.has(phase)) return []
     // A missing stage is named once, not with each of its steps and entries.
-    if (after === undefined) return `stage ${stages.has(part) ? step.name : part} is missing in ${called}`
-    if (after.main.length === 0) return `stage ${part} is not a measurement in ${called}`
+    if (after === undefined) return `stage ${phases.has(phase) ? name : phase} is missing in ${called}`
+    if (after.main.length === 0) return `stage ${phase} is not a measurement in ${called}`
 
     return [null, ...step.ops].flatMap((op) => {
       const judged = main.filter((metric) => op !== null || metricOf(metric)?.ofOp === undefined)
       const gone = judged.filter(
-        (metric) => sampleOf({ step, op, metric }, base.runs) && !sampleOf({ step, op, metric }, other.runs),
+        (metric) => sampleOf({ step, op, metric }, base.runs) && !sampleOf({ step, op, metric }, side.runs),
       )
       const titles = gone.map((metric) => metricOf(metric)?.title ?? metric)
-      return gone.length === 0 ? [] : `${step.name}, ${op ?? 'all'}: ${called} has no ${titles.join(', ')}`
+      return gone.length === 0 ? [] : `${name}, ${op ?? 'all'}: ${called} has no ${titles.join(', ')}`
     })
   })
 }

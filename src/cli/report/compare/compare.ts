@@ -4,14 +4,15 @@ import type { RunSummary } from '../../model/mod.ts'
 import type { PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { notesOf, runNamesOf, unjudgedOf, warningsOf } from './caveats.ts'
-import { type Group, groupsOf, singleRuns, stateOf } from './groups.ts'
+import { columnsOfOneGroup, type Group, stateOf } from './groups.ts'
 import { comparedRows, comparedStages, comparedTotal } from './judged-figures.ts'
 import { gridOf, tableRowOf } from './rows.ts'
 import { firstSentence } from './sentence/first-sentence.ts'
 import { isOverTime, sidesOf } from './sides.ts'
-import { matchedSteps } from './table/matching.ts'
+import { loadDifferencesOf } from './table/load-differences.ts'
 import { type MeasuredRun, measuredRun } from './table/runs.ts'
 import { type DifferingSetting, differingSettings, inBrief, NOT_SET, type Settings } from './table/settings.ts'
+import { type Study, studyOf } from './table/study.ts'
 import { followedRows, seriesOfCurves } from './trend.ts'
 import type { ComparedCurve, Comparison } from './types.ts'
 import { lineCharts } from './views/line-charts.ts'
@@ -55,9 +56,9 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
   const newest = runs.at(-1)
   if (oldest === undefined || newest === undefined) throw new Error('A comparison needs a run')
 
-  const groups = groupsOf(runs, baseline)
-  const columns = groups.length > 1 ? groups : singleRuns(runs)
-  const steps = matchedSteps(runs)
+  const study = studyOf(runs, baseline)
+  const { groups, steps } = study
+  const columns = groups.length > 1 ? groups : columnsOfOneGroup(runs, steps)
   const grid = gridOf(steps, columns, groups.length > 1 ? [] : runs)
 
   const followed = followedRows(grid, runs)
@@ -74,8 +75,8 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
     stages: steps.flatMap((step) => comparedStages(step, runs, sides)),
     totals: steps.flatMap((step) => comparedTotal(step, runs, sides) ?? []),
     curves: commonCurves(oldest, newest),
-    changes: changesOfPlan(oldest, newest),
-    warnings: [...unread, ...warningsOf(grid, groups, names)],
+    changes: changesOfPlan([oldest, newest].map(study.settingsOf)),
+    warnings: [...unread, ...warningsOf(grid, study, names)],
     unjudged: [...unread, ...unjudgedOf(steps, sides, names)],
     trend: { text, tone, series: [...seriesOfCurves(runs), ...followed.map(({ series }) => series)] },
     table: {
@@ -87,7 +88,7 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
         state: stateOf(one),
       })),
       rows: grid.rows.map(tableRowOf),
-      settings: settingsOfColumns(columns),
+      settings: settingsOfColumns(columns, study),
       best,
       leadingRow: row === undefined ? null : grid.rows.indexOf(row),
       judged: sides.words,
@@ -98,17 +99,22 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
 }
 
 /** The runs of one label may have several values. */
-function settingsOfColumns(columns: readonly Group[]): DifferingSetting[] {
-  const ofRuns = differingSettings(columns.flatMap(({ runs }) => runs.map(({ settings }) => settings)))
+function settingsOfColumns(columns: readonly Group[], { steps, settingsOf }: Study): DifferingSetting[] {
+  const ofRuns = differingSettings(columns.flatMap(({ runs }) => runs.map(settingsOf)))
 
   // A stage that one plan lacks has a dozen keys, which say little.
   ofRuns.sort((a, b) => Number(a.values.includes(NOT_SET)) - Number(b.values.includes(NOT_SET)))
 
-  return ofRuns.map(inBrief).map(({ key, values }) => {
+  const ofPlans = ofRuns.map(inBrief).map(({ key, values }) => {
     const rest = [...values]
     const byColumn = columns.map(({ runs }) => new Set(rest.splice(0, runs.length).filter((value) => value !== null)))
     return { key, values: byColumn.map((own) => (own.size === 0 ? null : listed([...own]))) }
   })
+
+  // Where no key of the plans names a part of the load, the loads do.
+  const isNamed = (part: string): boolean => ofPlans.some(({ key }) => key.split('.').includes(part))
+  const ofLoads = loadDifferencesOf(steps, columns).parts.filter(({ part }) => !isNamed(part))
+  return [...ofLoads.map(({ part, values }) => ({ key: part, values })), ...ofPlans]
 }
 
 function commonCurves(oldest: MeasuredRun, newest: MeasuredRun): ComparedCurve[] {
@@ -120,8 +126,8 @@ function commonCurves(oldest: MeasuredRun, newest: MeasuredRun): ComparedCurve[]
 }
 
 /** "concurrency: 4 → 16". */
-function changesOfPlan(...runs: readonly MeasuredRun[]): string[] {
-  const differing = differingSettings(runs.map(({ settings }) => ({ plan: settings.plan, found: new Map() })))
+function changesOfPlan(settings: readonly Settings[]): string[] {
+  const differing = differingSettings(settings.map(({ plan }) => ({ plan, found: new Map() })))
   const changes = differing.map(({ key, values }) => `${key}: ${values.join(' → ')}`)
 
   const more = changes.length - CHANGES_MAX

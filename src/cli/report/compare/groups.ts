@@ -2,6 +2,7 @@
 
 import { usageError } from '../../shared/errors.ts'
 import { listed } from '../../shared/format.ts'
+import type { MatchedStep } from './table/matching.ts'
 import { isSound, type MeasuredRun } from './table/runs.ts'
 import {
   areAlike,
@@ -105,17 +106,33 @@ function settingInName(key: string, value: string): string {
   return isPlain ? value : `${key.slice(key.lastIndexOf('.') + 1)}=${value}`
 }
 
-/** Each run as a group of its own: "A" for the first, or "run 1" if the letters don't suffice. */
-export function singleRuns(runs: readonly MeasuredRun[]): Group[] {
-  return runs.map((run, at) => alone(run, letterOf(at, runs.length)))
+/**
+ * The columns of one group: "A" for the first, or "run 1" if the letters don't suffice. Labelled runs with different loads share a column, so a
+ * loop that ran on three nights has three columns, as a list has.
+ */
+export function columnsOfOneGroup(runs: readonly MeasuredRun[], steps: readonly MatchedStep[]): Group[] {
+  const rows = steps.filter(({ newest }) => newest.main.length > 0)
+  const next = new Map<MatchedStep, number>()
+  const columns: MeasuredRun[][] = []
+
+  for (const run of runs) {
+    const own = rows.filter(({ inRuns }) => inRuns.has(run))
+    const isAlone = own.length === 0 || run.about.label === undefined
+    const at = isAlone ? columns.length : Math.max(...own.map((row) => next.get(row) ?? 0))
+    columns[at] = [...(columns[at] ?? []), run]
+    for (const row of isAlone ? rows : own) next.set(row, at + 1)
+  }
+
+  return columns.map((own, at) => ({
+    name: letterOf(at, columns.length),
+    label: null,
+    runs: own,
+    settings: own.map(({ settings }) => settings).reduce(joinedSettings),
+  }))
 }
 
 export function letterOf(at: number, runs: number): string {
   return runs <= 26 ? String.fromCharCode(65 + at) : `run ${at + 1}`
-}
-
-function alone(run: MeasuredRun, name: string): Group {
-  return { name, label: null, runs: [run], settings: run.settings }
 }
 
 /** A run that somebody stopped says nothing against its settings, so the other runs of its group still count. */

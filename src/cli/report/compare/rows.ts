@@ -91,7 +91,17 @@ function cellOf({ value, estimate }: Sample, difference: Difference | null): Tab
 
 export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow {
   const unit = metricOf(metric)?.unit ?? 'count'
-  return { stage: step.name, op: op ?? 'all', metric, name: nameOfMetric(metric), unit, role, cells }
+  return {
+    stage: step.name,
+    title: step.title,
+    load: step.load,
+    op: op ?? 'all',
+    metric,
+    name: nameOfMetric(metric),
+    unit,
+    role,
+    cells,
+  }
 }
 
 /** The headline first. */

@@ -1,6 +1,6 @@
 /** What a comparison has decided, as `--json` prints it. The views only lay it out. Data only. */
 
-import type { Unit, Verdict } from '../../model/mod.ts'
+import type { Load, Unit, Verdict } from '../../model/mod.ts'
 import type { Chart, Tone } from '../shown.ts'
 import type { Curve } from './released-curves.ts'
 import type { Interval } from './statistics.ts'
@@ -41,7 +41,12 @@ export interface TableCell {
 }
 
 export interface TableRow {
+  /** Its phase, with the values that make its rows: "get-4KiB-8". */
   readonly stage: string
+  /** The same for people. Missing in comparisons that were saved by older releases, as is `load`. */
+  readonly title?: string
+  /** The parts that its runs have in common. */
+  readonly load?: Load
   readonly op: string
   readonly metric: string
   readonly name: string
@@ -79,6 +84,8 @@ export interface ComparedRun {
   /** Name of its result folder, if it was read from one. */
   readonly folder?: string
   readonly label?: string
+  /** The line of `paceline load`, as it was typed. */
+  readonly line?: string
   readonly status: string
   readonly verdict: Verdict
   readonly agents: number

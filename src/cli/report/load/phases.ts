@@ -1,37 +1,41 @@
-/** The last screen of `paceline load`: one table with a row for each phase and combination. Pure. */
+/** The table of `paceline load`: a row for each phase and load. Pure. */
 
-import { metricOf, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
+import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { columnsOf } from '../../shared/width.ts'
 import type { Part } from '../charts.ts'
 import { headlineLine } from '../headlines.ts'
 import type { Column, Line, Overview } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
+import { partInWords } from '../study/load-words.ts'
+import { type LoadedPoint, loadedPoints } from '../study/points.ts'
+import { inOrder, varyingParts } from '../study/varying.ts'
 import { checkLines, joinBlocks, type TableOptions, tableLines, textLines, warningLines } from '../terminal-text.ts'
-
-/** The names of the rows, by stage. */
-export type RowNames = ReadonlyMap<string, string>
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
-const DEPTHS = ['concurrency', 'jobs', 'depth']
-const STEP_WORDS: Readonly<Record<string, string>> = { size: '', block_size: 'bs', io_rate: '@' }
+export const FIGURES = [...RATES, ...LATENCIES]
+/** What stands before the value of such a part in the name of a row. */
+const SHORT_WORDS: Readonly<Record<string, string>> = { size: '', block_size: 'bs', io_rate: '@' }
 
-interface PhaseRow {
+export interface PhaseRow {
   readonly name: string
   readonly load: string
   readonly notes: readonly Line[]
   figure(metric: string): string
 }
 
-export function renderPhases(summary: RunSummary, overview: Overview, names: RowNames, look: TableOptions): string {
+export function renderPhases(summary: RunSummary, overview: Overview, look: TableOptions): string {
   const { agents, incomplete, facts, remarks, hosts, checks } = overview
-  const rows = partsOf(summary).flatMap((part) =>
-    part.points.flatMap((point) => rowsOf(part, point, names.get(part.name) ?? part.name)),
+  const rows = phaseRows(summary)
+  const sweepsAgents = summary.answers.some(({ points }) =>
+    points.some(({ steps }) => steps.some(({ setting }) => setting === 'agents')),
   )
   const total =
     agents > 1 && rows.length > 0
-      ? [`Rates are the total of ${plural(agents, 'agent')}, and the depth is that of each`]
+      ? [
+          `Rates are the total of ${sweepsAgents ? 'the agents of each row' : plural(agents, 'agent')}, and the depth is that of each`,
+        ]
       : []
 
   return joinBlocks([
@@ -52,24 +56,40 @@ function withOneStorage(facts: readonly string[], { storage }: RunSummary): read
   return facts.toSpliced(0, storage.length, `${facts[0]}. The report lists ${storage.length - 1} more`)
 }
 
-/** A mix has its total first, and then each operation. */
-function rowsOf(part: Part, point: Part['chosen'], name: string): PhaseRow[] {
-  const { metrics, results, steps } = point
-  if (results.length === 0) return []
+/** One whole curve after another. `varyingIn`: the parts that make the rows of a phase, if the summary doesn't have all of them yet. */
+export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => readonly string[]): PhaseRow[] {
+  const parts = new Map(partsOf(summary).map((part) => [part.name, part]))
+  const measured = loadedPoints(summary).filter(({ answer, results }) => answer !== null && results.length > 0)
 
+  return [...Map.groupBy(measured, ({ phase }) => phase)].flatMap(([phase, points]) => {
+    const stepped = points.flatMap(({ steps }) => steps.map(({ setting }) => setting))
+    const varying = varyingIn?.(phase) ?? varyingParts([points], [...new Set(stepped)])
+
+    return inOrder(points, varying).flatMap((point) => {
+      const part = parts.get(point.part)
+      return part === undefined ? [] : rowsOf(part, point, varying)
+    })
+  })
+}
+
+/** A mix has its total first, and then each operation. */
+function rowsOf(part: Part, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
+  const { metrics, results, phase } = point
   const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
   const { load, notes } = headlineLine(alone, notesOf(alone))
-  const isInLoad = (setting: string, value: string): boolean =>
-    DEPTHS.includes(setting) || (setting.endsWith('size') && load.replace(' ', '').startsWith(value))
-  const words = steps
-    .toReversed()
-    .flatMap(({ setting, value }) => (isInLoad(setting, value) ? [] : (STEP_WORDS[setting] ?? `${setting} `) + value))
+
+  const words = varying.toReversed().flatMap((key) => {
+    const value = point.load[key]
+    const isInLoad = LANES.includes(key) || (key.endsWith('size') && load.replace(' ', '').startsWith(`${value}`))
+    if (value === undefined || isInLoad) return []
+    return key in SHORT_WORDS ? SHORT_WORDS[key] + value : partInWords(key, value)
+  })
 
   const figureOf = (op: string | null) => (metric: string) => {
     const reading = readingIn(metrics, metric, op)
     return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
   }
-  const total = { name: [name, ...words].join(' '), load, notes, figure: figureOf(null) }
+  const total = { name: [phase, ...words].join(' '), load, notes, figure: figureOf(null) }
 
   const ops = [...new Set(results.flatMap((stage) => stage.ops.map(({ op }) => op)))]
   if (ops.length < 2) return [total]
@@ -91,7 +111,7 @@ function tablesOf(rows: readonly PhaseRow[], look: TableOptions): string[][] {
     head,
     ...rows.flatMap(({ notes }, at) => [lines[at] ?? '', ...notes.flatMap((note) => textLines(note, look, '  '))]),
   ]
-  const whole = linesOf(rows, [...RATES, ...LATENCIES])
+  const whole = linesOf(rows, FIGURES)
   const fits = !look.width || Math.max(...whole.map(columnsOf)) <= look.width
   return fits ? [withNotes(whole)] : [withNotes(linesOf(rows, RATES)), linesOf(rows, LATENCIES)]
 }

@@ -1,6 +1,7 @@
 /**
  * Reads summaries of older formats into today's model. A field that they lack is derived from those that they have, because its default
- * would be taken for a result. Formats 1 and 2 have no outline, so this is the one place that parses their plan.
+ * would be taken for a result. Formats 1 and 2 have no outline, and formats up to 8 no loads, so this is the one place that
+ * parses their plan.
  */
 
 import { z } from 'zod'
@@ -23,6 +24,25 @@ import { concludedAgain } from './old-causes.ts'
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
   return plan === null ? NO_OUTLINE : describedOutline(plan, members)
+}
+
+/** For comparisons and charts: gives the outline of an older format its loads and sweeps. They stay unknown if its plan can't be read. */
+export function withLoads(summary: RunSummary, yaml: string): RunSummary {
+  const { format, outline, agents } = summary
+  if (format >= 9) return summary
+
+  const members = agents.map((name) => ({ name }))
+  const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
+  const stages = outline.stages.map((stage) => ({
+    ...stage,
+    // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.
+    ...(outline.name === 'load' && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
+    iterations: stage.iterations.map((one) => {
+      const { name, load } = today[one.sequence - 1] ?? {}
+      return name === one.name && load !== undefined ? { ...one, load } : one
+    }),
+  }))
+  return { ...summary, outline: { ...outline, stages } }
 }
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */

@@ -12,6 +12,8 @@ const originSchema = z.object({
   version: text,
   /** From `--label`. */
   label: text.optional(),
+  /** The line of `paceline load`, without secrets. */
+  line: text.optional(),
   /** From `--endpoint`. */
   endpoint: text.optional(),
   /** Where `paceline run` has started the agents of the newest attempt. Missing if the user has started them. */

@@ -29,11 +29,12 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
   })
 
   const resumed = [...attemptsBefore(start.spec)]
-  const label = noteOf(start.spec)?.origin.label
+  const { label, line } = noteOf(start.spec)?.origin ?? {}
   const run = conclude({
     format: record.format,
     run: runId,
     ...(label !== undefined && { label }),
+    ...(line !== undefined && { line }),
     plan: start.plan.number,
     hash: start.spec.hash,
     status,

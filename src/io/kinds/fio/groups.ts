@@ -43,6 +43,16 @@ export function describeJobs(text: string, env: Readonly<Record<string, string>>
   })
 }
 
+/** For each section, the values of these options. Null if one isn't set. */
+export function jobOptions(
+  text: string,
+  env: Readonly<Record<string, string>>,
+  names: readonly string[],
+): Record<string, string | null>[] {
+  const writtenIn = optionsWith(env)
+  return readJobFile(text).map((section) => Object.fromEntries(names.map((name) => [name, writtenIn(section, name)])))
+}
+
 /** Where its sections write, as the job names it. */
 export function jobWrites(text: string, env: Readonly<Record<string, string>>): string[] {
   return placesOf(writersIn(text, env), env)

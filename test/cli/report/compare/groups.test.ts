@@ -62,7 +62,9 @@ describe('groups', () => {
 
   it('have no winner if most of them ran different loads', () => {
     const groups = ['a', 'a', 'b', 'c', 'd'].map((stage, at) =>
-      thrice(`group${at}`, 100 * (at + 1), { plan: ONE_STAGE.replace('name: read', `name: ${stage}`) }),
+      thrice(`group${at}`, 100 * (at + 1), {
+        plan: ONE_STAGE.replace('name: read', `name: ${stage}, shift: ${stage.charCodeAt(0)}`),
+      }),
     )
     expect(sentenceOf(...groups)).toMatch(/^No group wins: most ran different loads/)
     expect(sentenceOf(...groups.slice(0, 3))).toMatch(/^group1 leads/)

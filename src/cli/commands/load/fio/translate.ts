@@ -191,7 +191,6 @@ function rateOf(job: FioJob, { jobs }: FioPlace, requests: Requests): Translated
   const words = ['--io-rate', isInBytes ? `${shortSizeText(total)}/s` : String(total)]
 
   if (job.text('rate_process') === 'poisson') words.push('--set', 'io_rate.distribution=exponential')
-  else if (!isInBytes) words.push('--set', 'io_rate.distribution=fixed')
   return { words, notes: ["Our latency counts from when a request was due, and fio's from when it was sent."] }
 }
 

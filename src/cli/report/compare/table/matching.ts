@@ -1,11 +1,27 @@
-/** Finds the same step and the same operation in all runs. Pure. */
+/** Finds the same load and the same operation in all runs. Pure. */
 
-import { metricOf, readingIn } from '../../../model/mod.ts'
+import { LANES, type Load, metricOf, readingIn, withoutParts } from '../../../model/mod.ts'
+import { loadInBrief, partInWords } from '../../study/load-words.ts'
+import { keyOf } from '../../study/points.ts'
+import { speedOfSweep, steppedIn } from '../../study/sweeps.ts'
+import { commonLoad, inOrder, varyingParts } from '../../study/varying.ts'
+import { commonNames, type PlacedStep, phasesOf, type RunGroup } from './phases.ts'
 import type { MeasuredRun } from './runs.ts'
 import type { MeasuredStep, Measurement } from './steps.ts'
 
+/** One load of one phase, in all runs that have it. */
 export interface MatchedStep {
+  /** Its phase with the values that vary, as steps are called: "get-4KiB-8". */
   readonly name: string
+  /** The same, or with words if its numbers alone don't say what they are: "randread, 2 jobs, depth 8". */
+  readonly title: string
+  /** For a sentence: "4 KiB gets at depth 8". */
+  readonly words: string
+  readonly phase: string
+  /** The parts that all its runs have in common. */
+  readonly load: Load
+  /** The parts of the load that make the rows of its phase, the x axis first. */
+  readonly varying: readonly string[]
   /** In order of time. */
   readonly inRuns: ReadonlyMap<MeasuredRun, MeasuredStep>
   readonly newest: MeasuredStep
@@ -21,50 +37,82 @@ export interface Figure {
   readonly metric: string
 }
 
-/** The name on object storage for one on files: "get" for "read", and "put-4KiB" for "write-4KiB". */
-export function asOnObjects(name: string): string {
-  return name.replace(/^read(?=$|-\d)/, 'get').replace(/^write(?=$|-\d)/, 'put')
-}
+/** `runs`: in order of time. */
+export function matchedSteps(runs: readonly MeasuredRun[], groups: readonly RunGroup[]): MatchedStep[] {
+  const rows = [...phasesOf(runs, groups)].flatMap(([phase, all]) => rowsOf(phase, all))
 
-/** Gives both names of a thing as one, unless a run has both. `lists`: the names in each run. */
-export function commonNames(lists: readonly (readonly string[])[]): (name: string) => string {
-  const sets = lists.map((names) => new Set(names))
-  const all = new Set(lists.flat())
-  const common = new Map<string, string>()
-
-  for (const name of all) {
-    const twin = asOnObjects(name)
-    if (twin === name || !all.has(twin) || sets.some((own) => own.has(name) && own.has(twin))) continue
-
-    const both = `${twin.replace(/-.*/, '')}/${name}`
-    common.set(name, both).set(twin, both)
-  }
-  return (name) => common.get(name) ?? name
-}
-
-export function matchedSteps(runs: readonly MeasuredRun[]): MatchedStep[] {
-  const commonName = commonNames(runs.map(({ steps }) => steps.flatMap(({ name }) => name ?? [])))
-  const all = runs.flatMap((run) =>
-    run.steps.flatMap((step) => (step.name === null ? [] : { run, step, name: commonName(step.name) })),
-  )
-
-  return [...Map.groupBy(all, ({ name }) => name)].flatMap(([name, named]) => {
-    // A depth of 8 and a rate of 8 are both called "read-8".
-    const kinds = new Set(named.map(({ step }) => steppedIn(step)).filter((kind) => kind !== ''))
-    const titleOf = (kind: string): string => (kinds.size > 1 && kind !== '' ? `${name} (${kind})` : name)
-
-    return [...Map.groupBy(named, ({ step }) => titleOf(steppedIn(step)))].flatMap(([title, own]) => {
-      const lists = own.map(({ step }) => [...step.operations.keys()])
-      const ops = [...new Set(lists.flat().map(commonNames(lists)))]
-      const inRuns = new Map(own.map(({ run, step }) => [run, step]))
-      return own.slice(-1).map(({ step }) => ({ name: title, inRuns, newest: step, ops }))
-    })
+  // A cold and a warm get have the same load, and a depth of 8 and a rate of 8 the same name.
+  const byWords = Map.groupBy(rows, ({ words }) => words)
+  const byName = Map.groupBy(rows, ({ name }) => name)
+  return rows.map((row) => {
+    const name = byName.get(row.name)?.length === 1 ? row.name : titleOf(row.phase, row.varying, row.newest)
+    const words = byWords.get(row.words)?.length === 1 ? row.words : `${row.words} (${name})`
+    return { ...row, name, words, title: name === row.name ? row.title : name }
   })
 }
 
-/** The settings that its steps change. The size of a block is to a read what that of an object is to a get. */
-export function steppedIn({ steps }: MeasuredStep): string {
-  return steps.map(({ setting }) => (setting === 'block_size' ? 'size' : setting)).join(', ')
+function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
+  const compared = all.filter(({ name }) => name !== null).map(asRow)
+  // Without a label and a plan, nothing says that two runs are the same test.
+  const groups = Map.groupBy(compared, ({ group, run }) =>
+    run.about.label === undefined && run.settings.plan === null ? run : group,
+  )
+  const varying = varyingParts([...groups.values()], steppedIn(compared))
+  const speed = speedOfSweep(compared, varying)
+
+  const rows = Map.groupBy(inOrder(compared, varying), ({ load, suffix, entry }) =>
+    JSON.stringify([keyOf(load, varying), suffix, entry]),
+  )
+  return [...rows.values()].flatMap((own) => {
+    const steps = varying.length === 0 ? own : own.map((step) => asPointOfSweep(step, speed))
+    const newest = steps.at(-1)
+    if (newest === undefined) return []
+
+    const values = varying.toReversed().flatMap((part) => newest.load[part] ?? [])
+    const ending = newest.suffix + (newest.entry === null ? '' : `, ${newest.entry}`)
+    const name = [phase, ...values].join('-') + ending
+    const isClear = values.filter((value) => !/B(\/s)?$/.test(value)).length <= 1 && varying.every(isPlainAxis)
+    const shared = commonLoad(own)
+    const lists = own.map(({ operations }) => [...operations.keys()])
+
+    return {
+      name,
+      title: isClear || newest.steps.some(({ isTurn }) => isTurn) ? name : titleOf(phase, varying, newest),
+      words: shared.op === undefined ? name : loadInBrief(shared, phase, varying) + ending,
+      phase,
+      load: shared,
+      varying,
+      inRuns: new Map(steps.map((step) => [step.run, step])),
+      newest,
+      ops: [...new Set(lists.flat().map(commonNames(lists)))],
+    }
+  })
+}
+
+/** Steps have these settings, so people know names such as "read-8". */
+function isPlainAxis(part: string): boolean {
+  return /^(size|block_size|concurrency|jobs|depth|io_rate|agents|threads|accelerators|env\..*)$/.test(part)
+}
+
+function titleOf(phase: string, varying: readonly string[], { load, suffix, entry }: MeasuredStep): string {
+  const parts = varying.toReversed().flatMap((part) => (part in load ? partInWords(part, load[part]) : []))
+  return [phase, ...parts].join(', ') + suffix + (entry === null ? '' : `, ${entry}`)
+}
+
+/** A peak or a search is one row, whichever step has given its answer. */
+function asRow(step: PlacedStep): PlacedStep {
+  if (!step.isFound) return step
+
+  const searched = step.marks.stepped.flatMap((part) => (LANES.includes(part) ? LANES : part))
+  return { ...step, load: withoutParts(step.load, searched), marks: { ...step.marks, stepped: [] } }
+}
+
+/** Alone, a depth of 1 asks for the latency. As a point of a sweep, it asks for the same rate as the other points. */
+function asPointOfSweep(step: PlacedStep, speed: string): PlacedStep {
+  if (step.isFound || !step.main.includes(speed)) return step
+
+  const main = [...new Set([speed, ...step.main])]
+  return { ...step, main, headline: step.entry === null ? speed : null }
 }
 
 /** The name that this step has for a matched operation. */
@@ -82,4 +130,28 @@ export function measurementIn(run: MeasuredRun, { step, op, metric }: Figure): M
 
   const wanted = op === null ? null : ownOp(own, op)
   return own.measurements.find((one) => one.name === metric && one.op === wanted)
+}
+
+/**
+ * Whether one of these runs has dropped a step, as opposed to being another line of a loop. It has if it measured nothing, or if it
+ * measured another phase that these runs otherwise measure together with that step.
+ */
+export function droppingIn(
+  steps: readonly MatchedStep[],
+  runs: readonly MeasuredRun[],
+): (run: MeasuredRun, step: MatchedStep) => boolean {
+  const measured = steps.filter(({ newest }) => newest.main.length > 0)
+  const stepsOf = new Map(runs.map((run) => [run, measured.filter(({ inRuns }) => inRuns.has(run))]))
+  const companions = new Map(
+    measured.map((step) => [step, new Set([...step.inRuns.keys()].flatMap((run) => stepsOf.get(run) ?? []))]),
+  )
+
+  return (run, step) => {
+    const own = stepsOf.get(run) ?? []
+    if (step.inRuns.has(run)) return false
+    if (own.length === 0) return true
+
+    const isOtherPoint = own.some(({ phase, varying }) => phase === step.phase && varying.length > 0)
+    return !isOtherPoint && own.some((other) => companions.get(step)?.has(other))
+  }
 }

@@ -27,7 +27,7 @@ export interface BesideSummary {
 }
 
 export function measuredRun(summary: RunSummary, { folder, log = [], plan = null }: BesideSummary = {}): MeasuredRun {
-  const { label, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
+  const { label, line, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const overloaded = answers.flatMap(({ points }) =>
     points.flatMap((one) => (one.outside || one.wasBusy ? one.sequences : [])),
   )
@@ -37,6 +37,7 @@ export function measuredRun(summary: RunSummary, { folder, log = [], plan = null
       name: `${summary.run} plan ${summary.plan}`,
       ...(folder !== undefined && { folder }),
       ...(label !== undefined && { label }),
+      ...(line !== undefined && { line }),
       status,
       verdict,
       agents: agents.length,

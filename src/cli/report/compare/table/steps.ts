@@ -2,9 +2,9 @@
 
 import { countsInTotals } from '../../../../io/mod.ts'
 import {
-  type Answer,
   type AnswerPoint,
   countsWaiting,
+  describeCause,
   FINDINGS,
   type Figures,
   headlineOf,
@@ -15,8 +15,11 @@ import {
   readingsOf,
   type StageSummary,
 } from '../../../model/mod.ts'
+import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
+import { type Loaded, type LoadedPoint, loadedPoints } from '../../study/points.ts'
+import { leadsUp, type Marks, marksOf } from '../../study/sweeps.ts'
 import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
 import { type Counting, countingOf } from './counting.ts'
 import { slicesOf } from './slices.ts'
@@ -36,9 +39,20 @@ export interface OperationFacts {
 }
 
 /** A stage, one of its steps, or a named entry of its workload. */
-export interface MeasuredStep extends Pick<AnswerPoint, 'part' | 'steps' | 'isWhole' | 'isChosen'> {
+export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps' | 'isWhole' | 'isChosen'> {
   /** Unique in its run: "read-8". Null for the steps that only led to a peak or to the answer of a search, which aren't compared. */
   readonly name: string | null
+  /** Tells it from an equal load of its phase in its run: " (2)", " (rounds)". Mostly empty. */
+  readonly suffix: string
+  /** It is the step that a peak or a search has found. */
+  readonly isFound: boolean
+  /** `paceline load` has made its plan. */
+  readonly isOfLine: boolean
+  /** It has a fixed rate, and no iteration fell behind that. */
+  readonly hasReachedRate: boolean
+  /** What each iteration says whose rate didn't hold. */
+  readonly rateChanges: readonly string[]
+  readonly marks: Marks
   /** The named entry, or the section of a fio job. */
   readonly entry: string | null
   /** Metrics that `--fail-above` judges; none if it only sets up. */
@@ -54,79 +68,67 @@ export interface MeasuredStep extends Pick<AnswerPoint, 'part' | 'steps' | 'isWh
   readonly counting: Counting
 }
 
-type Point = Pick<AnswerPoint, 'part' | 'steps' | 'isWhole' | 'isChosen' | 'metrics' | 'counted'>
-type Role = Pick<MeasuredStep, 'name' | 'main' | 'headline' | 'expected'>
+type Role = Pick<MeasuredStep, 'name' | 'suffix' | 'isFound' | 'main' | 'headline' | 'expected'>
 
 const UNJUDGED = { main: [], headline: null, expected: null } as const
 
 /** In the order of the plan. Names can repeat: the second stage of a name becomes `name (2)`. */
 export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): MeasuredStep[] {
   const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)
-  const taken = new Set<string | null>()
+  const counts = new Map<string | null, number>()
 
-  return pointsIn(summary).flatMap(([point, role]) => {
-    let { name } = role
-    for (let nth = 2; name !== null && taken.has(name); nth += 1) name = `${role.name} (${nth})`
-    taken.add(name)
+  return loadedPoints(summary).flatMap((point) => {
+    const role = roleOf(point)
+    const nth = (counts.get(role.name) ?? 0) + 1
+    counts.set(role.name, nth)
 
-    return stepsOfPoint(summary, point, { ...role, name }, samples.get(point.counted[0] ?? 0) ?? [])
+    const suffix = role.suffix + (nth > 1 && role.name !== null ? ` (${nth})` : '')
+    const name = role.name && titleOf(point, role) + suffix
+    return stepsOfPoint(summary, point, { ...role, name, suffix }, samples.get(point.counted[0] ?? 0) ?? [])
   })
 }
 
-function pointsIn(summary: RunSummary): (readonly [Point, Role])[] {
-  return summary.stages.flatMap(({ sequence, name, metrics, outcome }): (readonly [Point, Role])[] => {
-    const answer = summary.answers.find(({ sequences }) => sequences.includes(sequence))
-    if (answer?.sequences[0] === sequence) return answer.points.map((point) => [point, roleOf(point, answer, summary)])
-    if (answer !== undefined || metrics.length === 0) return []
+function roleOf(point: LoadedPoint): Role {
+  const { answer, stage, isChosen, steps } = point
+  const plain = { name: titleOf(point, { isFound: false }), suffix: '', isFound: false }
+  if (answer === null) return { ...plain, ...UNJUDGED }
 
-    const isWhole = outcome === 'complete' || outcome === 'degraded'
-    return [
-      [
-        { part: name, steps: [], isWhole, isChosen: false, metrics, counted: [sequence] },
-        { ...UNJUDGED, name },
-      ],
-    ]
-  })
-}
-
-function roleOf(point: AnswerPoint, answer: Answer, { outline, stages }: RunSummary): Role {
-  const planned = outline.stages.find(({ iterations }) => iterations.some((one) => one.sequence === point.sequences[0]))
-  const measured = { ...point, results: stages.filter(({ sequence }) => point.counted.includes(sequence)) }
-  const headline = headlineOf(measured, answer.main, [])?.name ?? null
+  const headline = headlineOf(point, answer.main, [])?.name ?? null
 
   // The steps of a search differ from run to run, and its latency is always near the limit. On a flat curve, chance chooses the depth
   // of a peak, and with it the latency. So only the rate that they found counts.
-  if (planned?.limit?.isSearch || planned?.isPeak) {
-    const rate = planned.limit?.isSearch ? 'ops' : (headline ?? 'ops')
-    return { name: point.isChosen ? point.part : null, main: [rate], headline: rate, expected: null }
+  if (stage?.limit?.isSearch || stage?.isPeak) {
+    const rate = stage.limit?.isSearch ? 'ops' : (headline ?? 'ops')
+    return {
+      name: isChosen ? point.part : null,
+      suffix: '',
+      isFound: true,
+      main: [rate],
+      headline: rate,
+      expected: null,
+    }
   }
 
-  // Rounds that runs follow only bring the storage into its steady state.
-  const name = titleOf(point)
-  if (answer.points.findLast((one) => titleOf(one) === name) !== point)
-    return { ...UNJUDGED, name: `${name} (${point.repeat}s)` }
+  if (leadsUp(point)) return { ...plain, ...UNJUDGED, name: `${plain.name} (rounds)`, suffix: ' (rounds)' }
 
-  const expect = isCurve(point.steps) ? [] : (planned?.expect ?? [])
-  const expected = expect.length === 0 ? null : (headlineOf(measured, answer.main, expect)?.name ?? null)
-  return { name, main: answer.main, headline, expected }
+  const expect = isCurve(steps) ? [] : (stage?.expect ?? [])
+  const expected = expect.length === 0 ? null : (headlineOf(point, answer.main, expect)?.name ?? null)
+  return { ...plain, main: answer.main, headline, expected }
 }
 
-function titleOf({ part, steps }: Point): string {
-  return [part, ...steps.toReversed().map(({ value }) => value)].join('-')
+function titleOf({ part, steps }: LoadedPoint, { isFound }: Pick<Role, 'isFound'>): string {
+  return [part, ...(isFound ? [] : steps).toReversed().map(({ value }) => value)].join('-')
 }
 
 function stepsOfPoint(
-  { format, stages, outline }: RunSummary,
-  point: Point,
+  { format, outline }: RunSummary,
+  point: LoadedPoint,
   role: Role,
   samples: readonly Samples[],
 ): MeasuredStep[] {
-  const { part, steps, isWhole, isChosen, counted } = point
-  const results = stages.filter(({ sequence }) => counted.includes(sequence))
-  const planned = outline.stages.flatMap(({ iterations }) =>
-    iterations.filter(({ sequence }) => sequence === counted[0]),
-  )
-  const expectedSeconds = planned[0]?.expectedSeconds ?? null
+  const { part, steps, isWhole, isChosen, counted, results, stage, phase, load, isLoadKnown, jobsFrom } = point
+  const expectedSeconds = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
+  const causes = results.flatMap((result) => result.causes)
 
   const whole: MeasuredStep = {
     ...role,
@@ -134,6 +136,14 @@ function stepsOfPoint(
     steps,
     isWhole,
     isChosen,
+    phase,
+    load,
+    isLoadKnown,
+    jobsFrom,
+    isOfLine: outline.name === 'load',
+    hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
+    rateChanges: causes.filter(({ code }) => code === 'RATE_CHANGED').map((cause) => describeCause(cause)),
+    marks: marksOf(point),
     entry: null,
     concurrency: concurrencyOf(results),
     operations: operationsOf(results),

@@ -1,28 +1,21 @@
 /** The load curves of all groups in one chart, and their percentiles in another. Pure. */
 
-import { isCurve, metricOf, readingIn } from '../../../model/mod.ts'
+import { metricOf } from '../../../model/mod.ts'
 import { latencyChart } from '../../charts.ts'
 import type { Chart, ChartPoint } from '../../shown.ts'
+import type { Sweep, SweepPoint } from '../../study/types.ts'
 import { countedRuns, sampleOf } from '../difference.ts'
 import { stateOf } from '../groups.ts'
 import type { Grid, GridRow } from '../rows.ts'
 import { titleOf, unitOf } from '../sentence/words.ts'
-import { typicalOf } from '../statistics.ts'
-import { commonNames, steppedIn } from '../table/matching.ts'
+import { sweepsOfColumns } from '../table/phases.ts'
 import type { MeasuredRun } from '../table/runs.ts'
-import type { MeasuredStep } from '../table/steps.ts'
 import type { ComparedTable } from '../types.ts'
 import { drawnColumns, STATES } from './columns.ts'
 
 interface Drawn {
   readonly label: string
   readonly runs: readonly MeasuredRun[]
-}
-
-/** The steps of one group, by the value of their first setting. */
-interface CurveOfGroup {
-  readonly label: string
-  readonly steps: ReadonlyMap<string, readonly MeasuredStep[]>
 }
 
 const PERCENTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max']
@@ -35,81 +28,40 @@ export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): Ch
     .map((column) => ({ label: column.name + STATES[stateOf(column)], runs: countedRuns(column.runs) }))
 
   const headlines = rows.filter(({ role }) => role === 'headline')
-  const charts = [...curveCharts(drawn), ...headlines.map((row) => percentileChart(row, drawn))]
+  const sweeps = sweepsOfColumns(drawn.map(({ label, runs }) => ({ name: label, runs })))
+  const charts = [...sweeps.flatMap(curveCharts), ...headlines.map((row) => percentileChart(row, drawn))]
   return charts.filter(({ lines }) => lines.some(({ points }) => points.length > 1))
 }
 
-function curveCharts(drawn: readonly Drawn[]): Chart[] {
-  const commonName = commonNames(drawn.flatMap(({ runs }) => runs.map(({ steps }) => steps.map(({ part }) => part))))
-  const nameOf = ({ part, steps }: MeasuredStep): string =>
-    [commonName(part), ...steps.slice(1).map(({ value }) => value)].join('-')
-  const keyOf = (step: MeasuredStep): string => `${nameOf(step)} ${steppedIn(step)}`
+/** One chart for each curve of a sweep, and for settings that only add load, another one by rate. */
+function curveCharts({ phase, axes: [axis, ...others], headline, isSearch, points }: Sweep): Chart[] {
+  if (axis === undefined) return []
 
-  const byGroup = drawn.map(({ label, runs }) => {
-    const steps = runs.flatMap((run) => run.steps).filter((one) => isCurve(one.steps) && one.headline !== null)
-    return { label, curves: Map.groupBy(steps, keyOf) }
+  const nameOf = ({ at }: SweepPoint): string =>
+    [phase, ...others.map(({ values }, nth) => values[at[nth + 1] ?? 0]?.text.replace(' ', ''))].join('-')
+  const labels = axis.values.map(({ text }) => text.replace(' ops/s', '').replace(' ', ''))
+  const title = headline === 'ops' ? 'operations per second' : titleOf({ metric: headline })
+
+  return [...Map.groupBy(points, nameOf)].flatMap(([name, own]) => {
+    const linesOf = (pointOf: (point: SweepPoint, x: number) => ChartPoint[]): Chart['lines'] =>
+      [...Map.groupBy(own, ({ group }) => group)].map(([label, ofGroup]) => ({
+        label,
+        points: ofGroup.flatMap((point) => pointOf(point, point.at[0] ?? 0)),
+      }))
+
+    const bySetting = {
+      title: `${name}: ${title} by ${axis.key}`,
+      x: { title: axis.key, labels },
+      y: { unit: unitOf({ metric: headline }) },
+      lines: linesOf(({ figures }, x) => pointAt(x, figures[headline] ?? null)),
+    }
+    const byRate = latencyChart(
+      `${name}: mean latency by rate, one point for each value of ${axis.key}`,
+      linesOf(({ figures }, x) => pointAt(figures.ops ?? null, figures.mean || null, labels[x])),
+    )
+    // A search tries other rates in each run.
+    return [...(isSearch ? [] : [bySetting]), ...(LOADS.includes(axis.key) ? [byRate] : [])]
   })
-
-  return [...new Map(byGroup.flatMap(({ curves }) => [...curves]))].flatMap(([key, all]) => {
-    const [first] = all
-    if (first === undefined) return []
-
-    const setting = first.steps[0]?.setting ?? ''
-    const lines = byGroup.map(({ label, curves }) => ({
-      label,
-      steps: Map.groupBy(curves.get(key) ?? [], ({ steps }) => steps[0]?.value ?? ''),
-    }))
-    const metric = all.some(({ headline }) => headline === 'throughput') ? 'throughput' : (first.headline ?? 'ops')
-    const { isSearch } = first.counting
-
-    return [
-      // A search tries other rates in each run.
-      ...(isSearch ? [] : [bySetting(nameOf(first), setting, metric, lines)]),
-      ...(LOADS.includes(setting) ? [byRate(nameOf(first), setting, lines)] : []),
-    ]
-  })
-}
-
-function valueIn(steps: readonly MeasuredStep[] | undefined, metric: string): number | null {
-  const values = steps?.flatMap(({ measurements }) => readingIn(measurements, metric)?.value ?? []) ?? []
-  return values.length === 0 ? null : typicalOf(values)
-}
-
-/** Plain numbers in ascending order, and other values as the plans have them. */
-function valuesOf(curves: readonly CurveOfGroup[]): string[] {
-  const values = [...new Set(curves.flatMap(({ steps }) => [...steps.keys()]))]
-  const units = new Set(values.map((value) => value.replace(/^[\d.]+/, '')))
-
-  return units.size > 1 ? values : values.sort((a, b) => Number.parseFloat(a) - Number.parseFloat(b))
-}
-
-function bySetting(name: string, setting: string, metric: string, curves: readonly CurveOfGroup[]): Chart {
-  const labels = valuesOf(curves)
-  const lines = curves.map(({ label, steps }) => ({
-    label,
-    points: labels.flatMap((value, x) => pointAt(x, valueIn(steps.get(value), metric))),
-  }))
-
-  const title = metric === 'ops' ? 'operations per second' : titleOf({ metric })
-  return {
-    title: `${name}: ${title} by ${setting}`,
-    x: { title: setting, labels },
-    y: { unit: unitOf({ metric }) },
-    lines,
-  }
-}
-
-/** Every release has the mean latency of all operations together. */
-function byRate(name: string, setting: string, curves: readonly CurveOfGroup[]): Chart {
-  const values = valuesOf(curves)
-  const lines = curves.map(({ label, steps }) => ({
-    label,
-    points: values.flatMap((value) =>
-      pointAt(valueIn(steps.get(value), 'ops'), valueIn(steps.get(value), 'mean') || null, value),
-    ),
-  }))
-
-  return latencyChart(`${name}: mean latency by rate, one point for each value of ${setting}`, lines)
 }
 
 function percentileChart({ step }: GridRow, drawn: readonly Drawn[]): Chart {

@@ -1,11 +1,12 @@
 /** The table of measurements as CSV: a row for each run, stage, step and operation, with plain numbers. Pure. */
 
-import { METRICS, metricOf, type Unit } from '../../../model/mod.ts'
+import { LANES, METRICS, metricOf, type Unit } from '../../../model/mod.ts'
 import { type CsvValue, csvOf } from '../../page/csv.ts'
-import { groupsOf } from '../groups.ts'
+import { amountOf } from '../../study/varying.ts'
 import type { MeasuredRun } from '../table/runs.ts'
-import { differingSettings } from '../table/settings.ts'
+import { differingSettings, type Settings } from '../table/settings.ts'
 import type { MeasuredStep } from '../table/steps.ts'
+import { type Study, studyOf } from '../table/study.ts'
 
 interface CsvRow {
   readonly run: MeasuredRun
@@ -38,16 +39,26 @@ export function measurementsInCsv(runs: readonly MeasuredRun[]): string {
     }),
   )
 
-  const own = [...placeColumns(runs), ...metricColumns(rows)]
-  const columns = [...own, ...settingColumns(runs, own)]
+  const study = studyOf(runs, null)
+  const own = [...placeColumns(study), ...metricColumns(rows), ...loadColumns(rows)]
+  const columns = [...own, ...settingColumns(runs.map(study.settingsOf), own)]
   return csvOf([
     columns.map(([title]) => title),
     ...rows.map((row) => columns.map(([, cellOf]) => cellOf(row) ?? null)),
   ])
 }
 
-function placeColumns(runs: readonly MeasuredRun[]): CsvColumn[] {
-  const groupOf = new Map(groupsOf(runs, null).flatMap((group) => group.runs.map((run) => [run, group.name])))
+function placeColumns({ groups, steps }: Study): CsvColumn[] {
+  const groupOf = new Map(groups.flatMap((group) => group.runs.map((run) => [run, group.name])))
+  const varying = new Map(
+    steps.flatMap((row) => [...row.inRuns.values()].map((step) => [step.measurements, row.varying])),
+  )
+
+  // A search isn't compared step by step, so its own steps say what varies.
+  const stepOf = ({ steps: own, load, measurements, isFound }: MeasuredStep): string => {
+    const parts = isFound ? own.map(({ setting }) => setting) : (varying.get(measurements) ?? [])
+    return parts.flatMap((part) => (part in load ? `${part}=${load[part]}` : [])).join(' ')
+  }
 
   return [
     ['run', ({ run }) => run.about.folder ?? run.about.name],
@@ -55,15 +66,29 @@ function placeColumns(runs: readonly MeasuredRun[]): CsvColumn[] {
     ['label', ({ run }) => run.about.label],
     ['group', ({ run }) => groupOf.get(run)],
     ['verdict', ({ run }) => run.about.verdict],
-    ['stage', ({ step }) => step.part],
-    ['step', ({ step }) => step.steps.map(({ setting, value }) => `${setting}=${value}`).join(' ')],
+    ['stage', ({ step }) => step.phase],
+    ['step', ({ step }) => stepOf(step)],
     ['entry', ({ step }) => step.entry],
     ['op', ({ op }) => op ?? 'all'],
     ['measured', ({ step }) => Number(step.main.length > 0)],
     ['size_bytes', ({ step, op }) => step.operations.get(op ?? '')?.sizeBytes],
     ['concurrency', ({ step }) => step.concurrency],
-    ['agents', ({ run }) => run.about.agents],
+    ['agents', ({ run, step }) => amountOf(step.load.agents) ?? run.about.agents],
     ['errors', ({ step, op }) => step.operations.get(op ?? '')?.errors],
+  ]
+}
+
+/** The parts that have no column among the first ones. Amounts are plain numbers. */
+function loadColumns(rows: readonly CsvRow[]): CsvColumn[] {
+  const parts = new Set(rows.flatMap(({ step }) => Object.keys(step.load)))
+  const usual = ['op', 'size', 'block_size', ...LANES, 'io_rate', 'agents']
+  const others = [...parts].filter((part) => !usual.includes(part)).sort()
+
+  const cellOf = (part: string, { load }: MeasuredStep): CsvValue | undefined =>
+    load[part]?.endsWith('/s') ? load[part] : (amountOf(load[part]) ?? load[part])
+  return [
+    ...[...usual, ...others].map((part): CsvColumn => [`load.${part}`, ({ step }) => cellOf(part, step)]),
+    ['line', ({ run }) => run.about.line],
   ]
 }
 
@@ -89,8 +114,8 @@ function valueIn({ step, op }: CsvRow, metric: string): number | null {
 }
 
 /** A key of the plan that is called like another column becomes "plan.concurrency". */
-function settingColumns(runs: readonly MeasuredRun[], others: readonly CsvColumn[]): CsvColumn[] {
-  return differingSettings(runs.map(({ settings }) => settings))
+function settingColumns(settings: readonly Settings[], others: readonly CsvColumn[]): CsvColumn[] {
+  return differingSettings(settings)
     .filter(({ key }) => key !== 'agents')
     .map(({ key, values }) => [others.some(([title]) => title === key) ? `plan.${key}` : key, ({ at }) => values[at]])
 }

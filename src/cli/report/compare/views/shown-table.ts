@@ -26,7 +26,7 @@ export function shownGrid(table: ComparedTable, columns: readonly number[]): Sho
   return {
     columns: columns.map((at) => table.columns[at]?.name ?? ''),
     rows: table.rows.map((row) => ({
-      stage: row.stage,
+      stage: row.title ?? row.stage,
       op: row.op,
       figure: row.name,
       cells: columns.map((at) => shownCell(row, at, marks[at] ?? '')),

@@ -1,0 +1,30 @@
+/** The line as results keep it. They are passed on, so it has no secrets. Pure. */
+
+import { looksSecret } from '../../language/set-flag.ts'
+import { commandLine } from '../../session/leftovers.ts'
+
+const CHARS_MAX = 4000
+/** Their values may be passwords, whatever the key is called. */
+const FREE_TEXT = /\b(command|args|env|headers|tags|during)\b/
+
+/** `words`: all after "paceline". */
+export function typedLine(words: readonly string[]): string {
+  const shown = words.map((word, at) => {
+    if (word.startsWith('--set=')) return `--set=${withoutSecret(word.slice('--set='.length))}`
+    return words[at - 1] === '--set' ? withoutSecret(word) : withoutLogin(word)
+  })
+
+  const line = commandLine(['paceline', ...shown]).trim()
+  return line.length > CHARS_MAX ? `${line.slice(0, CHARS_MAX).toWellFormed()}...` : line
+}
+
+function withoutSecret(setting: string): string {
+  const [key = '', ...rest] = setting.split('=')
+  const value = rest.join('=')
+  return FREE_TEXT.test(setting) || looksSecret(key, value) ? `${key}=...` : setting
+}
+
+/** Without "user:password@", and without the query of a URL, which may be a signature. */
+function withoutLogin(word: string): string {
+  return word.replace(/:\/\/[^/]*@/g, '://').replace(/(:\/\/[^?]*)\?[^,]*/g, '$1')
+}

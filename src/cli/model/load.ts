@@ -1,0 +1,55 @@
+/** The load of a measurement: all that decides which requests the storage gets, and nothing about how long it gets them. Pure. */
+
+import { z } from 'zod'
+
+const text = z.string().max(100_000)
+
+/**
+ * Each part has the name of its key in plans, and is spelled as in `steps`. A part that has its default is missing:
+ * `{ op: 'randread', size: '1GiB', block_size: '4KiB', jobs: '2', concurrency: '16', sync: 'end' }`. A mix has shares: `get:70,put:30`.
+ */
+export const loadSchema = z.record(text, text)
+export type Load = Readonly<z.infer<typeof loadSchema>>
+
+/** Two of these give the third. */
+export const LANES = ['concurrency', 'jobs', 'depth']
+
+/** Of two parts that vary, the earlier one says more about the load, so it is the x axis of their curves. Other parts follow these. */
+const AXES = [
+  'accelerators',
+  'io_rate',
+  'concurrency',
+  'depth',
+  'jobs',
+  'threads',
+  'agents',
+  'env',
+  'block_size',
+  'size',
+]
+
+export function axisRank(part: string): number {
+  const rank = AXES.indexOf(part.startsWith('env.') ? 'env' : part)
+  return rank < 0 ? AXES.length : rank
+}
+
+/** Without the parts that have no value. */
+export function loadFrom(parts: Readonly<Record<string, string | number | boolean | null | undefined>>): Load {
+  const given = Object.entries(parts).filter(([, value]) => value != null && value !== false && value !== '')
+  return Object.fromEntries(given.map(([part, value]) => [part, String(value)]))
+}
+
+/** The load of several entries. If they differ in a part, it has all their values: "4KiB + 1MiB". */
+export function joinedLoads(loads: readonly Load[]): Load {
+  const byPart = Map.groupBy(
+    loads.flatMap((load) => Object.entries(load)),
+    ([part]) => part,
+  )
+  return Object.fromEntries(
+    [...byPart].map(([part, own]) => [part, [...new Set(own.map(([, value]) => value))].sort().join(' + ')]),
+  )
+}
+
+export function withoutParts(load: Load, parts: readonly string[]): Load {
+  return Object.fromEntries(Object.entries(load).filter(([part]) => !parts.includes(part)))
+}

@@ -1,0 +1,95 @@
+/** Finds the same phase in all runs, also if it has another name in some. Pure. */
+
+import { loadFrom } from '../../../model/mod.ts'
+import { keyOf } from '../../study/points.ts'
+import { sweepsOf } from '../../study/sweeps.ts'
+import type { Sweep } from '../../study/types.ts'
+import { typicalOf } from '../statistics.ts'
+import type { MeasuredRun } from './runs.ts'
+import type { MeasuredStep } from './steps.ts'
+
+export interface RunGroup {
+  readonly name: string
+  readonly runs: readonly MeasuredRun[]
+}
+
+export interface PlacedStep extends MeasuredStep {
+  readonly run: MeasuredRun
+  /** The name of its group. */
+  readonly group: string
+}
+
+/** The steps of each phase, in order of time. */
+export function phasesOf(runs: readonly MeasuredRun[], groups: readonly RunGroup[]): Map<string, PlacedStep[]> {
+  const groupOf = new Map(groups.flatMap(({ name, runs: own }) => own.map((run) => [run, name])))
+  const commonName = commonNames(runs.map(({ steps }) => steps.map(({ phase }) => phase)))
+  const all = runs.flatMap((run) =>
+    run.steps.map((step) => ({ ...step, run, group: groupOf.get(run) ?? '', phase: commonName(step.phase) })),
+  )
+
+  const renamed = namesOfEqualPhases(Map.groupBy(all, ({ phase }) => phase))
+  const phases = Map.groupBy(all, ({ phase }) => renamed.get(phase) ?? phase)
+  return new Map([...phases].map(([phase, own]) => [phase, withOneSize(own).map((step) => ({ ...step, phase }))]))
+}
+
+/** With a line for each column, which must only have the runs that count. */
+export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
+  const runs = columns.flatMap((column) => column.runs)
+  const steps = [...phasesOf(runs, columns).values()].flat().filter(({ headline }) => headline !== null)
+
+  return sweepsOf(
+    steps.map((step) => ({ ...step, phase: step.phase + step.suffix, metrics: step.measurements })),
+    typicalOf,
+  )
+}
+
+/** The name on object storage for one on files: "get" for "read", and "put-4KiB" for "write-4KiB". */
+export function asOnObjects(name: string): string {
+  return name.replace(/^read(?=$|-\d)/, 'get').replace(/^write(?=$|-\d)/, 'put')
+}
+
+/** Gives both names of a thing as one, unless a run or a group has both. `lists`: the names in each. */
+export function commonNames(lists: readonly (readonly string[])[]): (name: string) => string {
+  const sets = lists.map((names) => new Set(names))
+  const all = new Set(lists.flat())
+  const common = new Map<string, string>()
+
+  for (const name of all) {
+    const twin = asOnObjects(name)
+    if (twin === name || !all.has(twin) || sets.some((own) => own.has(name) && own.has(twin))) continue
+
+    const both = `${twin.replace(/-.*/, '')}/${name}`
+    common.set(name, both).set(twin, both)
+  }
+  return (name) => common.get(name) ?? name
+}
+
+/** If one group calls a load "small" and another calls it "get", both become "small/get". */
+function namesOfEqualPhases(phases: ReadonlyMap<string, readonly PlacedStep[]>): Map<string, string> {
+  const known = [...phases].filter(([, own]) => own.every(({ isLoadKnown }) => isLoadKnown))
+  const alike = Map.groupBy(known, ([, own]) => [...new Set(own.map(({ load }) => keyOf(load)))].sort().join())
+
+  return new Map(
+    [...alike.values()].flatMap((equal) => {
+      // Within a group, equal stages are different tests, such as a cold and a warm get.
+      const groups = equal.flatMap(([, own]) => [...new Set(own.map(({ group }) => group))])
+      const names = equal.map(([name]) => name)
+      return new Set(groups).size < groups.length ? [] : names.map((name) => [name, names.join('/')])
+    }),
+  )
+}
+
+/** The size of a block is to a read what that of an object is to a get. */
+function withOneSize(steps: readonly PlacedStep[]): readonly PlacedStep[] {
+  const isOnBlocks = ({ operations }: PlacedStep): boolean => operations.has('read') || operations.has('write')
+  const isOnObjects = ({ operations }: PlacedStep): boolean => operations.has('get') || operations.has('put')
+  if (!steps.some((step) => isOnObjects(step) && !isOnBlocks(step))) return steps
+
+  return steps.map((step) => {
+    if (!isOnBlocks(step) || isOnObjects(step)) return step
+
+    const stepped = step.marks.stepped.map((part) => (part === 'block_size' ? 'size' : part))
+    const load = loadFrom({ ...step.load, size: step.load.block_size, block_size: null })
+    return { ...step, load, marks: { ...step.marks, stepped } }
+  })
+}

@@ -1,0 +1,98 @@
+/** Says a load and its parts in words. Pure. */
+
+import { LANES, type Load } from '../../model/mod.ts'
+import { formatCount, plural } from '../../shared/format.ts'
+
+const TITLES: Readonly<Record<string, string>> = {
+  op: 'mix',
+  block_size: 'block size',
+  concurrency: 'queue depth',
+  depth: 'depth of each job',
+  io_rate: 'fixed rate of each agent',
+  'io_rate.distribution': 'gaps',
+}
+
+const OPS_IN_WORDS: Readonly<Record<string, string>> = {
+  read: 'sequential reads',
+  write: 'sequential writes',
+  randread: 'random reads',
+  randwrite: 'random writes',
+  list: 'listings',
+  versions: 'listings of versions',
+  copy: 'copies',
+  multi_delete: 'batched deletes',
+}
+
+/** The phrase of a load says these in words of its own. */
+const IN_PHRASE = ['op', 'size', 'block_size', 'concurrency', 'jobs', 'depth', 'io_rate', 'agents']
+
+/** For an axis or a row of settings: "queue depth". */
+export function titleOfPart(part: string): string {
+  return TITLES[part] ?? part
+}
+
+/** Without the name of its part: "4 KiB", "8". */
+export function valueText(part: string, value: string | undefined): string {
+  if (value === undefined) return { io_rate: 'no limit', 'io_rate.distribution': 'even' }[part] ?? 'default'
+  if (part === 'io_rate' && /^\d+$/.test(value)) return `${formatCount(Number(value))} ops/s`
+
+  return /size$|^io_rate$/.test(part) ? value.replace(/(\d)([KMGTP]?i?B)\b/g, '$1 $2') : value
+}
+
+/** For a legend or a sentence: "4 KiB", "depth 8", "2 agents", "sync=end". */
+export function partInWords(part: string, value: string | undefined): string {
+  if (value === undefined) return part === 'io_rate' ? 'no fixed rate' : `without ${part}`
+  if (part === 'op' || part === 'size' || part === 'io_rate') return valueText(part, value)
+  if (part === 'block_size') return `${valueText(part, value)} blocks`
+  if (part === 'concurrency' || part === 'depth') return `depth ${value}`
+
+  const isCounted = ['jobs', 'agents', 'targets', 'threads', 'accelerators'].includes(part) && /^\d+$/.test(value)
+  if (isCounted) return plural(Number(value), part.slice(0, -1))
+  return value === 'true' ? part : `${part}=${value}`
+}
+
+/**
+ * As short as possible, for a sentence: "4 KiB gets at depth 1". It also names the parts in `varying`, which tell it from other loads.
+ * `name` stands in for the operations if they aren't known.
+ */
+export function loadInBrief(load: Load, name: string, varying: readonly string[] = []): string {
+  const needed = (part: string): boolean => varying.includes(part)
+  const { op, size, block_size: block, io_rate: rate, agents } = load
+  const isOnBlocks = op !== undefined && /^((rand)?(read|write)(:[\d.]+)?,?)+$/.test(op)
+  const moved = isOnBlocks ? block : size
+
+  const showsLanes = rate === undefined || LANES.some(needed)
+  const at = [
+    ...(rate === undefined ? [] : [valueText('io_rate', rate)]),
+    ...(showsLanes ? lanesInWords(load, varying) : []),
+  ]
+  const others = varying.filter((part) => !IN_PHRASE.includes(part) && load[part] !== undefined)
+
+  return [
+    ...(moved === undefined ? [] : [valueText('size', moved)]),
+    op === undefined ? name : op.includes(':') ? op : (OPS_IN_WORDS[op] ?? `${op}s`),
+    ...(isOnBlocks && size !== undefined && needed('size') ? [`on ${valueText('size', size)}`] : []),
+    ...(!isOnBlocks && block !== undefined && needed('block_size') ? [`in ${partInWords('block_size', block)}`] : []),
+    ...(at.length === 0 ? [] : [`at ${at.join(' and ')}`]),
+    ...(agents !== undefined && needed('agents') ? [`from ${partInWords('agents', agents)}`] : []),
+    ...(others.length === 0 ? [] : [`with ${others.map((part) => partInWords(part, load[part])).join(', ')}`]),
+  ].join(' ')
+}
+
+/** For a picture, which must make sense by itself. */
+export function wholeLoadInWords(load: Load, name: string): string {
+  const parts = Object.keys(load).filter((part) => part !== 'jobs' || load.jobs !== '1')
+  return loadInBrief(load, name, parts)
+}
+
+/** "depth 8", or "depth 8 in 4 jobs". Nothing if they are unknown. */
+function lanesInWords({ concurrency, jobs, depth }: Load, varying: readonly string[]): string[] {
+  if (jobs === undefined || (jobs === '1' && !varying.includes('jobs'))) {
+    if (concurrency !== undefined) return [`depth ${concurrency}`]
+    return depth === undefined ? [] : [`depth ${depth} in each job`]
+  }
+
+  const inJobs = partInWords('jobs', jobs)
+  if (depth === undefined) return [inJobs]
+  return /^\d+$/.test(depth) ? [`depth ${depth} in ${inJobs}`] : [`a total depth of ${concurrency} in ${inJobs}`]
+}

@@ -1,0 +1,157 @@
+/** The measurements of one run, each with its phase and its load. Steps and the stages of a sweep get the same form here. Pure. */
+
+import {
+  type Answer,
+  type AnswerPoint,
+  countsWaiting,
+  LANES,
+  type Load,
+  loadFrom,
+  type RunSummary,
+  type StageOutline,
+  type StageSummary,
+  withoutParts,
+} from '../../model/mod.ts'
+import { joinReadings } from '../../results/mod.ts'
+import { shortSizeText } from '../../shared/quantities.ts'
+
+/** What it takes to sort a measurement into the rows of a study. */
+export interface Loaded {
+  /** The name of its stage or part, or that of the sweep that its stage is in. */
+  readonly phase: string
+  /** With `agents`, and with the number of jobs that really ran. */
+  readonly load: Load
+  /** False if the plan is unknown, or if its kind of stage doesn't say. Then a missing part is unknown, and not the default. */
+  readonly isLoadKnown: boolean
+  /** `plan`: it has a number of jobs. `auto`: it has `jobs: auto`. `lanes`: it has none. */
+  readonly jobsFrom: 'plan' | 'auto' | 'lanes'
+}
+
+export interface LoadedPoint extends AnswerPoint, Loaded {
+  /** Null if its stage only sets up. */
+  readonly answer: Answer | null
+  readonly stage: StageOutline | undefined
+  /** The iterations in `sequences`, and those in `counted`. */
+  readonly all: readonly StageSummary[]
+  readonly results: readonly StageSummary[]
+}
+
+/** In the order of the plan. */
+export function loadedPoints(summary: RunSummary): LoadedPoint[] {
+  const { answers, stages, outline } = summary
+  const bySequence = new Map(stages.map((result) => [result.sequence, result]))
+  const resultsOf = (sequences: readonly number[]): StageSummary[] =>
+    sequences.flatMap((one) => bySequence.get(one) ?? [])
+  const answered = new Map(answers.flatMap((answer) => answer.sequences.map((sequence) => [sequence, answer])))
+  const planned = new Map(
+    outline.stages.flatMap((stage) => stage.iterations.map(({ sequence, load }) => [sequence, { stage, load }])),
+  )
+
+  const points = stages.flatMap((result) => {
+    const answer = answered.get(result.sequence) ?? null
+    if (answer !== null && answer.sequences[0] !== result.sequence) return []
+
+    const own = (answer?.points ?? pointsOfSetUp(result)).map((point): LoadedPoint => {
+      const { stage, load } = planned.get(point.sequences[0] ?? 0) ?? {}
+      const all = resultsOf(point.sequences)
+      const isSwept = stage?.sweep !== undefined && point.part.startsWith(stage.name)
+
+      return {
+        ...point,
+        phase: isSwept ? stage.sweep + point.part.slice(stage.name.length) : point.part,
+        load: answer === null ? {} : loadOf(point, load ?? {}, all, summary.agents.length),
+        isLoadKnown: answer !== null && load !== undefined,
+        jobsFrom: load?.jobs === 'auto' ? 'auto' : Number(load?.jobs) > 0 ? 'plan' : 'lanes',
+        answer,
+        stage,
+        all,
+        results: resultsOf(point.counted),
+      }
+    })
+    return [...Map.groupBy(own, ({ part }) => part).values()].flatMap(withoutFollowers)
+  })
+  const inOrder = points.toSorted((a, b) => (a.sequences[0] ?? 0) - (b.sequences[0] ?? 0))
+  return withRepeatsJoined(inOrder, summary.format)
+}
+
+function pointsOfSetUp({ sequence, name, metrics, outcome }: StageSummary): AnswerPoint[] {
+  if (metrics.length === 0) return []
+
+  const isWhole = outcome === 'complete' || outcome === 'degraded'
+  const marks = { isWhole, isChosen: false, isKnee: false, steady: null, ended: '' }
+  return [{ part: name, steps: [], repeat: null, sequences: [sequence], counted: [sequence], metrics, ...marks }]
+}
+
+function loadOf({ steps }: AnswerPoint, planned: Load, results: readonly StageSummary[], agents: number): Load {
+  const load: Load = {
+    agents: `${agents}`,
+    ...planned,
+    ...Object.fromEntries(steps.map((one) => [one.setting, one.value])),
+  }
+  const jobs = jobsOf(load, results)
+
+  return loadFrom({
+    ...load,
+    size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results) : null),
+    jobs,
+    depth: jobs && load.concurrency && Number((Number(load.concurrency) / jobs).toPrecision(6)),
+  })
+}
+
+/** A part that changes with the steps is no setting of its own: fio's `bs` follows `env.BS`, and the lanes follow `accelerators`. */
+function withoutFollowers(curve: readonly LoadedPoint[]): readonly LoadedPoint[] {
+  const stepped = curve[0]?.steps.map(({ setting }) => setting) ?? []
+  const kept = stepped.some((part) => part === 'agents' || LANES.includes(part)) ? [...stepped, ...LANES] : stepped
+  const follows = (part: string): boolean =>
+    !kept.includes(part) && new Set(curve.map(({ load }) => load[part])).size > 1
+
+  const followers = [...new Set(curve.flatMap(({ load }) => Object.keys(load)))].filter(follows)
+  return curve.map((point) => ({ ...point, load: withoutParts(point.load, followers) }))
+}
+
+/** Without jobs, each lane of a sequential load is a stream of its own, and the lanes of a random load share all files. */
+function jobsOf({ jobs, concurrency, op = '' }: Load, results: readonly StageSummary[]): number | null {
+  if (jobs !== 'auto' && jobs !== 'none') return Number(jobs) || null
+
+  const found = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.jobs ?? []))
+  if (found.length > 0) return Math.max(...found)
+  return /\b(read|write)\b/.test(op) ? Number(concurrency) || null : 1
+}
+
+/** No plan knows the size of existing objects. A mean of mixed sizes is hardly ever a whole number of sectors or kilobytes. */
+function sizeFound(results: readonly StageSummary[]): string | null {
+  const sizes = results.flatMap(({ ops }) => ops.flatMap(({ bytes, count }) => (count === 0 ? [] : bytes / count)))
+  const [size = 0, ...others] = new Set(sizes)
+  return size > 0 && others.length === 0 && (size % 512 === 0 || size % 1000 === 0) ? shortSizeText(size) : null
+}
+
+/** The same text for equal loads. `parts`: only these count. */
+export function keyOf(load: Load, parts: readonly string[] = Object.keys(load).sort()): string {
+  return JSON.stringify(parts.map((part) => [part, load[part]]))
+}
+
+/** Stages of one sweep with equal loads become one point, as the runs of `repeat` do. Other equal stages stay apart. */
+function withRepeatsJoined(points: readonly LoadedPoint[], format: number): LoadedPoint[] {
+  const sweeps = new Set(points.flatMap(({ stage, phase }) => (stage?.sweep === undefined ? [] : phase)))
+  const groups = Map.groupBy(points, (point) =>
+    sweeps.has(point.phase) && point.steady === null ? point.phase + keyOf(point.load) : point,
+  )
+
+  return [...groups.values()].flatMap((repeats) => {
+    const whole = repeats.filter(({ isWhole }) => isWhole)
+    const counted = whole.length > 0 ? whole : repeats
+    const [first] = counted
+    if (first === undefined || repeats.length === 1) return repeats
+
+    const results = counted.flatMap((one) => one.results)
+    return {
+      ...first,
+      repeat: first.repeat ?? 'run',
+      sequences: repeats.flatMap(({ sequences }) => sequences),
+      counted: results.map(({ sequence }) => sequence),
+      metrics: joinReadings(results, countsWaiting(format)),
+      all: repeats.flatMap(({ all }) => all),
+      results,
+    }
+  })
+}

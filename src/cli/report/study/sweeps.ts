@@ -1,0 +1,166 @@
+/** Gathers measurements into sweeps, for the report of one run and for comparisons. Pure. */
+
+import { type AnswerPoint, metricOf, type Reading, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
+import { medianOf } from '../../shared/numbers.ts'
+import { partInWords, titleOfPart, valueText, wholeLoadInWords } from './load-words.ts'
+import { keyOf, type Loaded, type LoadedPoint, loadedPoints } from './points.ts'
+import type { Sweep, SweepPoint } from './types.ts'
+import { amountOf, commonLoad, inOrder, valuesOf, varyingParts } from './varying.ts'
+
+/** What a chart says about a point besides its figures. */
+export interface Marks extends Pick<SweepPoint, 'mark' | 'tone'>, Pick<Sweep, 'limitUs' | 'isSearch'> {
+  /** The metric that says how fast it was: its kind's own, or a rate. */
+  readonly speed: string
+  /** The settings of its `steps`. */
+  readonly stepped: readonly string[]
+}
+
+export interface Swept extends Loaded {
+  readonly group: string
+  readonly marks: Marks
+  readonly metrics: readonly Reading[]
+}
+
+/** Fewer stages with the same operations are more likely different tests. */
+const STAGES_MIN = 3
+
+export function sweepsOfRun(summary: RunSummary): Sweep[] {
+  const points = answeringPoints(loadedPoints(summary))
+  return sweepsOf(
+    points.map((point) => ({ ...point, group: '', marks: marksOf(point) })),
+    medianOf,
+  )
+}
+
+/** Without set-ups, and without the rounds that runs follow. */
+function answeringPoints(points: readonly LoadedPoint[]): LoadedPoint[] {
+  return points.filter((point) => point.answer !== null && point.results.length > 0 && !leadsUp(point))
+}
+
+/** Rounds that runs follow only bring the storage into its steady state. */
+export function leadsUp({ answer, part, steps, repeat }: LoadedPoint): boolean {
+  const isSameStep = (one: AnswerPoint): boolean =>
+    one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps)
+  return repeat === 'round' && answer?.points.findLast(isSameStep)?.repeat !== 'round'
+}
+
+/** The whole load of an iteration in words; its name if the plan doesn't say. */
+export function loadsInWords(summary: RunSummary): Map<number, string> {
+  return new Map(
+    loadedPoints(summary).flatMap(({ sequences, load, phase }) =>
+      sequences.map((sequence) => [sequence, wholeLoadInWords(load, phase)]),
+    ),
+  )
+}
+
+export function marksOf(point: LoadedPoint): Marks {
+  const { answer, stage, steps, isChosen, isKnee, isWhole, limitedBy, outside, results } = point
+  const [own = 'ops'] = answer?.main ?? []
+  const limit = stage?.limit
+
+  const best = isChosen && limit !== undefined ? 'best' : undefined
+  const mark = best ?? (limitedBy !== undefined ? 'peak' : isKnee ? 'knee' : undefined)
+  const isTroubled = !isWhole || results.some(({ outcome }) => outcome !== 'complete')
+
+  return {
+    speed: metricOf(own)?.ofOp === undefined ? own : (speedOf(point)?.name ?? own),
+    stepped: steps.map(({ setting }) => setting),
+    ...(mark !== undefined && { mark }),
+    ...(outside !== undefined ? { tone: 'bad' } : isTroubled && { tone: 'warning' }),
+    ...(limit !== undefined && { limitUs: limit.p99Us }),
+    ...(limit?.isSearch && { isSearch: true }),
+  }
+}
+
+/** The metric by which the points of one sweep are ranked. The smallest size nearly always has the most operations per second. */
+export function speedOfSweep(all: readonly Pick<Swept, 'marks' | 'load'>[], parts: readonly string[]): string {
+  const [first = 'ops'] = all.map(({ marks }) => marks.speed)
+  if (metricOf(first)?.ofOp === undefined) return first
+
+  const hasByteRates = parts.includes('io_rate') && all.some(({ load }) => load.io_rate?.endsWith('B/s'))
+  const movesData = all.some(({ load }) => /get|put|read|write/.test(load.op ?? 'get'))
+  const isAboutBytes = hasByteRates || (movesData && parts.some((part) => part === 'size' || part === 'block_size'))
+  return isAboutBytes || all.some(({ marks }) => marks.speed === 'throughput') ? 'throughput' : first
+}
+
+/** `typicalOf` joins the figures of a group's runs. */
+export function sweepsOf(measurements: readonly Swept[], typicalOf: (values: readonly number[]) => number): Sweep[] {
+  const phases = [...Map.groupBy(measurements, ({ phase }) => phase)].map(([phase, own]) => withParts(phase, own))
+  const { swept = [], single = [] } = Object.groupBy(phases, ({ parts }) => (parts.length > 0 ? 'swept' : 'single'))
+
+  // Stages that a user has written one by one, such as `small`, `medium` and `large`.
+  const byOp = Map.groupBy(single, ({ own }) => own[0]?.load.op)
+  const ofStages = [...byOp].flatMap(([op, stages]) => {
+    const loads = new Set(stages.map(({ own }) => keyOf(own[0]?.load ?? {})))
+    if (op === undefined || stages.length < STAGES_MIN || loads.size < stages.length) return []
+
+    const joined = withParts(
+      op,
+      stages.flatMap(({ own }) => own),
+    )
+    return joined.parts.length === 1 ? joined : []
+  })
+
+  return [...swept, ...ofStages]
+    .map(({ phase, own, parts }) => sweepOf(phase, own, parts, typicalOf))
+    .filter(({ axes }) => axes.some(({ values }) => values.length > 1))
+}
+
+function withParts(phase: string, own: readonly Swept[]): { phase: string; own: readonly Swept[]; parts: string[] } {
+  const groups = [...Map.groupBy(own, ({ group }) => group).values()]
+  return { phase, own, parts: varyingParts(groups, steppedIn(own)) }
+}
+
+export function steppedIn(measurements: readonly Pick<Swept, 'marks'>[]): string[] {
+  return [...new Set(measurements.flatMap(({ marks }) => marks.stepped))]
+}
+
+function sweepOf(
+  phase: string,
+  own: readonly Swept[],
+  parts: readonly string[],
+  typicalOf: (values: readonly number[]) => number,
+): Sweep {
+  const loads = own.map(({ load }) => load)
+  const axes = parts.map((key) => ({ key, values: valuesOf(loads, key) }))
+  const { limitUs, isSearch } = own.at(-1)?.marks ?? {}
+  const groups = [...Map.groupBy(own, ({ group }) => group)]
+
+  const points = groups.flatMap(([group, ofGroup]) =>
+    [...Map.groupBy(inOrder(ofGroup, parts), ({ load }) => keyOf(load, parts)).values()].map((runs): SweepPoint => {
+      const { mark } = runs.at(-1)?.marks ?? {}
+      const tone = runs.findLast(({ marks }) => marks.tone)?.marks.tone
+      const at = axes.map(({ key, values }) => values.indexOf(runs[0]?.load[key]))
+      return { group, at, figures: figuresOf(runs, typicalOf), ...(mark && { mark }), ...(tone && { tone }) }
+    }),
+  )
+
+  return {
+    phase,
+    load: wholeLoadInWords(commonLoad(own), phase),
+    axes: axes.map(({ key, values }) => ({
+      key,
+      title: titleOfPart(key),
+      values: values.map((value) => ({
+        text: valueText(key, value),
+        words: partInWords(key, value),
+        amount: amountOf(value),
+      })),
+    })),
+    headline: speedOfSweep(own, parts),
+    ...(limitUs !== undefined && { limitUs }),
+    ...(isSearch && { isSearch }),
+    points,
+  }
+}
+
+function figuresOf(runs: readonly Swept[], typicalOf: (values: readonly number[]) => number): Record<string, number> {
+  const names = new Set(runs.flatMap(({ metrics }) => metrics.map(({ name }) => name)))
+
+  return Object.fromEntries(
+    [...names].flatMap((name) => {
+      const values = runs.flatMap(({ metrics }) => readingIn(metrics, name)?.value ?? [])
+      return values.length === 0 ? [] : [[name, typicalOf(values)]]
+    }),
+  )
+}

@@ -1,0 +1,108 @@
+/** Finds the parts of the load that vary within a phase, and puts its loads in order. Pure. */
+
+import { axisRank, LANES, type Load } from '../../model/mod.ts'
+import { parseByteRate, parseSize } from '../../shared/quantities.ts'
+import { keyOf, type Loaded } from './points.ts'
+
+/**
+ * The parts that make the rows of a phase, the x axis first. `groups`: its measurements in each group of runs. A part that only differs
+ * between groups is what they compare, so it makes no rows. `stepped`: settings of `steps`, which count even with one value.
+ */
+export function varyingParts(groups: readonly (readonly Loaded[])[], stepped: readonly string[] = []): string[] {
+  const all = new Set(groups.flat().flatMap(({ load }) => Object.keys(load)))
+  const varying = [...all].filter((part) => stepped.includes(part) || groups.some((own) => variesIn(own, part)))
+  const others = varying.filter((part) => !LANES.includes(part))
+  const parts = [...others, ...(others.length < varying.length ? lanePartsOf(groups, others, varying) : [])]
+
+  // The plan's own order keeps the names of turns and searches.
+  if (parts.length === stepped.length && stepped.every((part) => parts.includes(part))) return [...stepped]
+  return parts.sort((a, b) => axisRank(a) - axisRank(b) || a.localeCompare(b))
+}
+
+export function knows({ load, isLoadKnown }: Loaded, part: string): boolean {
+  return isLoadKnown || part in load
+}
+
+function variesIn(measurements: readonly Loaded[], part: string): boolean {
+  const known = measurements.filter((one) => knows(one, part))
+  return countOf(known, [part]) > 1
+}
+
+function countOf(measurements: readonly Loaded[], parts: readonly string[]): number {
+  return new Set(measurements.map(({ load }) => keyOf(load, parts))).size
+}
+
+/**
+ * The fewest of concurrency, jobs and depth that tell the loads apart. With 4 files, `--concurrency 1,8` gets 1 and 4 jobs, and is still
+ * one curve. `--depth 1,8` with 1 job and then with 4 jobs is two rows by depth, and not four by concurrency.
+ */
+function lanePartsOf(
+  groups: readonly (readonly Loaded[])[],
+  others: readonly string[],
+  varying: readonly string[],
+): string[] {
+  const all = groups.flat()
+  const known = groups.map((own) => own.filter(({ isLoadKnown }) => isLoadKnown))
+  const hasOwnJobs = all.some(({ jobsFrom, load }) => jobsFrom === 'plan' && load.jobs !== '1')
+
+  const isGrid = (pair: readonly string[], own: readonly Loaded[]): boolean => {
+    const [first = 0, second = 0] = pair.map((part) => countOf(own, [part]))
+    return first > 1 && second > 1 && countOf(own, pair) === first * second
+  }
+  const pairs = [
+    ['depth', 'jobs'],
+    ['concurrency', 'jobs'],
+    ['concurrency', 'depth'],
+  ]
+  const grids = hasOwnJobs ? pairs.filter((pair) => known.some((own) => isGrid(pair, own))) : []
+
+  const singles = hasOwnJobs ? ['jobs', 'depth', 'concurrency'] : ['concurrency', 'jobs']
+  const last = hasOwnJobs ? ['depth', 'jobs'] : ['concurrency', 'jobs']
+  const usual = [
+    ...(varying.includes('concurrency') || hasOwnJobs ? [] : [[]]),
+    ...singles.filter((part) => varying.includes(part)).map((part) => [part]),
+    last,
+  ]
+
+  const separates = (parts: readonly string[]): boolean =>
+    known.every((own) => countOf(own, [...others, ...parts]) === countOf(own, [...others, ...LANES]))
+  const rowsWith = (parts: readonly string[]): number => countOf(all, [...others, ...parts])
+  const [best = last] = (grids.length > 0 ? grids : usual).filter(separates).sort((a, b) => rowsWith(a) - rowsWith(b))
+  return best
+}
+
+/** Bytes, lanes, agents and so on; null for another value. */
+export function amountOf(value: string | undefined): number | null {
+  if (value === undefined) return null
+
+  const rate = parseByteRate(value)
+  if (rate !== undefined) return rate.amount * rate.unitBytes
+  return /^\d+\.\d+$/.test(value) ? Number(value) : (parseSize(value) ?? null)
+}
+
+/** Amounts ascend, after the default. Other values keep their order, except for mixes, which a loop may run in any order. */
+export function valuesOf(loads: readonly Load[], part: string): (string | undefined)[] {
+  const values = [...new Set(loads.map((load) => load[part]))]
+  const given = values.filter((value) => value !== undefined)
+
+  if (given.every((value) => amountOf(value) !== null)) given.sort((a, b) => (amountOf(a) ?? 0) - (amountOf(b) ?? 0))
+  if (part === 'op') given.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  return given.length < values.length ? [undefined, ...given] : given
+}
+
+/** One whole curve after another, however the loads were run. */
+export function inOrder<T extends { readonly load: Load }>(measurements: readonly T[], parts: readonly string[]): T[] {
+  const loads = measurements.map(({ load }) => load)
+  const orders = parts.toReversed().map((part) => ({ part, values: valuesOf(loads, part) }))
+
+  return measurements.toSorted((a, b) => {
+    const gaps = orders.map(({ part, values }) => values.indexOf(a.load[part]) - values.indexOf(b.load[part]))
+    return gaps.find((gap) => gap !== 0) ?? 0
+  })
+}
+
+/** The parts that all these loads have in common. */
+export function commonLoad(measurements: readonly Loaded[]): Load {
+  const parts = new Map(measurements.flatMap(({ load }) => Object.entries(load)))
+  return Object.fromEntries([...parts].filter(([part]) => !variesIn(measurements, part)))
+}
