@@ -89,11 +89,11 @@ describe.skipIf(!hasChromium)('report.html of a run in which the leader was kill
     await writeComparison(compared, compareMany(runs))
 
     const page = await openPage(browser, pathToFileURL(compared).href, { ...SCREENS[0], offline: true })
-    const first = page.locator('.chart').first()
+    const first = page.locator('.bars').first()
     expect(await first.locator('.best').textContent()).toBe(`${label}150 ops/s+50 % better`)
     expect(await first.locator('.whisker').count()).toBe(2)
     expect(await page.locator('img').count()).toBe(0)
-    for (const title of ['by concurrency', 'by percentile']) {
+    for (const title of ['by queue depth', 'by percentile']) {
       expect(await page.locator('.chart', { hasText: title }).first().locator('path.line').count()).toBe(2)
     }
 

@@ -165,7 +165,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     expect(await page.locator('#answer').textContent()).toContain('p99 below 5 ms')
     expect(await page.locator('.curve path.limit').count()).toBe(1)
     expect(await page.locator('.curve text.strong').allTextContents()).toEqual(['4 (best)'])
-    expect(await bottomOf(page, '.curve svg')).toBeLessThan(900)
+    expect(await bottomOf(page, '.curve .plot > svg')).toBeLessThan(900)
     await page.close()
   })
 
@@ -177,7 +177,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     await writeComparison(file, compareRuns(base, other, { between }))
     const page = await openPage(browser, pathToFileURL(file).href, { ...SCREENS[0], offline: true })
     expect(await page.evaluate(LARGEST)).toMatch(/^Slower since 2027-02-02/)
-    expect(await page.locator('.curve').first().locator('circle').count()).toBe(30)
+    expect(await page.locator('.curve').first().locator('.dot').count()).toBe(30)
     for (const screen of SCREENS) await expectFitAndAccessible(page, 'trend', screen)
     await page.close()
   })

@@ -3,13 +3,15 @@
 import { someOf } from '../../barrier/mod.ts'
 import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS } from '../model/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
-import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
+import { type ResultFolder, type RunSummary, type StageSummary, withLoads } from '../results/mod.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
 import { focusOf } from './focus.ts'
 import { overviewInMarkdown } from './markdown.ts'
 import { barrierWaitMs, overviewOf } from './overview.ts'
 import { whatWasTested } from './record/tested.ts'
+import { shownSweeps } from './study/chart-figures.ts'
+import { loadsInWords, sweepsOfRun } from './study/sweeps.ts'
 import { agentsOf } from './timeline/agent-rows.ts'
 import { eventsOf } from './timeline/event-log.ts'
 import { withFewerAgents } from './timeline/fewer-agents.ts'
@@ -41,6 +43,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const leaders = leadersOf(decisions, moments)
   const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
   const overview = overviewOf(summary, isLive)
+  const loaded = withLoads(summary, plan)
   const seconds = lastMoment(stages, agents)
   const tested = testedOf(summary)
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
@@ -56,6 +59,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   return {
     format: 1,
     ...(summary.label !== undefined && { label: summary.label }),
+    ...(summary.line !== undefined && { line: summary.line }),
     madeBy,
     files,
     run: summary.run,
@@ -75,6 +79,8 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     tested,
     record: whatWasTested(summary, moments.origin, seconds),
     focus: focusOf(summary).filter((one) => series.some(({ sequence }) => sequence === one.sequence)),
+    sweeps: shownSweeps(sweepsOfRun(loaded)),
+    loads: Object.fromEntries(loadsInWords(loaded)),
     hasSlowHosts: summary.answers.some(({ points }) =>
       points.some(({ isChosen, slow }) => isChosen && slow !== undefined),
     ),

@@ -31,7 +31,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
     outline.stages.flatMap((stage) =>
       stage.iterations.map(({ sequence, description }) => [
         sequence,
-        { description, metrics: stage.metrics, expect: stage.expect, limit: stage.limit },
+        { description, metrics: stage.metrics, expect: stage.expect },
       ]),
     ),
   )
@@ -47,7 +47,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
       const answering = points.filter(({ isChosen }) => isChosen)
       const first = answering[0] ?? points.at(-1)
       if (first === undefined || points.every(({ metrics }) => metrics.length === 0)) return []
-      const { description = '', metrics = [], expect = [], limit } = planned.get(first.sequences[0] ?? 0) ?? {}
+      const { description = '', metrics = [], expect = [] } = planned.get(first.sequences[0] ?? 0) ?? {}
       const chosen = worstTurn(answering, answer.main, expect) ?? first
       // A curve whose steps all broke its limit has no answer.
       const hasNone = answer.metrics.length === 0 && chosen.steps.length > 0
@@ -63,7 +63,6 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
           verdict: answer.verdict,
           statement: answer.text,
           expect,
-          limitUs: limit?.p99Us,
           isOfProfile: outline.name === 'profile',
           explained: [...new Set([...answer.main, ...metrics])],
           points,
@@ -124,8 +123,6 @@ export function shownAnswer(part: Part): ShownAnswer {
   const { name, description, points, chosen } = part
   const all = points.flatMap((point) => point.all)
   const readings = mainReadings(part, chosen)
-  // A curve draws the load that the storage takes, whatever the stage expects.
-  const drawn = isCurve(chosen.steps) && part.isExpected ? headlineOf(chosen, part.main, []) : readings[0]
   const details = part.explained.flatMap((metric) => metricOf(metric)?.sentences?.(chosen.results, all) ?? [])
   const sentences = [
     ...details.map((text) => ({ text })),
@@ -140,7 +137,7 @@ export function shownAnswer(part: Part): ShownAnswer {
     figures: readings.map((one) => figureOf(one, part)),
     sentences,
     table: ranOnce(part) ? null : tableOf(part),
-    chart: drawn === undefined ? null : chartOf(part, drawn),
+    chart: readings[0] === undefined ? null : chartOf(part, readings[0]),
     isPlain:
       ranOnce(part) &&
       sentences.length === 0 &&

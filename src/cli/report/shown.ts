@@ -2,15 +2,19 @@
 
 import type { Unit, Verdict } from '../model/answer-schema.ts'
 import type { Line, Table, Tone } from '../model/table.ts'
+import type { ShownSweep } from './study/chart-types.ts'
 
 export type * from '../model/table.ts'
 
 export interface Chart {
   readonly title: string
-  /** With `labels`, the x of a point is the index of its label. */
-  readonly x: { readonly title: string; readonly labels?: readonly string[] }
-  readonly y: { readonly unit: Unit; readonly isLogarithmic?: boolean }
-  readonly lines: readonly { readonly label: string; readonly points: readonly ChartPoint[] }[]
+  /** The rest of the load, so that a saved picture stands by itself: "4 KiB gets, 2 agents". */
+  readonly load?: string
+  readonly x: ChartX
+  readonly y: { readonly title?: string; readonly unit: Unit; readonly isLogarithmic?: boolean }
+  readonly lines: readonly ChartLine[]
+  /** What the rings around points mean. */
+  readonly tones?: readonly { readonly tone: Tone; readonly label: string }[]
   /** A horizontal line. */
   readonly limit?: { readonly y: number; readonly label: string }
   /** A shaded area. */
@@ -23,14 +27,33 @@ export interface Chart {
   }
 }
 
+export interface ChartX {
+  readonly title: string
+  /** With labels, the x of a point is the index of its label. */
+  readonly labels?: readonly string[]
+  /** Where each label is on the axis, in ascending order. Default: at equal distances. */
+  readonly positions?: readonly number[]
+  /** Without labels. Default: ops/s. With `s`, a point stands for the time since the point before it. */
+  readonly unit?: Unit
+}
+
+export interface ChartLine {
+  readonly label: string
+  readonly points: readonly ChartPoint[]
+  /** Indexes of its colour and of its dashes. Default: its own index, for both. */
+  readonly style?: { readonly colour: number; readonly dashes: number }
+}
+
 export interface ChartPoint {
   readonly x: number
   readonly y: number
-  /** Written above the point. */
+  /** Written beside the point. */
   readonly text: string
   readonly isStrong: boolean
-  /** Default: the colour of its line. */
+  /** The colour of a ring around it. */
   readonly tone?: Tone | undefined
+  /** What y would be if each agent did as much as in the first point of its line. */
+  readonly ideal?: number
 }
 
 /** A value with its meaning: "2.06 s", "longest pause". */
@@ -53,6 +76,7 @@ export interface ShownAnswer {
   readonly sentences: readonly Line[]
   /** Its iterations or steps. Null if it ran once, and is a row of `Overview.stages`. */
   readonly table: Table | null
+  /** Of its runs or rounds. */
   readonly chart: Chart | null
   /** Whether that row and its line in `Overview.headlines` say everything. */
   readonly isPlain: boolean
@@ -179,6 +203,8 @@ export interface ShownGrid {
 
 export interface BarChart {
   readonly title: string
+  /** The whole load in words. Empty if it is unknown. */
+  readonly load: string
   readonly note: string
   readonly bars: readonly {
     readonly label: string
@@ -192,7 +218,16 @@ export interface BarChart {
   }[]
 }
 
-export interface ShownComparison {
+export interface ComparedCharts {
+  /** Each load in words, by the name of its rows. */
+  readonly loads: Readonly<Record<string, string>>
+  readonly sweeps: readonly ShownSweep[]
+  /** For each load, its rate over time and its latency by percentile. */
+  readonly overTime: readonly ShownSweep[]
+  readonly percentiles: readonly Chart[]
+}
+
+export interface ShownComparison extends Omit<ComparedCharts, 'loads'> {
   /** Which group is the best, or what has changed. Null for a comparison that an older release saved. */
   readonly sentence: Line | null
   /** The change of each headline over time. It has no rows for two runs, or for different tests. */
@@ -206,6 +241,8 @@ export interface ShownComparison {
   /** A line for each column, and one for each run. */
   readonly columns: readonly string[]
   readonly runs: readonly string[]
+  /** The lines of `paceline load` that made the runs, each once. */
+  readonly lines: readonly string[]
   /** Why the runs may not be comparable. */
   readonly warnings: readonly string[]
   /** A line for each setting that differs. */
@@ -214,5 +251,6 @@ export interface ShownComparison {
   /** The same for a spreadsheet, with a head. */
   readonly numbers: readonly (readonly (string | number | null)[])[]
   readonly bars: readonly BarChart[]
+  /** Trends over many runs, and the charts of a comparison that was saved as JSON. */
   readonly charts: readonly Chart[]
 }

@@ -7,6 +7,7 @@ import type { Figures } from '../model/stage-schema.ts'
 import type { RunSummary, StageSummary } from '../model/summary-schema.ts'
 import type { About } from '../shared/about.ts'
 import type { Chart, Overview } from './shown.ts'
+import type { ShownSweep } from './study/chart-types.ts'
 
 type Summary = Pick<RunSummary, 'run' | 'plan' | 'hash' | 'status' | 'reason' | 'unilateral' | 'storage'>
 
@@ -14,6 +15,8 @@ export interface ReportData extends Readonly<Summary> {
   readonly format: 1
   /** From `--label`. */
   readonly label?: string
+  /** The line of `paceline load`, as it was typed. */
+  readonly line?: string
   /** Version of the program that made the report. */
   readonly madeBy: string
   /** The verdict, the answers, their tables and the warnings. */
@@ -35,6 +38,9 @@ export interface ReportData extends Readonly<Summary> {
   readonly record: readonly { readonly title: string; readonly lines: readonly string[] }[]
   /** The charts over time that come first on the page. */
   readonly focus: readonly Focus[]
+  readonly sweeps: readonly ShownSweep[]
+  /** The whole load of each measured stage in words, by its sequence. */
+  readonly loads: Readonly<Record<number, string>>
   /** The answer of a stage names slow agents, so their bars come first. */
   readonly hasSlowHosts: boolean
   /** The running stage, added by the live page; null in a result folder. */

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary, StageSummary } from '../../../src/cli/model/mod.ts'
 import { renderTable, reportOf } from '../../../src/cli/report/mod.ts'
 import { overviewOf } from '../../../src/cli/report/overview.ts'
+import { usualChart } from '../../../src/cli/report/page/charts/sweep-view.ts'
 import type { ShownAnswer } from '../../../src/cli/report/shown.ts'
 import { conclude } from '../../../src/cli/results/verdict/conclude.ts'
 import { resultOfLoads } from '../loads.ts'
@@ -130,13 +131,15 @@ it('named parts of a workload have their own rows, unless one did all the work',
 
 describe('steps', () => {
   it('with two settings have a column for each, and one chart with a line for each value of the second', () => {
-    const { table, chart } = answerOf('steps: { io_rate: [500, 900], concurrency: [1, 2] }', rates(100, 200, 300, 400))
+    const run = ['steps: { io_rate: [500, 900], concurrency: [1, 2] }', rates(100, 200, 300, 400)] as const
+    const { table } = answerOf(...run)
+    const [chart] = reportOf(stagedRun(...run), { madeBy: '' }).sweeps.map(usualChart)
     expect(table?.columns.slice(0, 2).map(({ title }) => title)).toEqual(['io_rate', 'concurrency'])
     expect(table?.rows).toHaveLength(4)
-    expect(chart?.x).toEqual({ title: 'io_rate', labels: ['500', '900'] })
-    expect(chart?.lines.map(({ label, points }) => [label, ...points.map(({ y }) => y)])).toEqual([
-      ['concurrency 1', 100, 200],
-      ['concurrency 2', 300, 400],
+    expect(chart?.x).toEqual({ title: 'reached IOPS', unit: 'ops/s' })
+    expect(chart?.lines.map(({ label, points }) => [label, ...points.map(({ x }) => x)])).toEqual([
+      ['depth 1', 100, 200],
+      ['depth 2', 300, 400],
     ])
   })
 

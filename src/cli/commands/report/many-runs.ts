@@ -31,7 +31,8 @@ export async function compareFolders(dirs: readonly string[], options: Options<'
   const written = [`comparison: ${printable(file)}`, ...(await writeCsv(runs, options))]
 
   const exit = (judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit) || exitOfUnread(unread)
-  if (options.json) printJson({ ...withJudgement(comparison, judgement), ...(judgement && { judgement }), exit })
+  if (options.json)
+    printJson({ ...withJudgement(comparison, judgement), drawn: undefined, ...(judgement && { judgement }), exit })
   else if (options.markdown) printLines([comparisonInMarkdown(comparison, judgement)])
   else printLines([comparisonInTerminal(comparison, judgement, lookOf(process.stdout)), '', ...written])
   return exit

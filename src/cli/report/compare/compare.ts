@@ -15,7 +15,7 @@ import { type DifferingSetting, differingSettings, inBrief, NOT_SET, type Settin
 import { type Study, studyOf } from './table/study.ts'
 import { followedRows, seriesOfCurves } from './trend.ts'
 import type { ComparedCurve, Comparison } from './types.ts'
-import { lineCharts } from './views/line-charts.ts'
+import { lineCharts, usualCharts } from './views/line-charts.ts'
 
 export interface ComparedMore {
   /** Runs between the two, in order of time. */
@@ -65,6 +65,7 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
   const { text, tone, row, best = null } = firstSentence({ runs, groups, grid, followed }, unread.length)
   const sides = sidesOf(groups, runs, baseline !== null)
   const names = runNamesOf(runs, columns)
+  const drawn = lineCharts(grid, groups.length > 1 ? 'groups' : 'runs')
   const indexes = new Map(runs.map((run, at) => [run, at]))
 
   return {
@@ -93,8 +94,9 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
       leadingRow: row === undefined ? null : grid.rows.indexOf(row),
       judged: sides.words,
       notes: notesOf(grid, groups.length > 1),
-      charts: lineCharts(grid, groups.length > 1 ? 'groups' : 'runs'),
+      charts: usualCharts(drawn),
     },
+    drawn,
   }
 }
 

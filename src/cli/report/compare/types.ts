@@ -1,7 +1,7 @@
 /** What a comparison has decided, as `--json` prints it. The views only lay it out. Data only. */
 
 import type { Load, Unit, Verdict } from '../../model/mod.ts'
-import type { Chart, Tone } from '../shown.ts'
+import type { Chart, ComparedCharts, Tone } from '../shown.ts'
 import type { Curve } from './released-curves.ts'
 import type { Interval } from './statistics.ts'
 import type { DifferingSetting } from './table/settings.ts'
@@ -75,7 +75,7 @@ export interface ComparedTable {
   readonly judged: string
   /** What the intervals can't see, and what to run. */
   readonly notes: readonly string[]
-  /** The load curves and the percentiles of all columns. */
+  /** The usual view of each sweep, and the percentiles of each load. */
   readonly charts: readonly Chart[]
 }
 
@@ -124,6 +124,8 @@ export interface Comparison {
   readonly trend?: Trend
   /** The groups side by side. Missing in comparisons that were saved by older releases. */
   readonly table?: ComparedTable
+  /** Only for the page: `--json` leaves it out. */
+  readonly drawn?: ComparedCharts
 }
 
 export interface ComparedCurve {

@@ -1,32 +1,35 @@
 /** The page that compares runs: the answer, the charts, and then all figures. */
 
-import { formatRate, formatValue, plural } from '../../shared/format.ts'
-import type { Chart, ShownCell, ShownComparison } from '../shown.ts'
+import { plural } from '../../shared/format.ts'
+import type { ShownCell, ShownComparison } from '../shown.ts'
 import { topBar } from './charts/bar.ts'
 import { barChart } from './charts/bar-chart.ts'
 import { curveChart } from './charts/curve-chart.ts'
+import { chosenChart, sweepCharts } from './charts/sweep-chart.ts'
 import { type Child, h, list, section } from './dom.ts'
 import { withData } from './embedded-data.ts'
 import { lineList } from './results.ts'
 import { csvButton } from './share.ts'
-import { cell, detailsTable, resultsTable, toned } from './table.ts'
-import { firstOf, folded, show } from './view.ts'
+import { resultsTable, toned } from './table.ts'
+import { dropDown, firstOf, folded, show } from './view.ts'
 
 /** Further charts are shown on request, and more runs are folded. */
 const CHARTS_SHOWN = 8
 const RUNS_SHOWN = 8
 
 function comparisonPage(comparison: ShownComparison): Child {
-  const { runs, warnings, settings, notes, headlines, grid, bars, charts } = comparison
+  const { runs, lines, warnings, settings, notes, headlines, grid, bars, sweeps } = comparison
   const [shownBars, moreBars] = firstOf('bars', bars, CHARTS_SHOWN, plural(bars.length, 'chart'))
-  const [shownCharts, moreCharts] = firstOf('charts', charts, CHARTS_SHOWN, plural(charts.length, 'chart'))
+  const sideBySide =
+    bars.length > 0 && h('section', { id: 'bars', 'aria-label': 'Side by side' }, shownBars.map(barChart), moreBars)
   const doubts = warnings.map((text) => ({ text }))
+  const typed = (): Child => lines.map((line) => h('p', { class: 'typed' }, h('code', {}, line)))
 
   const sections = [
     headOf(comparison),
-    bars.length > 0 && h('section', { id: 'bars', 'aria-label': 'Side by side' }, shownBars.map(barChart), moreBars),
-    charts.length > 0 &&
-      h('section', { id: 'charts', 'aria-label': 'Charts' }, shownCharts.map(chartWithTable), moreCharts),
+    // A sweep has the bars of all its loads in one picture.
+    sweeps.length > 0 ? [curvesSection(comparison), sideBySide] : [sideBySide, curvesSection(comparison)],
+    loadsSection(comparison),
     warnings.length > 0 && section('warnings', 'Before you trust this', lineList('warnings', doubts)),
     grid.rows.length > 0 &&
       section('results', 'Results', resultsTable(headlines), gridTable(comparison), list('notes', notes)),
@@ -35,6 +38,7 @@ function comparisonPage(comparison: ShownComparison): Child {
       'runs',
       'Runs',
       folded('runs', plural(runs.length, 'run'), () => list('runs muted', runs), runs.length <= RUNS_SHOWN),
+      lines.length > 0 && folded('lines', plural(lines.length, 'typed line'), typed, lines.length <= RUNS_SHOWN),
     ),
   ]
   return [topBar(), h('main', {}, sections)]
@@ -53,17 +57,30 @@ function headOf({ sentence, verdict, judged, runs }: ShownComparison): HTMLEleme
   )
 }
 
-function chartWithTable(chart: Chart): Child {
-  const { title, x, y, lines } = chart
-  const points = lines.flatMap(({ label, points: own }) => own.map((point) => ({ ...point, label })))
+/** The sweeps, and then the trends. */
+function curvesSection({ sweeps, charts: trends }: ShownComparison): Child {
+  const [ofSweeps, phases] = sweepCharts(sweeps)
+  const all = [...ofSweeps, ...trends.map((chart, at) => () => curveChart(chart, `trend-${at}`))]
+  const [shown, more] = firstOf('charts', all, CHARTS_SHOWN, plural(all.length, 'chart'))
+  const charts = shown.map((draw) => draw())
+  return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, phases, charts, more)
+}
 
-  const table = (): Child =>
-    detailsTable(title, points, [
-      ['line', ({ label }) => label],
-      [x.title, (point) => x.labels?.[point.x] ?? cell(point.x, formatRate)],
-      ['value', (point) => cell(point.y, (value) => formatValue(value, y.unit)), { unit: y.unit }],
-    ])
-  return [curveChart(chart), folded(title, 'Show as table', table)]
+/** One load at a time: its rate over time, and its latency by percentile. */
+function loadsSection({ overTime, percentiles }: ShownComparison): Child {
+  const [sweep, sweepControl] = oneOf('over-time-load', overTime, ({ phase }) => phase)
+  const [chart, chartControl] = oneOf('percentiles-load', percentiles, ({ title }) => title.replace(/: [^:]*$/, ''))
+  const charts = [
+    sweep && chosenChart(sweep, `over-time-${sweep.figures.length}`, { before: sweepControl }),
+    chart && curveChart(chart, 'percentiles', chartControl),
+  ]
+  return charts.some(Boolean) && h('section', { id: 'loads', 'aria-label': 'Over time and by percentile' }, charts)
+}
+
+function oneOf<T>(id: string, all: readonly T[], nameOf: (one: T) => string): [T | undefined, Child] {
+  const names = all.map((one, at) => [`${at}`, nameOf(one)] as const)
+  const [chosen, control] = dropDown<string>(id, 'Load', names, '0')
+  return [all[Number(chosen)], all.length > 1 && control]
 }
 
 function gridTable({ grid: { columns, rows }, numbers }: ShownComparison): HTMLElement {

@@ -23,6 +23,7 @@ export function headSection(data: ReportData): HTMLElement {
     h('div', { class: 'title' }, verdictOf(overview.verdict), copyButton('Copy summary', markdown)),
     h('h1', {}, overview.title, which),
     h('p', { class: 'facts' }, h('span', { class: 'tested' }, parts), facts(data)),
+    data.line !== undefined && h('p', { class: 'typed' }, h('code', {}, data.line)),
   )
 }
 

@@ -6,6 +6,7 @@ import { topBar } from './charts/bar.ts'
 import { curveChart } from './charts/curve-chart.ts'
 import { distributionSection } from './charts/distribution.ts'
 import { focusChart, overTimeSection } from './charts/over-time.ts'
+import { sweepCharts } from './charts/sweep-chart.ts'
 import { diagnosisSection } from './diagnosis.ts'
 import { type Child, h } from './dom.ts'
 import { answerSection, headSection, recordSection, warningsSection } from './head.ts'
@@ -61,13 +62,23 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
   return [topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links)), theme), main]
 }
 
-/** The charts that answer what the plan asks: broken limits and pauses over time, then curves and repeats. */
+/** The charts that answer what the plan asks: broken limits and pauses over time, then sweeps and repeats. */
 function chartsSection(data: ReportData): Child {
+  // A saved picture of one run has no groups that would say what was tested.
+  const [sweeps, phases] = sweepCharts(data.sweeps, sourceOf(data))
   const all = [
     ...data.focus.map((focus) => () => focusChart(data, focus)),
-    ...data.overview.answers.flatMap(({ chart }) => (chart === null ? [] : () => curveChart(chart))),
+    ...sweeps,
+    ...data.overview.answers.flatMap(({ chart }, at) =>
+      chart === null ? [] : () => curveChart(chart, `answer-${at}`),
+    ),
   ]
   const [shown, more] = firstOf('charts', all, CHARTS_SHOWN, `${all.length} charts`)
   const charts = shown.map((draw) => draw())
-  return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, charts, more)
+  return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, phases, charts, more)
+}
+
+/** "before: s3://bench/". */
+function sourceOf({ label, tested: [targets = ''] }: ReportData): string {
+  return label === undefined ? targets : `${label}: ${targets}`
 }

@@ -2,10 +2,11 @@
 
 import { type AnswerPoint, metricOf, type Reading, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
+import { loadOfChart } from './chart-load.ts'
 import { partInWords, titleOfPart, valueText, wholeLoadInWords } from './load-words.ts'
 import { keyOf, type Loaded, type LoadedPoint, loadedPoints } from './points.ts'
 import type { Sweep, SweepPoint } from './types.ts'
-import { amountOf, commonLoad, inOrder, valuesOf, varyingParts } from './varying.ts'
+import { amountOf, inOrder, valuesOf, varyingParts } from './varying.ts'
 
 /** What a chart says about a point besides its figures. */
 export interface Marks extends Pick<SweepPoint, 'mark' | 'tone'>, Pick<Sweep, 'limitUs' | 'isSearch'> {
@@ -137,7 +138,7 @@ function sweepOf(
 
   return {
     phase,
-    load: wholeLoadInWords(commonLoad(own), phase),
+    load: loadOfChart(phase, own, parts),
     axes: axes.map(({ key, values }) => ({
       key,
       title: titleOfPart(key),

@@ -18,6 +18,7 @@ import {
 import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
+import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints } from '../../study/points.ts'
 import { leadsUp, type Marks, marksOf } from '../../study/sweeps.ts'
 import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
@@ -66,6 +67,8 @@ export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps'
   readonly operations: ReadonlyMap<string, OperationFacts>
   readonly measurements: readonly Measurement[]
   readonly counting: Counting
+  /** Of its first iteration. Null if it only sets up, or has no log. */
+  readonly overTime: RateOverTime | null
 }
 
 type Role = Pick<MeasuredStep, 'name' | 'suffix' | 'isFound' | 'main' | 'headline' | 'expected'>
@@ -149,6 +152,7 @@ function stepsOfPoint(
     operations: operationsOf(results),
     measurements: measurementsOf(point.metrics, results, usableLogs(results, samples)),
     counting: countingOf(results, format, expectedSeconds),
+    overTime: role.headline === null ? null : rateOverTime(results[0], samples),
   }
 
   const entries = [...entriesIn(results)].map(
@@ -159,6 +163,7 @@ function stepsOfPoint(
       entry,
       main: role.main.filter((metric) => metricOf(metric)?.ofOp !== undefined),
       concurrency: null,
+      overTime: null,
       operations: operationsOf(alone),
       measurements: measurementsOf(joinReadings(alone, countsWaiting(format)), alone, []),
       counting: countingOf(alone, format, expectedSeconds),

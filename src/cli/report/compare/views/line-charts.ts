@@ -1,83 +1,76 @@
-/** The load curves of all groups in one chart, and their percentiles in another. Pure. */
+/** The charts of a comparison, with a line for each group: each sweep, and each load over time and by percentile. Pure. */
 
-import { metricOf } from '../../../model/mod.ts'
-import { latencyChart } from '../../charts.ts'
-import type { Chart, ChartPoint } from '../../shown.ts'
-import type { Sweep, SweepPoint } from '../../study/types.ts'
+import { metricOf, PERCENTILE_METRICS } from '../../../model/mod.ts'
+import { usualChart } from '../../page/charts/sweep-view.ts'
+import type { Chart, ComparedCharts } from '../../shown.ts'
+import { shownSweeps } from '../../study/chart-figures.ts'
+import { loadOfChart } from '../../study/chart-load.ts'
+import { sweepOverTime } from '../../study/chart-over-time.ts'
+import type { Sweep } from '../../study/types.ts'
 import { countedRuns, sampleOf } from '../difference.ts'
 import { stateOf } from '../groups.ts'
 import type { Grid, GridRow } from '../rows.ts'
-import { titleOf, unitOf } from '../sentence/words.ts'
-import { sweepsOfColumns } from '../table/phases.ts'
-import type { MeasuredRun } from '../table/runs.ts'
+import type { MatchedStep } from '../table/matching.ts'
+import { type RunGroup, sweepsOfColumns } from '../table/phases.ts'
 import type { ComparedTable } from '../types.ts'
 import { drawnColumns, STATES } from './columns.ts'
 
-interface Drawn {
-  readonly label: string
-  readonly runs: readonly MeasuredRun[]
-}
-
-const PERCENTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max']
-/** Settings that only add load. */
-const LOADS = ['concurrency', 'jobs', 'depth', 'io_rate']
-
-export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): Chart[] {
-  const drawn = drawnColumns(of, columns)
+export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): ComparedCharts {
+  const groups = drawnColumns(of, columns)
     .flatMap((at) => columns[at] ?? [])
-    .map((column) => ({ label: column.name + STATES[stateOf(column)], runs: countedRuns(column.runs) }))
-
+    .map((column) => ({ name: column.name + STATES[stateOf(column)], runs: countedRuns(column.runs) }))
   const headlines = rows.filter(({ role }) => role === 'headline')
-  const sweeps = sweepsOfColumns(drawn.map(({ label, runs }) => ({ name: label, runs })))
-  const charts = [...sweeps.flatMap(curveCharts), ...headlines.map((row) => percentileChart(row, drawn))]
-  return charts.filter(({ lines }) => lines.some(({ points }) => points.length > 1))
-}
-
-/** One chart for each curve of a sweep, and for settings that only add load, another one by rate. */
-function curveCharts({ phase, axes: [axis, ...others], headline, isSearch, points }: Sweep): Chart[] {
-  if (axis === undefined) return []
-
-  const nameOf = ({ at }: SweepPoint): string =>
-    [phase, ...others.map(({ values }, nth) => values[at[nth + 1] ?? 0]?.text.replace(' ', ''))].join('-')
-  const labels = axis.values.map(({ text }) => text.replace(' ops/s', '').replace(' ', ''))
-  const title = headline === 'ops' ? 'operations per second' : titleOf({ metric: headline })
-
-  return [...Map.groupBy(points, nameOf)].flatMap(([name, own]) => {
-    const linesOf = (pointOf: (point: SweepPoint, x: number) => ChartPoint[]): Chart['lines'] =>
-      [...Map.groupBy(own, ({ group }) => group)].map(([label, ofGroup]) => ({
-        label,
-        points: ofGroup.flatMap((point) => pointOf(point, point.at[0] ?? 0)),
-      }))
-
-    const bySetting = {
-      title: `${name}: ${title} by ${axis.key}`,
-      x: { title: axis.key, labels },
-      y: { unit: unitOf({ metric: headline }) },
-      lines: linesOf(({ figures }, x) => pointAt(x, figures[headline] ?? null)),
-    }
-    const byRate = latencyChart(
-      `${name}: mean latency by rate, one point for each value of ${axis.key}`,
-      linesOf(({ figures }, x) => pointAt(figures.ops ?? null, figures.mean || null, labels[x])),
-    )
-    // A search tries other rates in each run.
-    return [...(isSearch ? [] : [bySetting]), ...(LOADS.includes(axis.key) ? [byRate] : [])]
-  })
-}
-
-function percentileChart({ step }: GridRow, drawn: readonly Drawn[]): Chart {
-  const lines = drawn.map(({ label, runs }) => ({
-    label,
-    points: PERCENTILES.flatMap((metric, x) => pointAt(x, sampleOf({ step, op: null, metric }, runs)?.value || null)),
-  }))
 
   return {
-    title: `${step.name}: latency by percentile`,
-    x: { title: 'percentile', labels: PERCENTILES.map((metric) => metricOf(metric)?.title ?? metric) },
-    y: { unit: 'us', isLogarithmic: true },
-    lines,
+    loads: Object.fromEntries(headlines.map(({ step }) => [step.name, loadOf(step, groups)])),
+    sweeps: shownSweeps(sweepsOfColumns(groups)),
+    overTime: shownSweeps(headlines.map((row) => overTimeOf(row, groups))),
+    percentiles: headlines
+      .map((row) => percentileChart(row, groups))
+      .filter(({ lines }) => lines.some(({ points }) => points.length > 1)),
   }
 }
 
-function pointAt(x: number | null, y: number | null, text = ''): ChartPoint[] {
-  return x === null || y === null ? [] : [{ x, y, text, isStrong: false }]
+/** Released in `--json`. */
+export function usualCharts({ sweeps, percentiles }: ComparedCharts): Chart[] {
+  return [...sweeps.map(usualChart), ...percentiles]
+}
+
+function loadOf({ phase, inRuns }: MatchedStep, groups: readonly RunGroup[]): string {
+  const steps = groups.flatMap(({ name, runs }) =>
+    runs.flatMap((run) => inRuns.get(run) ?? []).map((step) => ({ ...step, group: name })),
+  )
+  return loadOfChart(phase, steps)
+}
+
+/** A mean of several runs would hide their pauses, so each group shows its newest run of this load. */
+function overTimeOf({ step, metric }: GridRow, groups: readonly RunGroup[]): Sweep {
+  const all = groups.map(({ name, runs }) => ({
+    group: name,
+    rates: runs.flatMap((run) => step.inRuns.get(run)?.overTime ?? []),
+  }))
+  const lines = all.flatMap(({ group, rates }) => rates.slice(-1).map((rate) => ({ group, rate })))
+  const which = all.some(({ rates }) => rates.length > 1) ? '; the newest run of each group' : ''
+
+  const load = loadOf(step, groups) + which
+  return sweepOverTime({ phase: step.title, load, headline: metric }, lines)
+}
+
+function percentileChart({ step }: GridRow, groups: readonly RunGroup[]): Chart {
+  const metrics = [...PERCENTILE_METRICS, 'max']
+  const lines = groups.map(({ name, runs }) => ({
+    label: name,
+    points: metrics.flatMap((metric, x) => {
+      const y = sampleOf({ step, op: null, metric }, runs)?.value
+      return y ? { x, y, text: '', isStrong: false } : []
+    }),
+  }))
+
+  return {
+    title: `${step.title}: latency by percentile`,
+    load: loadOf(step, groups),
+    x: { title: 'percentile', labels: metrics.map((metric) => metricOf(metric)?.title ?? metric) },
+    y: { title: 'latency', unit: 'us', isLogarithmic: true },
+    lines,
+  }
 }

@@ -21,6 +21,7 @@ export function shownComparison(
   output: 'page' | 'text' = 'page',
 ): ShownComparison {
   const { runs, changes, warnings, trend, table = savedTable(comparison) } = withJudgement(comparison, judgement)
+  const { loads, ...charts } = comparison.drawn ?? { loads: {}, sweeps: [], overTime: [], percentiles: [] }
   const { columns } = table
   const drawn = output === 'page' ? [...columns.keys()] : drawnColumns(table.of, columns)
   const verdict = judgement === null ? null : verdictOfJudgement(judgement)
@@ -50,13 +51,15 @@ export function shownComparison(
     runs: columns.flatMap((column) =>
       runsOf(column).map((run) => `${column.name}: ${runText(run, run.folder ?? run.name)}`),
     ),
+    lines: [...new Set(runs.flatMap(({ line }) => line ?? []))],
     warnings,
     settings: table.settings.length === 0 ? changes : settingLines(table),
     headlines: trendTable(series, runs),
     grid: shownGrid(table, drawn),
     numbers: numbersOf(table),
-    bars: barCharts(table, barNames),
-    charts: [...trendCharts(series, runs), ...table.charts],
+    bars: barCharts(table, barNames, loads),
+    charts: [...trendCharts(series, runs), ...(comparison.drawn === undefined ? table.charts : [])],
+    ...charts,
   }
 }
 

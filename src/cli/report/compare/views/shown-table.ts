@@ -2,7 +2,7 @@
 
 import { LISTING_METRICS, metricOf } from '../../../model/mod.ts'
 import { formatChange, formatMeasured, plural } from '../../../shared/format.ts'
-import type { BarChart, ShownCell, ShownGrid, Tone } from '../../shown.ts'
+import type { BarChart, ComparedCharts, ShownCell, ShownGrid, Tone } from '../../shown.ts'
 import { intervalText, titleOf, withUnit } from '../sentence/words.ts'
 import type { ComparedTable, Difference, Finding, Source, TableCell, TableRow } from '../types.ts'
 import { drawnColumns, MARKS, STATES } from './columns.ts'
@@ -107,15 +107,19 @@ export function numbersOf({ rows, columns }: ComparedTable): (string | number | 
 }
 
 /** One for the row of the first sentence, and one for each other headline. `names`: of the columns. */
-export function barCharts(table: ComparedTable, names: readonly string[]): BarChart[] {
+export function barCharts(table: ComparedTable, names: readonly string[], loads: ComparedCharts['loads']): BarChart[] {
   if (drawnColumns(table.of, table.columns).length < table.columns.length) return []
 
   const leading = table.rows.filter((_, at) => at === table.leadingRow)
   const rows = new Set([...leading, ...table.rows.filter(({ role }) => role === 'headline')])
-  return [...rows].map((row) => barChart(row, table, names))
+  return [...rows].map((row) => ({ ...barChart(row, table, names), load: loads[row.stage] ?? '' }))
 }
 
-function barChart(row: TableRow, { columns, rows, best }: ComparedTable, names: readonly string[]): BarChart {
+function barChart(
+  row: TableRow,
+  { columns, rows, best }: ComparedTable,
+  names: readonly string[],
+): Omit<BarChart, 'load'> {
   const bars = columns.map(({ state }, at) => {
     const cell = row.cells[at]
     const { change, answer, tone } = shownCell(row, at, '')

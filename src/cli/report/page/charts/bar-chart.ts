@@ -8,7 +8,7 @@ import { pictureButton } from './picture.ts'
 /** An interval is cut off at this many times the longest bar, so that it doesn't shrink the bars. */
 const REACH_MAX = 1.4
 
-export function barChart({ title, note, bars }: BarChart): HTMLElement {
+export function barChart({ title, load, note, bars }: BarChart): HTMLElement {
   const longest = Math.max(1e-9, ...bars.map(({ value }) => value))
   const end = Math.min(REACH_MAX * longest, Math.max(longest, ...bars.map(({ interval }) => interval?.high ?? 0)))
 
@@ -36,5 +36,12 @@ export function barChart({ title, note, bars }: BarChart): HTMLElement {
   })
 
   const head = h('div', { class: 'chart-head' }, h('h3', {}, title), pictureButton(title))
-  return h('div', { class: 'chart bars pictured' }, head, h('ol', {}, rows), muted(note))
+  return h(
+    'div',
+    { class: 'chart bars pictured' },
+    head,
+    h('p', { class: 'load' }, load),
+    h('ol', {}, rows),
+    muted(note),
+  )
 }

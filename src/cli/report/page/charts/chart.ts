@@ -33,6 +33,8 @@ export interface Landmark {
  */
 export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly title: string
+  /** The loads of its stages, in words. */
+  readonly load?: string | undefined
   readonly xs: readonly number[]
   readonly lines: readonly Line[]
   readonly formatX: (x: number) => string
@@ -93,6 +95,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   const legend = h('div', { class: 'legend lines', role: 'group', 'aria-label': `${label}: lines` })
   const readout = h('output', { class: 'readout', 'aria-live': 'polite', hidden: true })
   const title = h('h3')
+  const load = h('p', { class: 'load' })
   const hint = `hint-${label.replaceAll(' ', '-')}`
   const frame = h(
     'div',
@@ -105,7 +108,14 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     ),
   )
   const png = pictureButton(label, () => spec?.title ?? label)
-  const element = h('div', { class: 'chart pictured' }, h('div', { class: 'chart-head' }, title, png), frame, legend)
+  const element = h(
+    'div',
+    { class: 'chart pictured' },
+    h('div', { class: 'chart-head' }, title, png),
+    load,
+    frame,
+    legend,
+  )
   const hidden = new Set<string>()
   let spec: ChartSpec | null = null
   let chart: UPlot | null = null
@@ -195,6 +205,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       const now = { shape: shapeOf(fresh, clippingIn(fresh, hidden)), data: JSON.stringify(dataOf(fresh)) }
       spec = fresh
       title.textContent = fresh.title
+      fill(load, fresh.load)
       if (now.shape !== drawn.shape) draw()
       // Setting the same data again would undo the reader's zoom.
       else if (now.data !== drawn.data) chart?.setData(dataOf(fresh))

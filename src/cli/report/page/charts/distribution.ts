@@ -40,7 +40,10 @@ function distribution(data: ReportData): Child {
   ]
   return [
     h('div', { class: 'controls' }, stageControl, linesControl),
-    lineChart(TITLE, specOf(chosen, ops.get(lines) ?? 'by operation, all agents')),
+    lineChart(TITLE, {
+      ...specOf(chosen, ops.get(lines) ?? 'by operation, all agents'),
+      load: data.loads[Number(stage)],
+    }),
     folded(TITLE, 'Show as table', () => detailsTable(TITLE, data.curves, columns)),
   ]
 }

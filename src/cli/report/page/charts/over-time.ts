@@ -7,6 +7,7 @@ import {
   formatRate,
   formatShort,
   formatThroughput,
+  listed,
 } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import type { AgentSeries, Focus, ReportData, ReportStage, StageSeries } from '../../types.ts'
@@ -114,7 +115,9 @@ function frameOf(
     ...series.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false })),
     ...data.leaders.slice(1).map(({ from, name }) => ({ at: from, text: `leader: ${name}`, strong: true })),
   ]
+  const loads = series.flatMap(({ sequence }) => data.loads[sequence] ?? [])
   return {
+    load: listed([...new Set(loads)]),
     xs: series.flatMap((stage) => edgesOf(stage)),
     formatX: formatMoment,
     titleX: 'Time since the first stage started',
