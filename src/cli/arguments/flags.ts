@@ -14,7 +14,7 @@ export interface About {
   /** Environment variable used if the flag is missing. */
   readonly env?: string
   /** With this flag, the command takes any number of operands: all but the last become values of the flag. `all`: its own value is enough. */
-  readonly takesOperands?: true | 'all'
+  readonly takesOperands?: true
   /** One of these words may follow a switch, and is then its value. */
   readonly words?: readonly string[]
   /** An optional operand only takes words with this character, and only before those of later operands. */
@@ -54,9 +54,9 @@ export function further<T extends z.ZodType>(value: string, type: T, mark: strin
 }
 
 /** A flag that a shell pattern can follow, as in `--compare nightly/*`. */
-export function several<T extends z.ZodType>(value: string, type: T, help: string, takesOperands: true | 'all' = true) {
+export function several<T extends z.ZodType>(value: string, type: T, help: string) {
   const own = z.array(type).readonly().default([])
-  table.add(own, { value, help, takesOperands })
+  table.add(own, { value, help, takesOperands: true })
   return own
 }
 

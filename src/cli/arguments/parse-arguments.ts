@@ -137,8 +137,7 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     else if (values[flag.key] === undefined) values[flag.key] = value
     else throw usageError(`--${flag.name} was given twice`)
   }
-  if (taker?.takesOperands === 'all' && operand !== null)
-    values[operand.key] ??= [values[taker.key]].flat().at(-1) ?? ''
+  if (taker !== undefined && operand !== null) values[operand.key] ??= [values[taker.key]].flat().at(-1) ?? ''
   for (const { key, env: variable = '' } of flags) {
     const fromEnv = env[variable] ?? ''
     if (fromEnv !== '') values[key] ??= fromEnv
@@ -147,11 +146,6 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
     ({ key, required }) => required && values[key] === undefined,
   )
   if (missing === undefined) return values
-  if (missing === operand && taker !== undefined) {
-    throw usageError(
-      `${command} needs ${missing.value}: give two or more, as in --${taker.name} OLDER NEWER or --${taker.name} results/*`,
-    )
-  }
   throw usageError(`${command} needs ${missing === operand ? '' : `--${missing.name} `}${missing.value}`)
 }
 

@@ -66,25 +66,23 @@ export const report = command({
     compare: several(
       'DIR',
       path,
-      'compare the runs in these folders, in groups by their labels and settings: --compare results/*',
+      'compare the runs in these folders or their parent, in groups by their labels and settings: --compare results',
     ),
     baseline: optional(
       'LABEL',
       z.string().max(4096, 'is too long'),
       'the group that the others are compared with (default: that of the oldest run)',
     ),
-    csv: file('write a row for each run, stage, step and operation to this file, for one DIR or many'),
+    csv: file('write a row for each run, load and operation to this file, for one DIR or many'),
     record: several(
       'DIR',
       path,
       'join the limits of the runs in these folders into one acceptance record: --record results/*',
-      'all',
     ),
     join: several(
       'DIR',
       path,
       'after a crash, merge the result folders of the agents of one run into the first folder: --join copies/*',
-      'all',
     ),
     junit,
     failAbove: optional(

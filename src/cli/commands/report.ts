@@ -6,7 +6,7 @@ import { besideVerdict, type Damage, VERDICTS } from '../model/mod.ts'
 import { isDiagnosed, overviewOf, renderPhases, renderTable, writeReport } from '../report/mod.ts'
 import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../results/mod.ts'
 import { shortPath } from '../session/ending.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { PacelineError, usageError } from '../shared/errors.ts'
 import { describeFailure } from '../shared/failure.ts'
 import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
@@ -20,7 +20,7 @@ import { runFoldersIn } from './report/read-runs.ts'
 export async function rebuildReport(command: Options<'report'>): Promise<number> {
   const given = [command.dir, ...command.others]
   if (command.record.length > 0) return await recordFolders([...command.record, ...given], command)
-  if (command.compare.length > 0) return await compareFolders([...command.compare, ...given], command)
+  if (command.compare.length > 0) return await compareFolders(await comparedIn(command), command)
 
   const isParent = command.join.length === 0 && (await runFoldersIn(command.dir)).length > 0
   if (isParent || command.csv !== null) return await listFolders(given, command)
@@ -42,6 +42,16 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
     process.stdout.write(`${[...table, last].join('\n\n')}\n`)
   }
   return summary.damaged === undefined ? 0 : VERDICTS.unfinished.exit
+}
+
+/** Without an operand, `dir` repeats the flag's folder. */
+async function comparedIn({ compare, dir, others }: Options<'report'>): Promise<string[]> {
+  const all = [...compare, ...(compare.includes(dir) ? [] : [dir]), ...others]
+  if (all.length > 1 || (await runFoldersIn(dir)).length > 1) return all
+
+  throw usageError(
+    `--compare needs two or more runs, but ${dir} has fewer. Name their folders, or the folder that has them`,
+  )
 }
 
 /** Writes into the result folder itself; no flag changes that. `others`: folders of the same run, which are only read. */

@@ -70,7 +70,7 @@ function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, peers: readon
   const hasRoles = plan.outline.stages.some(({ iterations }) =>
     iterations.some(({ otherWork }) => otherWork !== undefined),
   )
-  if (hasRoles) return `${start}. Their loads add up.`
+  if (hasRoles || plan.stages.some(({ agents }) => agents !== undefined)) return `${start}. Their loads add up.`
 
   const advice = command.agents === null && plan.wanted.kind === 'all' ? ' For one, use --agents 1.' : ''
   return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.${advice}`

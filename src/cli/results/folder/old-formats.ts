@@ -31,12 +31,13 @@ export function withLoads(summary: RunSummary, yaml: string): RunSummary {
   const { format, outline, agents } = summary
   if (format >= 9) return summary
 
+  const isOfLine = yaml.startsWith('# Made by "paceline load"')
   const members = agents.map((name) => ({ name }))
   const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
   const stages = outline.stages.map((stage) => ({
     ...stage,
     // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.
-    ...(outline.name === 'load' && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
+    ...(isOfLine && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
     iterations: stage.iterations.map((one) => {
       const { name, load } = today[one.sequence - 1] ?? {}
       return name === one.name && load !== undefined ? { ...one, load } : one

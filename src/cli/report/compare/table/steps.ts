@@ -13,6 +13,7 @@ import {
   type Reading,
   type RunSummary,
   readingsOf,
+  rowOf,
   type StageSummary,
 } from '../../../model/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
@@ -145,7 +146,9 @@ function stepsOfPoint(
     jobsFrom,
     isOfLine: outline.name === 'load',
     hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
-    rateChanges: causes.filter(({ code }) => code === 'RATE_CHANGED').map((cause) => describeCause(cause)),
+    rateChanges: causes
+      .filter(({ code }) => rowOf(code)?.shown === 'with_figures')
+      .map((cause) => describeCause(cause)),
     marks: marksOf(point),
     entry: null,
     concurrency: concurrencyOf(results),
