@@ -44,7 +44,7 @@ describe('the load of a stage', () => {
     [`${GET} --set headers.x-token=secret`, { op: 'get', size: '4KiB', concurrency: '16', headers: 'x-token' }],
   ])('of the line %s', async (line, load) => {
     const { stages } = describedOutline(await planOf(line), [{ name: 'agent-1' }])
-    expect(stages.flatMap(({ iterations }) => iterations.flatMap((one) => one.load ?? [])).at(-1)).toEqual(load)
+    expect(stages.flatMap(({ iterations }) => iterations).findLast((one) => one.load)?.load).toEqual(load)
   })
 
   it("of fio has the job's options, but not its folder or its time", () => {
@@ -139,7 +139,7 @@ describe('a folder of 0.8.0', () => {
     const { runs: old } = await readRuns([dir], 1)
 
     const differencesTo = async (flags: string) => {
-      const lines = loop(`/mnt/x read --size 8m ${flags}`, '--concurrency', 1, 4)
+      const lines = loop(`/mnt/x read --size 8m --agents 2 ${flags}`, '--concurrency', 1, 4)
       const { steps, groups } = studyOf([...old, ...(await runsOf('new', lines))], null)
       expect(steps.filter(({ inRuns }) => inRuns.size === 2).map(({ name }) => name)).toEqual(['read-1', 'read-4'])
       return loadDifferencesOf(steps, groups)

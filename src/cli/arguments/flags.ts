@@ -13,7 +13,7 @@ export interface About {
   readonly help: string
   /** Environment variable used if the flag is missing. */
   readonly env?: string
-  /** With this flag, the command takes any number of operands: all but the last become values of the flag. `all`: its own value is enough. */
+  /** With this flag, the command takes any number of operands: all but the last become values of the flag. Its own value is enough. */
   readonly takesOperands?: true
   /** One of these words may follow a switch, and is then its value. */
   readonly words?: readonly string[]

@@ -213,14 +213,17 @@ export function unjudgedOf(steps: readonly MatchedStep[], sides: Sides, names: R
   return [...failures, ...new Set(missing), ...(unjudged ? ['the newest run has no load that an older run has'] : [])]
 }
 
-/** Over time, the runs of one label may be the lines of a loop. Then the first loop is the baseline, and all later runs answer. */
+/** Over time, the runs of one label may be the lines of a loop. The baseline then ends before the first run that repeats a load. */
 function withOtherLines(sides: Sides, steps: readonly MatchedStep[]): Pick<Sides, 'base' | 'other'> {
   const { base, other, history } = sides
-  const [first, ...later] = columnsOfOneGroup(history, steps)
-  if (first === undefined || history.length < 2 || other.label === null) return sides
+  if (history.length < 2 || other.label === null) return sides
 
-  const rest = new Set(later.flatMap(({ runs }) => runs))
-  return { base: { ...base, runs: first.runs }, other: { ...other, runs: history.filter((run) => rest.has(run)) } }
+  const rest = new Set(columnsOfOneGroup(history, steps).slice(1).flatMap(({ runs }) => runs))
+  const repeated = history.findIndex((run) => rest.has(run))
+  return {
+    base: { ...base, runs: repeated < 0 ? history : history.slice(0, repeated) },
+    other: { ...other, runs: repeated < 0 ? [] : history.slice(repeated) },
+  }
 }
 
 function lacking(steps: readonly MatchedStep[], base: Group, other: Group, names: RunNames): string[] {
