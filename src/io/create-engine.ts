@@ -13,6 +13,7 @@ import { amending, beforeLoad, withEditions, withoutFigures } from './engine/run
 import { onStageClock } from './engine/running/late-start.ts'
 import { withLease } from './engine/running/leased-stage.ts'
 import { compareTwins, doubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
+import { targetsOfGroups } from './engine/targets/group-targets.ts'
 import { TargetLog } from './engine/targets/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { HANDED_OVER } from './kinds/topics.ts'
@@ -73,6 +74,7 @@ class PlanEngine implements AgentEngine {
   readonly #runtime: PlanRuntime
   readonly #options: EngineOptions
   readonly #targets: TargetLog
+  readonly #targetsOfGroups: readonly string[]
   #restorer: Restorer | undefined
   readonly #markResults: (result: StageResult) => StageResult
   #armed: Armed | null = null
@@ -88,6 +90,7 @@ class PlanEngine implements AgentEngine {
     this.#options = options
     this.#markResults = watchResultFolders(options.resultFolders)
     this.#targets = new TargetLog(this.#runtime.mounts, this.#runtime.knownMounts)
+    this.#targetsOfGroups = targetsOfGroups(options.works ?? [])
     for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
       []) {
       runnerOf(work).noteInterrupted?.(work, context, this.#runtime)
@@ -247,7 +250,9 @@ class PlanEngine implements AgentEngine {
     await this.#allowed
     await untilAnswering(uris, ms, this.#runtime.closing)
     await this.#catchUp(context)
-    return [...(context.targets ?? []), ...(runner.targets?.(work, this.#runtime, context) ?? [])]
+    const { targets = [] } = context
+    const ofPlan = targets.length > 0 ? targets : this.#targetsOfGroups
+    return [...ofPlan, ...(runner.targets?.(work, this.#runtime, context) ?? [])]
   }
 
   /** Notes which storage the stage uses, and throws if it must not run there. */

@@ -46,12 +46,13 @@ it('prints lines that read and delete what it has kept', async () => {
     cluster,
     'load data put get --size 4k,8k --count 5 --once --verify --no-cleanup --agents 2',
   )
-  const [read = '', remove = ''] = offeredBy(kept)
+  const [small = '', large = '', remove = ''] = offeredBy(kept)
   expect(kept.stdout).toMatch(
     /^put +8 KiB x 16 .*\n {2}too few objects or blocks for a depth of 16: an agent had only 3 /m,
   )
 
-  expect((await finished(cluster, read, hasDeno ? { runtime: 'deno' } : {})).stdout).toContain('Verified 12 reads')
+  expect((await finished(cluster, small, hasDeno ? { runtime: 'deno' } : {})).stdout).toMatch(/^get +4 KiB .*Verified 6 reads/ms)
+  expect((await finished(cluster, large)).stdout).toMatch(/^get +8 KiB .*Verified 6 reads/ms)
   await finished(cluster, remove)
   expect(namesIn(cluster)).toEqual([])
 })

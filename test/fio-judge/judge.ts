@@ -29,7 +29,9 @@ export interface Judgment {
 }
 
 interface FioReport {
+  readonly 'global options'?: Readonly<Record<string, string>>
   readonly jobs: readonly {
+    readonly jobname: string
     readonly 'job options': Readonly<Record<string, string>>
     readonly read: { readonly iops: number }
     readonly write: { readonly iops: number }
@@ -62,17 +64,51 @@ async function judgeOn(storage: Storage, target: string, trial: Trial): Promise<
   const fioWords = typeof trial.line === 'number' ? fioLineOf(trial.line, layer, target, delayMs) : wordsIn(trial.line)
   const ourWords = trial.ours === undefined ? await printedLine(fioWords) : wordsIn(trial.ours)
 
-  const { fio, facts } = await measureFio(storage, fioWords)
-  const ours = await measureOurs(storage, ourWords, trial, facts)
-  const differences = differencesOf(fio, ours, facts, layer)
+  const [judgment] = await judgeAll([storage], fioWords, ourWords, trial)
+  return { differences: judgment?.differences ?? [], text: judgment?.text.replaceAll(target, 'TARGET') ?? '' }
+}
 
+/** One section of fio for each storage, with these options. Returns a judgment for each. */
+export async function judgeDrives(storages: readonly Storage[], options: readonly string[]): Promise<Judgment[]> {
+  const sections = storages.flatMap(({ layer, target }, at) => [
+    `--name=drive${at}`,
+    `--${layer === 'device' ? 'filename' : 'directory'}=${target}`,
+  ])
+  const fioWords = [...options, ...sections]
+  return await judgeAll(storages, fioWords, await printedLine(fioWords), {})
+}
+
+async function judgeAll(
+  storages: readonly Storage[],
+  fioWords: readonly string[],
+  ourWords: readonly string[],
+  trial: Omit<Trial, 'line'>,
+): Promise<Judgment[]> {
+  const { fio, facts } = await measureFio(storages, fioWords)
+  const ours = await measureOurs(storages, ourWords, trial, facts)
   const figures = (side: Measured): string => `depth ${side.depth}, ${rateOf(side).toFixed(0)}/s`
-  const lines = [
-    `fio ${fioWords.join(' ')}  # ${figures(fio)}`,
-    `paceline ${ourWords.join(' ')}  # ${figures(ours)}`,
-    ...differences.map(({ text }) => `! ${text}`),
-  ]
-  return { differences, text: lines.join('\n').replaceAll(target, 'TARGET') }
+
+  return storages.map(({ layer }, at) => {
+    const sides = [fio[at], ours[at]] as [Measured, Measured]
+    const differences = differencesOf(...sides, facts, layer)
+    const lines = [
+      `fio ${fioWords.join(' ')}  # ${figures(sides[0])}`,
+      `paceline ${ourWords.join(' ')}  # ${figures(sides[1])}`,
+      ...differences.map(({ text }) => `! ${text}`),
+    ]
+    return { differences, text: lines.join('\n') }
+  })
+}
+
+/** Returns the log of each storage. */
+async function watchAll<Result>(
+  [first, ...others]: readonly Storage[],
+  work: () => Promise<Result>,
+): Promise<{ result: Result; logs: Request[][] }> {
+  if (first === undefined) return { result: await work(), logs: [] }
+
+  const { result: inner, log } = await first.watch(() => watchAll(others, work))
+  return { result: inner.result, logs: [log, ...inner.logs] }
 }
 
 /** The words after "paceline", as a shell reads them. */
@@ -85,31 +121,34 @@ async function printedLine(fioWords: readonly string[]): Promise<string[]> {
   return stdout.split('\0').slice(0, -1)
 }
 
-async function measureFio(storage: Storage, words: readonly string[]): Promise<{ fio: Measured; facts: JobFacts }> {
+async function measureFio(storages: readonly Storage[], words: readonly string[]): Promise<{ fio: Measured[]; facts: JobFacts }> {
   // This keeps the writes that lay out its files from the log.
   await run(['fio', ...words, '--create_only=1'])
-  const { result, log } = await storage.watch(() => run(['fio', '--output-format=json', ...words]))
+  const { result, logs } = await watchAll(storages, () => run(['fio', '--output-format=json', ...words]))
 
   // Notes may come before the document.
-  const { jobs }: FioReport = JSON.parse(result.stdout.slice(result.stdout.indexOf('{')))
-  const options = jobs[0]?.['job options'] ?? {}
+  const { jobs, 'global options': global }: FioReport = JSON.parse(result.stdout.slice(result.stdout.indexOf('{')))
+  const options = { ...global, ...jobs[0]?.['job options'] }
   const facts: JobFacts = {
     jobs: Number(options.numjobs ?? 1),
     // The report lacks options without a value.
     isTimed: words.some((word) => /^--?time_based(=1)?$/.test(word)),
     hasRate: 'rate' in options || 'rate_iops' in options,
   }
-  const figure = sum(jobs.map(({ read, write }) => read.iops + write.iops))
-  return { fio: { ...traitsOf([log], facts.jobs), figure }, facts }
+  const fio = logs.map((log, at) => {
+    const own = jobs.filter(({ jobname }) => logs.length === 1 || jobname === `drive${at}`)
+    return { ...traitsOf([log], facts.jobs), figure: sum(own.map(({ read, write }) => read.iops + write.iops)) }
+  })
+  return { fio, facts }
 }
 
 async function measureOurs(
-  storage: Storage,
+  storages: readonly Storage[],
   words: readonly string[],
-  trial: Trial,
+  trial: Omit<Trial, 'line'>,
   facts: JobFacts,
-): Promise<Measured> {
-  const { scratch, layer, target, delayMs } = storage
+): Promise<Measured[]> {
+  const { scratch, delayMs } = storages[0] as Storage
   const results = await mkdtemp(path.join(scratch, 'results-'))
   const clockFile = `${results}.clock`
   const command = [
@@ -117,24 +156,27 @@ async function measureOurs(
     ...(trial.deniesRing ? [path.join(scratch, 'without-ring')] : []),
     ...PACELINE,
     ...words,
-    ...(layer === 'device' ? ['--allow', target] : []),
+    ...storages.flatMap(({ layer, target }) => (layer === 'device' ? ['--allow', target] : [])),
     ...['--json', '--out', results],
   ]
-  const { result, log } = await storage.watch(() => run(command))
+  const { result, logs } = await watchAll(storages, () => run(command))
 
   const { summary }: { summary: RunSummary } = JSON.parse(result.stdout)
   const stages = summary.stages.filter(({ name, type }) =>
     trial.stage === undefined ? type === 'execute' && !name.startsWith('fill') : name.startsWith(trial.stage),
   )
-  const ofData = log.filter(({ fileBytes }) => fileBytes > LOCK_BYTES_MAX)
   const aheadMs = Number(await readFile(clockFile, 'utf8'))
   // The start has a margin. The last request of the stage before has arrived a whole delay before that one ended.
-  const during = ({ startedAt, endedAt }: { startedAt: number; endedAt: number }): Request[] =>
-    ofData.filter(({ arrivedAt }) => arrivedAt + aheadMs > startedAt - delayMs / 2 && arrivedAt + aheadMs < endedAt)
+  const during = (log: readonly Request[], { startedAt, endedAt }: { startedAt: number; endedAt: number }): Request[] =>
+    log.filter(({ fileBytes, arrivedAt }) => fileBytes > LOCK_BYTES_MAX && arrivedAt + aheadMs > startedAt - delayMs / 2 && arrivedAt + aheadMs < endedAt)
 
-  const passes = stages.flatMap(({ agents }) => agents).map(during)
-  const figure = sum(stages.flatMap(({ ops }) => ops.map(({ opsPerSecond }) => opsPerSecond))) / stages.length
-  return { ...traitsOf(passes, facts.jobs), figure }
+  return logs.map((log, at) => {
+    const passes = stages.flatMap(({ agents }) => agents).map((agent) => during(log, agent))
+    const rows = stages.flatMap(({ ops, entries = [] }) =>
+      logs.length === 1 ? ops : entries.filter(({ name }) => name === storages[at]?.target),
+    )
+    return { ...traitsOf(passes, facts.jobs), figure: sum(rows.map(({ opsPerSecond }) => opsPerSecond)) / stages.length }
+  })
 }
 
 function run([program = '', ...words]: readonly string[], exit = 0): Promise<{ stdout: string; stderr: string }> {

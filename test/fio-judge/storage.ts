@@ -47,17 +47,20 @@ export class Storage {
   readonly layer: Layer
   /** For programs and results. It isn't on this storage. */
   readonly scratch: string
+  readonly #slowness: number
   #target = ''
   #server: { readonly input: Writable; readonly lines: AsyncIterator<string> } | null = null
   readonly #undo: (() => Promise<unknown>)[] = []
 
-  private constructor(layer: Layer, scratch: string) {
+  private constructor(layer: Layer, scratch: string, slowness: number) {
+    this.#slowness = slowness
     this.layer = layer
     this.scratch = scratch
   }
 
-  static async start(layer: Layer): Promise<Storage> {
-    const storage = new Storage(layer, await mkdtemp(path.join(tmpdir(), 'pl-judge-')))
+  /** `slowness`: a factor for its delay. */
+  static async start(layer: Layer, slowness = 1): Promise<Storage> {
+    const storage = new Storage(layer, await mkdtemp(path.join(tmpdir(), 'pl-judge-')), slowness)
     try {
       await storage.#build()
     } catch (error) {
@@ -74,7 +77,7 @@ export class Storage {
 
   /** Far above the time that a client needs for a request, so that the storage sets the rate. A guest's system calls are slow. */
   get delayMs(): number {
-    return this.layer === 'nfs' ? 160 : 20
+    return this.#slowness * (this.layer === 'nfs' ? 160 : 20)
   }
 
   /** Requests are only delayed during `work`. The log is in the order of their arrival. */

@@ -119,7 +119,7 @@ const ANY_FLAGS = [
   ['--sync', '--sync end'],
   ['--verify'],
   ['--not-shared'],
-  ['--no-cleanup', '--existing'],
+  ['--no-cleanup', '--existing', '--data set', '--data set'],
   ['--jobs 2', '--jobs 1,3'],
   ['--depth 2', '--depth 1,4'],
 ]

@@ -1,5 +1,8 @@
 /** The plans and the refusals of `paceline load`. */
 
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { GUIDES } from '../../src/cli/arguments/guides.ts'
@@ -11,10 +14,10 @@ import { planOf, workingLine } from './translate.ts'
 
 const stagesOf = async (text: string) => parse((await planOf(text)).yaml).stages.slice(1)
 
-it.each(['/mnt/x', 's3://bucket', '/dev/none'])(
+it.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one s3://two/b', '/dev/no1 /dev/no2'])(
   'any line for %s gives a plan without notes, or offers one that does',
   async (target) => {
-    for (let seed = 0; seed < 60; seed++) {
+    for (let seed = 0; seed < (target.includes(' ') ? 30 : 60); seed++) {
       const line = await workingLine(`${target} ${anyWords(seed).join(' ')} --agents ${1 + (seed % 3)}`)
       expect((await planOf(line)).notices, line).toEqual([])
     }
@@ -35,6 +38,15 @@ it.each([
   ['/mnt/x delete get get', 'prepare delete prepare2 get get2 cleanup'],
   ['/mnt/x delete --repeat 2', 'prepare-run1 delete-run1 prepare-run2 delete-run2 cleanup'],
   ['/mnt/x get --existing', 'get'],
+  ['/mnt/x get --concurrency 1,8 --set expect.p99_below=1s', 'prepare-x1 get-x1 get-x8 cleanup'],
+  ['/mnt/x read --size 1m,2m --depth 1,8', 'prepare-1MiB-depth1 read-1MiB-depth1 read-1MiB-depth8 prepare-2MiB-depth1 read-2MiB-depth1 read-2MiB-depth8 cleanup'],
+  ['/mnt/x get delete --repeat 2', 'prepare-run1 get-run1 delete-run1 prepare-run2 get-run2 delete-run2 cleanup'],
+  ['/mnt/x write --once --depth 1,8', 'prepare-depth1 write-depth1 prepare-depth8 write-depth8 cleanup'],
+  ['/mnt/x write --once --depth 1,8 --data set', 'prepare write'],
+  ['/mnt/x write --once --jobs 4,1 --data set', 'prepare-jobs1 write-jobs1 prepare-jobs4 write-jobs4'],
+  ['/mnt/x get delete get --data set', 'prepare get prepare2 delete get2 cleanup'],
+  ['/mnt/x --data set --delete-data', 'cleanup'],
+  ['/dev/none randread,randwrite --existing --allow /dev/none', 'mixed'],
   ['/dev/none randread --allow /dev/none', 'randread'],
   ['/dev/none write randread --allow /dev/none', 'fill write randread'],
   ['/dev/none write randread --once --allow /dev/none', 'write randread'],
@@ -74,6 +86,11 @@ it.each([
   ['/mnt/x get:9,delete:1', '/mnt/x get:9,delete:1 --io-rate 100'],
   ['/mnt/x rename --count 4', '/mnt/x rename --count 100'],
   ['/mnt/x put --verify', '/mnt/x put get --verify'],
+  ['/dev/no1,/dev/no2 read', '/dev/no1 /dev/no2 read'],
+  ['/dev/no1 /dev/no2 write --allow /dev/no1', '/dev/no1 /dev/no2 write --allow /dev/no1 --allow /dev/no2'],
+  ['/dev/none read --data set', '/dev/none read --existing'],
+  ['/mnt/x randwrite --existing', '/mnt/x randwrite --existing --allow /mnt/x/'],
+  ['/mnt/x get --size 4k --data set --delete-data', '/mnt/x --data set --delete-data'],
   ['/dev/none randwrite --block-size 4KB', '/dev/none randwrite --block-size 4KiB --allow /dev/none'],
   ['/mnt/x get --size 1g --count 100', '/mnt/x get --size 1GiB --count 4'],
   ['/mnt/x get --count 100 --set size=1GiB', '/mnt/x get --count 4 --set size=1GiB'],
@@ -89,6 +106,18 @@ it.each([
   ['s3://bucket put --part-size 8MiB', '--set part_size=8MiB'],
   ['/mnt/x get --set part_size=8MiB', 'needs s3://'],
   ['s3://bucket get --set page_size=10', 'no phase of this line takes it'],
+  ['/mnt/x /mnt/y/../x/ get', 'are one target'],
+  ['s3://bucket s3://gw:9000/bucket/ get --endpoint http://gw:9000', 'are one target'],
+  ['/mnt/x /mnt/x/y get --existing', '/mnt/x/y is a part of /mnt/x'],
+  ['/mnt/x s3://bucket get', 'of one kind'],
+  ['/mnt/x file:///mnt/y get', 'one scheme'],
+  ['/mnt/x other get', 'need a slash'],
+  ['/dev/no1 /dev/no2 write --allow /dev/no1 /dev/no2', '--allow takes one path'],
+  ['/mnt/x get --data ../up', '--data: must be'],
+  ['/mnt/x --delete-data', 'needs --data'],
+  ['/mnt/x get --data set --set stages.get.workload.1.op=delete', 'could spoil the data set'],
+  ['/mnt/x get --data set --set stages.prepare.ensure_objects.1.fill=zero', 'could spoil the data set'],
+  ['/mnt/x write --existing --allow /mnt/x --set stages.write.only_own_files=false', 'any existing file'],
   ['/mnt/x randrw', 'randread:50,randwrite:50'],
   ['/mnt/x get:70,put', 'put has no weight'],
   ['/mnt/x get --size 4,096', 'commas make a list'],
@@ -103,6 +132,38 @@ it.each([
   ['s3://bucket get --endpoint http://a,https://b', 'all use http or all https'],
 ])('%s is refused with "%s"', async (line, words) => {
   await expect(planOf(line)).rejects.toMatchObject({ exitCode: 2, message: expect.stringContaining(words) })
+})
+
+it.each([
+  ['s3://bucket get --size 4k --concurrency 8', [undefined, undefined]],
+  ['s3://bucket get --size 4k --concurrency 8,256', [256, 256]],
+  ['s3://bucket get --size 4m --count 500 --concurrency 128', [64, 128]],
+  ['s3://bucket get --size 256m --count 500 --concurrency 128', [undefined, 128]],
+  ['/mnt/x randread --jobs 64 --depth 128', [256, 64]],
+  ['/mnt/x /mnt/y randread --depth 32', [64, undefined]],
+  ['/dev/none read write --depth 128 --allow /dev/none', [128]],
+  ['/dev/none read write --depth 1 --allow /dev/none', [4]],
+])('%s prepares and cleans up with the concurrencies %j', async (line, expected) => {
+  const stages: { name: string; concurrency?: number }[] = await stagesOf(line)
+  const setups = stages.filter(({ name }) => /^(prepare|fill|cleanup)/.test(name))
+  expect(setups.map(({ concurrency }) => concurrency)).toEqual(expected)
+})
+
+it('each size and kind of contents has its own folder in a data set', async () => {
+  const folderOf = async (words: string) => (await stagesOf(`/mnt/x get --data set ${words}`))[0].ensure_objects[0].base_uri
+  const kinds = ['--size 1m', '--size 1MB', '--set fill=zero', '--set dedup_factor=2', '--set compress_factor=2', '--not-shared']
+  const ranges = ["--set 'size={ min: 1KiB, max: 1MiB }'", "--set 'size={ min: 2KiB, max: 1MiB }'"]
+
+  expect(new Set(await Promise.all([...kinds, ...ranges].map(folderOf))).size).toBe(8)
+  expect(await folderOf('--set size=1MiB --set dedup_factor=1')).toBe(await folderOf('--size 1m'))
+})
+
+it('two names of one folder are refused', async ({ onTestFinished }) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'pl-targets-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  symlinkSync(folder, `${folder}/link`)
+
+  await expect(planOf(`${folder} ${folder}/link get`)).rejects.toThrow('are one target')
 })
 
 it('a key of --set reaches all stages and entries that take it', async () => {

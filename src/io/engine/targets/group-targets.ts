@@ -1,0 +1,11 @@
+/** A plan without a target may have one place for each lane group, as `paceline load` with several targets has. Pure. */
+
+import { placesOf } from '../../shared/objects/glob.ts'
+import type { StageWork } from '../../shared/types.ts'
+
+/** The first place of each group stands for its storage. */
+export function targetsOfGroups(works: readonly StageWork[]): string[] {
+  const ops = works.flatMap((work) => ('ops' in work ? work.ops.filter(({ laneGroup }) => laneGroup !== undefined) : []))
+  const byGroup = Map.groupBy(ops, ({ laneGroup }) => laneGroup)
+  return [...new Set([...byGroup.values()].flatMap((own) => own.slice(0, 1).flatMap(placesOf)))]
+}
