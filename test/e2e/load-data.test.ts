@@ -1,7 +1,16 @@
 /** Data that `paceline load` writes once: --data, and --existing with writes. test/hosts/load-data.test.ts does it over SSH. */
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
@@ -91,30 +100,34 @@ function processesOf(pid: number): number[] {
   return [pid, ...children.flatMap((child) => processesOf(Number(child)))]
 }
 
-it.skipIf(!canMount).each(['SIGKILL', 'SIGINT'] as const)('after %s in a prepare, a line writes only the rest', LONG, async (signal) => {
-  await using cluster = await Cluster.create()
-  const service = new Service({ ms: 20 })
-  const unmount = await mountFolder(service, path.join(cluster.folder, 'data'))
-  const line = 'data read --size 2m --count 64 --once --verify --data set --json'
+it.skipIf(!canMount).each(['SIGKILL', 'SIGINT'] as const)(
+  'after %s in a prepare, a line writes only the rest',
+  LONG,
+  async (signal) => {
+    await using cluster = await Cluster.create()
+    const service = new Service({ ms: 20 })
+    const unmount = await mountFolder(service, path.join(cluster.folder, 'data'))
+    const line = 'data read --size 2m --count 64 --once --verify --data set --json'
 
-  try {
-    const first = start(cluster, line)
-    await new Promise<void>((resolve) => {
-      service.onServed = () => service.log.length === 56 && resolve()
-    })
-    if (signal === 'SIGINT') first.kill(signal)
-    else for (const pid of processesOf(first.process.pid ?? Number.NaN).toReversed()) process.kill(pid, signal)
-    await first.ended
-    await service.drain()
+    try {
+      const first = start(cluster, line)
+      await new Promise<void>((resolve) => {
+        service.onServed = () => service.log.length === 56 && resolve()
+      })
+      if (signal === 'SIGINT') first.kill(signal)
+      else for (const pid of processesOf(first.process.pid ?? Number.NaN).toReversed()) process.kill(pid, signal)
+      await first.ended
+      await service.drain()
 
-    const whole = [...service.objects.values()].filter(({ length }) => length === 2 * MIB).length
-    expect(whole).toSatisfy((count: number) => count > 0 && count < 64)
-    expect(preparedIn(summaryOf(await ended(cluster, `${line} --agents 2`)))).toBe(64 - whole)
-    expect(readsOfHoles(service.log)).toEqual([])
-  } finally {
-    await unmount()
-  }
-})
+      const whole = [...service.objects.values()].filter(({ length }) => length === 2 * MIB).length
+      expect(whole).toSatisfy((count: number) => count > 0 && count < 64)
+      expect(preparedIn(summaryOf(await ended(cluster, `${line} --agents 2`)))).toBe(64 - whole)
+      expect(readsOfHoles(service.log)).toEqual([])
+    } finally {
+      await unmount()
+    }
+  },
+)
 
 it('writes files again that are missing, short, sparse or only reserved', LONG, async () => {
   await using cluster = await Cluster.create()
@@ -179,18 +192,22 @@ it('--existing only overwrites files that Paceline has made', LONG, async () => 
   await ended(cluster, reading)
 })
 
-it.skipIf(!isRoot || !existsSync('/dev/loop-control'))('fills each of several devices, unless they are --existing', LONG, async () => {
-  await using cluster = await Cluster.create()
-  const devices = [startDisk(8 * MIB, 4096), startDisk(4 * MIB, 512)]
-  const line = `${devices.join(' ')} randread:1,randwrite:1 --duration 500ms --io-rate 40 --json`
-  const allowed = `${line} --allow ${devices.join(' --allow ')}`
-  const emptyShares = () => devices.map((device) => readFileSync(device).filter((byte) => byte === 0).length / MIB)
+it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
+  'fills each of several devices, unless they are --existing',
+  LONG,
+  async () => {
+    await using cluster = await Cluster.create()
+    const devices = [startDisk(8 * MIB, 4096), startDisk(4 * MIB, 512)]
+    const line = `${devices.join(' ')} randread:1,randwrite:1 --duration 500ms --io-rate 40 --json`
+    const allowed = `${line} --allow ${devices.join(' --allow ')}`
+    const emptyShares = () => devices.map((device) => readFileSync(device).filter((byte) => byte === 0).length / MIB)
 
-  expect((await ended(cluster, `${line} --allow ${devices[0]}`, 2)).stderr).toContain(`the data on ${devices[1]}`)
-  const { storage } = summaryOf(await ended(cluster, `${allowed} --existing`))
-  expect(storage.map(({ device }) => device)).toEqual(devices)
-  expect(emptyShares().map(Math.round)).toEqual([8, 4])
+    expect((await ended(cluster, `${line} --allow ${devices[0]}`, 2)).stderr).toContain(`the data on ${devices[1]}`)
+    const { storage } = summaryOf(await ended(cluster, `${allowed} --existing`))
+    expect(storage.map(({ device }) => device)).toEqual(devices)
+    expect(emptyShares().map(Math.round)).toEqual([8, 4])
 
-  await ended(cluster, `${allowed} --verify`)
-  expect(emptyShares().map(Math.round)).toEqual([0, 0])
-})
+    await ended(cluster, `${allowed} --verify`)
+    expect(emptyShares().map(Math.round)).toEqual([0, 0])
+  },
+)

@@ -1,6 +1,9 @@
 /** `paceline load` as people see it. test/lines judges its requests. */
 
+import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
@@ -40,6 +43,38 @@ it('a mix through eight gateways fits one screen, and uses them all', async ({ o
   expect(new Set(service.log.map(({ via }) => via)).size).toBe(8)
 })
 
+it('several targets have a row each, and a slow one is named and holds no other back', async ({ onTestFinished }) => {
+  await using cluster = await Cluster.create()
+  const services = [10, 10, 100].map((ms) => new Service({ ms }))
+  const buckets = await Promise.all(services.map((service) => startBucket(service)))
+  for (const { close } of buckets) onTestFinished(close)
+  const targets = buckets.map(({ endpoint }) => `s3://${new URL(endpoint).host}/bucket`)
+
+  const line = `load ${targets.join(' ')} put get --size 4k --count 40 --once --concurrency 2 --endpoint ${buckets[0]?.endpoint}`
+  const { stdout } = await finished(cluster, line, { env: { ...BUCKET_ENVIRONMENT, COLUMNS: '200' } })
+
+  expect(stdout).toMatch(/^get +4 KiB x 6 .*\n( {2}s3:\S+ +\d.*\n){3} {2}s3:\S+ is clearly slower: /m)
+  expect(stdout.match(/\S+(?= is clearly slower)/g)).toEqual([targets[2], targets[2]])
+  for (const { log, objects } of services) {
+    expect([log.filter(({ op }) => op === 'put').length, log.length, objects.size]).toEqual([40, 80, 0])
+  }
+})
+
+it('a wrong key gets no advice about a policy', async ({ onTestFinished }) => {
+  await using cluster = await Cluster.create()
+  let code = ''
+  const server = createServer((_, response) => response.writeHead(403).end(`<Error><Code>${code}</Code></Error>`))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+
+  for (code of ['AccessDenied', 'SignatureDoesNotMatch']) {
+    const program = cluster.command(['load', 's3://bucket', 'put', '--endpoint', endpoint], { env: BUCKET_ENVIRONMENT })
+    await program.ended
+    expect(program.stderr.includes('demands encryption'), program.stderr).toBe(code === 'AccessDenied')
+  }
+})
+
 it('prints lines that read and delete what it has kept', async () => {
   await using cluster = await Cluster.create()
   const kept = await finished(
@@ -51,7 +86,9 @@ it('prints lines that read and delete what it has kept', async () => {
     /^put +8 KiB x 16 .*\n {2}too few objects or blocks for a depth of 16: an agent had only 3 /m,
   )
 
-  expect((await finished(cluster, small, hasDeno ? { runtime: 'deno' } : {})).stdout).toMatch(/^get +4 KiB .*Verified 6 reads/ms)
+  expect((await finished(cluster, small, hasDeno ? { runtime: 'deno' } : {})).stdout).toMatch(
+    /^get +4 KiB .*Verified 6 reads/ms,
+  )
   expect((await finished(cluster, large)).stdout).toMatch(/^get +8 KiB .*Verified 6 reads/ms)
   await finished(cluster, remove)
   expect(namesIn(cluster)).toEqual([])

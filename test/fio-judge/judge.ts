@@ -121,7 +121,10 @@ async function printedLine(fioWords: readonly string[]): Promise<string[]> {
   return stdout.split('\0').slice(0, -1)
 }
 
-async function measureFio(storages: readonly Storage[], words: readonly string[]): Promise<{ fio: Measured[]; facts: JobFacts }> {
+async function measureFio(
+  storages: readonly Storage[],
+  words: readonly string[],
+): Promise<{ fio: Measured[]; facts: JobFacts }> {
   // This keeps the writes that lay out its files from the log.
   await run(['fio', ...words, '--create_only=1'])
   const { result, logs } = await watchAll(storages, () => run(['fio', '--output-format=json', ...words]))
@@ -168,14 +171,20 @@ async function measureOurs(
   const aheadMs = Number(await readFile(clockFile, 'utf8'))
   // The start has a margin. The last request of the stage before has arrived a whole delay before that one ended.
   const during = (log: readonly Request[], { startedAt, endedAt }: { startedAt: number; endedAt: number }): Request[] =>
-    log.filter(({ fileBytes, arrivedAt }) => fileBytes > LOCK_BYTES_MAX && arrivedAt + aheadMs > startedAt - delayMs / 2 && arrivedAt + aheadMs < endedAt)
+    log.filter(
+      ({ fileBytes, arrivedAt }) =>
+        fileBytes > LOCK_BYTES_MAX && arrivedAt + aheadMs > startedAt - delayMs / 2 && arrivedAt + aheadMs < endedAt,
+    )
 
   return logs.map((log, at) => {
     const passes = stages.flatMap(({ agents }) => agents).map((agent) => during(log, agent))
-    const rows = stages.flatMap(({ ops, entries = [] }) =>
-      logs.length === 1 ? ops : entries.filter(({ name }) => name === storages[at]?.target),
+    const rows = stages.flatMap(({ ops, jobs }) =>
+      logs.length === 1 ? ops : jobs.flatMap((entry) => (entry.name === storages[at]?.target ? entry.ops : [])),
     )
-    return { ...traitsOf(passes, facts.jobs), figure: sum(rows.map(({ opsPerSecond }) => opsPerSecond)) / stages.length }
+    return {
+      ...traitsOf(passes, facts.jobs),
+      figure: sum(rows.map(({ opsPerSecond }) => opsPerSecond)) / stages.length,
+    }
   })
 }
 

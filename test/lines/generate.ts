@@ -122,6 +122,7 @@ const ANY_FLAGS = [
   ['--no-cleanup', '--existing', '--data set', '--data set'],
   ['--jobs 2', '--jobs 1,3'],
   ['--depth 2', '--depth 1,4'],
+  ['--agents 2', '--agents 3', '--agents 1,3'],
 ]
 
 /** Any phases with any flags, after the target. Most such lines can't work. */

@@ -18,7 +18,7 @@ it.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one s3://t
   'any line for %s gives a plan without notes, or offers one that does',
   async (target) => {
     for (let seed = 0; seed < (target.includes(' ') ? 30 : 60); seed++) {
-      const line = await workingLine(`${target} ${anyWords(seed).join(' ')} --agents ${1 + (seed % 3)}`)
+      const line = await workingLine(`${target} ${anyWords(seed).join(' ')}`)
       expect((await planOf(line)).notices, line).toEqual([])
     }
   },
@@ -39,7 +39,10 @@ it.each([
   ['/mnt/x delete --repeat 2', 'prepare-run1 delete-run1 prepare-run2 delete-run2 cleanup'],
   ['/mnt/x get --existing', 'get'],
   ['/mnt/x get --concurrency 1,8 --set expect.p99_below=1s', 'prepare-x1 get-x1 get-x8 cleanup'],
-  ['/mnt/x read --size 1m,2m --depth 1,8', 'prepare-1MiB-depth1 read-1MiB-depth1 read-1MiB-depth8 prepare-2MiB-depth1 read-2MiB-depth1 read-2MiB-depth8 cleanup'],
+  [
+    '/mnt/x read --size 1m,2m --depth 1,8',
+    'prepare-1MiB-depth1 read-1MiB-depth1 read-1MiB-depth8 prepare-2MiB-depth1 read-2MiB-depth1 read-2MiB-depth8 cleanup',
+  ],
   ['/mnt/x get delete --repeat 2', 'prepare-run1 get-run1 delete-run1 prepare-run2 get-run2 delete-run2 cleanup'],
   ['/mnt/x write --once --depth 1,8', 'prepare-depth1 write-depth1 prepare-depth8 write-depth8 cleanup'],
   ['/mnt/x write --once --depth 1,8 --data set', 'prepare write'],
@@ -150,8 +153,16 @@ it.each([
 })
 
 it('each size and kind of contents has its own folder in a data set', async () => {
-  const folderOf = async (words: string) => (await stagesOf(`/mnt/x get --data set ${words}`))[0].ensure_objects[0].base_uri
-  const kinds = ['--size 1m', '--size 1MB', '--set fill=zero', '--set dedup_factor=2', '--set compress_factor=2', '--not-shared']
+  const folderOf = async (words: string) =>
+    (await stagesOf(`/mnt/x get --data set ${words}`))[0].ensure_objects[0].base_uri
+  const kinds = [
+    '--size 1m',
+    '--size 1MB',
+    '--set fill=zero',
+    '--set dedup_factor=2',
+    '--set compress_factor=2',
+    '--not-shared',
+  ]
   const ranges = ["--set 'size={ min: 1KiB, max: 1MiB }'", "--set 'size={ min: 2KiB, max: 1MiB }'"]
 
   expect(new Set(await Promise.all([...kinds, ...ranges].map(folderOf))).size).toBe(8)

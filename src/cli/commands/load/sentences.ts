@@ -2,7 +2,6 @@
 
 import { CHANGES_OF_FILES, isFull, isUnsupported } from '../../../io/mod.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
-import type { RunSummary } from '../../model/mod.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { formatBytes, plural, withoutZeros } from '../../shared/format.ts'
@@ -139,7 +138,7 @@ export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionE
   return cured === null || cured === line ? [] : ['On a mounted bucket, this line would work:', lineText(cured)]
 }
 
-/** For --data: what the line has found or deleted there. */
+/** For --data: what the line has added to its set, and the line that deletes it. */
 export function linesOnDataSet(
   line: Line,
   targets: Targets,
@@ -148,20 +147,15 @@ export function linesOnDataSet(
 ): string[] {
   if (line.data === null || summary === null) return []
 
-  const countIn = (done: RunSummary['stages'], name: string): number =>
-    sum(
-      done.flatMap(({ ops }) => ops),
-      ({ op, count }) => (op === name ? count : 0),
-    )
-  if (line.deleteData)
-    return summary.stages.length > 1 ? [`Deleted ${plural(countIn(summary.stages, 'delete'), 'object')}`] : []
-
   const prepares = summary.stages.filter(
     ({ name, type }) => type === 'prepare' && stages.some(({ keys, isKept }) => isKept && keys.name === name),
   )
   if (prepares.length === 0) return []
 
-  const written = countIn(prepares, 'put')
+  const written = sum(
+    prepares.flatMap(({ ops }) => ops),
+    ({ op, count }) => (op === 'put' ? count : 0),
+  )
   const what = written === 0 ? 'had all that this line needs' : `has got ${plural(written, 'new object')}`
   return [
     `The data set ${line.data} ${status === 'completed' ? `${what}, and stays` : 'stays'}. To delete it:`,

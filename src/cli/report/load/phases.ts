@@ -2,7 +2,8 @@
 
 import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
 import { formatMeasured, plural } from '../../shared/format.ts'
-import { columnsOf } from '../../shared/width.ts'
+import { sum } from '../../shared/numbers.ts'
+import { columnsOf, printable } from '../../shared/width.ts'
 import type { Part } from '../charts.ts'
 import { headlineLine } from '../headlines.ts'
 import type { Column, Line, Overview } from '../shown.ts'
@@ -11,6 +12,7 @@ import { partInWords } from '../study/load-words.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
 import { checkLines, joinBlocks, type TableOptions, tableLines, textLines, warningLines } from '../terminal-text.ts'
+import { notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
@@ -39,9 +41,10 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
       : []
 
   return joinBlocks([
-    [...incomplete, ...[...withOneStorage(facts, summary), ...total].map((text) => ({ text }))].flatMap((line) =>
-      textLines(line, look),
-    ),
+    [
+      ...incomplete,
+      ...[...withOneStorage(facts, summary), ...total, ...linesOnDeletes(summary)].map((text) => ({ text })),
+    ].flatMap((line) => textLines(line, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
     ...tablesOf(rows, look),
@@ -59,7 +62,9 @@ function withOneStorage(facts: readonly string[], { storage }: RunSummary): read
 /** One whole curve after another. `varyingIn`: the parts that make the rows of a phase, if the summary doesn't have all of them yet. */
 export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => readonly string[]): PhaseRow[] {
   const parts = new Map(partsOf(summary).map((part) => [part.name, part]))
-  const measured = loadedPoints(summary).filter(({ answer, results }) => answer !== null && results.length > 0)
+  const measured = loadedPoints(summary).filter(
+    ({ answer, results }) => answer !== null && results.some(({ type }) => type !== 'cleanup'),
+  )
 
   return [...Map.groupBy(measured, ({ phase }) => phase)].flatMap(([phase, points]) => {
     const stepped = points.flatMap(({ steps }) => steps.map(({ setting }) => setting))
@@ -72,7 +77,7 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
   })
 }
 
-/** A mix has its total first, and then each operation. */
+/** A mix has its total first, and then each operation. The targets follow, if the line has several. */
 function rowsOf(part: Part, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
   const { metrics, results, phase } = point
   const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
@@ -89,18 +94,41 @@ function rowsOf(part: Part, point: LoadedPoint, varying: readonly string[]): Pha
     const reading = readingIn(metrics, metric, op)
     return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
   }
-  const total = { name: [phase, ...words].join(' '), load, notes, figure: figureOf(null) }
+  const total = { name: [phase, ...words].join(' '), load, figure: figureOf(null) }
 
   const ops = [...new Set(results.flatMap((stage) => stage.ops.map(({ op }) => op)))]
-  if (ops.length < 2) return [total]
+  const targets = point.load.targets === undefined ? [] : targetsIn(results)
+  const rows = [
+    total,
+    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: `  ${op}`, load: '', figure: figureOf(op) })),
+    ...targets.map(rowOfTarget),
+  ]
 
-  const each = ops.map((op) => ({
-    name: `  ${op}`,
+  const all = [...notesOnSlower(targets, point.load.io_rate !== undefined), ...notes]
+  return rows.map((row) => ({ ...row, notes: row === rows.at(-1) ? all : [] }))
+}
+
+function rowOfTarget({ name, figure }: TargetFigures): Omit<PhaseRow, 'notes'> {
+  return {
+    name: `  ${printable(name)}`,
     load: '',
-    notes: op === ops.at(-1) ? notes : [],
-    figure: figureOf(op),
-  }))
-  return [{ ...total, notes: [] }, ...each]
+    figure(metric) {
+      const value = figure(metric)
+      return value === undefined ? '-' : formatMeasured(value, metricOf(metric)?.unit ?? 'count')
+    },
+  }
+}
+
+/** A run that only cleans up has measured nothing. */
+function linesOnDeletes({ answers, stages }: RunSummary): string[] {
+  const cleanups = stages.filter(
+    ({ type, sequence }) => type === 'cleanup' && answers.some(({ sequences }) => sequences.includes(sequence)),
+  )
+  const deleted = sum(
+    cleanups.flatMap(({ ops }) => ops),
+    ({ op, count }) => (op === 'delete' ? count : 0),
+  )
+  return cleanups.length === 0 ? [] : [`Deleted ${plural(deleted, 'object')}`]
 }
 
 /** No figure and no name may be cut. If the terminal is too narrow, the latencies get a table of their own. */

@@ -5,7 +5,9 @@ import type { StageWork } from '../../shared/types.ts'
 
 /** The first place of each group stands for its storage. */
 export function targetsOfGroups(works: readonly StageWork[]): string[] {
-  const ops = works.flatMap((work) => ('ops' in work ? work.ops.filter(({ laneGroup }) => laneGroup !== undefined) : []))
+  const ops = works.flatMap((work) =>
+    'ops' in work ? work.ops.filter(({ laneGroup }) => laneGroup !== undefined) : [],
+  )
   const byGroup = Map.groupBy(ops, ({ laneGroup }) => laneGroup)
   return [...new Set([...byGroup.values()].flatMap((own) => own.slice(0, 1).flatMap(placesOf)))]
 }

@@ -1,0 +1,54 @@
+/** `paceline load --data` on hosts that only have an SSH server. */
+
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { sum } from '../../src/cli/shared/numbers.ts'
+import { launcher } from '../e2e/cluster.ts'
+import { linesOnOneSet } from '../lines/data-set.ts'
+import { SshHosts, whyNoSsh } from './ssh-hosts.ts'
+
+describe.skipIf(whyNoSsh() !== null)('load --data --hosts', { timeout: 900_000 }, () => {
+  let set: SshHosts
+  beforeAll(async () => {
+    set = await SshHosts.create(3)
+  }, 120_000)
+  afterAll(async () => await set?.[Symbol.asyncDispose]())
+
+  async function finished(line: string): Promise<string> {
+    const { code, text } = await set.start([process.execPath, launcher], ['load', ...line.split(' ')]).ended
+    expect(code, `${line}\n${text}`).toBe(0)
+    return text
+  }
+  const writtenIn = (text: string): number => Number(/has got (\d+) new object/.exec(text)?.[1] ?? 0)
+  const deletionIn = (text: string): string => /^ {2}paceline load (.*--delete-data.*)/m.exec(text)?.[1] ?? ''
+
+  it('ten lines on one to three hosts write a shared set once', async ({ onTestFinished }) => {
+    // Each host has its own /tmp.
+    const folder = mkdtempSync('/var/tmp/pl-data-')
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+
+    const texts: string[] = []
+    for (const [at, words] of linesOnOneSet('folder').entries()) {
+      texts.push(await finished(`${folder} ${words} --hosts ${['h1', 'h2,h3', 'h1,h2,h3'][at % 3]}`))
+    }
+    expect(sum(texts, writtenIn)).toBe(12)
+    expect(readdirSync(folder)).toEqual(['set'])
+
+    expect(await finished(deletionIn(texts.at(-1) ?? ''))).toContain('Deleted 12 objects')
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it('each host keeps and deletes the sets on its own disks', async () => {
+    const disks = set.net.hosts.flatMap((host) => ['a', 'b'].map((name) => path.join(set.homeOf(host), name)))
+    for (const disk of disks) mkdirSync(disk)
+    const line = '/root/a /root/b read --jobs 2 --size 64k --once --verify --not-shared --data set --hosts'
+
+    expect(writtenIn(await finished(`${line} h2,h3`))).toBe(8)
+    const text = await finished(`${line} h1,h2,h3`)
+    expect(writtenIn(text)).toBe(4)
+
+    expect(await finished(deletionIn(text))).toContain('Deleted 12 objects')
+    expect(disks.flatMap((disk) => readdirSync(disk))).toEqual([])
+  })
+})
