@@ -62,7 +62,7 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
   const grid = gridOf(steps, columns, groups.length > 1 ? [] : runs)
 
   const followed = followedRows(grid, runs)
-  const { text, tone, row, best = null } = firstSentence({ runs, groups, grid, followed }, unread.length)
+  const { row, best = null, ...sentence } = firstSentence({ runs, groups, grid, followed }, unread.length)
   const sides = sidesOf(groups, runs, baseline !== null)
   const names = runNamesOf(runs, columns)
   const drawn = lineCharts(grid, groups.length > 1 ? 'groups' : 'runs')
@@ -79,7 +79,7 @@ export function compareMany(runs: readonly MeasuredRun[], { baseline = null, unr
     changes: changesOfPlan([oldest, newest].map(study.settingsOf)),
     warnings: [...unread, ...warningsOf(grid, study, names)],
     unjudged: [...unread, ...unjudgedOf(steps, sides, names)],
-    trend: { text, tone, series: [...seriesOfCurves(runs), ...followed.map(({ series }) => series)] },
+    trend: { ...sentence, series: [...seriesOfCurves(runs), ...followed.map(({ series }) => series)] },
     table: {
       of: groups.length > 1 ? 'groups' : 'runs',
       isOverTime: isOverTime(groups, runs),

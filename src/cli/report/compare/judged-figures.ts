@@ -5,7 +5,7 @@ import { sum } from '../../shared/numbers.ts'
 import { type Decided, differenceOf, isHalvedRate, sampleOf, verdictOf } from './difference.ts'
 import { stateOf } from './groups.ts'
 import { historyOf } from './history.ts'
-import { nameOfMetric } from './rows.ts'
+import { isImposed, isJudged, nameOfMetric, TOTALS } from './rows.ts'
 import type { Sides } from './sides.ts'
 import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
 import type { MeasuredRun } from './table/runs.ts'
@@ -44,7 +44,13 @@ export function comparedRows(step: MatchedStep, oldest: MeasuredRun, newest: Mea
 export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage[] {
   const { main } = step.newest
   const own = main.filter((name) => metricOf(name)?.ofOp === undefined)
-  const usual = new Set([...Object.keys(USUAL), ...main.filter((name) => !own.includes(name)), ...LISTING_METRICS])
+  const mean = isJudged({ step, op: null, metric: 'mean' }, runs) ? ['mean'] : []
+  const usual = new Set([
+    ...Object.keys(USUAL),
+    ...mean,
+    ...main.filter((name) => !own.includes(name)),
+    ...LISTING_METRICS,
+  ])
   // A kind's own headline comes before the usual rows.
   const ofOps = own.includes(main[0] ?? '') ? [...own, ...usual] : [...usual, ...own]
 
@@ -58,12 +64,12 @@ export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], 
 export function comparedTotal(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage | null {
   if (!isMix(step.newest) || step.newest.main.length === 0) return null
 
-  const measures = ['ops', 'throughput'].flatMap((metric) => measureOf({ step, op: null, metric }, runs, sides) ?? [])
+  const measures = TOTALS.flatMap((metric) => measureOf({ step, op: null, metric }, runs, sides) ?? [])
   return { stage: step.name, op: 'all', isMeasured: true, measures }
 }
 
 function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): ComparedMeasure | null {
-  const { step, metric } = figure
+  const { metric } = figure
   const unit = metric === 'errors' ? 'count' : metricOf(metric)?.unit
   const values = runs.map((run) => releasedValue(run, figure))
   const having = runs.filter((_, at) => values[at] !== null)
@@ -99,11 +105,14 @@ function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): 
   const levels = history?.scatter && !isHalvedRate(metric, 1 + (ends.ownChange ?? 0)) ? history : null
   const decided = levels?.run ?? ends
 
+  const compared = [...before, ...after]
+  const isOpen = isImposed(figure, compared) || (stateOf(sides.other) === 'failed' && decided.answer !== 'worse')
+
   return {
     ...plain,
-    isJudged: (isInBoth || own === inHistory) && step.newest.main.includes(metric),
+    isJudged: (isInBoth || own === inHistory) && isJudged(figure, compared),
     ...releasedOf(metric, decided),
-    answer: stateOf(sides.other) === 'failed' && decided.answer !== 'worse' ? 'unknown' : decided.answer,
+    answer: isOpen ? 'unknown' : decided.answer,
     ...(levels?.level && { level: { ...releasedOf(metric, levels.level), hasRecovered: levels.hasRecovered } }),
   }
 }

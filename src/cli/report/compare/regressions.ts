@@ -3,6 +3,7 @@
 import type { Verdict } from '../../model/mod.ts'
 import { formatChange, formatShare, listed } from '../../shared/format.ts'
 import { alarmOf } from './difference.ts'
+import { abridged, fitted } from './sentence/clauses.ts'
 import type { ComparedMeasure, Comparison } from './types.ts'
 
 export interface Judgement {
@@ -64,13 +65,18 @@ export function withJudgement(comparison: Comparison, judgement: Judgement | nul
   const worse = judgement?.changes.filter(({ verdict }) => verdict === 'worse') ?? []
   if (judgement === null || worse.length === 0 || trend === undefined || trend.tone === 'bad') return comparison
 
-  const figures = worse.map(
-    ({ stage, name, change }) => `${name} of ${stage} ${change === null ? 'rose from 0' : formatChange(change)}`,
-  )
-  const whose = table === undefined ? '' : `, ${table.judged}`
-  const failed = `Worse by more than the limit of ${formatShare(judgement.limit)}${whose}: ${listed(figures)}.`
+  const figures = worse.map(({ stage, op, name, change }) => {
+    const isOfMix = op !== 'all' && comparison.totals?.some((total) => total.stage === stage)
+    return `${isOfMix ? `${op} ` : ''}${name} of ${abridged(stage)} ${change === null ? 'rose from 0' : formatChange(change)}`
+  })
 
-  // Without a tone, the sentence says that nothing has changed.
-  const text = trend.tone === undefined ? failed : `${failed} ${trend.text}`
-  return { ...comparison, trend: { ...trend, text, tone: 'bad' } }
+  // Without a tone, the former sentence says that nothing has changed.
+  const caveat = trend.caveat === undefined ? '' : `; ${trend.caveat}`
+  const text = fitted([
+    [`Worse by more than the limit of ${formatShare(judgement.limit)}`],
+    ['', '', table?.of === 'groups' ? `, ${table.judged}` : ''],
+    ['', `: ${figures[0]}`, `: ${listed(figures, 3)}`],
+    [caveat, caveat, caveat, trend.tone === undefined ? caveat : `. ${trend.text.slice(0, -1)}`],
+  ])
+  return { ...comparison, trend: { ...trend, text: `${text}.`, tone: 'bad' } }
 }

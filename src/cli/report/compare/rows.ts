@@ -31,6 +31,8 @@ export interface Grid {
 
 /** Released in `--json`. */
 const NAMES: Readonly<Record<string, string>> = { ops: 'IOPS', throughput: 'Throughput', errors: 'Errors' }
+/** The rates of a mix as a whole. */
+export const TOTALS = ['ops', 'throughput']
 /** Mean sizes that differ by a smaller factor are one size. */
 const SAME_SIZE = 1.002
 const OTHER_SIZE = 1.1
@@ -104,6 +106,31 @@ export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow
   }
 }
 
+/** Whether `--fail-above` judges it. `runs`: those that are compared. */
+export function isJudged(figure: Figure, runs: readonly MeasuredRun[]): boolean {
+  const { step, metric } = figure
+  const { main, load } = step.newest
+  const isByLatency = main.includes('p99') && (isMix(step.newest) || load.io_rate !== undefined)
+
+  return metric === 'mean' ? isByLatency || main.includes(metric) : main.includes(metric) && !isImposed(figure, runs)
+}
+
+/**
+ * Whether the load sets this rate, so that it says nothing about the storage. A fixed rate does, if all runs reached it. So do the
+ * weights of a mix: if only its stats get slower, its gets become as much rarer.
+ */
+export function isImposed({ step, op, metric }: Figure, runs: readonly MeasuredRun[]): boolean {
+  const { isRate, ofOp } = metricOf(metric) ?? {}
+  const having = runs.filter((run) => step.inRuns.has(run))
+  if (!isRate || ofOp === undefined || !step.newest.main.includes('p99')) return false
+  if (having.every((run) => step.inRuns.get(run)?.hasReachedRate)) return true
+
+  // A section of a fio job has no total.
+  return (
+    op !== null && isMix(step.newest) && having.every((run) => measurementIn(run, { step, op: null, metric: 'ops' }))
+  )
+}
+
 /** The headline first. */
 function figuresOf(step: MatchedStep): ChosenFigure[] {
   const inRuns = [...step.inRuns.values()]
@@ -112,18 +139,20 @@ function figuresOf(step: MatchedStep): ChosenFigure[] {
 
   const headline = commonHeadline(step)
   const expected = inRuns.flatMap((one) => one.expected ?? [])
-  const metrics = [...new Set([headline, ...main, ...expected, ...LISTING_METRICS, 'errors'])].filter(
+  const runs = [...step.inRuns.keys()]
+  const mean = isJudged({ step, op: null, metric: 'mean' }, runs) ? ['mean'] : []
+  const metrics = [...new Set([headline, ...mean, ...main, ...expected, ...LISTING_METRICS, 'errors'])].filter(
     (metric) => metricOf(metric) !== undefined,
   )
   const ofStage = metrics.filter(
-    (metric) => metricOf(metric)?.ofOp === undefined || (metric === headline && inRuns.some(isMix)),
+    (metric) => metricOf(metric)?.ofOp === undefined || (TOTALS.includes(metric) && inRuns.some(isMix)),
   )
 
   const ops = step.ops.toSorted((a, b) => Number(countsInTotals(b)) - Number(countsInTotals(a)))
   const all: Figure[] = [
     ...ofStage.map((metric) => ({ step, op: null, metric })),
     ...ops.flatMap((op) => metrics.map((metric) => ({ step, op, metric }))),
-  ]
+  ].filter((figure) => !isImposed(figure, runs))
 
   // A row of zeros only stays if it is all that the stage has to say, as with no broken promises.
   const aboveZero = all.filter((figure) => valuesOf(figure).some((value) => value > 0))
@@ -146,11 +175,14 @@ function valuesOf(figure: Figure): number[] {
 function commonHeadline(step: MatchedStep): string {
   const [first = 'ops', ...others] = new Set([...step.inRuns.values()].flatMap(({ headline }) => headline ?? []))
   if (metricOf(first)?.ofOp === undefined) return first
+  if (isImposed({ step, op: null, metric: 'ops' }, [...step.inRuns.keys()]))
+    return TOTALS.includes(first) ? 'mean' : first
   if (step.ops.some((op) => sizeFactorOf(step, op) > OTHER_SIZE)) return 'throughput'
 
-  // More agents are meant to raise the rate, also at depth 1.
+  // More agents are meant to raise the rate, also at depth 1. A mix and a missed rate are judged by their rate too.
   const hasSameAgents = new Set([...step.inRuns.keys()].map(({ agents }) => agents.length)).size === 1
-  if (others.length === 0 && hasSameAgents) return first
+  const asksForRate = first === 'mean' && (isMix(step.newest) || step.newest.load.io_rate !== undefined)
+  if (others.length === 0 && hasSameAgents && !asksForRate) return first
 
   return [first, ...others].includes('throughput') ? 'throughput' : 'ops'
 }
@@ -162,6 +194,6 @@ function sizeFactorOf({ inRuns }: MatchedStep, op: string): number {
 }
 
 function isTwin(figure: Figure, all: readonly Figure[]): boolean {
-  const rates = all.filter(({ op, metric }) => op === figure.op && (metric === 'ops' || metric === 'throughput'))
+  const rates = all.filter(({ op, metric }) => op === figure.op && TOTALS.includes(metric))
   return figure === rates[1] && figure.op !== null && sizeFactorOf(figure.step, figure.op) < SAME_SIZE
 }

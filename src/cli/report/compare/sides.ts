@@ -10,7 +10,7 @@ export interface Sides {
   readonly other: Group
   /** If the sides are the oldest and the newest run of one test: all its runs. Else none. */
   readonly history: readonly MeasuredRun[]
-  /** "new against old". */
+  /** For people: which runs are compared with which. */
   readonly words: string
 }
 
@@ -34,11 +34,11 @@ export function sidesOf(groups: readonly Group[], runs: readonly MeasuredRun[], 
   if (base === undefined || other === undefined) throw new Error('A comparison needs a run')
 
   const isByGroup = groups.length > 1 && (isChosen || groups.some(({ label }) => label !== null))
-  if (isByGroup && other !== base) return { base, other, history: [], words: `${other.name} against ${base.name}` }
+  if (isByGroup && other !== base) return { base, other, history: [], words: `"${other.name}" against "${base.name}"` }
   if (!isByGroup && isOverTime(groups, runs)) return endsOf(other, runs, runs, 'the newest run')
   if (other !== base) return endsOf(other, runs, [], 'the newest run')
 
-  return endsOf(other, base.runs, base.runs, `the newest run of ${base.name}`)
+  return endsOf(other, base.runs, base.runs, `the newest run of "${base.name}"`)
 }
 
 function endsOf(group: Group, runs: readonly MeasuredRun[], history: Sides['history'], name: string): Sides {

@@ -14,6 +14,8 @@ export interface FollowedRow {
   readonly series: Series
   /** Its changes hold after the correction for the number of rows. */
   readonly isSure: boolean
+  /** The newest run is surely better than the level before it. */
+  readonly hasRecovered?: boolean
 }
 
 export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]): FollowedRow[] {
@@ -42,8 +44,13 @@ export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]
 
     const history = historyOf(row, runs, telling.length)
     if (history !== null) {
-      const { noise, changes, isSure } = history
-      return { row, series: { ...about, noise, changes: believed(changes) }, isSure }
+      const { noise, changes, isSure, hasRecovered } = history
+      return {
+        row,
+        series: { ...about, noise, changes: believed(changes) },
+        isSure,
+        hasRecovered: hasRecovered && endsSound,
+      }
     }
 
     const { answer, isSure, noise } = differenceOf(row, first, last, tests)

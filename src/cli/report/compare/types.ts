@@ -173,8 +173,10 @@ export interface JudgedDifference {
 }
 
 export interface Trend {
-  /** One sentence. */
+  /** One sentence of at most 40 words. */
   readonly text: string
+  /** Its end, in brief: the loads differ, or results are missing. */
+  readonly caveat?: string
   /** Missing if nothing changed. */
   readonly tone?: Tone | undefined
   readonly series: readonly Series[]

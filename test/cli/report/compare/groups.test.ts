@@ -67,7 +67,7 @@ describe('groups', () => {
       }),
     )
     expect(sentenceOf(...groups)).toMatch(/^No group wins: most ran different loads/)
-    expect(sentenceOf(...groups.slice(0, 3))).toMatch(/^group1 leads/)
+    expect(sentenceOf(...groups.slice(0, 3))).toMatch(/^"group1" is 100 % faster .*; none is surely the best/)
   })
 
   it("aren't divided by unknown settings, generated folders or the names of clients", () => {
@@ -160,36 +160,36 @@ describe('a row', () => {
       ...thrice('b', 100, { plan: SWEEP.replace(', 32', '') }),
     ])
     expect(warnings).toEqual(['stage read-32 is only in a'])
-    expect(trend?.text).toMatch(/^No clear winner.*not all groups have results of read-32/)
+    expect(trend?.text).toMatch(/^No clear winner.*not all groups have results of 4 KiB gets at depth 32/)
   })
 })
 
 describe('the first sentence', () => {
-  it('names the best group, its lead, and what got worse', () => {
+  it('names the fastest group, its lead, and what got worse', () => {
     expect(sentenceOf(thrice('a', 100), thrice('b', 150, { latency: 2 }), thrice('c', 70))).toMatch(
-      /^b is the best: it is better than a in the rate of read \(\+50 %, .*but worse than a in the p99 of read \(\+100 %.*; c did worse than a/,
+      /^"b" is 50 % faster than "a" .*, but 100 % worse in the p99 .*; none is surely the best .*; "c" fell behind "a"\.$/,
     )
   })
 
   it('names no winner among two equal leaders, or if each group wins a step', () => {
     expect(sentenceOf(thrice('a', 100), thrice('b', 151), thrice('c', 150))).toMatch(
-      /^b leads: .*b shows no lead over c\.$/,
+      /^"b" is 51 % faster .*; none is surely the best of 3 groups\.$/,
     )
 
     const rate = (step: string): number => (step === 'read-2' ? 70 : 140)
     expect(sentenceOf(thrice('a', 100, { plan: SWEEP }), thrice('b', 0, { plan: SWEEP, rate }))).toMatch(
-      /^No group wins everywhere: b is better .* but worse .*read-2 /,
+      /^"b" is 30 % slower .* at depth 2, but 40 % faster in .* and 1 more\.$/,
     )
   })
 
   it('lets the p99 choose the winner only if the rates are known', () => {
     const unsteady = [50, 80, 120].map((rate) => generatedRun({ label: 'b', rate, latency: 0.5 }))
-    expect(sentenceOf(thrice('a', 100), unsteady)).toMatch(/^b leads: .*p99/)
-    expect(sentenceOf(thrice('a', 100), thrice('b', 100, { latency: 0.5 }))).toMatch(/^b is the best: .*p99/)
+    const bestWith = (runs: MeasuredRun[]) => compareMany([...thrice('a', 100), ...runs]).table?.best
+    expect([bestWith(unsteady), bestWith(thrice('b', 100, { latency: 0.5 }))]).toEqual([null, 1])
   })
 
   it('only says "the same" if every row is', () => {
-    expect(sentenceOf(thrice('a', 100), thrice('b', 101))).toMatch(/^a and b are the same/)
+    expect(sentenceOf(thrice('a', 100), thrice('b', 101))).toMatch(/^"a" and "b" are the same/)
     expect(
       sentenceOf(
         thrice('a', 100),
@@ -208,7 +208,7 @@ describe('the first sentence', () => {
       ...thrice('b', 130),
       generatedRun({ label: 'c', rate: 900, summary }),
     ])
-    expect(comparison.trend?.text).toMatch(/^b is the best: .*; c failed or didn't finish\.$/)
+    expect(comparison.trend?.text).toMatch(/^"b" is 30 % faster than "a" .*; "c" failed or didn't finish\.$/)
     expect(renderComparison(comparison)).toMatch(/900 ✗\n.*can't tell\n/)
     expect(sentenceOf([steady(100), steady(900, { summary })])).not.toMatch(/faster|No change/i)
   })
@@ -216,20 +216,20 @@ describe('the first sentence', () => {
   it('leaves a stopped run out of its group, and marks the group', () => {
     const stopped = generatedRun({ label: 'b', rate: 1, summary: { status: 'aborted', verdict: 'unfinished' } })
     expect(sentenceOf(thrice('a', 100), thrice('b', 130), [stopped])).toMatch(
-      /^b is the best: .*\+30 %.*b are doubtful\.$/,
+      /^"b" is 30 % faster .*"b" are doubtful\.$/,
     )
   })
 
   it('gives the range of one group that varies widely', () => {
     expect(sentenceOf([19, 36, 10, 74, 25].map((rate) => steady(rate)))).toMatch(
-      /vary widely.* from 10 \(C\) to 74 ops\/s \(D\).*--label/,
+      /vary widely.* from 10 \(C\) to 74 ops\/s \(D\).*label them/,
     )
   })
 
   it('covers every step of one group', () => {
     const rate = (step: string): number => (step === 'read-8' ? 40 : 100)
     expect(sentenceOf([generatedRun({ plan: SWEEP }), generatedRun({ plan: SWEEP, rate })])).toMatch(
-      /^Slower since .*read-8 fell by 60 %/,
+      /^Slower since .*depth 8 fell by 60 %/,
     )
   })
 

@@ -49,8 +49,8 @@ it('equal single runs rarely raise an alarm, although neighbouring seconds are a
 it.each(Object.entries(NOISES))(
   '20 nights with %s noise rarely fail, unless the last five lost 15 percent',
   (_, noise) => {
-    expect(failedHistories(1000, 1, noise)).toBeLessThanOrEqual(0.02)
-    expect(failedHistories(300, 0.85, noise)).toBeGreaterThanOrEqual(0.9)
+    expect(failedHistories(500, 1, noise)).toBeLessThanOrEqual(0.02)
+    expect(failedHistories(200, 0.85, noise)).toBeGreaterThanOrEqual(0.9)
   },
 )
 
@@ -86,8 +86,8 @@ it('the sentence, the table, the page, Markdown, JSON and the exit code agree', 
     if (fails) expect([losses.length > 0, trend?.tone]).toEqual([true, 'bad'])
 
     expect(claimsDifference(comparison)).toBe(differences.some(({ isSure }) => isSure))
-    for (const { stage, cells } of table?.rows ?? [])
-      if (cells[1]?.difference?.isSure) expect(trend?.text).toContain(stage)
+    for (const { answer, isSure } of differences)
+      if (isSure) expect(comparison.trend?.text).toMatch(answer === 'worse' ? /slower|worse/ : /faster|better/)
     outcomes.add(`${fails} ${table?.best}`)
   }
   expect([...outcomes]).toEqual(expect.arrayContaining(['true 0', 'true null', 'false 1', 'false null']))

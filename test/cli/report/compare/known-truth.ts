@@ -30,7 +30,7 @@ function shareOf(trials: number, holds: (random: Prng) => boolean, seed = 1): nu
 }
 
 export function claimsDifference({ trend }: Comparison): boolean {
-  return /^(g\d (is the best|leads)|No group wins everywhere|(Slower|Faster) since)/.test(trend?.text ?? '')
+  return /^("g\d" is \d+ %|(Slower|Faster) since)/.test(trend?.text ?? '')
 }
 
 export function failsAbove(comparison: Comparison, limit: number): boolean {
@@ -45,7 +45,7 @@ export function falseAlarms(trials: number, rounds: number): number {
   return shareOf(trials, (random) => failsAbove(compareMany(noisyGroups(random, 2, rounds)), 0.1))
 }
 
-/** One step of one stage loses 30 %. It counts if the sentence names it before anything that is only possible. */
+/** One step of one stage loses 30 %. It counts if the sentence begins with it, as a sure loss. */
 export function namedLosses(trials: number, layout: 'two labels' | 'before and after'): number {
   const isHit: (group: number, round: number) => boolean =
     layout === 'two labels' ? (group) => group === 1 : (_, round) => round >= 5
@@ -53,8 +53,9 @@ export function namedLosses(trials: number, layout: 'two labels' | 'before and a
 
   return shareOf(trials, (random) => {
     const runs = layout === 'two labels' ? noisyGroups(random, 2, 5, truth) : noisyGroups(random, 1, 10, truth)
-    const [sure = ''] = compareMany(runs).trend?.text.split(/possibl/i) ?? []
-    return sure.includes('the rate of s1-8')
+    const { trend, table } = compareMany(runs)
+    const row = table?.rows[table.leadingRow ?? -1]
+    return trend?.tone === 'bad' && row?.stage === 's1-8' && row.metric === 'ops' && trend.text.includes('s1-8')
   })
 }
 

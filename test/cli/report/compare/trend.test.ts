@@ -28,7 +28,9 @@ function trendOf(runs: readonly RunSummary[]) {
 it('names a step and its first run, at the start and at the end of the terminal', () => {
   const { sentence, charts, tones, comparison } = trendOf(nights(30, (at) => (at < 18 ? 1 : 0.8)))
   const since = 'Slower since 2027-02-02 08:00 UTC (night-19 plan 1):'
-  expect(sentence?.text).toMatch(/\): the rate of read fell by (19|20|21) %, from [\d,]+ to \d+ ops\/s\.$/)
+  expect(sentence?.text).toMatch(
+    /\): the rate of 4 KiB gets at depth 16 fell by (19|20|21) %, from [\d,]+ to \d+ ops\/s\.$/,
+  )
   expect(tones).toEqual(['bad'])
   expect(charts.slice(0, 1).map(({ title, x }) => [title, x.labels?.[0], x.labels?.length])).toEqual([
     ['read: rate', '2027-01-15', 30],
@@ -50,7 +52,7 @@ it('names a drift and a gain', () => {
 it('noise is no lasting change, and gets no colour', () => {
   const { sentence, tones } = trendOf(nights(30, () => 1))
   expect(sentence?.text).toMatch(
-    /^No lasting change in 30 runs since 2027-01-15 08:00 UTC: the later half is within 5 %/,
+    /^No lasting change in 30 runs since 2027-01-15 08:00 UTC: the rate .* ranges from 9\d\d /,
   )
   expect(tones).toEqual([])
 })
@@ -63,7 +65,7 @@ it.each([11, 0])('an outlier at %i is no lasting change, but the range names it'
 
 it('warns if only the newest run is slow', () => {
   const { sentence, tones } = trendOf(nights(30, (at) => (at === 29 ? 0.5 : 1)))
-  expect(sentence?.text).toMatch(/^Slower in the newest run, 2027-02-13 .* may be an outlier/)
+  expect(sentence?.text).toMatch(/^Slower in the newest run, which may be an outlier: .* fell by 50 %/)
   expect(tones).toEqual(['warning'])
 })
 
@@ -79,7 +81,7 @@ it('says if the newest run has no result', () => {
     last: { aborted: 'by hand' },
   })
   expect(trendOf([...nights(9, () => 1), later(aborted, 9)]).sentence).toEqual({
-    text: expect.stringMatching(/^No lasting change .*; the newest run has no result of read\.$/),
+    text: expect.stringMatching(/^No lasting change .*; "J" failed or didn't finish/),
     tone: 'warning',
   })
 })

@@ -4,12 +4,15 @@ import { listed, plural } from '../../../shared/format.ts'
 import { type Group, stateOf } from '../groups.ts'
 import { type Grid, isMeasured } from '../rows.ts'
 import { isOverTime } from '../sides.ts'
+import { type LoadDifferences, loadDifferencesOf } from '../table/load-differences.ts'
 import type { MeasuredRun } from '../table/runs.ts'
 import { differingSettings, inBrief } from '../table/settings.ts'
 import type { FollowedRow } from '../trend.ts'
+import type { Trend } from '../types.ts'
+import { type Clause, fitted, type Sentence, WORDS_MAX } from './clauses.ts'
 import { changeSentence, describeRun, sentenceOfRuns } from './over-time.ts'
 import { rankingSentence } from './ranking.ts'
-import type { Sentence } from './words.ts'
+import { loadText, namesOf } from './words.ts'
 
 export interface Compared {
   /** In order of time. */
@@ -19,78 +22,99 @@ export interface Compared {
   readonly followed: readonly FollowedRow[]
 }
 
-/** With its full stop. `unread`: how many folders couldn't be read. */
-export function firstSentence(compared: Compared, unread: number): Sentence {
-  const answer = answerOf(compared)
-  const gaps = [...gapsOf(compared, answer), ...(unread === 0 ? [] : [`${plural(unread, 'folder')} couldn't be read`])]
+/** `unread`: how many folders couldn't be read. */
+export function firstSentence(compared: Compared, unread: number): Omit<Sentence, 'clauses'> & Omit<Trend, 'series'> {
+  const { rows, columns } = compared.grid
+  const loads = loadDifferencesOf([...new Set(rows.map(({ step }) => step))], columns)
+  const { clauses, tone, row, best } = answerOf(compared)
 
-  const tone = gaps.length > 0 && answer.tone !== 'bad' ? 'warning' : answer.tone
-  return { ...answer, text: `${[answer.text, ...gaps].join('; ')}.`, tone }
+  // One gap is enough to send the reader to the warnings, which have all.
+  const gaps = gapsOf(compared, unread).map((gap, at) => (at === 0 ? gap : gap.with(0, '')))
+  const caveats = [...loadClauses(loads), ...gaps]
+  const isWeak = gaps.length > 0 || loads.formerLoad !== null
+
+  return {
+    text: `${fitted([...clauses, ...caveats])}.`,
+    ...(caveats.length > 0 && { caveat: fitted(caveats, WORDS_MAX / 2).replace(/^; /, '') }),
+    tone: isWeak && tone !== 'bad' ? 'warning' : tone,
+    row,
+    best,
+  }
 }
 
 function answerOf({ runs, groups, grid, followed }: Compared): Sentence {
-  if (runs.length === 1) return { text: 'Nothing to compare: there is only one run', tone: 'warning' }
+  const warning = (text: string): Sentence => ({ clauses: [[text]], tone: 'warning' })
+  if (runs.length === 1) return warning('Nothing to compare: there is only one run')
+  if (grid.columns.length === 1) return warning('Nothing to compare: each load ran only once')
   if (groups.length === 1) return sentenceOfRuns(grid, followed, runs)
 
   const sharing = grid.rows.filter(isMeasured).map(({ cells }) => cells.filter((cell) => cell !== null).length)
-  if (sharing.every((count) => count < 2)) {
-    return { text: 'Nothing to compare: the groups have no measured figure in common', tone: 'warning' }
-  }
-  if (sharing.every((count) => 2 * count < groups.length)) {
-    return {
-      text: 'No group wins: most ran different loads, so name only the runs that belong together',
-      tone: 'warning',
-    }
-  }
+  if (sharing.every((count) => count < 2))
+    return warning('Nothing to compare: the groups have no measured figure in common')
+  if (sharing.every((count) => 2 * count < groups.length))
+    return warning('No group wins: most ran different loads, so name only the runs that belong together')
 
   const ranking = rankingSentence(grid)
   if (!isOverTime(groups, runs)) return ranking
 
+  // A change without a tone isn't sure.
   const changed = changeSentence(followed, runs)
-  const settings = listed(changesOfHosts(runs))
-  if (changed?.tone === undefined) return { ...ranking, text: `${ranking.text}; ${settings}` }
-
-  // A ranking without a tone has found nothing sure.
-  const second = ranking.tone === undefined || runs.length === 2 ? '' : `. ${ranking.text}`
-  return { ...changed, text: `${changed.text}; ${settings}${second}`, best: ranking.best }
+  const answer = changed?.tone === undefined ? ranking : { ...changed, best: ranking.best }
+  return { ...answer, clauses: [...answer.clauses, changesOfHosts(runs)] }
 }
 
-/** The latest first. */
-function changesOfHosts(runs: readonly MeasuredRun[]): string[] {
+/** It names the latest. */
+function changesOfHosts(runs: readonly MeasuredRun[]): Clause {
   const changes = differingSettings(runs.map(({ settings }) => settings))
     .map(inBrief)
     .flatMap(({ key, values }) => {
-      const known = values.flatMap((value, at) => (value === null ? [] : { value, at }))
-
-      return known.slice(1).flatMap(({ value, at }, before) => {
-        const former = known[before]?.value
-        const when = runs.length > 2 ? ` on ${describeRun(runs[at])}` : ''
-        return value === former
-          ? []
-          : { at, text: `the ${key.replace('_', ' ')} changed from "${former}" to "${value}"${when}` }
-      })
+      const at = values.findLastIndex((value) => value !== null)
+      const before = values.findLastIndex((value) => value !== null && value !== values[at])
+      const since = values.indexOf(values[at] ?? null, before)
+      return { since, name: key.replace('_', ' '), values: `from "${values[before]}" to "${values[at]}"` }
     })
-  return changes.sort((a, b) => b.at - a.at).map(({ text }) => text)
+  const [latest] = changes.sort((a, b) => b.since - a.since)
+  if (latest === undefined) return []
+
+  const brief = `; the ${listed(changes.map(({ name }) => name))} changed`
+  const full = changes.length > 1 ? brief : `${brief} ${latest.values}`
+  return ['', brief, full, runs.length > 2 ? `${full} on ${describeRun(runs[latest.since])}` : full]
 }
 
-function gapsOf({ runs, groups, grid }: Compared, { best }: Sentence): string[] {
-  const headlines = grid.rows.filter(({ role }) => role === 'headline')
-  const gaps: string[] = []
+function loadClauses({ parts, formerLoad }: LoadDifferences): Clause[] {
+  if (formerLoad !== null) {
+    const full = `; only Paceline's new defaults made the loads differ: ${formerLoad} gives the former load`
+    return [[`; new defaults changed the load: ${formerLoad} restores it`, full]]
+  }
+  if (parts.length === 0) return []
 
-  const failed = grid.columns.filter((column) => stateOf(column) === 'failed').map(({ name }) => name)
-  if (failed.length > 0) gaps.push(`${listed(failed)} failed or didn't finish`)
+  const titles = `; the loads differ in ${listed(parts.map(({ title }) => title))}`
+  const values = parts.map(({ words }) => [...new Set(words)].filter((one) => one !== null).join(' against '))
+  return [['; the loads differ', titles, `; the loads differ: ${values.join(', ')}`]]
+}
 
-  const winner = grid.columns[best ?? -1]
-  if (winner !== undefined && stateOf(winner) === 'doubtful') gaps.push(`the results of ${winner.name} are doubtful`)
+/** The gravest first. */
+function gapsOf({ groups, grid }: Compared, unread: number): Clause[] {
+  const columnsThat = (state: string): number[] => grid.columns.flatMap((one, at) => (stateOf(one) === state ? at : []))
+  const failed = columnsThat('failed')
+  const doubtful = groups.length === 1 ? [] : columnsThat('doubtful')
+  const gaps: Clause[] = []
 
-  if (groups.length === 1) {
-    const lacking = headlines.filter(({ step }) => !runs.slice(-1).some((run) => step.inRuns.get(run)?.isWhole))
-    if (lacking.length > 0) gaps.push(`the newest run has no result of ${listed(lacking.map(({ step }) => step.name))}`)
-    return gaps
+  if (failed.length > 0) gaps.push(['; some runs failed', `; ${namesOf(grid, failed)} failed or didn't finish`])
+  if (unread > 0) gaps.push(['; some folders are unreadable', `; ${plural(unread, 'folder')} couldn't be read`])
+
+  const newest = grid.columns.at(-1)?.runs ?? []
+  const lacking = grid.rows.filter(({ role, step, cells }) => {
+    const isLacking = groups.length === 1 ? !newest.some((run) => step.inRuns.get(run)?.isWhole) : cells.includes(null)
+    return role === 'headline' && isLacking
+  })
+  if (lacking.length > 0) {
+    const who = groups.length === 1 ? 'the newest run has no result' : 'not all groups have results'
+    const forms = [plural(lacking.length, 'load'), listed(lacking.map(loadText))].map((what) => `; ${who} of ${what}`)
+    gaps.push(['; some results are missing', ...forms])
   }
 
-  const unmatched = headlines.filter(({ cells }) => cells.includes(null))
-  if (unmatched.length > 0)
-    gaps.push(`not all groups have results of ${listed(unmatched.map(({ step }) => step.name))}`)
+  if (doubtful.length > 0)
+    gaps.push(['; some results are doubtful', `; the results of ${namesOf(grid, doubtful)} are doubtful`])
   return gaps
 }

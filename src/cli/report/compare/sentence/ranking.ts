@@ -1,19 +1,19 @@
-/** The first sentence about several groups: which is the best, by how much, and what got worse. Pure. */
+/** The first sentence about several groups: how the favourite does against the baseline, and whether it is the best. Pure. */
 
 import { metricOf } from '../../../model/mod.ts'
-import { formatChange, formatValue, listed } from '../../../shared/format.ts'
+import { formatPercent, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
-import { differenceOf, isChange } from '../difference.ts'
+import { type Decided, differenceOf, isChange } from '../difference.ts'
 import { stateOf } from '../groups.ts'
-import { type Grid, type GridRow, isMeasured, isTelling } from '../rows.ts'
-import { figuresText, figureText, openQuestionIn, type Sentence, unitOf, withUnit } from './words.ts'
+import { type Grid, type GridRow, isMeasured } from '../rows.ts'
+import { type Clause, type Sentence, WORDS_MAX } from './clauses.ts'
+import { figureText, loadText, nameOf, namesOf, openQuestionIn, stepsIn } from './words.ts'
 
 /** In one row, one column is better than another. */
-interface Lead {
+interface Lead extends Pick<Decided, 'isSure' | 'source'> {
   readonly row: GridRow
   readonly winner: number
   readonly loser: number
-  readonly isSure: boolean
 }
 
 /** The columns that may win. */
@@ -23,226 +23,177 @@ interface Contest extends Grid {
 
 export function rankingSentence(grid: Grid): Sentence {
   const candidates = grid.columns.flatMap((column, at) => (stateOf(column) === 'failed' ? [] : at))
-  const contest = { ...grid, candidates }
-  if (candidates.length < 2) return { text: 'No group wins', tone: 'warning' }
+  const contest = { ...grid, rows: grid.rows.filter(isMeasured), candidates }
+  if (candidates.length < 2) return { clauses: [['No group wins']], tone: 'warning' }
 
   // Each row's leader and the baseline are compared with all others, so the time grows with the groups and not with their pairs.
-  const leads = grid.rows.filter(isMeasured).flatMap((row) => leadsIn(contest, row, [0, ...leaderOf(contest, row)]))
-  const sure = leads.filter(({ isSure }) => isSure)
-  if (sure.length > 0) return sureSentence(contest, sure, leads)
-
-  const [possible, ...others] = byWeight(leads)
-  if (possible === undefined) return withoutLead(contest)
-
-  const subject = possible.winner === 0 ? possible.loser : possible.winner
-  const text = `No sure winner: ${nameOf(grid, subject)} is possibly ${leadText(grid, possible, subject)}`
-  return { text: [text, ...possibleClause(others, [possible])].join('; '), row: possible.row }
-}
-
-function nameOf({ columns }: Grid, at: number): string {
-  return columns[at]?.name ?? ''
-}
-
-function namesOf(grid: Grid, columns: readonly number[]): string {
-  return listed([...new Set(columns)].map((at) => nameOf(grid, at)))
-}
-
-/** The higher the better, and equal ratios are equal distances. Null if the column lacks the figure. */
-function meritOf({ samples, metric }: GridRow, at: number): number | null {
-  const sample = samples[at]
-  if (!sample) return null
-
-  return Math.log(Math.max(sample.value, 1e-9)) * (metricOf(metric)?.better === 'higher' ? 1 : -1)
-}
-
-function leaderOf({ candidates }: Contest, row: GridRow): number[] {
-  const having = candidates.filter((at) => row.samples[at])
-  return having.sort((a, b) => (meritOf(row, b) ?? 0) - (meritOf(row, a) ?? 0)).slice(0, 1)
-}
-
-/** Between each of these columns and all others. */
-function leadsIn({ candidates, tests }: Contest, row: GridRow, columns: readonly number[]): Lead[] {
-  const own = [...new Set(columns)].filter((at) => candidates.includes(at))
-
-  return own.flatMap((one) =>
-    candidates.flatMap((rival) => {
-      // In the order of the table, so that a difference from the baseline is that of its cell.
-      const left = Math.min(one, rival)
-      const right = Math.max(one, rival)
-      const base = row.samples[left]
-      const other = row.samples[right]
-      if (left === right || !base || !other) return []
-
-      const { answer, isSure } = differenceOf(row, base, other, tests)
-      if (!isChange(answer)) return []
-      return answer === 'better'
-        ? { row, winner: right, loser: left, isSure }
-        : { row, winner: left, loser: right, isSure }
-    }),
+  const leads = byWeight(
+    contest.rows.flatMap((row) => [0, leaderOf(contest, row)].flatMap((at) => leadsIn(contest, row, at))),
   )
+  const sure = leads.filter(({ isSure }) => isSure)
+  if (sure.length > 0) return sureSentence(contest, sure)
+
+  const [possible] = leads
+  if (possible === undefined) return withoutLead(contest)
+  return { clauses: [['No sure winner: '], ...pairClauses(contest, possible, leads)], row: possible.row }
 }
 
-/** Headlines first, then differences from the baseline, then the largest. */
+/** The higher the better, and equal ratios are equal distances. */
+function meritOf({ samples, metric }: GridRow, at: number): number {
+  return Math.log(Math.max(samples[at]?.value ?? 0, 1e-9)) * (metricOf(metric)?.better === 'higher' ? 1 : -1)
+}
+
+function leaderOf({ candidates }: Contest, row: GridRow): number {
+  const having = candidates.filter((at) => row.samples[at])
+  return having.sort((a, b) => meritOf(row, b) - meritOf(row, a))[0] ?? 0
+}
+
+/** Between one column and all others. */
+function leadsIn({ candidates, tests }: Contest, row: GridRow, one: number): Lead[] {
+  return (candidates.includes(one) ? candidates : []).flatMap((rival) => {
+    // In the order of the table, so that a difference from the baseline is that of its cell.
+    const left = Math.min(one, rival)
+    const right = Math.max(one, rival)
+    const base = row.samples[left]
+    const other = row.samples[right]
+    if (left === right || !base || !other) return []
+
+    const { answer, isSure, source } = differenceOf(row, base, other, tests)
+    const [winner, loser] = answer === 'better' ? [right, left] : [left, right]
+    return isChange(answer) ? { row, winner, loser, isSure, source } : []
+  })
+}
+
+/** At depth 1, the headline is the mean latency. Its rate says the same, and gives the number for "faster". */
+function isSpeed({ role, metric, step }: GridRow): boolean {
+  const isOfDepthOne = role === 'further' && step.newest.headline === 'mean' && step.ops.length === 1
+  return metricOf(metric)?.isRate === true && (role === 'headline' || isOfDepthOne)
+}
+
+function isMain({ row }: Lead): boolean {
+  return row.role === 'headline' || isSpeed(row)
+}
+
+/** Sure ones first, then headlines, then differences from the baseline, then the largest. */
 function byWeight(leads: readonly Lead[]): Lead[] {
-  const rankOf = ({ row, winner, loser }: Lead): number =>
-    2 * ['headline', 'further', 'twin'].indexOf(row.role) + Number(winner !== 0 && loser !== 0)
-  const sizeOf = ({ row, winner, loser }: Lead): number => (meritOf(row, winner) ?? 0) - (meritOf(row, loser) ?? 0)
+  const rankOf = (lead: Lead): number =>
+    8 * Number(!lead.isSure) +
+    4 * Number(!isMain(lead)) +
+    2 * Number(lead.winner !== 0 && lead.loser !== 0) +
+    Number(lead.row.metric === 'mean' || lead.row.role === 'twin')
+  const sizeOf = ({ row, winner, loser }: Lead): number => meritOf(row, winner) - meritOf(row, loser)
 
   return leads.toSorted((a, b) => rankOf(a) - rankOf(b) || sizeOf(b) - sizeOf(a))
 }
 
-/** "better than old in the rate of read (+30 %, 130 against 100 ops/s)", from the side of `subject`. */
-function leadText(grid: Grid, { row, winner, loser }: Lead, subject: number): string {
-  const rival = subject === winner ? loser : winner
-  const own = row.samples[subject]?.value ?? 0
-  const other = row.samples[rival]?.value ?? 0
+function sureSentence(contest: Contest, sure: readonly Lead[]): Sentence {
+  // Further figures, such as the p99, only choose the favourite if no headline differs.
+  const deciding = sure.some(isMain) ? sure.filter(isMain) : sure
+  const favourite = favouriteOf(contest, deciding)
+  const own = byWeight(contest.rows.flatMap((row) => leadsIn(contest, row, favourite)))
+  const [first] = own
+  if (first === undefined) return withoutLead(contest)
 
-  const change = other === 0 ? '' : `${formatChange(own / other - 1)}, `
-  const values = `${formatValue(own, unitOf(row))} against ${withUnit(other, unitOf(row))}`
-  return `${subject === winner ? 'better' : 'worse'} than ${nameOf(grid, rival)} in ${figureText(row)} (${change}${values})`
-}
+  const best = isBest(contest, favourite, own) ? favourite : undefined
+  const clauses = pairClauses(contest, first, own)
+  const subject = Math.max(first.winner, first.loser)
+  const losses = sure.filter(({ winner }) => winner === 0)
+  const behind = losses.map(({ loser }) => loser).filter((at) => at !== subject)
 
-/** The first lead with its figures, and the other steps by name. */
-function leadsText(grid: Grid, [first, ...others]: readonly Lead[], subject: number): string {
-  if (first === undefined) return ''
-
-  const rows = others.map(({ row }) => row).filter(({ step }) => step !== first.row.step)
-  return `${leadText(grid, first, subject)}${rows.length === 0 ? '' : ` and in ${figuresText(rows)}`}`
-}
-
-/** How the favourite does against the others. */
-interface Standing {
-  readonly best: number
-  /** Its sure leads, and those of others over it. The weightiest come first. */
-  readonly wins: readonly Lead[]
-  readonly losses: readonly Lead[]
-  /** The same for leads that may be chance. */
-  readonly possibleWins: readonly Lead[]
-  readonly possibleLosses: readonly Lead[]
-  /** The columns that it doesn't surely beat. */
-  readonly rivals: readonly number[]
-  /** `split`: another column wins a row that weighs as much. */
-  readonly result: 'best' | 'leads' | 'split'
-}
-
-function standingOf(contest: Contest, sure: readonly Lead[]): Standing {
-  // Further figures, such as the p99, only choose the winner if no headline differs.
-  const isOfHeadline = ({ row }: Lead): boolean => row.role === 'headline'
-  const isByHeadlines = sure.some(isOfHeadline)
-  const decides = (lead: Lead): boolean => isOfHeadline(lead) || !isByHeadlines
-  const best = favouriteOf(contest, sure.filter(decides))
-
-  const own = byWeight(contest.rows.filter(isMeasured).flatMap((row) => leadsIn(contest, row, [best])))
-  const wins = own.filter(({ winner, isSure }) => isSure && winner === best)
-  const losses = own.filter(({ loser, isSure }) => isSure && loser === best)
-  const possibleWins = own.filter(({ winner, isSure }) => !isSure && winner === best)
-  const possibleLosses = own.filter(({ loser, isSure }) => !isSure && loser === best)
-
-  const beaten = new Set(wins.filter(decides).map(({ loser }) => loser))
-  const rivals = contest.candidates.filter((at) => at !== best && !beaten.has(at))
-  const standing = { best, wins, losses, possibleWins, possibleLosses, rivals }
-  if (losses.some(decides)) return { ...standing, result: 'split' }
-
-  // A gain in the p99 doesn't make a winner of a group whose rate may be worse.
-  const isOpen = ({ role, cells }: GridRow): boolean =>
-    role === 'headline' && contest.candidates.some((at) => cells[at]?.difference?.answer === 'unknown')
-  const isContested = !isByHeadlines && (possibleLosses.some(isOfHeadline) || contest.rows.some(isOpen))
-  return { ...standing, result: rivals.length > 0 || isContested ? 'leads' : 'best' }
-}
-
-function sureSentence(contest: Contest, sure: readonly Lead[], leads: readonly Lead[]): Sentence {
-  const standing = standingOf(contest, sure)
-  const { best, wins, losses, possibleLosses, result } = standing
-  const clauses = [openingOf(contest, standing) + lossClause(contest, standing), ...rivalClauses(contest, standing)]
-
-  const named = best === 0 ? wins[0]?.loser : best
-  const behind = byWeight(sure.filter(({ winner, loser }) => winner === 0 && loser !== named))
-  if (behind.length > 0) {
-    const losers = namesOf(
-      contest,
-      behind.map(({ loser }) => loser),
-    )
-    clauses.push(`${losers} did worse than ${nameOf(contest, 0)} in ${figuresText(behind.map(({ row }) => row))}`)
+  const { length } = contest.candidates
+  if (length > 2) {
+    const who = best === subject ? 'it is' : `${nameOf(contest, favourite)} is`
+    clauses.push(['', `; ${best === undefined ? 'none is surely' : who} the best of ${length} groups`])
   }
+  if (behind.length > 0) clauses.push(['', `; ${namesOf(contest, behind)} fell behind ${nameOf(contest, 0)}`])
 
-  const doubts = possibleLosses
-    .map(({ row }) => row)
-    .filter((row) => isTelling(row) && !losses.some((one) => one.row === row))
-  if (doubts.length > 0) clauses.push(`${nameOf(contest, best)} is possibly behind in ${figuresText(doubts)}`)
-  clauses.push(...possibleClause(byWeight(leads), [...sure, ...possibleLosses]))
-
-  const gain = result === 'best' && losses.length === 0 ? 'good' : 'warning'
-  return {
-    text: clauses.join('; '),
-    tone: best === 0 ? 'bad' : gain,
-    row: wins[0]?.row,
-    best: result === 'best' ? best : undefined,
-  }
+  const isClearGain = own.every(({ winner, isSure }) => winner === subject || !isSure)
+  const gain = isClearGain && (best !== undefined || (length === 2 && isMain(first))) ? 'good' : 'warning'
+  return { clauses, tone: first.winner === 0 ? 'bad' : gain, row: first.row, best }
 }
 
 /** Of the columns that lead somewhere, the one that is nearest to the leaders of these rows. */
 function favouriteOf(contest: Contest, leads: readonly Lead[]): number {
   const tops = [...new Set(leads.map(({ row }) => row))].map((row) => ({
     row,
-    top: meritOf(row, leaderOf(contest, row)[0] ?? 0) ?? 0,
+    top: meritOf(row, leaderOf(contest, row)),
   }))
 
   const scores = [...new Set(leads.map(({ winner }) => winner))].map((at) => {
-    const gaps = tops.flatMap(({ row, top }) => (row.samples[at] ? top - (meritOf(row, at) ?? 0) : []))
+    const gaps = tops.flatMap(({ row, top }) => (row.samples[at] ? top - meritOf(row, at) : []))
     return { at, gap: sum(gaps) / gaps.length }
   })
   return scores.sort((a, b) => a.gap - b.gap)[0]?.at ?? 0
 }
 
-/** Differences from the baseline are told as the table has them: as a gain or a loss of the other group. */
-function openingOf(grid: Grid, { best, wins, result }: Standing): string {
-  const loser = wins[0]?.loser ?? 0
-  const subject = best === 0 ? loser : best
-  const lead = leadsText(
-    grid,
-    wins.filter((one) => one.loser === loser),
-    subject,
+/** The seconds of a single run can't see how much runs vary, so they make no best. `leads`: all of this column, and over it. */
+function isBest({ candidates, columns, rows }: Contest, at: number, leads: readonly Lead[]): boolean {
+  const column = columns[at]
+  const headlines = rows.filter(({ role }) => role === 'headline')
+  const isComplete = headlines.every(({ cells }) => candidates.every((one) => cells[one]))
+  if (column === undefined || stateOf(column) !== 'passed' || !isComplete) return false
+  if (leads.some((lead) => lead.loser === at && (lead.isSure || isMain(lead)))) return false
+
+  // A gain in the p99 doesn't make a winner of a group whose rate may be worse.
+  const isOpen = headlines.some(({ cells }) => candidates.some((one) => cells[one]?.difference?.answer === 'unknown'))
+  const wins = leads.filter((lead) => lead.isSure && (isMain(lead) || !isOpen))
+  const beaten = new Set(
+    wins.filter(({ source }) => source === 'runs' || source === 'repeat').map(({ loser }) => loser),
   )
-  if (result === 'split') return `No group wins everywhere: ${nameOf(grid, subject)} is ${lead}`
-
-  const claim = `${nameOf(grid, best)} ${result === 'best' ? 'is the best' : 'leads'}`
-  return `${claim}: ${subject === best ? 'it' : nameOf(grid, subject)} is ${lead}`
+  return beaten.size === candidates.length - 1
 }
 
-function lossClause(grid: Grid, { best, losses }: Standing): string {
-  const texts = [...Map.groupBy(losses, ({ winner }) => winner)].map(([winner, own]) =>
-    best === 0 ? `${nameOf(grid, winner)} is ${leadsText(grid, own, winner)}` : leadsText(grid, own, best),
-  )
-  return texts.length === 0 ? '' : `, but ${listed(texts, 3)}`
+/** Tells the two columns of `first` as the table does: as a gain or a loss of the later one. `leads`: the weightiest first. */
+function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Clause[] {
+  const { winner, loser, row } = first
+  const subject = Math.max(winner, loser)
+  const opening = (labelWords?: number): string =>
+    `${nameOf(contest, subject, labelWords)} is ${changeText(first)} than ${nameOf(contest, Math.min(winner, loser), labelWords)}`
+
+  // "Faster" only counts the loads whose headline agrees.
+  const alike = leads.filter((one) => one.winner === winner && one.loser === loser && one.isSure === first.isSure)
+  const more = stepsIn(alike.filter((one) => isMain(one) || !isMain(first))).size - 1
+  const shared = contest.rows.filter(({ cells }) => cells[winner] && cells[loser]).map((one) => ({ row: one }))
+  const loads = stepsIn(shared.filter((one) => one.row.role === 'headline' || !isMain(first))).size
+
+  const clauses: Clause[] = [
+    [opening(), `${opening()} in ${whereText(row)}`, `${opening(WORDS_MAX / 4)} in ${whereText(row)}`],
+  ]
+  if (more > 0) clauses.push(['', `, and in ${more} more of ${plural(loads, 'load')}`])
+
+  const opposite = leads.filter((one) => one.winner === loser && one.loser === winner)
+  const [against] = opposite
+  if (against === undefined) return clauses
+
+  const brief = `, but ${against.isSure ? '' : 'possibly '}${against.winner === subject ? 'better' : 'worse'} elsewhere`
+  const full = `, but ${changeText(against)} in ${against.row.step === row.step ? figureText(against.row, 'that load') : whereText(against.row)}`
+  const others = stepsIn(opposite.filter(({ isSure }) => isSure === against.isSure)).size - 1
+  return [...clauses, [brief, full, others > 0 ? `${full} and ${others} more` : full]]
 }
 
-function rivalClauses(grid: Grid, { best, rivals, wins, possibleWins, result }: Standing): string[] {
-  if (result === 'split') return []
+/** "91 % faster" or "possibly 30 % worse", from the side of the later column. */
+function changeText({ row, winner, loser, isSure }: Lead): string {
+  const own = row.samples[Math.max(winner, loser)]?.value ?? 0
+  const other = row.samples[Math.min(winner, loser)]?.value ?? 0
+  const amount = other === 0 ? '' : `${formatPercent(Math.abs(own / other - 1))} `
 
-  const led = new Set([...wins, ...possibleWins].map(({ loser }) => loser))
-  const byRelation = Map.groupBy(rivals, (at) => (led.has(at) ? 'is possibly ahead of' : 'shows no lead over'))
-  return [...byRelation].map(([relation, own]) => `${nameOf(grid, best)} ${relation} ${namesOf(grid, own)}`)
+  const [better, worse] = isSpeed(row) ? ['faster', 'slower'] : ['better', 'worse']
+  return `${isSure ? '' : 'possibly '}${amount}${winner > loser ? better : worse}`
 }
 
-/** The steps that differ in the table, but may do so by chance. `told`: what the sentence already has. */
-function possibleClause(leads: readonly Lead[], told: readonly Lead[]): string[] {
-  const steps = new Set(told.map(({ row }) => row.step))
-  const rows = leads.map(({ row }) => row).filter(({ step }) => !steps.has(step))
-
-  return rows.length === 0 ? [] : [`a difference is also possible in ${figuresText(rows)}`]
+function whereText(row: GridRow): string {
+  return isSpeed(row) ? loadText(row) : figureText(row)
 }
 
 function withoutLead(contest: Contest): Sentence {
-  const { candidates } = contest
-  const rows = contest.rows.filter(isMeasured)
-
+  const { candidates, rows } = contest
   const open = openQuestionIn(rows, candidates)
-  if (open !== null) return { ...open, text: `No clear winner: ${open.text}` }
+  if (open !== null) return { ...open, clauses: [['No clear winner'], ...open.clauses] }
 
   const isComplete = candidates[0] === 0 && rows.every(({ cells }) => candidates.every((at) => cells[at]))
-  if (!isComplete) return { text: 'No clear winner: the figures that can be matched show no lead', tone: 'warning' }
+  if (!isComplete)
+    return { clauses: [['No clear winner: the figures that can be matched show no lead']], tone: 'warning' }
 
-  const names =
-    candidates.length === 2 ? candidates.map((at) => nameOf(contest, at)).join(' and ') : namesOf(contest, candidates)
-  return { text: `${names} are the same: every figure is within 5 % of the baseline` }
+  const names = candidates.length === 2 ? namesOf(contest, candidates) : `${candidates.length} groups`
+  return { clauses: [[`${names} are the same`], ['', ': every figure is within 5 % of the baseline']] }
 }

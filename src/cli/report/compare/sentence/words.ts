@@ -1,19 +1,13 @@
 /** The phrases that the first sentences share. Pure. */
 
 import { metricOf, type Unit } from '../../../model/mod.ts'
-import { formatChange, formatValue, listed } from '../../../shared/format.ts'
-import type { Line } from '../../shown.ts'
-import { type GridRow, isTelling } from '../rows.ts'
+import { formatChange, formatValue } from '../../../shared/format.ts'
+import type { Grid, GridRow } from '../rows.ts'
 import type { Interval } from '../statistics.ts'
-import type { Figure } from '../table/matching.ts'
+import type { Figure, MatchedStep } from '../table/matching.ts'
+import { abridged, type Sentence } from './clauses.ts'
 
-/** Without its full stop. */
-export interface Sentence extends Line {
-  /** The row that it begins with. */
-  readonly row?: GridRow | undefined
-  /** The column that it calls the best. */
-  readonly best?: number | undefined
-}
+const LOAD_WORDS_MAX = 14
 
 export function titleOf({ metric }: Pick<Figure, 'metric'>): string {
   return { ops: 'rate', mean: 'mean latency', errors: 'share of errors' }[metric] ?? metricOf(metric)?.title ?? metric
@@ -27,16 +21,32 @@ export function withUnit(value: number, unit: Unit): string {
   return `${formatValue(value, unit)}${unit === 'ops/s' ? ' ops/s' : ''}`
 }
 
-/** "the rate of read-8", or in a mix "the put p99 of mixed". */
-export function figureText(figure: Figure): string {
-  const { step, op } = figure
-  return `the ${op !== null && step.ops.length > 1 ? `${op} ` : ''}${titleOf(figure)} of ${step.name}`
+/** In quotes. Long names that only differ in the middle become "group 2". */
+export function nameOf({ columns }: Grid, at: number, wordsMax?: number): string {
+  const name = abridged(columns[at]?.name ?? '', wordsMax)
+  return columns.some((other, index) => index !== at && abridged(other.name, wordsMax) === name)
+    ? `group ${at + 1}`
+    : `"${name}"`
 }
 
-/** Names each step once, by its first figure. */
-export function figuresText(figures: readonly Figure[]): string {
-  const byStep = [...Map.groupBy(figures, ({ step }) => step).values()]
-  return listed(byStep.flatMap((own) => own.slice(0, 1)).map(figureText))
+export function namesOf(grid: Grid, columns: readonly number[]): string {
+  const [first = 0, second, ...more] = new Set(columns)
+  if (second === undefined) return nameOf(grid, first)
+  return `${nameOf(grid, first)} and ${more.length === 0 ? nameOf(grid, second) : `${more.length + 1} more`}`
+}
+
+export function loadText({ step }: Figure): string {
+  return abridged(step.words, LOAD_WORDS_MAX)
+}
+
+/** "the rate of 4 KiB gets at depth 8", or in a mix "the put p99 of …". */
+export function figureText(figure: Figure, load = loadText(figure)): string {
+  const { step, op } = figure
+  return `the ${op !== null && step.ops.length > 1 ? `${op} ` : ''}${titleOf(figure)} of ${load}`
+}
+
+export function stepsIn(found: readonly { readonly row: Figure }[]): Set<MatchedStep> {
+  return new Set(found.map(({ row }) => row.step))
 }
 
 /** "-8 to +3 %". An end near 0 or 5 % gets a decimal, because the answer depends on its side. */
@@ -67,14 +77,12 @@ export function openQuestionIn(rows: readonly GridRow[], columns: readonly numbe
 
   const { row, change, interval } = first
   const range = interval === null ? 'but the runs are too few and too short' : `within ${intervalText(interval)}`
-  const question = `can't tell for ${figureText(row)} (${change === null ? 'up from 0' : formatChange(change)}, ${range})`
-  const others = new Set(open.map((one) => one.row).filter((one) => one !== row && isTelling(one))).size
-  const text = others === 0 ? question : `${question} and ${others} more`
+  const question = `: can't tell for ${figureText(row)}`
+  const full = `${question} (${change === null ? 'up from 0' : formatChange(change)}, ${range})`
+  if (row.role === 'headline') return { clauses: [['', question, full]], row }
 
-  const headlines = rows.filter(({ role, cells }) => role === 'headline' && columns.some((at) => cells[at]?.difference))
-  if (row.role === 'headline' || headlines.length === 0) return { text, row }
-
-  return {
-    text: `${text}; ${headlines.length === 1 ? figuresText(headlines) : 'the first figure of each stage'} is within 5 %`,
-  }
+  const hasHeadlines = rows.some(
+    ({ role, cells }) => role === 'headline' && columns.some((at) => cells[at]?.difference),
+  )
+  return { clauses: [['', question, full], hasHeadlines ? ['', '; the first figure of each load is within 5 %'] : []] }
 }
