@@ -9,7 +9,7 @@ import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
 import { persistenceFor } from './lanes/bulk-work.ts'
 import { untilBeat } from './lanes/counters/beats.ts'
-import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder, SUM, takenIn, WARM } from './lanes/counters/board.ts'
+import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder } from './lanes/counters/board.ts'
 import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/details.ts'
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
@@ -18,7 +18,7 @@ import { hasHugeBuffers } from './lanes/huge-pages.ts'
 import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
 import { blockUntilLeased, lacksLease } from './lanes/lane-lease.ts'
-import { hasJobs, isPaced, isWorkload } from './lanes/lane-plan.ts'
+import { hasJobs, isWorkload } from './lanes/lane-plan.ts'
 import type { LoadEntry } from './lanes/load/load.ts'
 import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
@@ -28,6 +28,7 @@ import { renewerThrough } from './lanes/renewals.ts'
 import { runRequests } from './lanes/request-lane.ts'
 import { RowLane } from './lanes/row-lane.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
+import { spunMs } from './lanes/spinning.ts'
 import { noteStop } from './lanes/stop-time.ts'
 import { profileOfLane } from './lanes/tenants.ts'
 import { ContentPools } from './shared/contents/content.ts'
@@ -51,9 +52,6 @@ const port = parentPort
 const renew = renewerThrough(port)
 // Later threads use the code that the first one has compiled.
 if ('flushCompileCache' in module) module.flushCompileCache()
-
-/** Average number of running operations from which they count as simultaneous. */
-const TOGETHER_MIN = 1.2
 
 const BEAT_MS = 200
 /** How often a thread that waits for its start lets its timers run, ms. */
@@ -325,7 +323,7 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
     for (const { lane } of open) lane.recorder.set(HEAD.SEEN_AT, seenAt)
     if (news.sendIfDue()) for (const lane of open) lane.noteThreadTimes()
     if (load === null || !isWorkload(job.work)) continue
-    Atomics.store(takenIn(control), 0, BigInt(load.memory.taken))
+    load.memory.copyAllowances()
     for (const position of state.entries.keys()) cursors[position] = load.memory.cursorOf(position)
   }
   native()?.urgency(0)
@@ -340,16 +338,10 @@ function startLoad({ job, entries }: JobState): RunningLoad | null {
 }
 
 async function runTogether(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
-  const { control, timing, outcome, job } = state
+  const { control, timing, outcome } = state
   waitFor(timing.startAt, control)
   if (Atomics.load(control, CONTROL.STOP) !== 0) return
-  const [busy, startedAt] = [measureThread(), performance.now()]
-  outcome.busy = () => {
-    // Lanes wait for their next start by running the event loop, which would look like work.
-    if (isPaced(job.work) || job.accelerators !== null) return 0
-    // If operations ran one after another, they didn't have to wait for the thread.
-    return workedMs(lanes) > TOGETHER_MIN * (performance.now() - startedAt) ? busy() : 0
-  }
+  outcome.busy = measureThread(spunMs)
   await Promise.all(
     lanes.map(({ lane, script }, at) => {
       script.begin()
@@ -359,17 +351,6 @@ async function runTogether(state: JobState, lanes: readonly Seated[], threads: L
   )
   const share = outcome.busy()
   outcome.busy = () => share
-}
-
-/** Sum of all latencies, ms. */
-function workedMs(lanes: readonly Seated[]): number {
-  let ns = 0
-  for (const { lane } of lanes) {
-    const { sums, warm } = lane.board
-    for (let at = SUM.NS; at < sums.length; at += SUM.LENGTH) ns += sums[at] ?? 0
-    for (let at = WARM.NS; at < warm.length; at += WARM.LENGTH) ns += warm[at] ?? 0
-  }
-  return ns / 1e6
 }
 
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */

@@ -22,6 +22,7 @@ import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { LaneSizes, RingPlan } from '../system/queue.ts'
+import type { Allowance } from './counters/allowances.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 import type { WriteProgress } from './counters/write-progress.ts'
@@ -148,6 +149,8 @@ export interface ReplayPart {
 export const NOTED_LENGTH = 3
 
 export interface LaneSeat extends BoardMemory {
+  /** Undefined without a limit of operations. */
+  readonly allowance?: Allowance | undefined
   /** Position among the lanes of the stage. */
   readonly index: number
   /** Positions of the ops that this lane performs in a workload. */
@@ -302,7 +305,7 @@ export interface ThreadFacts {
   /** Totals of this thread. They replace the errors sent before. */
   readonly errors: readonly ErrorCount[]
   readonly diagnostics: readonly AgentCause[]
-  /** Share of the time in which the thread was busy, 0..1. 0 if no request had to wait for it, null if unknown. */
+  /** Share of the time in which the thread was busy, 0..1. 0 if it sends no requests, null if unknown. */
   readonly busy: number | null
   readonly endpoints: readonly CountedEndpoint[]
   readonly addresses: readonly CountedEndpoint[]

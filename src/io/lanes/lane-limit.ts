@@ -43,7 +43,8 @@ const ROWS_MIN = 64
 /** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
 const ROWS_OF_ALL = 32_768
 
-const format = (count: number): string => count.toLocaleString('en-US')
+/** As "8,192". `toLocaleString` would load the locale data, which takes each agent 30 ms. */
+const format = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
 
 /** The limit on any host. It counts the lanes of all lane groups together. */
 export function fileLanesLimit(isDirectBlocks: boolean): LaneLimit {

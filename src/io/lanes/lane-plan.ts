@@ -9,8 +9,10 @@ import { movesData, OPERATIONS } from '../shared/operations.ts'
 import { hashNumbers } from '../shared/random.ts'
 import { bytesPerSecondOf, isFixedRate } from '../shared/rates.ts'
 import { newSchedule, type SharedSchedule } from '../shared/schedule.ts'
+import { total } from '../shared/total.ts'
 import type { ExecuteWork, RateSpec, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { asFolder, isRemote } from '../shared/uri.ts'
+import { type Allowance, newAllowances } from './counters/allowances.ts'
 import { jobSeats } from './job-seats.ts'
 import type { LaneSeat, LaneWork } from './jobs.ts'
 
@@ -144,19 +146,37 @@ export function lanesOf(
   context: StageContext,
   possible: number,
   jobs?: number,
-): Pick<LaneSeat, 'ops' | 'schedule' | 'peers' | 'inJob' | 'turn'>[] {
+): Pick<LaneSeat, 'ops' | 'schedule' | 'allowance' | 'peers' | 'inJob' | 'turn'>[] {
   const groups = laneGroups(work, context)
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
+  const allowances = allowancesOf(work, groups)
   const seats = groups.flatMap(({ ops, rate, lanes, credentials }, group) => {
+    const allowance = allowances[group]
     const schedule = isWorkload(work) ? scheduleOf({ ops, rate }, group, context, work) : undefined
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
-    return jobSeats(count, jobs).map((inJob, index) => ({ ops, schedule, peers: { index, count }, inJob, credentials }))
+    return jobSeats(count, jobs).map((inJob, index) => ({
+      ops,
+      schedule,
+      allowance,
+      peers: { index, count },
+      inJob,
+      credentials,
+    }))
   })
 
   // With the profiles a, b, c and two lanes each, the first agent uses a and b, and the second c and a.
   return byTenant(seats).flatMap((own) =>
     own.map(({ credentials: _, ...seat }, at) => ({ ...seat, turn: context.agentIndex * own.length + at })),
   )
+}
+
+/** One for each group. None without a limit of operations. */
+function allowancesOf(work: LaneWork, groups: readonly LaneGroup[]): (Allowance | undefined)[] {
+  if (!isWorkload(work) || work.opsMax === null) return []
+
+  const entries = groups.map(({ ops }) => ops.flatMap((position) => work.ops[position] ?? []))
+  const byName = newAllowances(entries.flat(), work.opsMax)
+  return entries.map(([first]) => byName.get(first?.laneGroup))
 }
 
 /** Each group, agent and stage has other times. Undefined without a fixed rate. */
@@ -186,10 +206,15 @@ export function isPaced(work: LaneWork): boolean {
 export function slotsFor(work: LaneWork): number {
   // Puts of all sizes, and one operation that moves no data.
   if (!isWorkload(work)) return 1 + BUCKETS
-  const rows = new Map(work.ops.map(({ op, name }) => [`${op} ${name}`, op]))
-  let slots = 0
-  for (const op of rows.values()) slots += op === 'put' ? bucketsOfPuts(work) : movesData(op) ? BUCKETS : 1
-  return slots
+  const rows = Map.groupBy(work.ops, ({ op, name }) => `${op} ${name}`)
+  return total([...rows.values()], (entries) => Math.max(...entries.map((entry) => bucketsOf(entry, work))))
+}
+
+function bucketsOf({ op, blockBytes }: WorkloadOp, work: ExecuteWork): number {
+  if (op === 'put') return bucketsOfPuts(work)
+  if (!movesData(op)) return 1
+  // A short file has a smaller block.
+  return OPERATIONS[op].isOnBlocks && blockBytes !== undefined ? bucketOf(blockBytes) + 1 : BUCKETS
 }
 
 function bucketsOfPuts(work: ExecuteWork): number {

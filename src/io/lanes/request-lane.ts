@@ -14,6 +14,7 @@ import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd, untilLeased } from './lane-lease.ts'
 import { RequestProgress, showNothing, showRow } from './lane-progress.ts'
 import { errorOf } from './row-errors.ts'
+import { spinUntil } from './spinning.ts'
 
 /** How often a lane looks whether it may continue, ms. */
 const LOOK_MS = 1
@@ -22,7 +23,6 @@ const COARSE_MS = 2
 /** A pausing lane notices a stop within this time, ms. */
 const PAUSE_MS_MAX = 100
 
-const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 /** `thread`: for operations on files, which a stage with S3 may have too. */
@@ -120,7 +120,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
 async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
   for (let left = at - performance.now(); left > 0 && !isStopped(lane); left = at - performance.now()) {
     if (left > COARSE_MS) await pause(Math.min(left - 1, PAUSE_MS_MAX))
-    else await nextTurn()
+    else await spinUntil(() => performance.now() >= at || isStopped(lane))
   }
 }
 
@@ -197,13 +197,19 @@ async function performRow(op: Operation, thread: FileThread | null, lane: LaneCo
   store.write(op, queue, queue.extra)
   queue.resume(HALT.AGAIN, 0)
   thread.wake()
-  for (let looks = 0; !queue.isHalted; looks++) {
+
+  const hasEnded = (): boolean => {
+    if (queue.isHalted) return true
     const mustStop = isStopped(lane) && lacksLease(lane)
     queue.renew(leaseEnd(lane))
     if (mustStop) queue.stop()
     showRow(lane, queue)
-    await (looks < LOOKS_MAX ? nextTurn() : pause(LOOK_MS))
+    return false
   }
+  let looks = 0
+  await spinUntil(() => looks++ === LOOKS_MAX || hasEnded())
+  while (!hasEnded()) await pause(LOOK_MS)
+
   showNothing(lane)
   store.end?.(op)
   op.begunAt = queue.times[at + ROW.BEGUN] as number

@@ -105,7 +105,7 @@ export class RowLane {
   /** They are only needed for results, so not at each turn. */
   noteThreadTimes(): void {
     this.lane.recorder.set(HEAD.TURN_MS, this.#queue.time(MARK_TIME.WAITED))
-    this.lane.recorder.set(HEAD.RING_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
+    this.lane.recorder.set(HEAD.THREAD_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
     this.lane.recorder.set(HEAD.RING_HELD_UP, this.#queue.time(MARK_TIME.UNAIDED))
   }
 

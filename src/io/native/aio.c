@@ -22,8 +22,8 @@ static int32_t submit(Aio *aio, struct iocb request) {
   return taken < 0 ? taken : 0;
 }
 
-static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool is_last) {
-  (void)is_last;
+static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool may_wait) {
+  (void)may_wait;
   return submit((Aio *)q, (struct iocb){
     .aio_data = number,
     .aio_lio_opcode = r->kind == WRITE ? IOCB_CMD_PWRITE : IOCB_CMD_PREAD,

@@ -8,12 +8,14 @@ void ring_doorbell(int doorbell) {
 
 static void set_at_once(const Deputy *d, bool at_once) {
   d->lane->must_not_wait = at_once;
+  d->lane->tallies.shared = at_once ? d->of_ring : 0;
   d->lane->io.at_once = at_once && d->opens_files;
   d->lane->folders.at_once = at_once && d->opens_files;
 }
 
-void appoint_deputy(Deputy *d, Lane *l, int doorbell, bool opens_files) {
+void appoint_deputy(Deputy *d, Lane *l, Histograms *of_ring, int doorbell, bool opens_files) {
   d->lane = l;
+  d->of_ring = of_ring;
   d->doorbell = doorbell;
   d->opens_files = opens_files;
   l->io.is_in_ring = true;

@@ -14,6 +14,7 @@ enum Errand {
 
 typedef struct {
   Lane *lane;
+  Histograms *of_ring;
   int doorbell; // an eventfd, which it rings after each errand
   bool opens_files; // otherwise the ring's thread waits for opens, so that the blocks of its job stay in order
   Row *row;
@@ -22,7 +23,7 @@ typedef struct {
 } Deputy;
 
 /** From now on, the lane's calls don't wait for the storage unless the deputy makes them. */
-void appoint_deputy(Deputy *d, Lane *l, int doorbell, bool opens_files);
+void appoint_deputy(Deputy *d, Lane *l, Histograms *of_ring, int doorbell, bool opens_files);
 /** Does an errand in the calling thread. */
 void run_errand(Deputy *d, enum Errand errand, Row *r, int32_t got);
 /** Don't touch the lane until `is_back`. */

@@ -7,28 +7,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <linux/stat.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
-/** Never follow links, and never block on a pipe that somebody put there. */
-enum { SAFE = O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, MODE = 0666, SECTOR = 512, LARGE_PAGE = 2 << 20 };
-
-#define LAST_ERROR (-(int64_t)errno)
-
-static int open_in(int folder, const char *name, int flags) { return call(SYS_openat, folder, (long)name, flags | SAFE, MODE, 0); }
-
-/** The file is closed even if a signal interrupted this. */
-static int64_t close_file(int fd) {
-  int64_t failed = call_once(SYS_close, fd, 0, 0, 0, 0);
-  return failed == -EINTR ? 0 : failed;
-}
+enum { LARGE_PAGE = 2 << 20 };
 
 static uint64_t up(uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / unit * unit; }
 
@@ -40,47 +26,6 @@ static bool is_stopped(Files *io, uint64_t total) {
   return GET_NOW(io->marks->stop) != 0;
 }
 
-/** A system call. `is_long`: it works on so much data that it may take minutes. */
-static int64_t call_on(Files *io, bool is_long, long number, long a, long b, long c, long d) {
-  if (RARELY(is_long)) begin_long_call(io->marks, io->origin);
-  int64_t result = call(number, a, b, c, d, 0);
-  if (RARELY(is_long)) end_long_call(io->marks, io->origin);
-  return result;
-}
-
-/** Network file systems send the data only when the file is closed, and report write errors only then. */
-static int64_t finish_file(Files *io, bool is_long, int fd) {
-  if (is_long) begin_long_call(io->marks, io->origin);
-  int64_t failed = close_file(fd);
-  if (is_long) end_long_call(io->marks, io->origin);
-  return failed;
-}
-
-/** `name` null: the open file `fd` itself. */
-static int64_t look(int fd, const char *name, unsigned mask, struct statx *into) {
-  return call(SYS_statx, fd, (long)(name ? name : ""), name ? AT_SYMLINK_NOFOLLOW : AT_EMPTY_PATH, mask, (long)into);
-}
-
-/** Block devices have a size too, but statx reports 0 for them. */
-__attribute__((noinline)) static int64_t device_size(const struct statx *s) {
-  char place[64], text[32] = "";
-  snprintf(place, sizeof place, "/sys/dev/block/%u:%u/size", s->stx_rdev_major, s->stx_rdev_minor);
-  int fd = open(place, O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return LAST_ERROR;
-  int64_t sectors = 0, got = read(fd, text, sizeof text - 1);
-  close(fd);
-  for (char *c = text; got > 0 && *c >= '0' && *c <= '9'; c++) sectors = sectors * 10 + *c - '0';
-  return sectors * SECTOR;
-}
-
-static int64_t size_in(const struct statx *s) { return s->stx_size == 0 && S_ISBLK(s->stx_mode) ? device_size(s) : (int64_t)s->stx_size; }
-
-static int64_t size_of(int fd) {
-  struct statx s;
-  int64_t failed = look(fd, 0, STATX_TYPE | STATX_SIZE, &s);
-  return failed ? failed : size_in(&s);
-}
-
 /** Direct I/O bypasses the client's cache of attributes too: network file systems then ask their server. */
 static int64_t stat_file(const Row *r, const char *name) {
   struct statx s;
@@ -89,29 +34,12 @@ static int64_t stat_file(const Row *r, const char *name) {
   return failed ? failed : size_in(&s);
 }
 
-#ifndef STATX_DIOALIGN // Linux 6.1
-#define STATX_DIOALIGN 0x2000U
-#endif
-
-int known_unit(int fd) {
-  struct statx s;
-  uint32_t unit;
-  memset(&s, 0, sizeof s);
-  // The client knows the alignment. Without DONT_SYNC, a network file system may still ask its server for the other attributes.
-  int64_t failed = call(SYS_statx, fd, (long)"", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_DIOALIGN, (long)&s);
-  if (failed || !(s.stx_mask & STATX_DIOALIGN)) return -1;
-  memcpy(&unit, (const char *)&s + 156, sizeof unit); // stx_dio_offset_align
-  return unit;
-}
-
 static int unit_of(int fd) {
   int unit = known_unit(fd);
   return unit > 0 ? unit : PAGE;
 }
 
-static int direct_flag(const Row *r) { return r->flags & DIRECT ? O_DIRECT : 0; }
-
-static int open_as(const Row *r, const char *name, int flags) { return open_in(r->folder, name, flags | direct_flag(r)); }
+static int open_as(const Row *r, const char *name, int flags) { return open_in(r->folder, name, flags | DIRECT_FLAG(r)); }
 
 /** Compares what was read at `offset` with each form that the file may still have. The time for this isn't part of the row's. */
 __attribute__((noinline)) static bool compare(Files *io, Row *r, int64_t length, uint64_t offset) {
@@ -191,19 +119,6 @@ static int64_t get(Files *io, Row *r, const char *name) {
   return TRUNCATED;
 }
 
-/** The size of a file that may be written. Refuses files with several hard links, and anything that isn't a file, such as a disk. */
-static int64_t writable_size(int fd) {
-  struct statx s;
-  int64_t failed = look(fd, 0, STATX_TYPE | STATX_NLINK | STATX_SIZE, &s);
-  return failed ? failed : !S_ISREG(s.stx_mode) ? NOT_A_FILE : s.stx_nlink > 1 ? OTHER_LINKS : (int64_t)s.stx_size;
-}
-
-static int64_t check_device(int fd) {
-  struct statx s;
-  int64_t failed = look(fd, 0, STATX_TYPE, &s);
-  return failed ? failed : S_ISBLK(s.stx_mode) ? 0 : NOT_A_FILE;
-}
-
 /** The pages of up to one chunk at `offset`. `f`: the open file of a WRITE row, if the row doesn't know its size. */
 static Piece piece_at(const Files *io, const Row *r, const File *f, uint64_t offset, uint64_t left) {
   Contents c = contents_of(r, r->form);
@@ -247,90 +162,6 @@ static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint6
   return 0;
 }
 
-static int64_t release(Files *io, File *f) {
-  if (f->shared) give_file_back(io->job, f, true);
-  if (f->fd < 0) return 0;
-  if (f->needs_sync && io->at_once) return -EAGAIN;
-  int64_t failed = f->needs_sync ? call_on(io, true, SYS_fdatasync, f->fd, 0, 0, 0) : 0;
-  int64_t closed = finish_file(io, f->is_written, f->fd);
-  f->fd = -1;
-  return failed ? failed : closed;
-}
-
-int64_t close_held(Files *io) {
-  int64_t first = 0;
-  for (uint32_t i = 0; i <= io->held_count; i++) {
-    if (io->held[i].fd < 0) continue;
-    int64_t failed = release(io, &io->held[i]);
-    if (!first) first = failed;
-    note_progress(io->marks, io->origin);
-  }
-
-  File f;
-  for (Int from = 0; io->job && !io->at_once && borrow_any_file(io->job, &from, &f);) {
-    int64_t failed = release(io, &f);
-    if (!first) first = failed;
-    note_progress(io->marks, io->origin);
-  }
-  return first;
-}
-
-/** Files of different owners begin at different places, so that a few of each don't replace one another. */
-static File *place_of(Files *io, const Row *r) {
-  return &io->held[RARELY(r->owner == 0) ? io->held_count : ((int64_t)r->number + (uint32_t)r->owner * 0x9e3779b1) & (io->held_count - 1)];
-}
-
-File *held_file(Files *io, const Row *r) {
-  File *f = place_of(io, r);
-  return MOSTLY(f->fd >= 0 && f->owner == r->owner && f->number == r->number) ? f : 0;
-}
-
-/** Null also if the lane must first close its last file. */
-__attribute__((noinline)) static File *borrow_instead(Files *io, File *f, const Row *r) {
-  if (f->shared) give_file_back(io->job, f, false);
-  return f->fd < 0 && borrow_file(io->job, r, f) ? f : 0;
-}
-
-File *find_file(Files *io, const Row *r) {
-  File *f = held_file(io, r);
-  return MOSTLY(f || !io->job) ? f : borrow_instead(io, place_of(io, r), r);
-}
-
-static int64_t open_file(Files *io, File *f, const Row *r, const char *name) {
-  int flags = (r->kind == WRITE ? O_WRONLY : O_RDONLY) | direct_flag(r);
-  int fd = io->at_once ? open_at_once(r->folder, name, flags | SAFE) : open_in(r->folder, name, flags);
-  if (fd < 0) return fd;
-  bool needs_size = r->size < 0 || (io->job && r->flags & VERIFY);
-  int64_t size = r->flags & DEVICE ? check_device(fd) : r->kind == WRITE ? writable_size(fd) : needs_size ? size_of(fd) : 0;
-  if (size < 0) return close_file(fd), size;
-  *f = (File){.fd = fd, .owner = r->owner, .number = r->number, .size = size, .name = r->name, .place = r->place};
-  f->is_written = r->kind == WRITE && !(r->flags & SYNC);
-  if (r->flags & AT_RANDOM) posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
-  if (r->flags & IN_ORDER) posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
-  if (!(r->flags & DIRECT)) return 0;
-  int unit = known_unit(fd);
-  f->unit = unit > 0 ? unit : PAGE;
-  f->unit_is = unit < 0 ? IS_UNTRIED : IS_KNOWN;
-  // With O_NONBLOCK, io_uring refuses requests for devices that may wait, such as dm-crypt. No pipe can be opened for direct I/O.
-  if (io->is_in_ring) call_once(SYS_fcntl, fd, F_SETFL, O_DIRECT, 0, 0);
-  return 0;
-}
-
-__attribute__((noinline)) static int64_t hold(Files *io, File *f, const Row *r, const char *name) {
-  if (f->shared) give_file_back(io->job, f, false);
-  int64_t failed = release(io, f);
-  if (failed) return failed;
-  if (!io->job || r->owner == 0) return open_file(io, f, r, name);
-
-  lock_word(&io->job->opening);
-  if (!borrow_file(io->job, r, f)) {
-    failed = open_file(io, f, r, name);
-    if (!failed) share_file(io->job, f);
-  }
-  unlock_word(&io->job->opening);
-  return failed;
-}
-
 /** Reads are rounded up to the unit, but writes can't be. */
 static bool is_aligned(const File *f, const Row *r) {
   int64_t ends = (int64_t)r->offset | (r->kind == WRITE ? (int64_t)r->length : 0);
@@ -355,7 +186,7 @@ __attribute__((noinline)) static int64_t check_odd_block(Files *io, File *f, Row
   if (is_aligned(f, r)) return 0;
   // Some file systems would quietly go through the page cache instead.
   r->detail = f->unit;
-  release(io, f);
+  release_file(io, f);
   return MISALIGNED;
 }
 
@@ -377,11 +208,11 @@ Piece first_piece(Files *io, Row *r) {
 
 /** Opens the file of a RANGE or WRITE row unless it is open, and chooses the range if the row doesn't know the size. */
 static int64_t open_block(Files *io, Row *r, const char *name) {
-  File *f = io->current = place_of(io, r);
-  int64_t failed = held_file(io, r) ? 0 : hold(io, f, r, name);
+  int64_t failed = hold_file(io, r, name);
   if (failed) return failed;
+  File *f = io->current;
   if (RARELY(r->size < 0)) {
-    if (f->size == 0) return release(io, f), EMPTY;
+    if (f->size == 0) return release_file(io, f), EMPTY;
     pick_block(r, f);
   }
   int64_t ends = (int64_t)r->offset | (int64_t)r->length;
@@ -434,7 +265,7 @@ double end_block(Files *io, Row *r, int64_t got) {
   }
   if (is_repeated && r->kind == RANGE) got = call(SYS_pread64, f->fd, (long)io->buffer, wanted(io, r, r->length, f->unit), r->offset, 0);
   int64_t done = r->kind == RANGE ? end_read(io, r, f, got) : end_write(io, r, f, is_repeated ? 0 : got);
-  int64_t closed = r->owner == 0 || done < 0 ? release(io, f) : 0;
+  int64_t closed = r->owner == 0 || done < 0 ? release_file(io, f) : 0;
   return done >= 0 && closed ? closed : done;
 }
 
@@ -467,6 +298,15 @@ __attribute__((noinline)) static bool has_holes(const Row *r, const char *name) 
   return found;
 }
 
+/** Blocks that were only reserved count as space, but as a hole too. False if the file system doesn't say. */
+__attribute__((noinline)) static bool has_unwritten_blocks(const Row *r, const char *name) {
+  int fd = open_in(r->folder, name, O_RDONLY);
+  if (fd < 0) return false;
+  int64_t hole = call(SYS_lseek, fd, 0, SEEK_HOLE, 0, 0);
+  close_file(fd);
+  return hole >= 0 && hole < r->size;
+}
+
 /** Whether a prepare can keep the file. One that takes less space than its size is compressed, or was made with `fill: none`. */
 static bool is_there(Files *io, const Row *r, const char *name) {
   struct statx s;
@@ -474,8 +314,13 @@ static bool is_there(Files *io, const Row *r, const char *name) {
   io->was_missing = failed == -ENOENT;
   if (failed) return false;
   if (S_ISBLK(s.stx_mode)) return device_size(&s) == r->size;
-  bool may_be_hollow = (r->flags & (HOLLOW | RESERVE)) == HOLLOW;
-  return s.stx_size == r->size && (may_be_hollow || s.stx_blocks * SECTOR >= s.stx_size || !has_holes(r, name));
+  if (s.stx_size != r->size) return false;
+  if ((r->flags & (HOLLOW | RESERVE)) == HOLLOW) return true;
+  if (s.stx_blocks * SECTOR < s.stx_size) return !has_holes(r, name);
+
+  // An open costs too much for each of millions of small files, and a mounted bucket may download the file.
+  enum { SMALL_FILE = 64 << 10 };
+  return r->flags & HOLLOW || r->size <= SMALL_FILE || io->is_on_fuse || !has_unwritten_blocks(r, name);
 }
 
 /** A mounted bucket only replaces a file if the open empties it. That leaves no time to check the open file, so this checks its name. */

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 enum { LARGE_PAGE = 2 << 20 };
 
@@ -23,6 +24,7 @@ static bool join_load(Lane *l, Load *load, Int index) {
   l->chooser = new_chooser(load, index);
   const Seat *seat = AT(Seat, load, load->seats) + index;
   l->schedule = seat->schedule ? AT(Schedule, load, seat->schedule) : 0;
+  l->allowance = seat->allowance ? AT(Allowance, load, seat->allowance) : 0;
   l->io.job = seat->job_files ? AT(JobFiles, load, seat->job_files) : 0;
   l->folders = (Folders){.load = load, .lane = index, .held = calloc(load->held_folders, sizeof(Folder))};
   return l->folders.held && open_tallies(&l->tallies, keys_of(load));
@@ -30,25 +32,30 @@ static bool join_load(Lane *l, Load *load, Int index) {
 
 Lane *new_lane(Sizes s, Load *load, Int index) {
   size_t shared = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME);
-  size_t buffer_room = ((size_t)s.buffer_bytes + LARGE_PAGE - 1) / LARGE_PAGE * LARGE_PAGE;
-  size_t mapped = shared + LARGE_PAGE + (s.has_filler ? 2 : 1) * buffer_room;
+  // Blocks of one page gain nothing from large pages. Room for those would cost 8 KiB of page tables for each lane.
+  bool is_small = load && has_only_blocks_up_to(load, PAGE);
+  size_t alignment = is_small ? (size_t)getpagesize() : LARGE_PAGE;
+  size_t buffer_room = (s.buffer_bytes + alignment - 1) / alignment * alignment;
+  size_t mapped = shared + alignment + (s.has_filler ? 2 : 1) * buffer_room;
   Lane *l = calloc(1, sizeof(Lane) + (s.files + 1) * sizeof(File));
   if (!l) return 0;
-  // One mapping for the rows and the buffer, which is aligned to a large page: lanes start sooner than with two.
+  // One mapping for the rows and the buffer: lanes start sooner than with two.
   char *m = mmap(0, mapped, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (m == MAP_FAILED) return free(l), (Lane *)0;
   // If large pages are the default, each lane would take 2 MiB for its first byte.
   madvise(m, mapped, MADV_NOHUGEPAGE);
   // After a fork, older kernels give this process a copy of a page, while the device still uses the original.
   madvise(m, mapped, MADV_DONTFORK);
+  l->timer = new_timer();
+  l->occupancy.next = __builtin_inf();
   l->marks = (Marks *)m;
   l->marks->lease = __builtin_inf();
   l->rows = (Row *)(l->marks + 1);
   l->names = (void *)(l->rows + s.rows + 1);
   l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.rows - 1;
-  l->io = (Files){.marks = l->marks, .origin = s.origin, .buffer = m + shared + -(uintptr_t)(m + shared) % LARGE_PAGE,
+  l->io = (Files){.marks = l->marks, .origin = s.origin, .buffer = m + shared + -(uintptr_t)(m + shared) % alignment,
     .buffer_bytes = s.buffer_bytes, .held = (File *)(l + 1), .held_count = s.files, .expects_new = true,
-    .keeps_pages = s.keeps_pages, .is_on_fuse = s.is_on_fuse};
+    .keeps_pages = s.keeps_pages || is_small, .is_on_fuse = s.is_on_fuse};
   for (uint32_t i = 0; i <= s.files; i++) l->io.held[i].fd = -1;
   if (load && !join_load(l, load, index)) return free_lane(l), (Lane *)0;
   if (s.has_filler && start_filler(&l->filler, l->io.buffer + buffer_room)) l->io.filler = &l->filler;
@@ -69,11 +76,19 @@ void free_lane(Lane *l) {
 static bool is_over(const Lane *l, double at) { return RARELY(at >= l->marks->deadline) || RARELY(GET_NOW(l->marks->stop) != 0); }
 
 /** Sleeps most of the way. A stop ends the wait. Returns the time. */
-__attribute__((noinline, cold)) static double wait_until(const Lane *l, double start) {
+__attribute__((noinline, cold)) static double wait_until(Lane *l, double start) {
   SET(l->marks->busy, 0);
   double t = clock_of(l);
-  for (double left; (left = (start - t) * 1e6) > 0 && !atomic_load(&l->marks->stop); t = clock_of(l)) {
-    if (left > SPIN_NS) sleep_ns(left - SPIN_NS < NAP_NS ? left - SPIN_NS : NAP_NS);
+  if (start > t) begin_wait(&l->timer);
+  while (t < start && !atomic_load(&l->marks->stop)) {
+    double before = t;
+    double ns = (start - t) * 1e6 - l->timer.spin_ns;
+    if (ns > NAP_NS) ns = NAP_NS;
+    if (ns > 0) sleep_ns(ns);
+
+    t = clock_of(l);
+    if (ns > 0) note_sleep(&l->timer, ns, (t - before) * 1e6);
+    else l->timer.spun_ns += (t - before) * 1e6;
   }
   return t;
 }
@@ -235,21 +250,21 @@ static bool choose_row(Lane *l, Row *r) {
   return true;
 }
 
-/** Counts the lane's next row against `ops_max`, unless it belongs to the warm-up. False if no more rows are allowed. */
+/** Counts the lane's next row against its allowance, unless it belongs to the warm-up. False if no more rows are allowed. */
 static bool admit(Lane *l, double due, double t) {
   l->is_warm = is_in_warmup(l->marks, due, t);
   if (l->is_warm) return true;
-  if (atomic_fetch_add(&l->load->taken, 1) < l->load->ops_max) return true;
-  atomic_fetch_sub(&l->load->taken, 1);
+  if (atomic_fetch_add(&l->allowance->taken, 1) < l->allowance->most) return true;
+  atomic_fetch_sub(&l->allowance->taken, 1);
   return false;
 }
 
 /** Undoes `admit` for a row that isn't performed. */
 static void give_back(Lane *l) {
-  if (!l->is_warm) atomic_fetch_sub(&l->load->taken, 1);
+  if (!l->is_warm) atomic_fetch_sub(&l->allowance->taken, 1);
 }
 
-/** As `choose_row`, for a load with `ops_max`. */
+/** As `choose_row`, for a lane with an allowance. */
 __attribute__((noinline)) static bool choose_counted(Lane *l, Row *r, double t) {
   double due = l->schedule ? l->marks->start + next_due(l->schedule) : 0;
   if (!admit(l, due, t)) return false;
@@ -272,7 +287,7 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
   else if (RARELY(l->schedule) && !l->must_not_wait) *t = await_turn(l, *t);
   if (is_over(l, *t)) return end_load(l, *t);
   if (RARELY(l->schedule) && l->must_not_wait && !has_more_due(l)) return 0;
-  bool is_chosen = MOSTLY(load->ops_max < 0) ? choose_row(l, r) : choose_counted(l, r, *t);
+  bool is_chosen = MOSTLY(!l->allowance) ? choose_row(l, r) : choose_counted(l, r, *t);
   if (RARELY(!is_chosen)) return end_load(l, *t);
   Entry *e = AT(Entry, load, load->entries) + r->entry;
   if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start < m->deadline ? r->start : m->deadline));
@@ -354,7 +369,7 @@ static bool count_plain(Lane *l, const Row *r) {
   bool is_paced = r->start > 0;
   if (RARELY(r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline)) return false;
   if (RARELY(GET_NOW(l->load->watching) != 0) && is_watched(l->load, r)) return false;
-  bool is_warm = MOSTLY(l->load->ops_max < 0) ? is_in_warmup(m, r->start, r->begun) : l->is_warm;
+  bool is_warm = MOSTLY(!l->allowance) ? is_in_warmup(m, r->start, r->begun) : l->is_warm;
   // This one decides when the lane's measured time begins.
   if (RARELY(is_warm && r->ended >= m->measured_from)) return false;
   enum Kind kind = AT(Entry, l->load, l->load->entries)[r->entry].kind;
@@ -408,7 +423,7 @@ __attribute__((noinline)) static void settle_row(Lane *l, const Row *r) {
 
 /** The time was up before a row of the load could begin. JavaScript counts its wait if it was due, and the gap in its job's writes. */
 __attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
-  if (l->load->ops_max >= 0) give_back(l);
+  if (l->allowance) give_back(l);
   if (l->schedule || l->chooser.progress[r->entry].cursor) tell(l, r);
 }
 
@@ -474,6 +489,10 @@ static double perform_row(Lane *l, Row *r, double t) {
 __attribute__((flatten)) double perform_rows(Lane *l, double t, bool only_one) {
   for (Row *r; (r = next_row(l, &t)) != 0;) {
     t = perform_row(l, r, t);
+    if (RARELY(t >= l->occupancy.next)) {
+      read_occupancy(&l->occupancy, l->marks, t, l->timer.spun_ns);
+      t = clock_of(l);
+    }
     if (RARELY(only_one)) break;
   }
   return t;

@@ -5,13 +5,12 @@
 #include "choose.h"
 #include "files.h"
 #include "names.h"
+#include "occupancy.h"
 #include "system.h"
 #include "tally.h"
+#include "timer.h"
 
-enum {
-  NAP_NS = 100000000, // a lane that waits notices a stop within this time
-  SPIN_NS = 60000,    // timers are about this late, so the last part of a wait is spent reading the clock
-};
+enum { NAP_NS = 100000000 }; // a lane that waits notices a stop within this time
 
 /** How lanes send their requests. As INTERFACES in system/native.ts. */
 enum Interface { BLOCKING, URING, AIO };
@@ -46,8 +45,11 @@ typedef struct {
   Int taken_bytes;    // what the current row has taken of it
   double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
-  bool is_warm;       // with `ops_max`: the current row belongs to the warm-up, so it doesn't count
+  Allowance *allowance; // null without a limit of operations
+  bool is_warm;       // with an allowance: the current row belongs to the warm-up, so it doesn't count
   bool must_not_wait; // the thread of a ring chooses its rows, and does the waiting for a fixed rate
+  Timer timer;
+  Occupancy occupancy; // only if the lane has a thread to itself
   Filler filler;
 } Lane;
 

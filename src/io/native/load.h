@@ -4,6 +4,7 @@
 #define LOAD_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 
@@ -119,16 +120,19 @@ typedef struct {
   _Atomic uint32_t lock, opening;
 } JobFiles;
 
-/** `schedule`: 0 without a fixed rate. `job_files`: 0 without jobs. */
-typedef struct { At schedule; Int seed; At progress, job_files; } Seat;
+/** The operations that some lanes may begin together after the warm-up. See lanes/allowances.ts. */
+typedef struct { _Atomic Int taken; Int most; } Allowance;
+
+/** `schedule`: 0 without a fixed rate. `job_files`: 0 without jobs. `allowance`: 0 without a limit of operations. */
+typedef struct { At schedule; Int seed; At progress, job_files, allowance; } Seat;
 
 typedef struct {
-  _Atomic Int owners, taken; Int pad[6];
+  _Atomic Int owners;
   At entries; Int entry_count;
   At parts;
   At seats; Int lanes;
   At allowed; Int allowed_count;
-  Int ops_max, endpoints, tells_all, held_folders;
+  Int endpoints, tells_all, held_folders;
   double slow_ms;
   /** The number of objects that have failed, and a table of WATCHED keys: see WatchList in shared/results/outages.ts. */
   _Atomic Int watching; At watched;
@@ -141,6 +145,14 @@ static inline Int largest_block(const Load *load) {
     if (block > largest) largest = block;
   }
   return largest;
+}
+
+/** Whether all entries transfer blocks, and none has more than `bytes`. */
+static inline bool has_only_blocks_up_to(const Load *load, Int bytes) {
+  for (Int i = 0; i < load->entry_count; i++) {
+    if (AT(Entry, load, load->entries)[i].block == 0) return false;
+  }
+  return largest_block(load) <= bytes;
 }
 
 /** JavaScript and each lane own the load. A lane that hangs may outlive all others. */

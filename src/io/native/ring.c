@@ -9,6 +9,13 @@
 /** After a request that took this long to prepare and send, the thread looks for completions. Otherwise their latencies would grow. */
 static const double SLOW_SEND_MS = 0.1;
 
+/**
+ * One system call may send several requests. The kernel prepares all of them before the device gets the first, at about 2 µs each, and
+ * that wait is in their latencies. So a batch has one request for each 64 µs that the fastest of the last ones took, which adds 3 %.
+ */
+static const double BATCH_MS_EACH = 0.064;
+enum { BATCH_MAX = 32, BATCHED_BLOCK_MAX = 16 << 10 };
+
 /** What a lane has in progress, and who has it. A lane with NOBODY waits for JavaScript. */
 typedef struct {
   Row *row;
@@ -27,11 +34,16 @@ struct Ring {
   double now;
   /** Lanes that are with the kernel or their deputies. */
   uint32_t away;
+  /** Those with the kernel. */
+  uint32_t in_kernel;
+  /** `size`: requests that the queue holds back. `most`: see BATCH_MS_EACH. */
+  struct { bool is_allowed; uint32_t size; double most; } batch;
+  Timer timer;
   /** Lanes that can begin a row. The one that has been free for longest goes first. */
   struct { uint32_t first, last, count; } free;
   /** At a fixed rate, one lane waits for the CLOCK, and the free ones wait behind it. So rows begin in order. `at` 0: none waits. */
   struct { uint32_t number; double at; } due;
-  struct { double from, ns, last, spun_ns; } watch; // see watch_thread
+  Occupancy occupancy;
   Running running[];
 };
 
@@ -43,12 +55,24 @@ void close_ring(Ring *ring) {
   free(ring);
 }
 
+/** The kernel would merge neighbouring blocks of a batch into one request, and needs longer for a large block. */
+static bool allows_batches(const Load *load) {
+  if (!load || !has_only_blocks_up_to(load, BATCHED_BLOCK_MAX)) return false;
+  for (Int i = 0; i < load->entry_count; i++) {
+    const Entry *e = AT(Entry, load, load->entries) + i;
+    if (e->order == STRETCH && e->shuffle < 0) return false;
+  }
+  return true;
+}
+
 Ring *open_ring(Lane **lanes, uint32_t count, enum Interface interface, int doorbell) {
   Ring *ring = calloc(1, sizeof *ring + count * sizeof(Running));
   if (!ring) return 0;
   ring->lanes = lanes;
   ring->count = count;
   ring->doorbell = doorbell;
+  ring->batch.is_allowed = allows_batches(lanes[0]->load);
+  ring->timer = new_timer();
   ring->deputies = calloc(count, sizeof(Deputy));
   ring->completions = calloc(count + 1, sizeof(Completion));
   ring->queue = interface == AIO ? open_aio(count, doorbell) : open_uring(lanes, count, doorbell);
@@ -58,7 +82,8 @@ Ring *open_ring(Lane **lanes, uint32_t count, enum Interface interface, int door
   }
 
   bool is_one_job = lanes[0]->io.job && lanes[0]->io.job == lanes[count - 1]->io.job;
-  for (uint32_t i = 0; i < count; i++) appoint_deputy(&ring->deputies[i], lanes[i], doorbell, !is_one_job);
+  Histograms *histograms = &lanes[0]->tallies.of_ring;
+  for (uint32_t i = 0; i < count; i++) appoint_deputy(&ring->deputies[i], lanes[i], histograms, doorbell, !is_one_job);
 
   // After the start, the lanes would get their pages one after another, which can take 200 ms for 64 of them.
   for (uint32_t i = 0; i < count && lanes[i]->io.job; i++) touch_buffer(&lanes[i]->io, largest_block(lanes[i]->load));
@@ -102,11 +127,26 @@ __attribute__((noinline, cold)) static void hand_over(Ring *ring, uint32_t numbe
   read_clock(ring);
 }
 
+/**
+ * While other lanes of the job are with the kernel, a CLOSE row leaves the job's files to them. Otherwise each lane of a deep job would
+ * start a deputy at the end. False if the row has more to do.
+ */
+__attribute__((noinline, cold)) static bool leave_job(Ring *ring, uint32_t number, Row *r) {
+  Lane *l = ring->lanes[number];
+  if (ring->deputies[number].opens_files || ring->in_kernel == 0 || !return_borrowed(&l->io)) return false;
+
+  begin_row(l, r, ring->now, ring->now);
+  end_row(l, r);
+  add_free(ring, number);
+  return true;
+}
+
 /** `t`: when the kernel reported the result. */
 static void complete(Ring *ring, uint32_t number, int32_t got, double t) {
   Lane *l = ring->lanes[number];
   Row *r = ring->running[number].row;
   ring->away--;
+  ring->in_kernel--;
   if (RARELY(r->length > CHUNK)) end_long_call(l->marks, l->io.origin);
   if (RARELY(has_more_to_do(r, got))) return hand_over(ring, number, REST_OF_ROW, r, got);
 
@@ -117,10 +157,21 @@ static void complete(Ring *ring, uint32_t number, int32_t got, double t) {
   add_free(ring, number);
 }
 
+/** Whether the newest request may wait for others. A batch is never larger than what the device has already, so the device stays busy. */
+static bool joins_batch(Ring *ring) {
+  uint32_t size = ring->batch.size + 1;
+  bool may_grow = size + 1 <= ring->batch.most && size < BATCH_MAX && 2 * size < ring->in_kernel;
+  // After the last free lane, `collect` follows at once.
+  bool waits = may_grow || ring->free.count == 0;
+  ring->batch.size = waits ? size : 0;
+  return waits;
+}
+
 /** Gives a row to the kernel, or else to the lane's deputy. `turn`: see `begin_row`. */
 static void send_row(Ring *ring, uint32_t number, Row *r, double turn) {
   Lane *l = ring->lanes[number];
   bool is_block = r->kind == RANGE || r->kind == WRITE;
+  if (RARELY(r->kind == CLOSE) && leave_job(ring, number, r)) return;
   if (RARELY(!is_block || r->result != 0 || lacks_lease(l, ring->now))) return hand_over(ring, number, WHOLE_ROW, r, 0);
   if (RARELY(!begin_row(l, r, turn, ring->now))) {
     end_row(l, r);
@@ -134,7 +185,8 @@ static void send_row(Ring *ring, uint32_t number, Row *r, double turn) {
   if (RARELY(r->length > CHUNK)) begin_long_call(l->marks, l->io.origin);
   ring->running[number] = (Running){.row = r, .with = KERNEL};
   ring->away++;
-  int32_t failed = ring->queue->send(ring->queue, number, r, first, ring->free.count == 0);
+  ring->in_kernel++;
+  int32_t failed = ring->queue->send(ring->queue, number, r, first, joins_batch(ring));
   if (RARELY(failed)) complete(ring, number, failed, ring->now);
 }
 
@@ -143,6 +195,7 @@ static void await_clock(Ring *ring, uint32_t number, Row *r) {
   Marks *m = ring->lanes[number]->marks;
   SET(m->busy, 0);
   ring->running[number] = (Running){.row = r, .with = CLOCK};
+  begin_wait(&ring->timer);
   ring->due.number = number;
   ring->due.at = r && r->start < m->deadline ? r->start : m->deadline;
 }
@@ -185,7 +238,7 @@ static double begin_rows(Ring *ring) {
     if (MOSTLY(ring->due.at == 0)) {
       begin_next(ring, take_free(ring));
     } else if (!begin_due(ring)) {
-      double ns = (ring->due.at - ring->now) * 1e6 - SPIN_NS;
+      double ns = (ring->due.at - ring->now) * 1e6 - ring->timer.spin_ns;
       return ns < 0 ? 0 : ns < NAP_NS ? ns : NAP_NS;
     }
     if (ring->free.count > 0 && read_clock(ring) - from > SLOW_SEND_MS) return 0;
@@ -212,26 +265,32 @@ static void gather(Ring *ring) {
   read_clock(ring);
 }
 
-/** A thread that never sleeps is the limit, even if it gets only a part of a CPU. JavaScript rings the doorbell often enough for this. */
-static void watch_thread(Ring *ring, Marks *m, double t) {
-  enum { EVERY_MS = 50 };
-  if (t < m->measured_from || t < ring->watch.last + EVERY_MS || !GET_NOW(m->loading)) return;
-  ring->watch.last = t;
-  double ns = occupied_ns() - ring->watch.spun_ns;
-  if (ring->watch.from > 0) return SET(m->occupied, (ns - ring->watch.ns) * 1e-6 / (t - ring->watch.from));
-  ring->watch.from = t;
-  ring->watch.ns = ns;
-}
-
 __attribute__((noinline, cold)) static void answer_doorbell(Ring *ring) {
   uint64_t rings;
   call_once(SYS_read, ring->doorbell, (long)&rings, sizeof rings, 0, 0);
   ring->queue->listen(ring->queue);
-  watch_thread(ring, ring->lanes[0]->marks, read_clock(ring));
+
+  // JavaScript rings the doorbell at least ten times a second.
+  Marks *m = ring->lanes[0]->marks;
+  if (read_clock(ring) >= ring->occupancy.next && GET_NOW(m->loading)) read_occupancy(&ring->occupancy, m, ring->now, ring->timer.spun_ns);
   gather(ring);
 }
 
+/** After `count` completions were collected at `t`. */
+static void plan_batches(Ring *ring, uint32_t count, double t) {
+  ring->batch.size = 0;
+  if (!ring->batch.is_allowed) return;
+
+  double newest = 0;
+  for (uint32_t i = 0; i < count; i++) {
+    uint32_t number = ring->completions[i].number;
+    if (number < ring->count && ring->running[number].row->begun > newest) newest = ring->running[number].row->begun;
+  }
+  if (newest > 0) ring->batch.most = (t - newest) / BATCH_MS_EACH;
+}
+
 void perform_together(Ring *ring) {
+  if (ring->occupancy.next == 0) ring->occupancy = new_occupancy(ring->lanes[0]->marks);
   gather(ring);
   for (;;) {
     double ns = begin_rows(ring);
@@ -241,7 +300,9 @@ void perform_together(Ring *ring) {
     uint32_t count = ring->queue->collect(ring->queue, ring->completions, ns);
     double t = read_clock(ring);
     // Shortly before a row is due, the thread reads the clock instead of sleeping.
-    if (RARELY(ring->due.at > before) && ns == 0) ring->watch.spun_ns += (t - before) * 1e6;
+    if (RARELY(ring->due.at > before) && ns == 0) ring->timer.spun_ns += (t - before) * 1e6;
+    if (RARELY(ns > 0) && count == 0) note_sleep(&ring->timer, ns, (t - before) * 1e6);
+    plan_batches(ring, count, t);
 
     for (uint32_t i = 0; i < count; i++) {
       Completion c = ring->completions[i];

@@ -126,7 +126,7 @@ typedef struct {
   _Atomic uint32_t heard;   // those that JavaScript has read
   _Atomic uint32_t loading; // 1 until the load has ended
   _Atomic int32_t busy_op;  // `op` of the row in progress
-  _Atomic double occupied;  // in the first lane of a ring: the share of the measured time in which its thread didn't sleep
+  _Atomic double occupied;  // in the first lane of a thread: the share of the measured time in which it didn't sleep
   _Atomic double unaided;   // how often the lane has held up its ring, because its deputy couldn't start
   _Atomic double unfinished; // bytes that the row in progress has transferred
   _Atomic double long_call;  // 1 while it is in a call that can't show progress

@@ -57,6 +57,7 @@ static void work_alone(Thread *thread) {
   SET(l->marks->busy, 0);
   if (!is_paced) sleep_ns(OTHERS_BEGIN_NS);
   be_usual();
+  l->occupancy = new_occupancy(l->marks);
   for (double last = clock_of(l); await_work(thread);) {
     double t = clock_of(l);
     SET(l->marks->waited, GET_NOW(l->marks->waited) + t - last);
@@ -92,6 +93,8 @@ static void *work(void *arg) {
   prctl(PR_SET_NAME, "lane", 0, 0, 0);
   // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
   prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
+  // By default, Linux lets timers expire up to 50 µs late. The thread would have to spin that long before each row of a fixed rate.
+  prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
   if (thread->interface == BLOCKING) work_alone(thread);
   else work_together(thread);
   for (uint32_t i = 0; i < thread->count; i++) free_lane(thread->lanes[i]);
@@ -104,7 +107,7 @@ static void *work(void *arg) {
  * a busy one. That would look like a pause of the storage, so the table gets its size before the start.
  */
 static void grow_file_table(void) {
-  enum { FILES_MAX = 32768 }; // only random jobs may keep more open: see `keptFiles` in lanes/lane-plan.ts
+  enum { FILES_MAX = 32768 }; // only random jobs may keep more open: see `keptFiles` in lanes/lane-limit.ts
   struct rlimit limit;
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
 

@@ -1,16 +1,18 @@
 // io_uring. On local disks, it takes less CPU time than Linux AIO.
 #define _GNU_SOURCE
 #include "kernel-queue.h"
+#include <linux/capability.h>
 #include <linux/io_uring.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { PINNED = 2 * PAGE }; // the part of a buffer that a block of up to a page can use
+enum { PINNED = PAGE }; // the part of a buffer that an aligned block of up to a page uses
 
 typedef struct {
   KernelQueue queue;
@@ -38,7 +40,7 @@ static void enter(Uring *u, uint32_t results, uint32_t flags, const struct io_ur
   if (taken > 0) u->unsent -= taken;
 }
 
-static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool is_last) {
+static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool may_wait) {
   Uring *u = (Uring *)q;
   bool is_pinned = u->has_pinned && first.data + first.length <= u->lanes[number]->io.buffer + PINNED;
   uint8_t write = is_pinned ? IORING_OP_WRITE_FIXED : IORING_OP_WRITE;
@@ -53,8 +55,7 @@ static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer 
     .buf_index = is_pinned ? number : 0,
     .user_data = number,
   });
-  // One request at a time: the kernel would hold a batch back until it has prepared all of it, while the device is idle.
-  if (!is_last) enter(u, 0, 0, 0);
+  if (!may_wait) enter(u, 0, 0, 0);
   return 0;
 }
 
@@ -132,6 +133,19 @@ static bool map_queues(Uring *u, const struct io_uring_params *p) {
 /** Larger blocks get large pages instead, which a pinned page would prevent. */
 static bool has_small_blocks(const Load *load) { return load && largest_block(load) <= PAGE; }
 
+static bool may_lock_any_memory(void) {
+  struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+  struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
+  return syscall(SYS_capget, &header, sets) == 0 && sets[0].effective & 1u << CAP_IPC_LOCK;
+}
+
+/** Pinned buffers count against RLIMIT_MEMLOCK, and so do the queues. The first rings must leave enough for the later ones and other agents. */
+static bool may_pin(const Load *load) {
+  struct rlimit limit;
+  rlim_t bytes = (rlim_t)load->lanes * getpagesize();
+  return (getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && bytes <= limit.rlim_cur / 4) || may_lock_any_memory();
+}
+
 /** Saves the kernel from finding and pinning a page for each request. False if it refuses, because of RLIMIT_MEMLOCK for example. */
 static bool pin_buffers(const Uring *u) {
   struct iovec *buffers = calloc(u->count, sizeof *buffers);
@@ -162,7 +176,7 @@ KernelQueue *open_uring(Lane **lanes, uint32_t count, int doorbell) {
     return 0;
   }
 
-  u->has_pinned = has_small_blocks(lanes[0]->load) && pin_buffers(u);
+  u->has_pinned = has_small_blocks(lanes[0]->load) && may_pin(lanes[0]->load) && pin_buffers(u);
   allow_workers(u);
   listen_to_doorbell(&u->queue);
   return &u->queue;

@@ -87,9 +87,13 @@ function measureProcess(): () => number | null {
   }
 }
 
-/** The returned function says for which share of the time since the call this thread was busy, 0..1. Null if unknown. */
-export function measureThread(): () => number | null {
-  const busyMs = (): number => {
+/**
+ * The returned function says for which share of the time since the call this thread was busy, 0..1. Null if unknown. `spunMs`: all the
+ * time so far in which it only seemed busy.
+ */
+export function measureThread(spunMs = (): number => 0): () => number | null {
+  const busyMs = (): number => activeMs() - spunMs()
+  const activeMs = (): number => {
     if (process.versions.deno === undefined) return eventLoop.eventLoopUtilization().active
     // Deno doesn't measure its event loop. The kernel says how long the thread ran and waited for a CPU, in ns.
     const [ran = 0, waited = 0] = textOf('/proc/thread-self/schedstat').split(' ').map(Number)

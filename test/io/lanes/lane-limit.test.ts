@@ -60,6 +60,12 @@ describe('lane groups', () => {
     )
   })
 
+  it('divide a limit of operations by their weights, and lose none by rounding', () => {
+    const work = execute([...ops, { ...read, weight: 100, laneGroup: 'c' }], { concurrency: 2, opsMax: 101 })
+    const allowances = new Set(lanesOf(work, context(), 8192).map(({ allowance }) => allowance))
+    expect([...allowances].map((one) => one?.most)).toEqual([25, 25, 51])
+  })
+
   it('each have all jobs, with a ring for each', () => {
     const work = execute(ops, { concurrency: 8, jobs: 2 })
     expect(ringsOf(work, lanesOf(work, context(), 8192, 2)).map(({ lanes }) => lanes)).toEqual([4, 4, 4, 4, 4, 4])

@@ -1,7 +1,7 @@
 /** Runs the lanes of a workload on a virtual clock: a test can't make a real storage take an exact time. */
 
 import { ExecuteLane } from '../../../src/io/kinds/execute/lane.ts'
-import { CONTROL, newBoard, newCounts, openBoard, Recorder, takenIn } from '../../../src/io/lanes/counters/board.ts'
+import { CONTROL, newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
 import { ErrorCounter } from '../../../src/io/lanes/counters/error-counts.ts'
 import type { Job, LaneSeat } from '../../../src/io/lanes/jobs.ts'
 import { type LaneContext, startLane } from '../../../src/io/lanes/lane.ts'
@@ -157,7 +157,7 @@ function* runLane(lane: LaneContext, work: ExecuteWork, world: World, sent: Sent
 /** Runs all lanes to their end. */
 export function play(work: ExecuteWork, world: World) {
   const job = jobFor(work)
-  takenIn(new Int32Array(job.control))[0] = BigInt(world.taken ?? 0)
+  job.seats[0]?.allowance?.taken.fill(BigInt(world.taken ?? 0))
   const lanes = job.seats.map((seat) => laneFor(job, work, seat))
   const sent: Sent[] = []
   const sleeping = lanes.map((lane) => ({ until: START, steps: runLane(lane, work, world, sent) }))

@@ -49,6 +49,7 @@ typedef struct {
   Part part;
   Base base;
   Schedule schedule;
+  Allowance allowance;
   Seat seats[LANES];
   Progress progress[LANES][3];
   struct { JobFiles files; void *buckets[4]; Int cursor; } jobs[2];
@@ -63,17 +64,18 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
   Example *x = calloc(1, sizeof *x);
   *x = (Example){
     .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .seats = PLACE(seats), .lanes = lanes,
-      .allowed = PLACE(root), .allowed_count = 1, .ops_max = ops_max, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
+      .allowed = PLACE(root), .allowed_count = 1, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
     .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE, .number_step = 1,
       .forms = PLACE(form), .form_count = 1, .turns = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
     .base = {PLACE(here), PLACE(here), PLACE(prefix), direct, 0},
-    .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};
+    .allowance = {.most = ops_max}, .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};
   for (Int i = 0; i < entry_count; i++) {
     Entry *e = memcpy(&x->entries[i], &entries[i], sizeof(Entry));
     e->part_count = 1, e->turns = FILES, e->batch = 4, e->tag = PLACE(prefix);
   }
   for (uint32_t n = 0; n < lanes; n++) {
     x->seats[n] = (Seat){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};
+    x->seats[n].allowance = ops_max < 0 ? 0 : PLACE(allowance);
     for (int i = 0; i < 3; i++) x->progress[n][i] = (Progress){.weight = 1, .first = n, .step = lanes};
   }
   return x;
@@ -101,7 +103,7 @@ static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
       is_loading |= atomic_load(&q->marks->loading);
       for (double *at = news, *end = news + collect_sums(&q->tallies, news); at < end; at += SUMS) {
         o.counted += at[1], o.bytes += at[2];
-        collect_counters(&q->tallies, at[0], &increases);
+        for (uint32_t i = 0; i < g.lane_count; i++) collect_counters(&g.queues[i]->tallies, at[0], &increases);
       }
       for (uint32_t i = 0, length = take_increases(&increases, news); i < length; i += 2) o.in_histograms += news[i + 1];
       for (uint32_t heard; (heard = atomic_load(&q->marks->heard)) != atomic_load(&q->marks->told); o.told++) {

@@ -82,7 +82,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'row load maths skew system urgency cache contents filler tally progress job-files files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
+    'row load maths skew system urgency cache contents filler tally timer occupancy progress job-files file-calls held-files files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`

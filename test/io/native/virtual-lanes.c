@@ -52,7 +52,7 @@ int main(void) {
   if (scanf("%d %lf %lf %lf %ld %ld", &count, &duration_ms, &s->per_second, &s->first_ms, &s->arrivals, &s->seed) != 6) return 1;
 
   x.load = (Load){.owners = 1, .entries = PLACE(entry), .entry_count = 1, .parts = PLACE(part), .seats = PLACE(seats), .lanes = count,
-    .ops_max = -1, .endpoints = 1, .held_folders = 1, .slow_ms = INFINITY};
+    .endpoints = 1, .held_folders = 1, .slow_ms = INFINITY};
   x.entry = (Entry){.kind = STAT, .part_count = 1, .turns = 1};
   x.part = (Part){.bases = PLACE(base), .base_count = 1, .forms = PLACE(form), .form_count = 1, .turns = 1, .end = 1, .foreign = 1};
   Lane *lanes[LANES_MAX];

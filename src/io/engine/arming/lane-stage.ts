@@ -1,6 +1,6 @@
 /** What all stages on lanes do: they check their folders, set up their lanes, and start them together. */
 
-import { CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
+import { boardBytes, CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
 import { getsFillers } from '../../lanes/fillers.ts'
 import type { LaneWork } from '../../lanes/jobs.ts'
 import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
@@ -148,15 +148,15 @@ export class LaneStage {
     const host = { cpus: usableCpus(), memoryBytes: usableMemory() }
     const threads = await pool.take(threadsFor(work, lanes.length, this.context, host))
     const counts = threads.map(() => newCounts(slots, rows.length))
-    const seats = lanes.map((lane, index) => {
-      return {
-        ...lane,
-        index,
-        rows,
-        board: newBoard(slots),
-        counts: counts[index % threads.length] as SharedArrayBuffer,
-      }
-    })
+    const board = newBoard(slots, lanes.length)
+    const seats = lanes.map((lane, index) => ({
+      ...lane,
+      index,
+      rows,
+      board,
+      boardAt: index * boardBytes(slots),
+      counts: counts[index % threads.length] as SharedArrayBuffer,
+    }))
     const job: LaunchedJob = {
       kind: 'job',
       id: nextJob++,

@@ -10,7 +10,7 @@ import { OPS } from '../../shared/operations.ts'
 import { givenTimeoutMs } from '../../shared/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { editionBits, withSoFar } from '../../shared/results/editions.ts'
-import { CPU_FULL, type CpuRoom, distinctTls } from '../../shared/results/evidence.ts'
+import { type CpuRoom, distinctTls } from '../../shared/results/evidence.ts'
 import { coarsenedShare } from '../../shared/results/histogram.ts'
 import { failResult, plainResult } from '../../shared/results/result.ts'
 import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../../shared/types.ts'
@@ -36,7 +36,7 @@ import type { ReachWatch } from '../meters/reach.ts'
 import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { unsentOf, withUnsent } from '../meters/unsent.ts'
-import { busyPercent, cpuLimits } from '../meters/warnings.ts'
+import { type BusyThread, cpuLimits, threadLimits } from '../meters/warnings.ts'
 import { AFTER_SAMPLE_MS, rarely } from '../running/editor.ts'
 import { GRACE_MS, untilCallHangs, untilServerIsSilent } from './standstill.ts'
 
@@ -187,7 +187,7 @@ export class LaneWatch {
 
   #withLimits(result: StageResult): StageResult {
     const ofThreads = this.#facts.all.flatMap(({ diagnostics }) => diagnostics)
-    const limits = [this.#requestLimit(), ...cpuLimits(result), this.#ringLimit(result), this.#threadLimit()]
+    const limits = [...threadLimits(this.#threads, result), ...cpuLimits(result), this.#deputyLimit()]
     return withCauses(result, [...this.#diagnostics, ...ofThreads, ...limits])
   }
 
@@ -198,19 +198,17 @@ export class LaneWatch {
     return failure === null ? result : failResult(result, new IoError(failure.code as IoErrorCode, failure.message))
   }
 
-  /** Answers have to wait for a thread that is always busy. */
-  #requestLimit(): AgentCause | null {
-    const most = Math.max(...this.#facts.all.map(({ busy }) => busy ?? 0))
-    return most > CPU_FULL ? causeOf('THREAD_BUSY', { percent: Math.round(most * 100) }) : null
+  /** Those of JavaScript that send requests, and those of the C module. */
+  get #threads(): BusyThread[] {
+    const { lanes, threads } = this.#launched.job
+    const ofRequests = this.#facts.all.map(({ busy }, at) => ({ busy: busy ?? 0, isShared: at + threads < lanes }))
+    const ofFiles = this.#boards
+      .filter(({ head }) => head[HEAD.THREAD_BUSY] !== 0)
+      .map(({ head }) => ({ busy: head[HEAD.THREAD_BUSY] ?? 0, isShared: head[HEAD.IN_RING] === 1 }))
+    return [...ofRequests, ...ofFiles]
   }
 
-  /** The lanes of a ring have to wait for a thread that never sleeps. */
-  #ringLimit(result: StageResult): AgentCause | null {
-    const busy = busyPercent(result, Math.max(...this.#boards.map(({ head }) => head[HEAD.RING_BUSY] ?? 0)))
-    return busy && causeOf('THREAD_BUSY', busy)
-  }
-
-  #threadLimit(): AgentCause | null {
+  #deputyLimit(): AgentCause | null {
     const count = headSum(this.#boards, HEAD.RING_HELD_UP)
     return count > 0 ? causeOf('NO_MORE_THREADS', { count }) : null
   }

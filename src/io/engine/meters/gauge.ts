@@ -140,11 +140,11 @@ export function loadOf(
 
 /** Latencies so far, without the warm-up. */
 export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
-  const threads = Map.groupBy(boards, ({ fine }) => fine.buffer)
+  const threads = Map.groupBy(boards, ({ fine }) => fine)
   const histograms = [...onePerThread(boards)].flatMap(({ slotOf, fine, rows }) =>
     [...slotOf].flatMap((slot, key) => {
       if (slot === 0) return []
-      const lanes = threads.get(fine.buffer) ?? []
+      const lanes = threads.get(fine) ?? []
       const at = (slot - 1) * SUM.LENGTH
       const totalNs = total(lanes, ({ sums }) => (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0))
       const counts = fine.subarray((slot - 1) * HISTOGRAM_LENGTH, slot * HISTOGRAM_LENGTH)
@@ -260,17 +260,29 @@ function sumOf(histograms: readonly Float64Array[]): Float64Array {
   return sum
 }
 
+/** Adds the counters that a head has for each op. Most are 0. */
+function addOfOps(sums: Float64Array, head: Float64Array): void {
+  for (let at = HEAD.SUCCEEDED; at < sums.length; at++) {
+    if (head[at] !== 0) sums[at] = (sums[at] as number) + (head[at] as number)
+  }
+}
+
 /** Of a workload or replay, for each kind of operation that has begun. Lanes on files report at each beat, others at once. */
 export function activityOf(boards: readonly Board[]): Activity[] {
-  const all = OPS.map((op) => ({ op, succeeded: 0, failed: 0, bytes: 0, waiting: 0, oldestAt: 0, movedAt: 0 }))
-  // This runs ten times per second on a core that lanes need, so it goes through each board once.
+  // This runs ten times per second for up to 8,192 lanes, on a core that they need.
+  const sums = new Float64Array(HEAD.LENGTH)
+  for (const { head } of boards) addOfOps(sums, head)
+
+  const all = OPS.map((op, at) => ({
+    op,
+    succeeded: sums[HEAD.SUCCEEDED + at] as number,
+    failed: sums[HEAD.FAILED + at] as number,
+    bytes: sums[HEAD.BYTES + at] as number,
+    waiting: 0,
+    oldestAt: 0,
+    movedAt: 0,
+  }))
   for (const { head } of boards) {
-    for (let at = 0; at < all.length; at++) {
-      const one = all[at] as (typeof all)[number]
-      one.succeeded += head[HEAD.SUCCEEDED + at] as number
-      one.failed += head[HEAD.FAILED + at] as number
-      one.bytes += head[HEAD.BYTES + at] as number
-    }
     const since = head[HEAD.BUSY_SINCE] as number
     const busy = since > 0 ? all[head[HEAD.BUSY_OP] as number] : undefined
     if (busy === undefined || head[HEAD.IS_CLOSING] === 1) continue

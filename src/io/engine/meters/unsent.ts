@@ -3,7 +3,8 @@
  * Otherwise a storage that stands still for the second half of a stage would show one slow operation for each lane, and a good p99.
  */
 
-import { HEAD, takenIn } from '../../lanes/counters/board.ts'
+import { takenBy } from '../../lanes/counters/allowances.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
 import type { LaneSeat, ReplayPart } from '../../lanes/jobs.ts'
 import { isWorkload } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
@@ -14,10 +15,10 @@ import { mix32 } from '../../shared/random.ts'
 import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
 import { mergeStats, timedIn } from '../../shared/results/stats.ts'
 import { BACKLOG_STEPS, type Due, Schedule } from '../../shared/schedule.ts'
-import type { ExecuteWork, OpStats, WorkloadOp } from '../../shared/types.ts'
+import type { OpStats, WorkloadOp } from '../../shared/types.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
-type Lanes = Pick<Launched, 'job' | 'seats' | 'boards' | 'control'>
+type Lanes = Pick<Launched, 'job' | 'seats' | 'boards'>
 type WeightedOp = Pick<WorkloadOp, 'op' | 'name' | 'weight' | 'batch'>
 
 /** The unsent operations of one entry. They have waited until `untilMs`, which counts from the start of the stage. */
@@ -39,17 +40,20 @@ export function unsentOf(lanes: Lanes, at: number): Unsent[] {
   if (untilMs <= work.warmupMs) return []
 
   const withWork = seats.filter(({ index }) => boards[index]?.head[HEAD.RAN_OUT] === 0)
-  const groups = new Map<LaneSeat['schedule'], readonly number[]>(withWork.map(({ schedule, ops }) => [schedule, ops]))
-  let left = workLeft(lanes, work)
-  return [...groups].flatMap(([schedule, ops]) => {
+  const groups = new Map(withWork.map((seat) => [seat.schedule, seat]))
+  // Schedules with the same allowance share what is left of it.
+  const lefts = new Map<LaneSeat['allowance'], number>()
+  return [...groups.values()].flatMap((seat) => {
+    const { schedule, ops, allowance } = seat
     if (schedule === undefined) return []
     if (job.replay !== null) {
       const taken = Atomics.load(new Int32Array(job.cursors), 0)
       return unsentOfLog(job.replay, taken, work.replay?.speed ?? 1, untilMs)
     }
 
+    const left = lefts.get(allowance) ?? workLeft(lanes, seat)
     const due = new Schedule(schedule).backlog(untilMs, left)
-    left -= countOf(due)
+    lefts.set(allowance, left - countOf(due))
     return dealOut(
       due,
       ops.flatMap((position) => work.ops[position] ?? []),
@@ -62,9 +66,9 @@ export function countOf(due: readonly Due[]): number {
   return due.reduce((sum, [, count]) => sum + count, 0)
 }
 
-/** No more operations can be due than the stage still has to do. */
-function workLeft({ job, boards, control }: Lanes, { opsMax }: ExecuteWork): number {
-  if (opsMax !== null) return Math.max(0, opsMax - Number(Atomics.load(takenIn(control), 0)))
+/** No more operations can be due than the lane's group, or its epoch, still has to do. */
+function workLeft({ job, boards }: Lanes, { allowance }: LaneSeat): number {
+  if (allowance !== undefined) return Math.max(0, allowance.most - takenBy([{ allowance }]))
   if (job.epochLength === undefined) return Number.POSITIVE_INFINITY
 
   const ended = [totalsOf(boards), warmupOf(boards)].reduce((sum, { ops, errors }) => sum + ops + errors, 0)

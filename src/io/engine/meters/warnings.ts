@@ -21,6 +21,8 @@ const BUSY_SHARE_MIN = 0.8
  * that never sleeps, this share can be a little above 0.5. Below 0.6, the thread was occupied for more than 80 % of the time.
  */
 const RING_BUSY_SHARE_MIN = 0.6
+/** A thread with one lane is the limit from this share of its time: the lane then waits for the storage in only a fifth of it. */
+const OWN_THREAD_FULL = 0.8
 /** A lane counts as starved below this share of the average, if there are at least LANE_OPS_MIN operations per lane. */
 const LANE_SHARE_MIN = 0.1
 const LANE_OPS_MIN = 200
@@ -203,7 +205,8 @@ export function engineLimits(work: ExecuteWork, result: StageResult): AgentCause
   if (isRing && measuring.jobs !== undefined && measuring.jobs < lanes) return []
   const hasLaneGroups = work.ops.some(({ laneGroup }) => laneGroup !== undefined)
   // A job or a lane group ends with its own files, which may be fewer, smaller or faster than those of the others.
-  const mayBeUneven = (measuring.jobs !== undefined || hasLaneGroups) && work.isEpoch === true
+  const mayBeUneven =
+    work.isEpoch === true ? measuring.jobs !== undefined || hasLaneGroups : hasLaneGroups && work.opsMax !== null
   const allWorking = mayBeUneven ? Math.min(1, result.firstLaneDoneSeconds / seconds) : 1
   // If the CPU was saturated, it was the limit.
   if (
@@ -239,9 +242,28 @@ export function cpuLimits(result: StageResult): AgentCause[] {
   return limits
 }
 
-/** For a thread that keeps several operations in flight, and ran for the share `busy` of the time. Null if it had time to spare. */
-export function busyPercent({ seconds }: StageResult, busy: number): { percent: number } | null {
-  return seconds < JUDGED_SECONDS_MIN || busy < CPU_FULL ? null : { percent: Math.round(100 * Math.min(1, busy)) }
+/** For a thread that ran for the share `busy` of the time. Null if it had time to spare. By default, it keeps several operations in flight. */
+export function busyPercent({ seconds }: StageResult, busy: number, full = CPU_FULL): { percent: number } | null {
+  return seconds < JUDGED_SECONDS_MIN || busy < full ? null : { percent: Math.round(100 * Math.min(1, busy)) }
+}
+
+/** `busy`: the share of the time in which it ran or waited for a CPU. `isShared`: it has several lanes. */
+export interface BusyThread {
+  readonly busy: number
+  readonly isShared: boolean
+}
+
+/** The threads that were the limit, however many CPUs were idle. */
+export function threadLimits(threads: readonly BusyThread[], result: StageResult): AgentCause[] {
+  const busiest = (shared: boolean): number =>
+    threads.reduce((most, { busy, isShared }) => (isShared === shared ? Math.max(most, busy) : most), 0)
+
+  const ofShared = busyPercent(result, busiest(true))
+  if (ofShared !== null) return [causeOf('THREAD_BUSY', ofShared)]
+
+  // On saturated CPUs, every thread waits for one.
+  const ofOwn = cpuLimits(result).length > 0 ? null : busyPercent(result, busiest(false), OWN_THREAD_FULL)
+  return ofOwn === null ? [] : [causeOf('LANE_THREAD_BUSY', ofOwn)]
 }
 
 /** `waitedMs`: see `CpuRoom`. Null if the load had no fixed rate, or didn't reach it. */

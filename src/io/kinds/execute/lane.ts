@@ -1,7 +1,8 @@
 /** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
 
 import { wrongSize } from '../../lanes/compare-contents.ts'
-import { HEAD, takenIn } from '../../lanes/counters/board.ts'
+import { takeOne } from '../../lanes/counters/allowances.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
 import { noteFailedWrite, noteWritten } from '../../lanes/counters/write-progress.ts'
 import {
@@ -64,7 +65,6 @@ export class ExecuteLane implements Script {
   readonly wait = null
   heldUntil = 0
   readonly #picker: Picker
-  readonly #taken: BigInt64Array
   readonly #lastLook: LastLook | null
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
@@ -92,7 +92,6 @@ export class ExecuteLane implements Script {
     this.#pace = lane.seat.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
     this.takesOne = this.#isStepped || keepsOrder(lane) || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)
-    this.#taken = takenIn(lane.control)
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
     this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
     this.#weigh()
@@ -207,16 +206,17 @@ export class ExecuteLane implements Script {
 
   /** Counts an operation against `opsMax`, unless it belongs to the warm-up. False if no more are allowed. */
   #admit(op: Operation, dueAt?: number): boolean {
-    const { opsMax } = this.#work
-    if (opsMax === null) return true
+    const { allowance } = this.#lane.seat
+    if (allowance === undefined) return true
 
     op.isWarm = this.#isInWarmup(dueAt ?? this.#pace?.nextDue ?? 0, performance.now())
-    return op.isWarm || Atomics.add(this.#taken, 0, 1n) < opsMax
+    return op.isWarm || takeOne(allowance)
   }
 
   /** Undoes `#admit` for an operation that isn't performed. */
   #giveBack({ isWarm }: Operation): void {
-    if (this.#work.opsMax !== null && !isWarm) Atomics.sub(this.#taken, 0, 1n)
+    const { allowance } = this.#lane.seat
+    if (allowance !== undefined && !isWarm) Atomics.sub(allowance.taken, 0, 1n)
   }
 
   drop(op: Operation): void {
@@ -257,7 +257,10 @@ export class ExecuteLane implements Script {
     if (this.#lastLook === null) this.#lane.recorder.set(HEAD.IS_CLOSING, 1)
     op.renew()
     op.ref.name('', '')
-    Object.assign(op, { step: 'close', action: entry, store: this.#lane.openStore(base), syncs: entry.spec?.syncs })
+    op.step = 'close'
+    op.action = entry
+    op.store = this.#lane.openStore(base)
+    op.syncs = entry.spec?.syncs ?? false
     return true
   }
 

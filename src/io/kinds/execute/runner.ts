@@ -32,7 +32,8 @@ import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
 import { readsCached } from '../../engine/tasks/read-files.ts'
 import { compute, inThread } from '../../engine/tasks/run-task.ts'
-import { HEAD, takenIn } from '../../lanes/counters/board.ts'
+import { takenBy } from '../../lanes/counters/allowances.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { leavesTrail, newWriteProgress } from '../../lanes/counters/write-progress.ts'
 import { jobsFault } from '../../lanes/job-seats.ts'
@@ -449,7 +450,7 @@ class Workload {
     }
     result = { ...result, ...quotaOf(work, job) }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
-    const versions = noteOnVersions(work, Number(Atomics.load(takenIn(launched.control), 0)))
+    const versions = noteOnVersions(work, takenBy(launched.seats))
     return withCauses(result, [
       ...limits,
       ...emptyListings(result, work, job),
@@ -474,7 +475,7 @@ function checkEntries(work: ExecuteWork): void {
 /** The share of the stage that is done after some seconds, 0..1. Null if it has no end. */
 function progressOf(
   work: ExecuteWork,
-  { job, boards, control }: Launched,
+  { job, boards, seats }: Launched,
   epochLength: number,
 ): (seconds: number) => number | null {
   const { durationMs, warmupMs, opsMax, isEpoch } = work
@@ -485,7 +486,7 @@ function progressOf(
       const length = job.replay === null ? epochLength : job.replay.own.byteLength / 4
       return length === 0 ? 1 : Math.min(1, Math.max(byTime, (ops + errors) / length))
     }
-    const taken = opsMax === null ? 0 : Number(Atomics.load(takenIn(control), 0)) / opsMax
+    const taken = opsMax === null ? 0 : takenBy(seats) / opsMax
     const measuredMs = seconds * 1000 - warmupMs
     const byOps = taken === 0 || measuredMs <= 0 ? 0 : (seconds * 1000) / (warmupMs + measuredMs / taken)
     return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))

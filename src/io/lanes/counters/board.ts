@@ -56,15 +56,8 @@ export const CONTROL = {
   WAITED: 13,
   GIVEN_UP: 14,
   ALIVE: 15,
-  /** Two words, at an even position: see `takenIn`. */
-  TAKEN: 16,
-  LENGTH: 18,
+  LENGTH: 16,
 } as const
-
-/** Its only element counts the operations started, for the limit of a hybrid stage. That limit may be above 2³¹. */
-export function takenIn({ buffer }: Int32Array): BigInt64Array {
-  return new BigInt64Array(buffer, Int32Array.BYTES_PER_ELEMENT * CONTROL.TAKEN, 1)
-}
 
 export const GIVE_UP = 2
 
@@ -114,8 +107,8 @@ export const HEAD = {
   SYNC_MS: 26,
   /** 1 if the lane shares its thread through io_uring. */
   IN_RING: 27,
-  /** In one lane of each ring: the share of the time in which its thread ran or waited for a CPU, 0..1. */
-  RING_BUSY: 28,
+  /** In the first lane of each thread on files: the share of the time in which it ran or waited for a CPU, 0..1. */
+  THREAD_BUSY: 28,
   /** How often the lane has held up its ring, because it couldn't start a thread of its own. */
   RING_HELD_UP: 29,
   /** Measured operations that ended after the stage's time, and successes of the warm-up that ended within it. */
@@ -157,10 +150,13 @@ export const HEAD = {
 export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, UNANSWERED: 4, WAITED_NS: 5, NAMES: 6, LENGTH: 7 } as const
 
 const WARM_SLOT = -1
+const CACHE_LINE_BYTES = 64
 
 /** Memory of a lane, and what all lanes of its thread count together: histograms are too large for one per lane. */
 export interface BoardMemory {
   readonly board: SharedArrayBuffer
+  /** Where the lane's board begins in that memory, bytes. Default: 0. */
+  readonly boardAt?: number
   readonly counts: SharedArrayBuffer
   /** Default: one for each of OPS. */
   readonly rows?: readonly ResultRow[]
@@ -181,34 +177,50 @@ export interface Board {
   readonly fine: Float64Array
 }
 
-export function newBoard(slots: number): SharedArrayBuffer {
-  return new SharedArrayBuffer(8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length))
+/** Whole cache lines, because neighbouring boards may belong to different threads. */
+export function boardBytes(slots: number): number {
+  const bytes = 8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length)
+  return Math.ceil(bytes / CACHE_LINE_BYTES) * CACHE_LINE_BYTES
+}
+
+/** All lanes have theirs in one piece of memory: thousands of pieces would take long to send to a thread. */
+export function newBoard(slots: number, lanes = 1): SharedArrayBuffer {
+  return new SharedArrayBuffer(lanes * boardBytes(slots))
 }
 
 export function newCounts(slots: number, rows = OPS.length): SharedArrayBuffer {
   return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
 }
 
-export function openBoard({ board, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
-  const head = new Float64Array(board, 0, HEAD.LENGTH)
-  const sums = new Float64Array(board, head.byteLength, SUM.LENGTH * slots)
-  const warm = new Float64Array(board, head.byteLength + sums.byteLength)
-  const slotOf = new Float64Array(counts, 0, rows.length * BUCKETS)
-  const coarse = new Float64Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
-  return {
-    rows,
-    head,
-    sums,
-    warm,
-    slotOf,
-    coarse,
-    fine: new Float64Array(counts, slotOf.byteLength + coarse.byteLength),
+export function openBoard({ board, boardAt = 0, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
+  const head = new Float64Array(board, boardAt, HEAD.LENGTH)
+  const sums = new Float64Array(board, boardAt + head.byteLength, SUM.LENGTH * slots)
+  const warm = new Float64Array(board, sums.byteOffset + sums.byteLength, WARM.LENGTH * GROUPS.length)
+  const { slotOf, coarse, fine } = openCounts(counts, rows.length)
+  return { rows, head, sums, warm, slotOf, coarse, fine }
+}
+
+type Counts = Pick<Board, 'slotOf' | 'coarse' | 'fine'>
+
+/** The lanes of a thread share these views too. */
+const openedCounts = new WeakMap<SharedArrayBuffer, Counts>()
+
+function openCounts(counts: SharedArrayBuffer, rows: number): Counts {
+  let opened = openedCounts.get(counts)
+  if (opened === undefined) {
+    const slotOf = new Float64Array(counts, 0, rows * BUCKETS)
+    const coarse = new Float64Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
+    opened = { slotOf, coarse, fine: new Float64Array(counts, slotOf.byteLength + coarse.byteLength) }
+    openedCounts.set(counts, opened)
   }
+  return opened
 }
 
 /** One board of each thread, for what its lanes count together. */
 export function onePerThread(boards: readonly Board[]): Iterable<Board> {
-  return new Map(boards.map((board) => [board.fine.buffer, board])).values()
+  const first = new Map<Float64Array, Board>()
+  for (const board of boards) if (!first.has(board.fine)) first.set(board.fine, board)
+  return first.values()
 }
 
 /** Successes that a lane of the C module has counted. */

@@ -23,10 +23,11 @@ export const LAYOUT = {
   Progress: words('weight first step count made removed ran_out seed period written size_seed pile piles cursor'),
   Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),
   JobFiles: words('kept_max buckets listed lock'),
-  Seat: words('schedule seed progress job_files'),
+  Allowance: words('taken most'),
+  Seat: words('schedule seed progress job_files allowance'),
   Load: [
-    ...words('owners taken _ _ _ _ _ _ entries entry_count parts seats lanes allowed allowed_count'),
-    ...words('ops_max endpoints tells_all held_folders slow_ms watching watched'),
+    ...words('owners entries entry_count parts seats lanes allowed allowed_count'),
+    ...words('endpoints tells_all held_folders slow_ms watching watched'),
   ],
 } as const
 
@@ -54,15 +55,20 @@ export function offsetOf<N extends Name>(name: N, field: (typeof LAYOUT)[N][numb
   return 8 * (LAYOUT[name] as readonly string[]).indexOf(field)
 }
 
-function pack<N extends Name>(name: N, records: readonly Values<N>[]): ArrayBuffer {
-  const fields: readonly (keyof Values<N> & string)[] = LAYOUT[name]
+function pack(name: Name, records: readonly Readonly<Record<string, number | undefined>>[]): ArrayBuffer {
+  const fields: readonly string[] = LAYOUT[name]
   const memory = new ArrayBuffer(8 * fields.length * records.length)
   const [integers, doubles] = [new BigInt64Array(memory), new Float64Array(memory)]
-  let at = 0
-  for (const record of records) {
-    for (const field of fields) {
-      if (DOUBLES.has(field)) doubles[at++] = record[field] ?? 0
-      else integers[at++] = BigInt(Math.floor(record[field] ?? 0))
+  for (const [number, record] of records.entries()) {
+    // Most fields of most records are left out.
+    for (const field in record) {
+      const within = fields.indexOf(field)
+      if (within < 0) continue
+
+      const at = number * fields.length + within
+      const value = record[field] ?? 0
+      if (DOUBLES.has(field)) doubles[at] = value
+      else integers[at] = BigInt(Math.floor(value))
     }
   }
   return memory

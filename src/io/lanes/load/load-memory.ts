@@ -16,6 +16,7 @@ import { asFolder, parseUri } from '../../shared/uri.ts'
 import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
 import { FLAG } from '../../system/rows.ts'
+import type { Allowance } from '../counters/allowances.ts'
 import type { JobSeat } from '../job-seats.ts'
 import type { Job, LaneSeat } from '../jobs.ts'
 import { hasJobs, isWorkload } from '../lane-plan.ts'
@@ -29,6 +30,8 @@ import { rewritesOf } from './rewrites.ts'
 const SIZES_MAX = 20_000_000
 /** The C module has one bit for each form. */
 const FORMS_MAX = 64
+
+const NOT_PERFORMED: Values<'Progress'> = {}
 
 export function fitsInMemory(entries: readonly LoadEntry[]): boolean {
   return entries
@@ -54,6 +57,7 @@ export class LoadMemory {
   readonly #progressAt: readonly number[]
   /** Where the C module has each schedule. */
   readonly #schedules: { readonly at: number; readonly copy: Schedule }[] = []
+  readonly #allowancesAt = new Map<Allowance, number>()
   /** Where the entries with piles have their counts. */
   readonly #pileCountsAt = new Map<LoadEntry, number>()
   /** Where the shared cursors of stretches are, by their entry and number. */
@@ -95,7 +99,6 @@ export class LoadMemory {
       lanes: seats.length,
       allowed: this.#texts(roots),
       allowed_count: roots.length,
-      ops_max: workload?.opsMax ?? -1,
       endpoints: this.endpoints.length + 1,
       tells_all: Number(job.opLog !== null),
       held_folders: job.kept.laneFolders,
@@ -117,9 +120,11 @@ export class LoadMemory {
     }
   }
 
-  /** Operations that count against the stage's limit. */
-  get taken(): number {
-    return this.#read(offsetOf('Load', 'taken'))
+  /** Shows other threads how many operations count against the stage's limit. */
+  copyAllowances(): void {
+    for (const [{ taken }, at] of this.#allowancesAt) {
+      Atomics.store(taken, 0, BigInt(this.#read(at + offsetOf('Allowance', 'taken'))))
+    }
   }
 
   /** Turns that the lanes have taken from an entry's cursor. */
@@ -307,10 +312,11 @@ export class LoadMemory {
   #progress(seat: LaneSeat): number {
     const { ops, peers, inJob } = seat
     const all = this.entries.map((entry, position): Values<'Progress'> => {
-      const weight = entry.spec === null ? 1 : ops.includes(position) ? entry.spec.weight : 0
+      if (entry.spec !== null && !ops.includes(position)) return NOT_PERFORMED
+
       const { context } = this.#job
       return {
-        weight,
+        weight: entry.spec?.weight ?? 1,
         pile: peers.index,
         piles: peers.count,
         ...entry.stretchOf(inJob.index, inJob.count),
@@ -320,11 +326,9 @@ export class LoadMemory {
       }
     })
     // Lanes in C take whole weights.
-    const scale = all.every(({ weight }) => Number.isInteger(weight)) ? 1 : 2 ** 20
-    return this.#writer.records(
-      'Progress',
-      all.map((one) => ({ ...one, weight: Math.ceil(Math.max(0, one.weight ?? 0) * scale) })),
-    )
+    const scale = all.every(({ weight = 0 }) => Number.isInteger(weight)) ? 1 : 2 ** 20
+    const scaled = scale === 1 ? all : all.map((one) => ({ ...one, weight: Math.ceil((one.weight ?? 0) * scale) }))
+    return this.#writer.records('Progress', scaled)
   }
 
   #cursor(position: number, number: number | null): number {
@@ -347,8 +351,14 @@ export class LoadMemory {
     return at
   }
 
+  #allowance(allowance: Allowance): number {
+    const at = this.#allowancesAt.get(allowance) ?? this.#writer.records('Allowance', [{ most: allowance.most }])
+    this.#allowancesAt.set(allowance, at)
+    return at
+  }
+
   /** The lanes of a group follow each other, and the first one adds their schedule. So does a job's first lane with its files. */
-  #seat({ index, schedule, peers, inJob }: LaneSeat): Values<'Seat'> {
+  #seat({ index, schedule, allowance, peers, inJob }: LaneSeat): Values<'Seat'> {
     if (hasJobs(this.#job.work) && inJob.lane === 0) this.#jobFilesAt = this.#jobFiles(inJob)
     if (schedule !== undefined && peers.index === 0) {
       const { perSecond, firstMs, arrivals, seed, meanBytes: guess = 0 } = schedule
@@ -360,6 +370,7 @@ export class LoadMemory {
       seed: laneSeed(this.#job.context, index),
       progress: this.#progressAt[index] ?? 0,
       job_files: this.#jobFilesAt,
+      allowance: allowance === undefined ? 0 : this.#allowance(allowance),
     }
   }
 }

@@ -43,7 +43,8 @@ interface OpenPart {
 
 export class Picker {
   readonly #lane: LaneContext
-  readonly #progress: readonly Progress[]
+  /** By the position of its entry. A lane only has those that it uses: with many lane groups, they are few. */
+  readonly #progress: (Progress | undefined)[] = []
   readonly #open = new Map<LoadPart, OpenPart>()
   readonly #tags: string[] = []
   // The last choice.
@@ -55,26 +56,13 @@ export class Picker {
 
   constructor(lane: LaneContext) {
     this.#lane = lane
-    const { index, count } = lane.seat.inJob
-    this.#progress = lane.entries.map((entry, position) => {
-      const [turns, stretch] = [turnsOf(entry), entry.stretchOf(index, count)]
-      if (lane.seat.ops.includes(position)) noteStretch(lane, position, stretch)
-      const order = entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle)
-      const shared = sharedCursorOf(entry, lane.seat.inJob)
-      return {
-        entry,
-        turns,
-        stretch,
-        cursor: shared === null ? null : pileCounts(lane, position).subarray(shared),
-        order,
-        piles: pilesOf(lane, entry, position),
-        rewrites: rewritesOf(entry, lane.job, lane.seat),
-        made: 0,
-        removed: 0,
-        written: 0,
-      }
-    })
-    for (const position of lane.seat.ops) for (const part of lane.entries[position]?.parts ?? []) this.#opened(part)
+    for (const position of lane.seat.ops) {
+      const entry = lane.entries[position]
+      if (entry === undefined) continue
+
+      noteStretch(lane, position, this.#at(position).stretch)
+      for (const part of entry.parts) this.#opened(part)
+    }
   }
 
   #opened(part: LoadPart): OpenPart {
@@ -92,9 +80,30 @@ export class Picker {
   }
 
   #at(position: number): Progress {
-    const progress = this.#progress[position]
-    if (progress === undefined) throw new RangeError(`LoadEntry ${position} is missing`)
-    return progress
+    this.#progress[position] ??= this.#newProgress(position)
+    return this.#progress[position]
+  }
+
+  #newProgress(position: number): Progress {
+    const lane = this.#lane
+    const entry = lane.entries[position]
+    if (entry === undefined) throw new RangeError(`LoadEntry ${position} is missing`)
+
+    const { inJob } = lane.seat
+    const [turns, stretch] = [turnsOf(entry), entry.stretchOf(inJob.index, inJob.count)]
+    const shared = sharedCursorOf(entry, inJob)
+    return {
+      entry,
+      turns,
+      stretch,
+      cursor: shared === null ? null : pileCounts(lane, position).subarray(shared),
+      order: entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle),
+      piles: pilesOf(lane, entry, position),
+      rewrites: rewritesOf(entry, lane.job, lane.seat),
+      made: 0,
+      removed: 0,
+      written: 0,
+    }
   }
 
   /** Whether this lane creates more objects for the entry. */
@@ -227,7 +236,7 @@ export class Picker {
 
   /** Each entry has a number of its own in each lane, so that their new names differ. */
   laneNumber(position: number): number {
-    return this.#lane.seat.index * this.#progress.length + position
+    return this.#lane.seat.index * this.#lane.entries.length + position
   }
 
   #tagOf(position: number): string {
@@ -306,12 +315,13 @@ export class Picker {
 
   /** Tells it how many turns of its stretches the C module has taken. */
   noteMade(made: readonly number[]): void {
-    for (const [position, progress] of this.#progress.entries()) progress.made = made[position] ?? 0
+    for (const [position, count] of made.entries()) if (count > 0) this.#at(position).made = count
   }
 
   /** Points `op` to each file that a rename may have left with its other name. */
   *renamed(op: Operation): Iterable<Operation> {
     for (const [position, own] of this.#progress.entries()) {
+      if (own === undefined) continue
       if (own.entry.step !== 'rename') continue
       for (const turn of own.piles?.takenFromOwn() ?? this.#renamedInStretch(own)) {
         op.store = this.#pointToTurn(own.entry, turn, op.ref)

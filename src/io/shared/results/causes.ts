@@ -335,6 +335,10 @@ export const IO_CAUSES = {
     ...ofClient,
     text: 'Paceline was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
   },
+  LANE_THREAD_BUSY: {
+    ...ofClient,
+    text: "The client was the limit, not the storage: a lane's thread was busy for {percent} % of the time",
+  },
   NO_MORE_THREADS: {
     ...limit,
     checks: ['client_had_room'],

@@ -1,0 +1,42 @@
+/**
+ * The limit of operations of a hybrid stage. Lane groups divide it by their weights, so that a fast target doesn't take the operations
+ * of a slow one: of 200, two groups with equal weights get 100 each.
+ */
+
+import { total } from '../../shared/total.ts'
+import type { WorkloadOp } from '../../shared/types.ts'
+
+/** The lanes of one `lane_group` have the same. */
+export interface Allowance {
+  /** Its only element counts the operations that they have begun after the warm-up. That may be above 2³¹. */
+  readonly taken: BigInt64Array
+  readonly most: number
+}
+
+/** By `laneGroup`. `entries`: those that this agent performs. */
+export function newAllowances(entries: readonly WorkloadOp[], opsMax: number): Map<string | undefined, Allowance> {
+  const weightOf = (some: readonly WorkloadOp[]): number => total(some, ({ weight }) => weight)
+  const allowances = new Map<string | undefined, Allowance>()
+  let [opsLeft, entriesLeft] = [opsMax, entries]
+
+  for (const [name, own] of Map.groupBy(entries, ({ laneGroup }) => laneGroup)) {
+    const most = Math.round(opsLeft * (weightOf(own) / weightOf(entriesLeft)))
+    allowances.set(name, { taken: new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT)), most })
+    opsLeft -= most
+    entriesLeft = entriesLeft.filter(({ laneGroup }) => laneGroup !== name)
+  }
+  return allowances
+}
+
+/** Counts one more operation. False if none is left. */
+export function takeOne({ taken, most }: Allowance): boolean {
+  if (Atomics.add(taken, 0, 1n) < most) return true
+  Atomics.sub(taken, 0, 1n)
+  return false
+}
+
+/** Of all lanes together. */
+export function takenBy(seats: readonly { readonly allowance?: Allowance | undefined }[]): number {
+  const all = new Set(seats.flatMap(({ allowance }) => allowance ?? []))
+  return total([...all], ({ taken }) => Number(Atomics.load(taken, 0)))
+}

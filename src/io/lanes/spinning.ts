@@ -1,0 +1,22 @@
+/**
+ * Timers are too coarse for short waits, so a lane on object storage runs the event loop until its wait is over. That looks like work.
+ * This counts the time in which any lane of this thread does so.
+ */
+
+let spinning = 0
+let since = 0
+let earlierMs = 0
+
+export async function spinUntil(isOver: () => boolean): Promise<void> {
+  if (spinning++ === 0) since = performance.now()
+  try {
+    while (!isOver()) await new Promise((resolve) => setImmediate(resolve))
+  } finally {
+    if (--spinning === 0) earlierMs += performance.now() - since
+  }
+}
+
+/** In the whole life of this thread. */
+export function spunMs(): number {
+  return earlierMs + (spinning > 0 ? performance.now() - since : 0)
+}
