@@ -9,6 +9,7 @@ export interface Benchmark {
 export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'engine', file: 'engine/main.ts', measures: 'the load engine beside fio' },
   { name: 'lines', file: 'lines/main.ts', measures: 'the usual lines of fio beside those of paceline load' },
+  { name: 'cpu', file: 'cpu/main.ts', measures: 'the CPU time of small direct I/O beside the engines of fio' },
   { name: 'calibration', file: 'calibration/main.ts', measures: 'the figures beside a storage with known times' },
   { name: 'peaks', file: 'calibration/peaks.ts', measures: 'the peaks of a profile beside known limits' },
   { name: 'peers', file: 'peers/main.ts', measures: "the guide's plans beside mdtest, IOR and elbencho" },
