@@ -28,6 +28,8 @@ export class MockClouds {
   lifeMs = HOUR_MS
   /** The status with which a request for an identity fails, if it does. */
   failure: (path: string) => number | null = () => null
+  /** If set, all services answer with this text and the status 200, as a captive portal does. */
+  page: string | null = null
   /** The URL of all services that issue identities. */
   issuer = ''
   readonly network: ClosedNetwork
@@ -105,6 +107,8 @@ export class MockClouds {
     const { pathname, search } = new URL(request.url ?? '', this.issuer)
     const values = new URLSearchParams((await text(request)) || search)
     this.asked.push(pathname + search)
+
+    if (this.page !== null) return void response.writeHead(200, { 'content-type': 'text/html' }).end(this.page)
 
     const status = this.failure(pathname)
     const answer = status === null && this.#answerTo(request, pathname, values)

@@ -143,6 +143,22 @@ it.each(SERVICES)('says what to do on a machine without an identity for %s', asy
   expect(printed).toMatch(/--vm-identity got no credentials from .*400.* Give the (instance|machine)/)
 })
 
+it.each([
+  ['an instance', '<html>\n<body>Please log in</body>\n</html>\n'],
+  ['an instance', '<html></html>'],
+  ['a container', '<html></html>'],
+])('%s says that the web page %j has no credentials', async (machine, page) => {
+  const clouds = await MockClouds.start()
+  clouds.page = page
+  const env = machine === 'a container' ? { AWS_CONTAINER_CREDENTIALS_FULL_URI: `${clouds.issuer}/container` } : {}
+  const { code, printed } = await clouds.paceline(`load s3://bucket put ${SHORT} --vm-identity`, env)
+
+  expect(code).not.toBe(0)
+  expect(printed).toContain("isn't credentials, but maybe a web page")
+  // A single request with all its retries would have asked for six sessions.
+  expect(clouds.asked.filter((url) => url.endsWith('/api/token')).length).toBeLessThan(6)
+})
+
 it('obeys AWS_EC2_METADATA_DISABLED', async () => {
   const clouds = await MockClouds.start()
   const { printed } = await clouds.paceline(`load s3://bucket put ${SHORT} --vm-identity`, {

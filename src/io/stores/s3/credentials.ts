@@ -4,7 +4,7 @@
  */
 
 import { stringify } from 'node:querystring'
-import { IoError, messageOf } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/identity/issuer.ts'
 import { noVmIdentity, patiently, RefusedRequest, vmIdentityHint } from '../http/identity/vm-identity.ts'
 import { type Environment, Variables } from '../http/variables.ts'
@@ -50,6 +50,9 @@ const HINT = vmIdentityHint('AWS')
 
 /** For each request to an instance's metadata service, ms. The library's default of 1 s is short for a busy machine. */
 const INSTANCE_ANSWER_MS = 2000
+
+/** The library takes the first answers of a metadata service for a token and a role, and Node refuses to send these on. */
+const UNUSABLE_ANSWER_CODES = ['ERR_INVALID_CHAR', 'ERR_UNESCAPED_CHARACTERS']
 
 /** `name`: only this profile counts. Throws IoError NO_CREDENTIALS. */
 export async function findCredentials(
@@ -130,7 +133,7 @@ async function fromProfile(profile: Profile, env: Variables, way: IssuerWay): Pr
 async function fromSource(source: string, env: Variables): Promise<Identity> {
   if (source === 'EcsContainer') {
     const { fromHttp } = await import('@aws-sdk/credential-provider-http')
-    return await fromHttp()()
+    return await fromHttp()().catch(rethrowPlainly)
   }
   if (source === 'Ec2InstanceMetadata') return await patiently(askInstance)
 
@@ -144,12 +147,19 @@ async function askInstance(): Promise<Identity> {
   try {
     return await fromInstanceMetadata({ timeout: INSTANCE_ANSWER_MS })()
   } catch (error) {
-    if (!(error instanceof Error && 'statusCode' in error)) throw error
+    if (!(error instanceof Error && 'statusCode' in error)) return rethrowPlainly(error)
 
     // If the request for a session fails, the library goes on without one, and gets 401. So most statuses may pass.
     const mayPass = error.statusCode !== 400 && error.statusCode !== 404
     throw new RefusedRequest(`the metadata service answered with ${error.statusCode}`, mayPass)
   }
+}
+
+/** A proxy or a captive portal may answer with a web page. The libraries then fail in a parser, and asking again doesn't help. */
+function rethrowPlainly(error: unknown): never {
+  if (!(error instanceof SyntaxError) && !UNUSABLE_ANSWER_CODES.includes(codeOf(error))) throw error
+
+  throw new RefusedRequest("the answer of the identity service isn't credentials, but maybe a web page", false)
 }
 
 async function fromTokenFile(env: Variables, way: IssuerWay): Promise<S3Credentials | null> {
