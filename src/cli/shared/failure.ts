@@ -17,6 +17,7 @@ const USAGE_CODES: ReadonlySet<string> = new Set([
   'MESH_LISTEN',
   'MESH_NOT_PRIVATE',
   'MESH_SECRET',
+  'MESH_FIPS',
   'BAD_URI',
 ])
 

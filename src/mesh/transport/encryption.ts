@@ -4,10 +4,11 @@
  * length of the next one, and creates an error with a stack if that hasn't arrived yet.
  */
 
-import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createSecretKey, getFips, type KeyObject } from 'node:crypto'
 import { noise } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
+import { MeshError } from '../errors.ts'
 import { hasMembers } from '../members.ts'
 
 type Components = Parameters<ReturnType<typeof noise>>[0]
@@ -21,6 +22,18 @@ const ALGORITHM = 'chacha20-poly1305'
 const TAG_BYTES = 16
 /** Below this, noise's own code for short messages is faster. */
 const SHORT_BYTES = 800
+
+/** Throws MeshError if FIPS mode forbids the cipher. Otherwise each connection would just break at its first long message. */
+export function checkCipher(): void {
+  if (!getFips()) return
+
+  try {
+    createCipheriv(ALGORITHM, new Uint8Array(32), new Uint8Array(12), { authTagLength: TAG_BYTES })
+  } catch (error) {
+    const problem = 'This Node runs in FIPS mode, which forbids ChaCha20-Poly1305, the cipher between agents'
+    throw new MeshError('MESH_FIPS', `${problem}. If your rules allow it, use a Node without FIPS mode`, error)
+  }
+}
 
 /** If a version of noise lacks these members, it is used as shipped; a test then fails. */
 export function thriftyNoise(): (components: Components) => ConnectionEncrypter {

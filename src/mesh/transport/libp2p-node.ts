@@ -16,7 +16,7 @@ import { allMessages, MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import type { MeshOptions } from '../types.ts'
 import type { Gate } from './connection-gate.ts'
-import { thriftyNoise } from './encryption.ts'
+import { checkCipher, thriftyNoise } from './encryption.ts'
 import { thriftyYamux } from './muxer.ts'
 import { wholePackets } from './packets.ts'
 import { normalizeSecret } from './secret.ts'
@@ -36,8 +36,9 @@ export function topicOf(runId: string): string {
   return `/paceline/${runId}/1`
 }
 
-/** Starts a node. Throws MeshError if it can't listen at an address, or mustn't without a secret. */
+/** Starts a node. Throws MeshError if it can't listen at an address, mustn't without a secret, or can't encrypt. */
 export async function startNode(options: MeshOptions, gate: Gate, book: AddressBook): Promise<Node> {
+  checkCipher()
   const listen = listenAddresses(options)
   const idle = 24 * 60 * 60 * 1000
   const { secret } = options
