@@ -175,7 +175,8 @@ function tlsLines(stages: readonly StageSummary[]): string[] {
 
 function hugePageLines(stages: readonly StageSummary[]): string[] {
   const hadAny = stages.some(({ agents }) => agents.some(({ hadHugePages }) => hadHugePages))
-  return hadAny ? ['Large blocks had huge pages. To compare with fio, add --set huge_pages=false'] : []
+  // The reports of all commands have this line, but not all of them take that key.
+  return hadAny ? ['Large blocks had huge pages. To compare with fio, use load or run with --set huge_pages=false'] : []
 }
 
 /** Storage may read more than it is asked for, so a high share doesn't prove that all data came from there. */
