@@ -78,7 +78,8 @@ function chartsSection(data: ReportData): Child {
   return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, phases, charts, more)
 }
 
-/** "before: s3://bench/". */
-function sourceOf({ label, tested: [targets = ''] }: ReportData): string {
-  return label === undefined ? targets : `${label}: ${targets}`
+/** "before: s3://bench/ (doubtful)". */
+function sourceOf({ label, tested: [targets = ''], overview: { verdict } }: ReportData): string {
+  const doubt = verdict.tone === 'good' ? '' : ` (${verdict.word.toLowerCase()})`
+  return (label === undefined ? targets : `${label}: ${targets}`) + doubt
 }
