@@ -57,10 +57,10 @@ function headOf({ sentence, verdict, judged, runs }: ShownComparison): HTMLEleme
   )
 }
 
-/** The sweeps, and then the trends. */
+/** Trends come first, because the first sentence is about them. */
 function curvesSection({ sweeps, charts: trends }: ShownComparison): Child {
   const [ofSweeps, phases] = sweepCharts(sweeps)
-  const all = [...ofSweeps, ...trends.map((chart, at) => () => curveChart(chart, `trend-${at}`))]
+  const all = [...trends.map((chart, at) => () => curveChart(chart, `trend-${at}`)), ...ofSweeps]
   const [shown, more] = firstOf('charts', all, CHARTS_SHOWN, plural(all.length, 'chart'))
   const charts = shown.map((draw) => draw())
   return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, phases, charts, more)

@@ -78,8 +78,9 @@ function chartsSection(data: ReportData): Child {
   return all.length > 0 && h('section', { id: 'charts', 'aria-label': 'Charts' }, phases, charts, more)
 }
 
-/** "before: s3://bench/ (doubtful)". */
-function sourceOf({ label, tested: [targets = ''], overview: { verdict } }: ReportData): string {
+/** "before: s3://bench/ (doubtful)", without the subfolder that only this run had. */
+function sourceOf({ label, run, tested, overview: { verdict } }: ReportData): string {
+  const targets = tested[0]?.replaceAll(`/paceline-${run}/`, '/') ?? ''
   const doubt = verdict.tone === 'good' ? '' : ` (${verdict.word.toLowerCase()})`
   return (label === undefined ? targets : `${label}: ${targets}`) + doubt
 }

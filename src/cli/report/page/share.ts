@@ -6,6 +6,8 @@ import { choice } from './view.ts'
 
 /** How long a button says that it has copied something. */
 const TOLD_MS = 2000
+/** File systems refuse names of more than 255 bytes. */
+const NAME_LETTERS_MAX = 120
 
 export function copyButton(label: string, text: string): HTMLElement {
   const [said, say] = choice(label, label)
@@ -43,7 +45,7 @@ export function download(name: string, content: Blob): void {
 export function fileName(title: string, extension: string): string {
   const run = document.documentElement.dataset.name ?? ''
   const words = `${run} ${title}`.toLowerCase().match(/[a-z0-9]+/g) ?? []
-  return `${words.join('-')}.${extension}`
+  return `${words.join('-').slice(0, NAME_LETTERS_MAX)}.${extension}`
 }
 
 export function csvButton(title: string, rowsOf: () => Parameters<typeof csvOf>[0]): HTMLElement {

@@ -88,6 +88,14 @@ describe('the usual view', () => {
     expect(linesIn(chart)[0]).toEqual(['a', 16, 128, 1024])
   })
 
+  it('of loads that fill few places of their grid is never empty', () => {
+    const many = Array.from({ length: 13 }, (_, at) => at + 1)
+    const grid = sweepOf([''], [DEPTHS, axisOf('size', ...many), axisOf('jobs', ...many)], bySize)
+    const points = grid.points.filter(({ at: [, size = 0, jobs = 0] }) => size + jobs === 12)
+
+    expect(linesIn(usualChart({ ...grid, points }))).toEqual([['jobs 1', 13, 104, 832]])
+  })
+
   it('of fixed rates has the latency against the rate that they reached', () => {
     const rates = axisOf('io_rate', 100, 200, 400)
     const chart = usualChart(sweepOf([''], [rates], (_, rate = 0) => ({ ops: Math.min(rate, 300), mean: 10 * rate })))
@@ -147,12 +155,15 @@ it('scaling has its ideal, which is straight, and starts from the fewest agents'
 
 it('puts and gets along the same axis can share a chart, which names both loads', () => {
   const phase = (name: string, axis: SweepAxis): ShownSweep =>
-    sweepOf([''], [axis], (_, size = 0) => ({ throughput: name.length * size }), { phase: name, load: `${name}s` })
+    sweepOf([''], [axis], (_, size = 0) => ({ throughput: name.length * size }), {
+      phase: name,
+      load: `${name}s at depth 8`,
+    })
   const charts = joinedPhases([phase('put', SIZES), phase('list', DEPTHS), phase('read', SIZES)]).map(usualChart)
 
   expect(charts.map(({ title, load }) => [title, load])).toEqual([
-    ['put and read: throughput by size', 'puts; reads'],
-    ['list: throughput by depth', 'lists'],
+    ['put and read: throughput by size', 'puts and reads at depth 8'],
+    ['list: throughput by depth', 'lists at depth 8'],
   ])
   expect(charts.slice(0, 1).flatMap(linesIn)).toEqual([
     ['put', 12, 192],

@@ -19,6 +19,8 @@ export const LETTER_WIDTH = 7.6
 const TICK_WIDTH = 84
 /** Longer labels are cut. The table has them whole. */
 const LABEL_LETTERS_MAX = 24
+/** A label reaches this far beyond an end of the x axis, and is then moved inwards, CSS pixels. */
+const OVERHANG = 20
 const Y_MARKS_MAX = 7
 /** The ideal is cut off at this many times the highest value, so that it doesn't flatten the measured lines. */
 const IDEAL_REACH_MAX = 2
@@ -67,10 +69,11 @@ function labelledAxis(labels: readonly string[], positions: ChartX['positions'],
   for (const [at, label] of labels.entries()) {
     const letters = [...label]
     const text = letters.length > LABEL_LETTERS_MAX ? `${letters.slice(0, LABEL_LETTERS_MAX - 1).join('')}…` : label
-    const half = ((text.length + 1.5) * LETTER_WIDTH) / 2
-    if (share(at) * width - half < free) continue
+    const room = (text.length + 1.5) * LETTER_WIDTH
+    const left = Math.max(-OVERHANG, Math.min(width + OVERHANG - room, share(at) * width - room / 2))
+    if (left < free) continue
     marks.push([at, text])
-    free = share(at) * width + half
+    free = left + room
   }
   return { share, marks }
 }

@@ -122,6 +122,7 @@ function legendOf(chart: Chart): HTMLElement {
     'div',
     { class: 'legend lines' },
     lines.map(({ label }, index) => h('span', {}, sample(lookOf(chart, index)), label)),
+    lines.length === 0 && h('span', {}, 'No load has these values.'),
     hasIdeal(chart) && entry('ideal', 'ideal: each agent adds as much as the first'),
     band && entry('band', band.label),
     limit && entry('limit', limit.label),

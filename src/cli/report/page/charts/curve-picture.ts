@@ -38,6 +38,8 @@ const SHAPES = [
   'm0 5.5l5.5-9.5h-11z',
 ]
 const MARKED_POINTS_MAX = 40
+/** No picture has room for more texts beside its points. A narrower one than this only has the strong texts, CSS pixels. */
+const TEXTS = { most: 80, leastWidth: 480 }
 /** CSS pixels. The left margin also grows with the texts of the y axis. */
 const MARGIN = { top: 22, right: 20, bottom: 50, left: 14 }
 const TITLE_HEIGHT = 22
@@ -148,11 +150,11 @@ function marksOf({ point: { isStrong, tone }, look, left, top }: Placed): SVGEle
  */
 function textsBeside(lines: readonly (readonly Placed[])[], room: Box): SVGElement[] {
   const all = lines.flat()
-  const named = all.filter(({ point }) => point.text !== '')
+  const named = all.filter(({ point }) => point.text !== '' && (point.isStrong || room.right >= TEXTS.leastWidth))
   named.sort((a, b) => Number(b.point.isStrong) - Number(a.point.isStrong) || a.top - b.top)
   const taken = named.length === 0 ? [] : all.map(({ left, top }) => boxAround(left, top, 5, 5))
 
-  return named.flatMap((one) => {
+  return named.slice(0, TEXTS.most).flatMap((one) => {
     const { point, look, left, top } = one
     const half = (point.text.length * LETTER_WIDTH) / 2
     const gap = point.isStrong || point.tone !== undefined ? 19 : 15

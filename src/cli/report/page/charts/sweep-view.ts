@@ -72,16 +72,23 @@ export function usualFigure(sweep: ShownSweep, across: Across): ChartFigure {
   return first ?? offered[0] ?? sweep.figures[0]
 }
 
-/** Axes get a line for each value until there are too many lines. The others show their last value. */
+/** Axes get a line for each value until there are too many lines. Each further axis shows its value with the most points. */
 export function usualOnly({ axes, points }: ShownSweep, across: number): (number | null)[] {
   const drawn: number[] = []
+  let shown = points
 
-  return axes.map(({ values }, axis) => {
+  return axes.map((_, axis) => {
     if (axis === across) return null
-    const lines = new Set(points.map(({ group, at }) => [group, at[axis], ...drawn.map((one) => at[one])].join('\n')))
-    if (lines.size > LINES_MAX) return values.length - 1
-    drawn.push(axis)
-    return null
+    const lines = new Set(shown.map(({ group, at }) => [group, at[axis], ...drawn.map((one) => at[one])].join('\n')))
+    if (lines.size <= LINES_MAX) {
+      drawn.push(axis)
+      return null
+    }
+
+    const byValue = [...Map.groupBy(shown, ({ at }) => at[axis] ?? 0)]
+    const [[value = 0, own = []] = []] = byValue.sort(([a, ofA], [b, ofB]) => ofB.length - ofA.length || b - a)
+    shown = own
+    return value
   })
 }
 
@@ -238,10 +245,21 @@ export function joinedPhases(sweeps: readonly ShownSweep[]): ShownSweep[] {
     return {
       ...first,
       phase: [...phases].join(' and '),
-      load: [...new Set(same.map(({ load }) => load))].join('; '),
+      load: joinedLoads(same.map(({ load }) => load)),
       axes: [...first.axes, { key: 'phase', title: 'phase', values }],
       figures: [first.figures[0], ...figures.values()],
       points: same.flatMap(({ points }, phase) => points.map((point) => ({ ...point, at: [...point.at, phase] }))),
     } satisfies ShownSweep
   })
+}
+
+/** Loads that differ in one word share the others: "4 KiB puts and gets at depth 8". */
+function joinedLoads(loads: readonly string[]): string {
+  const all = loads.map((load) => load.split(' '))
+  const [first = []] = all
+  const choices = first.map((_, at) => [...new Set(all.map((words) => words[at]))])
+
+  const isAlike =
+    all.every(({ length }) => length === first.length) && choices.filter(({ length }) => length > 1).length < 2
+  return isAlike ? choices.map((words) => words.join(' and ')).join(' ') : loads.join('; ')
 }
