@@ -164,7 +164,9 @@ describe.skipIf(!hasChromium)('a report', () => {
     const page = await open(stagedRun('steps: { concurrency: [1, 2, 4, 8] }, stop_when: { p99_above: 5ms }', steps))
     expect(await page.locator('#answer').textContent()).toContain('p99 below 5 ms')
     expect(await page.locator('.curve path.limit').count()).toBe(1)
-    expect(await page.locator('.curve text.strong').allTextContents()).toEqual(['4 (best)'])
+    expect(await page.locator('.curve text.strong').allTextContents()).toEqual([
+      expect.stringMatching(/ at depth 4 \(best\)$/),
+    ])
     expect(await bottomOf(page, '.curve .plot > svg')).toBeLessThan(900)
     await page.close()
   })

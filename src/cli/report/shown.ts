@@ -52,6 +52,8 @@ export interface ChartPoint {
   readonly isStrong: boolean
   /** The colour of a ring around it. */
   readonly tone?: Tone | undefined
+  /** Its load, if x doesn't say it: "depth 8". */
+  readonly step?: string
   /** What y would be if each agent did as much as in the first point of its line. */
   readonly ideal?: number
 }

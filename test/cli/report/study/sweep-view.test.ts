@@ -101,10 +101,10 @@ describe('the usual view', () => {
     const chart = usualChart(sweepOf([''], [rates], (_, rate = 0) => ({ ops: Math.min(rate, 300), mean: 10 * rate })))
 
     expect(chart.title).toBe('get: mean latency by reached rate')
-    expect(chart.lines[0]?.points.map(({ x, y, text }) => [x, y, text])).toEqual([
-      [100, 1000, '100'],
-      [200, 2000, '200'],
-      [300, 4000, '400'],
+    expect(chart.lines[0]?.points.map(({ x, y, text, step }) => [x, y, text, step])).toEqual([
+      [100, 1000, '1.00 ms', 'io_rate 100'],
+      [200, 2000, '2.00 ms', 'io_rate 200'],
+      [300, 4000, '4.00 ms', 'io_rate 400'],
     ])
   })
 })
@@ -142,7 +142,7 @@ it('scaling has its ideal, which is straight, and starts from the fewest agents'
 
   expect(chart.x.positions).toEqual([2, 4, 16])
   expect(chart.lines[0]?.points.map(({ ideal }) => ideal)).toEqual([100, 200, 800])
-  expect(chart.lines[0]?.points.at(-1)?.text).toBe('200, 25 % of ideal')
+  expect(chart.lines[0]?.points.at(-1)?.text).toBe('200 (25 % of ideal)')
 
   const latency = sweepChart(sweep, {
     figure: sweep.figures[1] ?? sweep.figures[0],

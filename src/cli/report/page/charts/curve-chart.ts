@@ -10,7 +10,7 @@ import { curvePicture, lookOf, type Placed, sample } from './curve-picture.ts'
 import { pictureButton } from './picture.ts'
 
 /** The height follows the width, between these bounds. CSS pixels. */
-const HEIGHTS = { least: 300, most: 420 }
+const HEIGHTS = { least: 300, most: 384 }
 /** Lines that are read at the cursor. */
 const READ_MAX = 12
 
@@ -147,13 +147,13 @@ function tableOf(chart: Chart): Child {
 
   // Other texts only repeat the value.
   const noteOf = ({ text, isStrong, tone }: ChartPoint): string =>
-    [(isStrong || x.labels === undefined) && text, tones.find((one) => one.tone === tone)?.label]
-      .filter(Boolean)
-      .join(': ')
+    [isStrong && text, tones.find((one) => one.tone === tone)?.label].filter(Boolean).join(': ')
+  const steps: Column[] = points.some(({ step }) => step) ? [['load', ({ step = '' }) => step]] : []
   const notes: Column[] = points.some(noteOf) ? [['note', noteOf]] : []
 
   return detailsTable(nameOf(chart), points, [
     ['line', ({ label }) => label],
+    ...steps,
     across,
     ofY(y.title ?? 'value', 'y'),
     ...(hasIdeal(chart) ? [ofY('ideal', 'ideal')] : []),

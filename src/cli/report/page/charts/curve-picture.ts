@@ -42,7 +42,7 @@ const MARKED_POINTS_MAX = 40
 const TEXTS = { most: 80, leastWidth: 480 }
 /** CSS pixels. The left margin also grows with the texts of the y axis. */
 const MARGIN = { top: 22, right: 20, bottom: 50, left: 14 }
-const TITLE_HEIGHT = 22
+const TITLE_HEIGHT = 26
 const TEXT_HEIGHT = 15
 
 export function lookOf({ x, lines }: Chart, index: number): Look {
@@ -165,8 +165,9 @@ function textsBeside(lines: readonly (readonly Placed[])[], room: Box): SVGEleme
       (other) => Math.abs(other.left - left) < half && other.top > top && other.top - top < 3 * gap,
     )
 
-    // A text beyond a close neighbour would seem to be that of the neighbour.
-    const sides = isLower === isUpper ? [-gap, gap] : [isLower ? gap : -gap]
+    // A text beyond a close neighbour would seem to be that of the neighbour. An ideal needs the room above its line.
+    const usual = (point.ideal ?? 0) > point.y ? gap : -gap
+    const sides = isLower === isUpper ? [usual, -usual] : [isLower ? gap : -gap]
     const [box] = sides
       .flatMap((down) =>
         [0, -half, half].map((aside) => [centred(point.text, left + aside, room.left, room.right), top + down]),

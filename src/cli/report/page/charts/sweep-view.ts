@@ -109,11 +109,10 @@ export function sweepChart(sweep: ShownSweep, view: SweepView): Chart {
 
   const fixed = sweep.axes.flatMap((one, index) => (index !== view.axis && one.values[only[index] ?? -1]?.words) || [])
   const by = axis.key === TIME ? 'over time' : `by ${rate === undefined ? axis.title : 'reached rate'}`
-  const beside = rate === undefined ? [] : [`points are named by their ${axis.title}`]
 
   return {
     title: `${sweep.phase}: ${figure.title} ${by}`,
-    load: [[sweep.load, ...fixed].filter((words) => words !== '').join(', '), ...beside].join('; '),
+    load: [sweep.load, ...fixed].filter((words) => words !== '').join(', '),
     x: rate === undefined ? xOf(axis) : { title: `reached ${rate.title}`, unit: rate.unit },
     y: { title: figure.title, unit: figure.unit, isLogarithmic: isLogarithmic(values, view, axis) },
     lines,
@@ -201,25 +200,33 @@ function pointOf(
 
   const { mark } = point
   const marked = { isStrong: mark !== undefined, tone: point.tone ?? (mark === 'best' ? 'good' : undefined) } as const
-  const withMark = (text: string): string => (mark === undefined ? text : text === '' ? mark : `${text} (${mark})`)
+  const value = hasValues ? formatValue(y, figure.unit) : ''
   if (isByRate) {
     const x = point.figures[rateOf(sweep)?.metric ?? ''] ?? 0
-    return { x, y, text: withMark(values[index]?.text ?? ''), ...marked }
+    const step = values[index]?.words ?? ''
+    // The x axis already says a fixed rate that was reached.
+    const name = key === 'io_rate' && point.tone === undefined ? '' : step
+    return { x, y, step, text: textOf([value, name].filter(Boolean).join(' at '), [mark]), ...marked }
   }
 
   const growth = (values[index]?.amount ?? 0) / (values[first.at[axis] ?? 0]?.amount ?? 0)
   const ideal = growth * (first.figures[figure.metric] ?? 0)
   const scales = key === 'agents' && figure.kind === 'rate' && ideal > 0 && Number.isFinite(ideal)
-  const share = scales && point !== first ? `, ${formatPercent(y / ideal)} of ideal` : ''
-  const text = withMark(hasValues ? formatValue(y, figure.unit) + share : '')
-  return { x: index, y, text, ...marked, ...(scales && { ideal }) }
+  const share = scales && hasValues && point !== first ? `${formatPercent(y / ideal)} of ideal` : undefined
+  return { x: index, y, text: textOf(value, [share, mark]), ...marked, ...(scales && { ideal }) }
+}
+
+/** "1,600 (knee)". */
+function textOf(value: string, remarks: readonly (string | undefined)[]): string {
+  const remark = remarks.filter(Boolean).join(', ')
+  return value === '' || remark === '' ? value + remark : `${value} (${remark})`
 }
 
 function tonesOf({ limitUs }: ShownSweep, points: readonly SweepPoint[]): NonNullable<Chart['tones']> {
   const bad = limitUs === undefined ? 'failed' : `missed its rate or the limit of ${limitText(limitUs)}`
   const all = [
     { tone: 'bad', label: bad },
-    { tone: 'warning', label: "doubtful: it wasn't a plain success" },
+    { tone: 'warning', label: "this load was degraded, or didn't end" },
   ] as const
   return all.filter(({ tone }) => points.some((point) => point.tone === tone))
 }
