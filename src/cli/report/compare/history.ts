@@ -56,7 +56,7 @@ export function historyOfValues(
 
   // 0 has no logarithm, so a series with it is shifted by its mean.
   const shift = known.some(({ value }) => value <= 0) ? sum(known, ({ value }) => value) / known.length || 1 : 0
-  const valueAt = ({ y }: Level): number => Number((Math.exp(y) - shift).toFixed(9))
+  const valueAt = ({ y }: Level): number => Math.max(0, Number((Math.exp(y) - shift).toFixed(9)))
   const points = known.map(({ at, value }) => ({ at, y: Math.log(value + shift), step: steps[at] }))
 
   // The newest run is compared with a fit of the runs before it, or its own loss would count as noise.
