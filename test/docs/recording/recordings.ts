@@ -99,7 +99,8 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     shows: /^memory: /m,
     paragraphs: [/^memory: /m],
   },
-  groups: { run: compareGroups, shows: /^new is the best/m, paragraphs: [/95 % interval/, /^new is the best/m] },
+  groups: { run: compareGroups, shows: /^"new" is .* faster/m, paragraphs: [/95 % interval/, /^"new" is .* faster/m] },
+  study: { run: compareSweeps, shows: /^"new" is (?!.*doubtful).* faster/ms, paragraphs: [] },
   trend: {
     run: (demo) => compareRuns(demo, [100, 100, 130, 130]),
     shows: /^Slower since/m,
@@ -143,10 +144,29 @@ async function compareGroups(demo: Demo): Promise<string> {
   const output = await demo.paceline('report', '--compare', ...globSync('results/*', { cwd: demo.folder }))
 
   await using browser = await launch()
-  const page = await browser.newPage({ viewport: { width: 1240, height: 428 } })
+  const page = await browser.newPage({ viewport: { width: 1240, height: 452 } })
   await page.goto(pathToFileURL(path.join(demo.folder, 'compare.html')).href)
   await page.locator('.bars').first().waitFor()
   await page.screenshot({ path: path.join(root, 'docs/pictures/compare.png') })
+  return output
+}
+
+/** The README's lines, on two buckets that differ in their time and in the number of requests that they serve at once. */
+async function compareSweeps(demo: Demo): Promise<string> {
+  const behaviors = { old: { ms: 50, slots: 8 }, new: { ms: 40, slots: 16 } }
+  const load = 'load s3://bucket get --size 64k --concurrency 1,2,4,8,16,32 --count 64 --duration 4s --out study'
+
+  for (const [label, behavior] of Object.entries(behaviors)) {
+    const endpoint = await demo.referenceBucket({ ...behavior, putMs: 0 })
+    await demo.paceline(...load.split(' '), '--endpoint', endpoint, '--label', label)
+  }
+  const output = await demo.paceline('report', '--compare', 'study')
+
+  await using browser = await launch()
+  const page = await browser.newPage({ viewport: { width: 960, height: 900 } })
+  await page.goto(pathToFileURL(path.join(demo.folder, 'compare.html')).href)
+  const [saved] = await Promise.all([page.waitForEvent('download'), page.locator('.curve .save').first().click()])
+  await saved.saveAs(path.join(root, 'docs/pictures/study.png'))
   return output
 }
 
