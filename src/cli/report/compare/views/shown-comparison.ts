@@ -58,7 +58,7 @@ export function shownComparison(
     grid: shownGrid(table, drawn),
     numbers: numbersOf(table),
     bars: barCharts(table, barNames, loads),
-    charts: [...trendCharts(series, runs), ...(comparison.drawn === undefined ? table.charts : [])],
+    charts: [...trendCharts(series, runs, loads), ...(comparison.drawn === undefined ? table.charts : [])],
     ...charts,
   }
 }

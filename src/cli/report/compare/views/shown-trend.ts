@@ -1,7 +1,7 @@
 /** The table and the charts of a trend. Pure. */
 
 import { formatChange, formatDate, formatValue } from '../../../shared/format.ts'
-import type { Cell, Chart, Table } from '../../shown.ts'
+import type { Cell, Chart, ComparedCharts, Table } from '../../shown.ts'
 import { textColumns } from '../../tables.ts'
 import { titleOf, withUnit } from '../sentence/words.ts'
 import { latestOf, shareOf, toneOf } from '../trend.ts'
@@ -59,7 +59,11 @@ export function trendTable(series: readonly Series[], runs: readonly ComparedRun
   }
 }
 
-export function trendCharts(series: readonly Series[], runs: readonly ComparedRun[]): Chart[] {
+export function trendCharts(
+  series: readonly Series[],
+  runs: readonly ComparedRun[],
+  loads: ComparedCharts['loads'],
+): Chart[] {
   const labels = datesOf(runs)
   return worthShowing(series).map((one) => {
     const starts = new Map(one.changes.map((change) => [change.since, change]))
@@ -72,6 +76,7 @@ export function trendCharts(series: readonly Series[], runs: readonly ComparedRu
     })
     return {
       title: `${one.stage}: ${figureOf(one)}`,
+      load: loads[one.stage] ?? '',
       x: { title: 'date of the run (UTC)', labels },
       y: { unit: one.unit },
       lines: [{ label: one.unit === 'ops/s' ? one.unit : titleOf(one), points }],
