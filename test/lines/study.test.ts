@@ -146,6 +146,10 @@ describe('a folder of 0.8.0', () => {
     }
     expect(await differencesTo('')).toMatchObject({ parts: [{ part: 'jobs' }], formerLoad: '--depth 1' })
     expect(await differencesTo('--depth 1')).toEqual({ parts: [], formerLoad: null })
+
+    const nightly: MeasuredRun[] = old.map((run) => ({ ...run, about: { ...run.about, label: 'nightly' } }))
+    nightly.push(...(await runsOf('nightly', ['/mnt/x read --size 8m --agents 2 --concurrency 1,4'])))
+    expect(compareMany(nightly).trend?.text).toContain('--depth 1')
   })
 
   it('gets curves and repeats from the stages of its line', async () => {

@@ -19,15 +19,15 @@ function delayed(folder: ResultFolder, delayOf: (agent: string) => number): Resu
 }
 
 function readIn(folder: ResultFolder) {
-  const { sequence } = folder.summary.stages.find(({ name }) => name === 'read') ?? {}
+  const { sequence } = folder.summary.stages.find(({ phase }) => phase === 'read') ?? {}
   const series = reportOf(folder, { madeBy: '' }).series.find((one) => one.sequence === sequence)
-  const step = measuredRun(folder.summary, { log: folder.perf }).steps.find(({ name }) => name === 'read')
+  const step = measuredRun(folder.summary, { log: folder.perf }).steps.find(({ phase }) => phase === 'read')
 
   return {
     from: series?.from ?? Number.NaN,
     firstRates: series?.agents.map(({ opsPerSecond }) => opsPerSecond[0] ?? 0) ?? [],
     compared: step?.overTime?.ops ?? [],
-    slices: step?.measurements.find(({ name }) => name === 'ops')?.slices ?? [],
+    slices: step?.measurements.find(({ phase }) => phase === 'ops')?.slices ?? [],
   }
 }
 

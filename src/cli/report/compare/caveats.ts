@@ -1,13 +1,12 @@
 /** What to know before trusting a comparison: what failed, what can't be matched, and what the intervals can't see. Pure. */
 
-import { metricOf, rowOf } from '../../model/mod.ts'
+import { rowOf } from '../../model/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
 import { mergedSentence } from '../warnings.ts'
 import { recounted } from './across-formats.ts'
-import { countedRuns, sampleOf } from './difference.ts'
-import { columnsOfOneGroup, type Group, letterOf } from './groups.ts'
+import { countedRuns } from './difference.ts'
+import { type Group, letterOf } from './groups.ts'
 import { type Grid, isMeasured, isTelling, nameOfMetric } from './rows.ts'
-import type { Sides } from './sides.ts'
 import { droppingIn, type MatchedStep } from './table/matching.ts'
 import { failureOf, type MeasuredRun } from './table/runs.ts'
 import { differingSettings, inBrief, type Settings } from './table/settings.ts'
@@ -29,7 +28,7 @@ export function runNamesOf(runs: readonly MeasuredRun[], columns: readonly Group
   )
 }
 
-function calledIn(names: RunNames, { name, runs: [only, ...others] }: Group): string {
+export function calledIn(names: RunNames, { name, runs: [only, ...others] }: Group): string {
   return only === undefined || others.length > 0 ? name : (names.get(only)?.full ?? name)
 }
 
@@ -141,7 +140,7 @@ function changedRates(steps: readonly MatchedStep[], names: RunNames): string[] 
     const [run, own] = changed.at(-1) ?? []
     if (run === undefined) return []
 
-    const others = changed.length > 1 ? `, and it changed in ${plural(changed.length - 1, 'earlier run')}` : ''
+    const others = changed.length > 1 ? `, and it changed in ${plural(changed.length - 1, 'other run')}` : ''
     return `${names.get(run)?.full}: the rate of ${title} ${own?.rateChanges.at(-1)}${others}. Its figures are the mean of such rates`
   })
 }
@@ -188,80 +187,6 @@ function distortsComparison(code: string, isInAllRuns: boolean): boolean {
 
   // Another warning names the stages whose outcome a cause has changed.
   return severity === 'limit' || (effect === undefined && checks !== undefined)
-}
-
-/** Why `--fail-above` can't pass: a run failed, or the baseline has measured something that the other side hasn't. */
-export function unjudgedOf(steps: readonly MatchedStep[], sides: Sides, names: RunNames): string[] {
-  const runs = new Set([...sides.base.runs, ...sides.other.runs])
-  if (runs.size === 1 && names.size > 1)
-    return ['the newest run is the only run of the baseline: choose another --baseline']
-
-  const { base, other } = withOtherLines(sides, steps)
-  // A loop has a newest run for each row.
-  const newest = steps.flatMap(({ inRuns }) => other.runs.findLast((run) => inRuns.has(run)) ?? [])
-  const failures = [...new Set([...base.runs, ...runs, ...newest])].flatMap(
-    (run) => failureOf(run, names.get(run)?.full ?? '') ?? [],
-  )
-  if (other.runs.length === 0) return [...failures, 'each load was measured only once, so there is nothing to compare']
-
-  const last = other.runs.slice(-1)
-  const missing = lacking(steps, base, other, names)
-  const isNew = last.some(
-    (run) => !steps.some((step) => step.newest.main.length > 0 && step.inRuns.has(run) && step.inRuns.size > 1),
-  )
-  const unjudged = sides.history.length > 1 && missing.length === 0 && isNew
-  return [...failures, ...new Set(missing), ...(unjudged ? ['the newest run has no load that an older run has'] : [])]
-}
-
-/** Over time, the runs of one label may be the lines of a loop. The baseline then ends before the first run that repeats a load. */
-function withOtherLines(sides: Sides, steps: readonly MatchedStep[]): Pick<Sides, 'base' | 'other'> {
-  const { base, other, history } = sides
-  if (history.length < 2 || other.label === null) return sides
-
-  const rest = new Set(columnsOfOneGroup(history, steps).slice(1).flatMap(({ runs }) => runs))
-  const repeated = history.findIndex((run) => rest.has(run))
-  return {
-    base: { ...base, runs: repeated < 0 ? history : history.slice(0, repeated) },
-    other: { ...other, runs: repeated < 0 ? [] : history.slice(repeated) },
-  }
-}
-
-function lacking(steps: readonly MatchedStep[], base: Group, other: Group, names: RunNames): string[] {
-  const hasDropped = droppingIn(steps, other.runs)
-  const pairs = steps.flatMap((step) => {
-    const before = base.runs.flatMap((run) => step.inRuns.get(run) ?? []).at(-1)
-    // Older runs of its group must not stand in for what a newer run of the same test lacks.
-    const newest = other.runs.findLast((run) => step.inRuns.has(run) || hasDropped(run, step))
-    const side = { ...other, runs: newest === undefined ? other.runs.slice(-1) : [newest] }
-    return before === undefined || before.main.length === 0
-      ? []
-      : { step, before, after: newest && step.inRuns.get(newest), side }
-  })
-  if (pairs.length === 0) return ['the first run has no measured stage']
-
-  // A curve may end at another step than before, as long as the two have a step in common.
-  const common = pairs.filter(({ after }) => after !== undefined).map(({ step }) => step)
-  const curves = new Set(common.filter(({ varying }) => varying.length > 0).map(({ phase }) => phase))
-  const present = steps.filter(({ inRuns }) => other.runs.some((run) => inRuns.has(run)))
-  const phases = new Set([...common, ...present.filter(({ varying }) => varying.length > 0)].map(({ phase }) => phase))
-
-  return pairs.flatMap(({ step, before: { main }, after, side }) => {
-    const { phase, name } = step
-    const called = calledIn(names, side)
-    if (after === undefined && curves.has(phase)) return []
-    // A missing stage is named once, not with each of its steps and entries.
-    if (after === undefined) return `stage ${phases.has(phase) ? name : phase} is missing in ${called}`
-    if (after.main.length === 0) return `stage ${phase} is not a measurement in ${called}`
-
-    return [null, ...step.ops].flatMap((op) => {
-      const judged = main.filter((metric) => op !== null || metricOf(metric)?.ofOp === undefined)
-      const gone = judged.filter(
-        (metric) => sampleOf({ step, op, metric }, base.runs) && !sampleOf({ step, op, metric }, side.runs),
-      )
-      const titles = gone.map((metric) => metricOf(metric)?.title ?? metric)
-      return gone.length === 0 ? [] : `${name}, ${op ?? 'all'}: ${called} has no ${titles.join(', ')}`
-    })
-  })
 }
 
 /** What the intervals can't see, and what to run for an answer. */

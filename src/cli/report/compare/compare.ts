@@ -3,7 +3,7 @@
 import type { RunSummary } from '../../model/mod.ts'
 import type { PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
-import { notesOf, runNamesOf, unjudgedOf, warningsOf } from './caveats.ts'
+import { notesOf, runNamesOf, warningsOf } from './caveats.ts'
 import { columnsOfOneGroup, type Group, stateOf } from './groups.ts'
 import { comparedRows, comparedStages, comparedTotal } from './judged-figures.ts'
 import { gridOf, tableRowOf } from './rows.ts'
@@ -15,6 +15,7 @@ import { type DifferingSetting, differingSettings, inBrief, NOT_SET, type Settin
 import { type Study, studyOf } from './table/study.ts'
 import { followedRows, seriesOfCurves } from './trend.ts'
 import type { ComparedCurve, Comparison } from './types.ts'
+import { unjudgedOf } from './unjudged.ts'
 import { lineCharts, usualCharts } from './views/line-charts.ts'
 
 export interface ComparedMore {

@@ -78,7 +78,13 @@ export function changeOfFew(all: readonly (number | null)[]): Change[] {
 export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
   const answers = runs.map(({ steps }) =>
     steps.filter(
-      (one) => one.isChosen && one.isWhole && one.entry === null && isCurve(one.steps) && one.name !== one.part,
+      (one) =>
+        one.isChosen &&
+        one.isWhole &&
+        one.entry === null &&
+        isCurve(one.steps) &&
+        !one.isFound &&
+        one.phase === one.part,
     ),
   )
   const metrics = new Map(answers.flat().map(({ part, headline }) => [part, headline ?? 'ops']))

@@ -1,7 +1,9 @@
 /** Finds the parts of the load in which groups differ. Those are what they compare. Pure. */
 
+import { withoutParts } from '../../../model/mod.ts'
 import { listed } from '../../../shared/format.ts'
 import { partInWords, titleOfPart, valueText } from '../../study/load-words.ts'
+import { keyOf } from '../../study/points.ts'
 import { knows } from '../../study/varying.ts'
 import type { MatchedStep } from './matching.ts'
 import type { RunGroup } from './phases.ts'
@@ -28,12 +30,11 @@ const FORMAT_OF_JOBS = 9
 const GAPS = 'io_rate.distribution'
 
 export function loadDifferencesOf(steps: readonly MatchedStep[], groups: readonly RunGroup[]): LoadDifferences {
-  const found = steps
-    .filter(({ newest }) => newest.main.length > 0 && newest.entry === null)
-    .flatMap(({ inRuns }) => {
-      const sides = groups.map(({ runs }) => runs.flatMap((run) => inRuns.get(run) ?? []).at(-1))
-      return partsThatDiffer(sides.filter((side) => side !== undefined)).map((part) => ({ part, sides }))
-    })
+  const measured = steps.filter(({ newest }) => newest.main.length > 0 && newest.entry === null)
+  const found = measured.flatMap(({ inRuns }) => {
+    const sides = groups.map(({ runs }) => runs.flatMap((run) => inRuns.get(run) ?? []).at(-1))
+    return partsThatDiffer(sides.filter((side) => side !== undefined)).map((part) => ({ part, sides }))
+  })
 
   const parts = [...Map.groupBy(found, ({ part }) => part)].map(([part, own]) => {
     const inGroups = (inWords: typeof valueText): (string | null)[] =>
@@ -44,7 +45,14 @@ export function loadDifferencesOf(steps: readonly MatchedStep[], groups: readonl
     return { part, title: titleOfPart(part), values: inGroups(valueText), words: inGroups(partInWords) }
   })
 
-  const flags = found.map(({ part, sides }) => formerFlag(part, sides))
+  // Under one label, the new defaults make rows of their own instead.
+  const twins = Map.groupBy(measured, ({ phase, load }) => phase + keyOf(withoutParts(load, ['jobs', 'depth', GAPS])))
+  const ofRows = [...twins.values()].flatMap((rows) => {
+    const sides = rows.map(({ newest }) => newest)
+    return partsThatDiffer(sides).flatMap((part) => formerFlag(part, sides) ?? [])
+  })
+
+  const flags = [...found.map(({ part, sides }) => formerFlag(part, sides)), ...ofRows]
   const isOfDefaults = flags.length > 0 && !flags.includes(null)
   return { parts, formerLoad: isOfDefaults ? [...new Set(flags)].join(' or ') : null }
 }

@@ -52,7 +52,7 @@ export function matchedSteps(runs: readonly MeasuredRun[], groups: readonly RunG
 }
 
 function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
-  const compared = all.filter(({ name }) => name !== null).map(asRow)
+  const compared = all.filter(({ isCompared }) => isCompared).map(asRow)
   // Without a label and a plan, nothing says that two runs are the same test.
   const groups = Map.groupBy(compared, ({ group, run }) =>
     run.about.label === undefined && run.settings.plan === null ? run : group,
@@ -143,7 +143,10 @@ export function droppingIn(
   const measured = steps.filter(({ newest }) => newest.main.length > 0)
   const stepsOf = new Map(runs.map((run) => [run, measured.filter(({ inRuns }) => inRuns.has(run))]))
   const companions = new Map(
-    measured.map((step) => [step, new Set([...step.inRuns.keys()].flatMap((run) => stepsOf.get(run) ?? []))]),
+    measured.map((step) => [
+      step,
+      new Set(runs.filter((run) => step.inRuns.has(run)).flatMap((run) => stepsOf.get(run) ?? [])),
+    ]),
   )
 
   return (run, step) => {

@@ -42,11 +42,11 @@ export interface OperationFacts {
 
 /** A stage, one of its steps, or a named entry of its workload. */
 export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps' | 'isWhole' | 'isChosen'> {
-  /** Unique in its run: "read-8". Null for the steps that only led to a peak or to the answer of a search, which aren't compared. */
-  readonly name: string | null
+  /** False for the steps that only led to a peak or to the answer of a search. */
+  readonly isCompared: boolean
   /** Tells it from an equal load of its phase in its run: " (2)", " (rounds)". Mostly empty. */
   readonly suffix: string
-  /** It is the step that a peak or a search has found. */
+  /** It is a step of a peak or a search. */
   readonly isFound: boolean
   /** `paceline load` has made its plan. */
   readonly isOfLine: boolean
@@ -72,70 +72,65 @@ export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps'
   readonly overTime: RateOverTime | null
 }
 
-type Role = Pick<MeasuredStep, 'name' | 'suffix' | 'isFound' | 'main' | 'headline' | 'expected'>
+type Role = Pick<MeasuredStep, 'main' | 'headline' | 'expected'>
 
 const UNJUDGED = { main: [], headline: null, expected: null } as const
 
-/** In the order of the plan. Names can repeat: the second stage of a name becomes `name (2)`. */
+/** In the order of the plan. Names can repeat: the second stage of a name gets the suffix " (2)". */
 export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): MeasuredStep[] {
   const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)
-  const counts = new Map<string | null, number>()
+  const counts = new Map<string, number>()
 
   return loadedPoints(summary).flatMap((point) => {
-    const role = roleOf(point)
-    const nth = (counts.get(role.name) ?? 0) + 1
-    counts.set(role.name, nth)
+    const rounds = leadsUp(point) ? ' (rounds)' : ''
+    // A search may try one rate several times.
+    const name = JSON.stringify([point.part, isFound(point) ? point.isChosen || point.sequences : point.steps, rounds])
+    const nth = (counts.get(name) ?? 0) + 1
+    counts.set(name, nth)
 
-    const suffix = role.suffix + (nth > 1 && role.name !== null ? ` (${nth})` : '')
-    const name = role.name && titleOf(point, role) + suffix
-    return stepsOfPoint(summary, point, { ...role, name, suffix }, samples.get(point.counted[0] ?? 0) ?? [])
+    const suffix = rounds + (nth > 1 ? ` (${nth})` : '')
+    return stepsOfPoint(summary, point, suffix, samples.get(point.counted[0] ?? 0) ?? [])
   })
 }
 
+function isFound({ stage }: LoadedPoint): boolean {
+  return stage?.limit?.isSearch === true || stage?.isPeak === true
+}
+
 function roleOf(point: LoadedPoint): Role {
-  const { answer, stage, isChosen, steps } = point
-  const plain = { name: titleOf(point, { isFound: false }), suffix: '', isFound: false }
-  if (answer === null) return { ...plain, ...UNJUDGED }
+  const { answer, stage, steps } = point
+  if (answer === null || leadsUp(point)) return UNJUDGED
 
   const headline = headlineOf(point, answer.main, [])?.name ?? null
 
   // The steps of a search differ from run to run, and its latency is always near the limit. On a flat curve, chance chooses the depth
   // of a peak, and with it the latency. So only the rate that they found counts.
-  if (stage?.limit?.isSearch || stage?.isPeak) {
-    const rate = stage.limit?.isSearch ? 'ops' : (headline ?? 'ops')
-    return {
-      name: isChosen ? point.part : null,
-      suffix: '',
-      isFound: true,
-      main: [rate],
-      headline: rate,
-      expected: null,
-    }
+  if (isFound(point)) {
+    const rate = stage?.limit?.isSearch ? 'ops' : (headline ?? 'ops')
+    return { main: [rate], headline: rate, expected: null }
   }
-
-  if (leadsUp(point)) return { ...plain, ...UNJUDGED, name: `${plain.name} (rounds)`, suffix: ' (rounds)' }
 
   const expect = isCurve(steps) ? [] : (stage?.expect ?? [])
   const expected = expect.length === 0 ? null : (headlineOf(point, answer.main, expect)?.name ?? null)
-  return { ...plain, main: answer.main, headline, expected }
-}
-
-function titleOf({ part, steps }: LoadedPoint, { isFound }: Pick<Role, 'isFound'>): string {
-  return [part, ...(isFound ? [] : steps).toReversed().map(({ value }) => value)].join('-')
+  return { main: answer.main, headline, expected }
 }
 
 function stepsOfPoint(
   { format, outline }: RunSummary,
   point: LoadedPoint,
-  role: Role,
+  suffix: string,
   samples: readonly Samples[],
 ): MeasuredStep[] {
   const { part, steps, isWhole, isChosen, counted, results, stage, phase, load, isLoadKnown, jobsFrom } = point
   const expectedSeconds = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
   const causes = results.flatMap((result) => result.causes)
+  const role = roleOf(point)
 
   const whole: MeasuredStep = {
     ...role,
+    suffix,
+    isFound: isFound(point),
+    isCompared: isChosen || !isFound(point),
     part,
     steps,
     isWhole,
@@ -162,7 +157,6 @@ function stepsOfPoint(
     ([entry, alone]): MeasuredStep => ({
       ...whole,
       ...UNJUDGED,
-      name: role.name === null ? null : `${role.name}, ${entry}`,
       entry,
       main: role.main.filter((metric) => metricOf(metric)?.ofOp !== undefined),
       concurrency: null,
