@@ -1,6 +1,6 @@
 /** Opens pages in Debian's Chromium and checks their layout and accessibility. */
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import path from 'node:path'
@@ -62,4 +62,24 @@ export async function expectFitAndAccessible(
   )
   const serious = found.violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')
   expect(serious.map(({ id, nodes }) => [id, nodes.map(({ html }) => html)])).toEqual([])
+}
+
+/** Each chart has a button, and its picture has more colours than an empty one. */
+export async function expectPictures(page: Page): Promise<void> {
+  const buttons = await page.locator('button:text-is("PNG"):visible').all()
+  expect(buttons.length).toBeGreaterThan(2)
+  expect(buttons).toHaveLength(await page.locator(':is(.chart, .timeline, .host-stage):visible').count())
+
+  for (const button of buttons) {
+    const [saved] = await Promise.all([page.waitForEvent('download'), button.click()])
+    const colours = await page.evaluate(`(async () => {
+      const image = new Image()
+      image.src = 'data:image/png;base64,${readFileSync(await saved.path(), 'base64')}'
+      await image.decode()
+      const context = new OffscreenCanvas(image.width, image.height).getContext('2d')
+      context.drawImage(image, 0, 0)
+      return new Set(new Uint32Array(context.getImageData(0, 0, image.width, image.height).data.buffer)).size
+    })()`)
+    expect(colours, saved.suggestedFilename()).toBeGreaterThan(50)
+  }
 }

@@ -1,14 +1,11 @@
 /** report.html of a run whose leader was killed, in a browser, compared with the result folder. */
 
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { compareMany, writeComparison } from '../../src/cli/report/mod.ts'
 import { type ResultFolder, readResults } from '../../src/cli/results/mod.ts'
-import { generatedRun, SWEEP } from '../cli/report/compare/generated.ts'
-import { type BrowserScreen, expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
+import { type BrowserScreen, expectPictures, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 import { Cluster } from './cluster.ts'
 import { HELD, heldPlan, hold, untilWaiting } from './plans.ts'
 
@@ -78,47 +75,4 @@ describe.skipIf(!hasChromium)('report.html of a run in which the leader was kill
     await expectPictures(page)
     await page.close()
   })
-
-  it('has a comparison that fits, is accessible, keeps labels as text, and saves its charts', async () => {
-    const label = '<img src=x>&\u0001'
-    const runs = [100, 102, 98].flatMap((rate) => [
-      generatedRun({ label: 'old', rate, plan: SWEEP }),
-      generatedRun({ label, rate: 1.5 * rate, plan: SWEEP }),
-    ])
-    const compared = path.join(cluster.folder, 'compare.html')
-    await writeComparison(compared, compareMany(runs))
-
-    const page = await openPage(browser, pathToFileURL(compared).href, { ...SCREENS[0], offline: true })
-    const first = page.locator('.bars').first()
-    expect(await first.locator('.best').textContent()).toBe(`${label}150 ops/s+50 % better`)
-    expect(await first.locator('.whisker').count()).toBe(2)
-    expect(await page.locator('img').count()).toBe(0)
-    for (const title of ['by queue depth', 'by percentile']) {
-      expect(await page.locator('.chart', { hasText: title }).first().locator('path.line').count()).toBe(2)
-    }
-
-    await expectPictures(page)
-    for (const screen of SCREENS) await expectFitAndAccessible(page, 'compare', screen)
-    await page.close()
-  })
 })
-
-/** Each chart has a button, and its picture has more colours than an empty one. */
-async function expectPictures(page: Page): Promise<void> {
-  const buttons = await page.locator('button:text-is("PNG"):visible').all()
-  expect(buttons.length).toBeGreaterThan(2)
-  expect(buttons).toHaveLength(await page.locator(':is(.chart, .timeline, .host-stage):visible').count())
-
-  for (const button of buttons) {
-    const [saved] = await Promise.all([page.waitForEvent('download'), button.click()])
-    const colours = await page.evaluate(`(async () => {
-      const image = new Image()
-      image.src = 'data:image/png;base64,${readFileSync(await saved.path(), 'base64')}'
-      await image.decode()
-      const context = new OffscreenCanvas(image.width, image.height).getContext('2d')
-      context.drawImage(image, 0, 0)
-      return new Set(new Uint32Array(context.getImageData(0, 0, image.width, image.height).data.buffer)).size
-    })()`)
-    expect(colours, saved.suggestedFilename()).toBeGreaterThan(50)
-  }
-}

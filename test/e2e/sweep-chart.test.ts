@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compareMany, type MeasuredRun, reportPage, writeComparison } from '../../src/cli/report/mod.ts'
 import { stagedRun } from '../cli/made-up-reports.ts'
 import { generatedRun, loggedRun, SWEEP } from '../cli/report/compare/generated.ts'
-import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
+import { expectFitAndAccessible, expectPictures, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 const HOSTILE = ['</script><script>alert(1)</script>', `"a" 'b' &amp;`, 'x'.repeat(200), 'שרת חדש \u202e1']
 
@@ -91,6 +91,26 @@ describe.skipIf(!hasChromium)('the chart of a sweep', () => {
     expect(await chart.locator('tbody td:last-child').allTextContents()).toEqual(
       '100 100 20 120 120 120 120'.split(' '),
     )
+    await page.close()
+  })
+
+  it('is in a comparison that fits, is accessible, and saves all its charts', async () => {
+    const label = '<img src=x>&\u0001'
+    const runs = [100, 102, 98].flatMap((rate) => [
+      generatedRun({ label: 'old', rate, plan: SWEEP }),
+      generatedRun({ label, rate: 1.5 * rate, plan: SWEEP }),
+    ])
+    const page = await compared(runs)
+    const first = page.locator('.bars').first()
+    expect(await first.locator('.best').textContent()).toBe(`${label}150 ops/s+50 % better`)
+    expect(await first.locator('.whisker').count()).toBe(2)
+    expect(await page.locator('img').count()).toBe(0)
+    for (const title of ['by queue depth', 'by percentile']) {
+      expect(await page.locator('.chart', { hasText: title }).first().locator('path.line').count()).toBe(2)
+    }
+
+    await expectPictures(page)
+    for (const screen of SCREENS) await expectFitAndAccessible(page, 'compare', screen)
     await page.close()
   })
 })
