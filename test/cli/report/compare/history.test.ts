@@ -30,7 +30,7 @@ it.each([
   ['half the rate, however much the runs vary', [100, 60, 140, 70, 130, 45], true],
   ['half the rate of the oldest run, which is an outlier', [100, ...around(45, 6)], true],
   ['a rate of 0', [...around(100, 6), 0], true],
-])('with %s (%j), failing is %s', (_, rates, fails) => {
+])('judges a history with %s', (_, rates, fails) => {
   expect(failsAbove(compareMany(nights(rates)), 0.1)).toBe(fails)
 })
 
@@ -44,6 +44,11 @@ it('a limit below 5 % fails a level that the trend calls the same', () => {
 it('the rows take their noise from all runs too', () => {
   const { table } = compareMany(nights([108, 95, 103, 97, 105, 94, 101, 99, 95]))
   expect(table?.rows[0]?.cells.at(-1)?.difference).toMatchObject({ source: 'runs', answer: 'unknown' })
+})
+
+it("the usual noise of many nights doesn't count as varying widely", () => {
+  const { trend } = compareMany(nights([108, 95, 103, 97, 112, 94, 101, 89, 95, 105, 99, 102]))
+  expect(trend?.text).toMatch(/^No lasting change in 12 runs/)
 })
 
 it('the history of the baseline leaves other groups out', () => {

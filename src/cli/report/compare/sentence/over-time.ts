@@ -19,8 +19,8 @@ interface Found extends FollowedRow {
 
 /** A change of these units makes a storage slower or faster. */
 const SPEEDS: readonly Unit[] = ['ops/s', 'MiB/s', 'us', 's']
-/** Runs vary widely if the highest value is this many times the lowest. */
-const WIDE = 1.2
+/** Runs vary widely if the highest value is this many times the lowest. Among more than ten runs, usual noise reaches a wider range. */
+const WIDE = { few: 1.2, many: 1.5 }
 
 /** Begins with one change: a sure one, the worst, of a headline if possible. Null if there is none. */
 export function changeSentence(followed: readonly FollowedRow[], runs: readonly MeasuredRun[]): Sentence | null {
@@ -100,7 +100,8 @@ function withoutChange(grid: Grid, runs: readonly MeasuredRun[]): Sentence {
   const ranges = rows.flatMap((row) => rangeOf(row, grid)).sort((a, b) => b.factor - a.factor)
   const differing = ranges.filter(({ row }) => row.cells.some((cell) => isChange(cell?.difference?.answer)))
   const headlines = ranges.filter(({ row }) => row.role === 'headline')
-  const wide = [...headlines, ...differing].find(({ factor }) => factor >= WIDE)
+  const wideFrom = grid.columns.length > 10 ? WIDE.many : WIDE.few
+  const wide = [...headlines, ...differing].find(({ factor }) => factor >= wideFrom)
   if (wide !== undefined && grid.columns.length > 2) {
     const opening = `The ${plural(runs.length, 'run')} vary widely, without a lasting change`
     return {
