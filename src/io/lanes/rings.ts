@@ -2,6 +2,7 @@
 
 import os from 'node:os'
 import { CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
+import { blockOf } from '../shared/objects/amounts.ts'
 import { supports } from '../shared/schemes.ts'
 import { total } from '../shared/total.ts'
 import type { ExecuteWork } from '../shared/types.ts'
@@ -14,6 +15,12 @@ import { isPaced, isWorkload, transferBytes, urisOf } from './lane-plan.ts'
 
 /** From this many lanes per core, a disk with one queue is as fast with a thread on every core. */
 const DEEP_LANES = 32
+/**
+ * With this many lanes for each thread, a small block takes about half the CPU time of one with a thread to itself. On a drive that answers
+ * in 20 µs, such a thread is still not the limit.
+ */
+const SMALL_BLOCK_LANES = 4
+const SMALL_BLOCK_MAX = 16_384
 /** Making or comparing the contents of a larger block would keep the other lanes of a ring waiting. */
 const RING_CONTENTS_MAX = 65_536
 
@@ -45,13 +52,20 @@ export function ringsOf(work: LaneWork, seats: readonly Pick<LaneSeat, 'inJob' |
 /** For lanes that are streams of their own. `groups`: the lanes of each. No ring has two groups, so that a slow drive holds no other back. */
 function sharedRings(work: ExecuteWork, groups: readonly number[]): RingPlan[] {
   const all = total(groups, (lanes) => lanes)
-  const threads = ringsFor(all, urisOf(work).every(isOneQueueDisk))
+  const areSmall = work.ops.every((op) => blockOf(op) <= SMALL_BLOCK_MAX)
+  const ofCores = ringsFor(all, urisOf(work).every(isOneQueueDisk))
+  const threads = areSmall ? Math.min(ofCores, ringsWorthWaking(all)) : ofCores
   // Linux AIO may block while it sends, which holds up the other streams. That is still better than thousands of threads.
   const interfaces: RingPlan['interfaces'] = work.jobs === undefined && all <= LANES_MAX ? ['uring'] : ['uring', 'aio']
 
   return groups
     .flatMap((lanes) => depthsOf(jobSeats(lanes, Math.max(1, Math.floor((threads * lanes) / all)))))
     .map((lanes) => ({ lanes, interfaces: lanes > 1 ? interfaces : [] }))
+}
+
+/** Even with a CPU for each lane, small blocks get fewer threads. Two are always allowed, as on a small host. */
+function ringsWorthWaking(lanes: number): number {
+  return Math.max(2, Math.ceil(lanes / SMALL_BLOCK_LANES))
 }
 
 /** How many threads the lanes share. A disk with one queue answers up to 40 % faster if some cores stay free for its interrupts. */

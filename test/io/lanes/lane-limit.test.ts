@@ -1,7 +1,7 @@
 /** The most lanes of an agent, and the lanes of each `lane_group`. */
 
-import { tmpdir } from 'node:os'
-import { describe, expect, it } from 'vitest'
+import os, { tmpdir } from 'node:os'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { keptFiles, laneLimit } from '../../../src/io/lanes/lane-limit.ts'
 import { laneGroups, lanesOf } from '../../../src/io/lanes/lane-plan.ts'
 import { ringsOf } from '../../../src/io/lanes/rings.ts'
@@ -80,4 +80,16 @@ describe('lane groups', () => {
     })
     expect(ends).toEqual(expect.arrayContaining([101, 202, 303]))
   })
+})
+
+it.skipIf(!isOnDevice(tmpdir()))('with a CPU for each lane, four lanes with small blocks still share a thread', () => {
+  const cpus = vi.spyOn(os, 'availableParallelism').mockReturnValue(128)
+  onTestFinished(() => cpus.mockRestore())
+  const depthsWith = (blockBytes: number): number[] => {
+    const work = execute([{ ...read, blockBytes }], { concurrency: 32 })
+    return ringsOf(work, lanesOf(work, context(), 8192)).map(({ lanes }) => lanes)
+  }
+
+  expect(depthsWith(4096)).toEqual(Array(8).fill(4))
+  expect(depthsWith(2 ** 20)).toEqual(Array(32).fill(1))
 })
