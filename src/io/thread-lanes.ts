@@ -9,7 +9,7 @@ import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
 import { persistenceFor } from './lanes/bulk-work.ts'
 import { untilBeat } from './lanes/counters/beats.ts'
-import { CONTROL, GIVE_UP, HEAD, openBoard, Recorder } from './lanes/counters/board.ts'
+import { type Board, CONTROL, GIVE_UP, HEAD, openBoard, Recorder } from './lanes/counters/board.ts'
 import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/details.ts'
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
@@ -85,12 +85,15 @@ interface Outcome {
   busy(): number | null
 }
 
-type Common = 'job' | 'control' | 'outages' | 'walks' | 'timing' | 'rows' | 'endpoints' | 'firstBytes' | 'pools'
+type Common =
+  'job' | 'control' | 'cursors' | 'outages' | 'walks' | 'timing' | 'rows' | 'endpoints' | 'firstBytes' | 'pools'
 
 /** What the lanes of a job share on this thread. */
 interface JobState extends Pick<LaneContext, Common> {
   entries: readonly LoadEntry[]
   load: RunningLoad | null
+  /** One for each seat. */
+  readonly boards: readonly Board[]
   readonly outcome: Outcome
   readonly stores: Stores
   readonly errors: ErrorCounter[]
@@ -143,7 +146,7 @@ async function runJob(job: Job): Promise<void> {
   running = state
   try {
     state.entries = kindOf(job).describe(job, job.work)
-    const lanes = job.seats.map((seat) => createLane(state, seat))
+    const lanes = job.seats.map((seat, at) => createLane(state, seat, state.boards[at] as Board))
     if (job.usesRows) {
       state.load = startLoad(state)
       if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
@@ -153,11 +156,13 @@ async function runJob(job: Job): Promise<void> {
       const schedules = job.seats.map(({ schedule }) => schedule)
       threads = openLanes({ lanes: lanes.length, ...job.kept, rings, files, schedules })
     }
+    // With thousands of lanes, this would delay the start.
+    const rowLanes = job.remote === null && threads !== null ? rowLanesOf(state, lanes, threads) : null
     if (isWorkload(job.work) && job.work.connectsAhead === true) await remote?.connect(lanes.length)
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
     if (remote !== null) await renewUntilStart(state, remote)
     Atomics.wait(control, CONTROL.GO, 0)
-    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, lanes, threads, news)
+    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, { lanes, rowLanes, threads }, news)
   } catch (error) {
     stopAll(control)
     outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
@@ -207,15 +212,17 @@ async function renewUntilStart({ job, control }: JobState, remote: Remote): Prom
 function openJob(job: Job, stores: Stores): JobState {
   const timing: Timing = { startAt: 0, toEngineClock: 0 }
   const sendRows = (text: string): void => send({ kind: 'rows', id: job.id, text })
-  const heads = job.seats.map((seat) => openBoard(seat, job.slots).head)
+  const boards = job.seats.map((seat) => openBoard(seat, job.slots))
   const successesOf = (op: string): number => {
     const at = HEAD.SUCCEEDED + (OPS as readonly string[]).indexOf(op)
-    return heads.reduce((sum, head) => sum + (head[at] ?? 0), 0)
+    return boards.reduce((sum, { head }) => sum + (head[at] ?? 0), 0)
   }
   return {
     job,
     entries: [],
     load: null,
+    boards,
+    cursors: new Int32Array(job.cursors),
     control: new Int32Array(job.control),
     outcome: { failure: null, diagnostics: [], busy: () => 0 },
     stores,
@@ -273,12 +280,14 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   })
 }
 
-async function runLanes(
-  state: JobState,
-  lanes: readonly Seated[],
-  threads: LaneThreads | null,
-  news: NewsClock,
-): Promise<void> {
+/** `rowLanes`: null if some lanes send requests. `threads`: null if all do. */
+interface ArmedLanes {
+  readonly lanes: readonly Seated[]
+  readonly rowLanes: readonly RowLane[] | null
+  readonly threads: LaneThreads | null
+}
+
+async function runLanes(state: JobState, { lanes, rowLanes, threads }: ArmedLanes, news: NewsClock): Promise<void> {
   const { job, timing } = state
   const clock = new Float64Array(job.clock)
   timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.seats[0]?.index ?? 0)] ?? 0)
@@ -286,7 +295,7 @@ async function runLanes(
   const [first] = lanes
   if (first === undefined) return
   news.keepSending()
-  if (job.remote === null && threads !== null) runRows(state, lanes, threads, news)
+  if (rowLanes !== null && threads !== null) runRows(state, rowLanes, threads, news)
   else await runTogether(state, lanes, threads)
   if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
   state.outcome.hasHugeBuffers = hasHugeBuffers(job)
@@ -294,19 +303,22 @@ async function runLanes(
   await kindOf(job).end?.(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }
 
-/** Looks after the threads that work on files until all lanes are done. */
-function runRows(state: JobState, seated: readonly Seated[], threads: LaneThreads, news: NewsClock): void {
-  const { control, timing, job, load } = state
-  let open = seated.flatMap(({ lane, script }, at) => {
-    const queue = threads.queues[at]
+function rowLanesOf({ load }: JobState, seated: readonly Seated[], { queues }: LaneThreads): RowLane[] {
+  return seated.flatMap(({ lane, script }, at) => {
+    const queue = queues[at]
     lane.recorder.set(HEAD.IN_RING, Number(queue?.isInRing === true))
     return queue === undefined ? [] : [new RowLane(lane, script, queue, load)]
   })
+}
+
+/** Looks after the threads that work on files until all lanes are done. */
+function runRows(state: JobState, all: readonly RowLane[], threads: LaneThreads, news: NewsClock): void {
+  const { control, cursors, timing, job, load } = state
+  let open = all
   for (const lane of open) lane.begin()
   // On a busy host, lanes would run out of operations while this thread waits for its turn.
   native()?.urgency(2)
   native()?.urgency(1)
-  const cursors = new Int32Array(job.cursors)
   let isFlowing = false
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
     let ms = untilBeat(performance.now() - timing.startAt, job.work, isFlowing)
@@ -319,7 +331,7 @@ function runRows(state: JobState, seated: readonly Seated[], threads: LaneThread
     // They may have waited for operations that have just been recorded.
     open = open.filter((lane) => !lane.isHeld || lane.serve())
     if (Atomics.load(control, CONTROL.DONE) !== 0) for (const { lane } of open) lane.recorder.noteFirstDone()
-    if (load !== null && seated[0] !== undefined) isFlowing = load.collectLatencies(seated[0].lane)
+    if (load !== null && all[0] !== undefined) isFlowing = load.collectLatencies(all[0].lane)
     for (const { lane } of open) lane.recorder.set(HEAD.SEEN_AT, seenAt)
     if (news.sendIfDue()) for (const lane of open) lane.noteThreadTimes()
     if (load === null || !isWorkload(job.work)) continue
@@ -361,10 +373,9 @@ async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, n
   notes.push(...(await leftovers(lane, work, owned)))
 }
 
-function createLane(state: JobState, seat: LaneSeat): Seated {
+function createLane(state: JobState, seat: LaneSeat, board: Board): Seated {
   const { job, control, outcome, stores } = state
   const { work, context, slots } = job
-  const board = openBoard(seat, slots)
   const counter = new ErrorCounter((error) => send({ kind: 'error', id: job.id, lane: seat.index, error }))
   state.errors.push(counter)
   const lane: LaneContext = {
@@ -374,7 +385,7 @@ function createLane(state: JobState, seat: LaneSeat): Seated {
     board,
     recorder: new Recorder(board, slots),
     control,
-    cursors: new Int32Array(job.cursors),
+    cursors: state.cursors,
     errors: counter,
     outages: state.outages,
     random: new Random(laneSeed(context, seat.index)),

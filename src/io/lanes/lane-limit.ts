@@ -40,6 +40,8 @@ const LANE_FOLDERS_MAX = 1024
 /** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
 const ROWS_MAX = 256
 const ROWS_MIN = 64
+/** Only direct blocks have more than LANES_MAX lanes. Those write no rows ahead, and their few rows then fit into one page. */
+const DEEP_ROWS = 16
 /** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
 const ROWS_OF_ALL = 32_768
 
@@ -118,7 +120,7 @@ export function keptFiles(
   const isRandom = isWorkload(work) && work.ops.some(({ order = 'random' }) => order === 'random')
   const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
   return {
-    rows: Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
+    rows: lanes > LANES_MAX ? DEEP_ROWS : Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
     files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
     laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
     transferBytes: transferBytes(work),

@@ -38,6 +38,9 @@ export interface DeviceFile {
   readonly key: number
 }
 
+/** An agent may have thousands of operations, and few of them are bulk deletes. */
+const NO_FAILURES: ReadonlyMap<string, unknown> = new Map()
+
 export class Operation {
   step: Step = 'stat'
   readonly ref = new ObjectRef()
@@ -84,7 +87,7 @@ export class Operation {
   looksFirst = false
   /** `bulk`: paths relative to the store's base, and afterwards those that couldn't be deleted. */
   paths: readonly string[] = []
-  failures: ReadonlyMap<string, unknown> = new Map()
+  failures = NO_FAILURES
   /** Of files: the folder that stays open until the operation has ended. */
   folder: object | null = null
   /** Position of the object in the agent's share of a prepare, of the operation in a log or in its job, or of its step in a training. */

@@ -315,6 +315,7 @@ export class LoadMemory {
       if (entry.spec !== null && !ops.includes(position)) return NOT_PERFORMED
 
       const { context } = this.#job
+      const laneNumber = seat.index * this.entries.length + position
       return {
         weight: entry.spec?.weight ?? 1,
         pile: peers.index,
@@ -322,7 +323,7 @@ export class LoadMemory {
         ...entry.stretchOf(inJob.index, inJob.count),
         cursor: this.#cursor(position, sharedCursorOf(entry, inJob)),
         ...rewritesOf(entry, this.#job, seat),
-        size_seed: sizeSeedOf(context, laneTag(context, seat.index * this.entries.length + position)),
+        size_seed: entry.spec?.size == null ? 0 : sizeSeedOf(context, laneTag(context, laneNumber)),
       }
     })
     // Lanes in C take whole weights.
