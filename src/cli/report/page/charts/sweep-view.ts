@@ -204,9 +204,11 @@ function pointOf(
   if (isByRate) {
     const x = point.figures[rateOf(sweep)?.metric ?? ''] ?? 0
     const step = values[index]?.words ?? ''
-    // The x axis already says a fixed rate that was reached.
-    const name = key === 'io_rate' && point.tone === undefined ? '' : step
-    return { x, y, step, text: textOf([value, name].filter(Boolean).join(' at '), [mark]), ...marked }
+    // The x axis already says a fixed rate, unless the load may have missed it.
+    const planned = point.tone === undefined ? undefined : `${step} planned`
+    const text =
+      key === 'io_rate' ? textOf(value, [planned, mark]) : textOf([value, step].filter(Boolean).join(' at '), [mark])
+    return { x, y, step, text, ...marked }
   }
 
   const growth = (values[index]?.amount ?? 0) / (values[first.at[axis] ?? 0]?.amount ?? 0)
