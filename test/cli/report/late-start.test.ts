@@ -19,7 +19,7 @@ function delayed(folder: ResultFolder, delayOf: (agent: string) => number): Resu
 }
 
 function readIn(folder: ResultFolder) {
-  const { sequence } = folder.summary.stages.find(({ phase }) => phase === 'read') ?? {}
+  const { sequence } = folder.summary.stages.find(({ name }) => name === 'read') ?? {}
   const series = reportOf(folder, { madeBy: '' }).series.find((one) => one.sequence === sequence)
   const step = measuredRun(folder.summary, { log: folder.perf }).steps.find(({ phase }) => phase === 'read')
 
@@ -27,7 +27,7 @@ function readIn(folder: ResultFolder) {
     from: series?.from ?? Number.NaN,
     firstRates: series?.agents.map(({ opsPerSecond }) => opsPerSecond[0] ?? 0) ?? [],
     compared: step?.overTime?.ops ?? [],
-    slices: step?.measurements.find(({ phase }) => phase === 'ops')?.slices ?? [],
+    slices: step?.measurements.find(({ name }) => name === 'ops')?.slices ?? [],
   }
 }
 
