@@ -10,7 +10,7 @@ const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
 const launchers = [
   'test/hosts/{ssh,ssh-follow,ssh-restarts,ssh-resume,ssh-table,readme,untidy-site,site-traits,site-networks}.test.ts',
-  'test/hosts/old-node.test.ts',
+  'test/hosts/{load-data,old-node}.test.ts',
   'test/clusters/{kubernetes,slurm}.test.ts',
 ]
 /** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */
@@ -18,13 +18,14 @@ const alone = [
   'test/hosts/diagnose.test.ts',
   'test/e2e/editions.test.ts',
   'test/clusters/{nfs,smb,storage}.test.ts',
-  'test/fio-judge/lines.long.test.ts',
+  'test/fio-judge/{drives,lines}.long.test.ts',
 ]
 /** These only compute or build, so one runs on each core, with long time limits. */
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
-  'test/cli/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth}.long.test.ts',
+  'test/cli/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth,rate-change}.long.test.ts',
+  'test/lines/studies.long.test.ts',
   'test/e2e/{installs,documented-scripts}.test.ts',
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
@@ -39,9 +40,10 @@ const timed = [
 
 /** These start first, so that no worker idles at the end. Vitest only knows the sizes of the files in a fresh clone. */
 const slowest = [
-  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts'],
+  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts', 'hosts/load-data'],
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
+  ...['e2e/load', 'e2e/load-data'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
 
@@ -90,7 +92,7 @@ export default defineConfig({
           ...group(1, 3),
         },
       },
-      { extends: true, test: { name: 'timed', include: timed, ...group(2, 2) } },
+      { extends: true, test: { name: 'timed', include: timed, exclude: compute, ...group(2, 2) } },
       {
         extends: true,
         test: { name: 'compute', include: compute, testTimeout: 1_200_000, hookTimeout: 1_200_000, ...group(3, 2) },

@@ -28,6 +28,8 @@ export const GATE_SUITES = {
     'sim/editions.long',
     'cli/results/folder/less-evidence.long',
     'cli/report/compare/known-truth.long',
+    'cli/results/figures/rate-change.long',
+    'lines/studies.long',
   ],
   clusters: ['hosts/readme', 'hosts/old-node', 'hosts/untidy-site'],
   timed: [
@@ -67,9 +69,11 @@ export const GATE_SUITES = {
     'plans/pure/planted-faults.long',
     // The requests of each operation, and that all lanes work.
     'io/lanes/same-job.long',
+    'io/lanes/large-hosts.long',
     // Other people's data stays.
     'io/shared/containment.long',
     'cli/kinds/losses.long',
+    'e2e/load-data',
     // The gate itself.
     'ci/parts.long',
     'ci/runner.long',
