@@ -1,7 +1,7 @@
 /** `paceline load` as people see it. test/lines judges its requests. */
 
 import { once } from 'node:events'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
@@ -100,6 +100,15 @@ it('also deletes the kept folders of agents that share nothing', async () => {
 
   await finished(cluster, offeredBy(kept).at(-1) ?? '')
   expect(namesIn(cluster)).toEqual([])
+})
+
+it('also deletes the kept folders of several targets, and leaves the targets', async () => {
+  await using cluster = await Cluster.create()
+  for (const name of ['a', 'b']) mkdirSync(path.join(cluster.folder, 'data', name))
+  const kept = await finished(cluster, 'load data/a data/b get mkdir --size 4k --count 4 --once --no-cleanup')
+
+  await finished(cluster, offeredBy(kept).at(-1) ?? '')
+  expect(namesIn(cluster).sort()).toEqual(['a', 'b'])
 })
 
 it('says that the time limit has ended a pass, and leaves existing data alone', async () => {

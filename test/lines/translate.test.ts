@@ -117,6 +117,7 @@ it.each([
   ['/mnt/x other get', 'need a slash'],
   ['/dev/no1 /dev/no2 write --allow /dev/no1 /dev/no2', '--allow takes one path'],
   ['/mnt/x get --data ../up', '--data: must be'],
+  ['/mnt/x get --data set --kubernetes --storage-class fast', 'outlives the pods'],
   ['/mnt/x --delete-data', 'needs --data'],
   ['/mnt/x get --data set --set stages.get.workload.1.op=delete', 'could spoil the data set'],
   ['/mnt/x get --data set --set stages.prepare.ensure_objects.1.fill=zero', 'could spoil the data set'],

@@ -347,6 +347,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly isShared?: boolean
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
   readonly removesFolders?: boolean
+  /** For `removesFolders`, these stand for the targets. Default: the agent's. */
+  readonly topFolders?: readonly string[]
   /** Folders of data sets, which are deleted too. Default: none. */
   readonly dataSets?: readonly string[]
   /** Is deleted too. Its folders are below each of `bases`. */

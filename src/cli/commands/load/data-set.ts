@@ -63,6 +63,7 @@ export function deletingData(line: Line): Line {
     deleteData: true,
     concurrency: highest > USUAL_DEPTH ? [highest] : null,
     label: null,
+    json: false,
     set: line.set.filter((word) => needed.includes(plainSetting(word).split(/[.=]/)[0] ?? '')),
   }
 }

@@ -126,12 +126,17 @@ function replacing({ phases }: Line, op: LoadOp, other?: LoadOp): Partial<Line> 
   return { phases: changed.filter((phase) => phase.length > 0) }
 }
 
-function* ofDataSet({ data, deleteData, existing, noCleanup, phases }: Line, { kind }: Site): Iterable<Fault> {
+function* ofDataSet(line: Line, { kind }: Site): Iterable<Fault> {
+  const { data, deleteData, existing, noCleanup, phases, kubernetes, claim } = line
   if (data === null) return
 
   if (kind === 'device') {
     const why = 'A raw device has no folder for --data. With --existing, a line uses it as it is, and fills nothing'
     yield { why, cure: { data: null, deleteData: false, existing: !deleteData && phases.length > 0 } }
+  }
+  if (kind === 'files' && kubernetes && claim === null) {
+    const why = '--data needs a volume that outlives the pods. Name one with --claim'
+    yield { why, cure: { data: null, deleteData: false } }
   }
   if (existing) {
     yield { why: '--data uses the objects that exist in its set, so it needs no --existing', cure: { existing: false } }

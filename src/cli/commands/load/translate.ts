@@ -95,12 +95,13 @@ function cleanupOf(line: Line, site: Site, stages: readonly Stage[]): Keys[] {
 
   const isCounted = !deleteData && !opsIn(...phases).some((op) => makes(op) || op === 'copy')
   const objects = isCounted ? storedBy(stages.filter(({ isKept }) => !isKept)).objects : Number.POSITIVE_INFINITY
-  // With a data set, the plan's target is the user's folder, which must stay.
-  const { remove_folders: _, ...sparingFolders } = CLEANUP
+  // With a data set, the plan's target is the user's folder, which must stay. With several targets, it has none.
+  const removesFolders = data === null && (site.places.length === 1 || site.places.map(({ own }) => own))
 
   return [
     {
-      ...(data === null ? CLEANUP : sparingFolders),
+      ...CLEANUP,
+      remove_folders: removesFolders,
       ...new SetupLanes(line, site).ofCleanup(objects),
       ...(deleteData && { data_sets: site.places.map(({ kept }) => kept) }),
     },

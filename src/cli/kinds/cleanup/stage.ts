@@ -10,7 +10,7 @@ import {
   type SizeSpec,
 } from '../../../io/mod.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
-import { flag, path } from '../../language/schema-values.ts'
+import { flag, notThis, path } from '../../language/schema-values.ts'
 import { basesOf, type PrepareTemplate } from '../../language/storage.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
@@ -30,7 +30,7 @@ import {
   urisOf,
 } from '../work.ts'
 
-const DATA_SETS_MAX = 1000
+const FOLDERS_MAX = 1000
 
 export const cleanup = stageKind({
   about:
@@ -38,12 +38,17 @@ export const cleanup = stageKind({
   keys: {
     concurrency: lanes,
     threads,
-    remove_folders: flag()
+    remove_folders: z
+      .union([flag(), z.array(path()).max(FOLDERS_MAX)], {
+        error: ({ input }) => notThis('true, false or a list of folders', input),
+      })
       .prefault(false)
-      .describe('Also remove the folders of the objects and the target itself, if they are empty.'),
+      .describe(
+        'Also remove the folders of the objects and the target itself, if they are empty. A list stands for the targets.',
+      ),
     data_sets: z
       .array(path())
-      .max(DATA_SETS_MAX)
+      .max(FOLDERS_MAX)
       .prefault([])
       .describe('Also delete the data sets in these folders; see objects.md.'),
     expected_objects: uncounted,
@@ -59,11 +64,14 @@ export const cleanup = stageKind({
       ...leftBehindOf(on),
       ...threadsOf(on, written.threads),
       ...(written.remove_folders ? { removesFolders: true } : {}),
+      ...(Array.isArray(written.remove_folders) && {
+        topFolders: written.remove_folders.flatMap((folder) => basesOf(folder, null, on.place)),
+      }),
     })
     return { metrics: [], parts: [{ work }], cleans: true }
   },
-  needs({ removesFolders, leftBehind, dataSets = [] }, { target, endpoints }) {
-    const targets = endpoints ?? (target === null ? [] : [target])
+  needs({ removesFolders, topFolders, leftBehind, dataSets = [] }, { target, endpoints }) {
+    const targets = topFolders ?? endpoints ?? (target === null ? [] : [target])
     return { folders: [...(removesFolders === true ? targets : (leftBehind?.bases ?? [])), ...dataSets] }
   },
   describe: (work) => `deletes prepared and put objects, ${lanesText(work)}`,

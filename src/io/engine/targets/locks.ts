@@ -248,8 +248,8 @@ export class Locks {
 }
 
 /** The user may have made the folders of a file system, so they only go if the plan says so, and then with the target. */
-function levelsToRemove(base: string, work: CleanupWork, { targets = [] }: StageContext): number {
-  const { removesFolders, dataSets = [] } = work
+function levelsToRemove(base: string, work: CleanupWork, context: StageContext): number {
+  const { removesFolders, dataSets = [], topFolders: targets = context.targets ?? [] } = work
   if (dataSets.includes(base)) return 1
   if (removesFolders !== true) return kindOf(base) === 'files' ? 0 : levelsBelow(base, targets)
 

@@ -135,7 +135,7 @@ async function removeHidden(
 
   // On a file system, the subfolders are gone by now.
   const outer = store.hasFolders === true && named !== undefined ? lane.openStore(named) : store
-  const { targets = [] } = context
+  const targets = work.topFolders ?? context.targets ?? []
   const hasTarget = work.removesFolders === true && targets.some((target) => outer.base.startsWith(asFolder(target)))
   await outer
     .removeBase?.(levelsBelow(outer.base, targets) + Number(hasTarget))

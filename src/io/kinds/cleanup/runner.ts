@@ -71,7 +71,8 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
 export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
   const { context, runtime } = stage
   await stage.connect(work, { createsBuckets: false })
-  if (work.removesFolders === true) for (const uri of context.targets ?? []) checkAllowed(uri, stage.containment)
+  if (work.removesFolders === true)
+    for (const uri of work.topFolders ?? context.targets ?? []) checkAllowed(uri, stage.containment)
   const uris = urisOf(work)
   const own = uris.flatMap((uri) => runtime.places.get(uri) ?? [])
   stage.containment = narrowed(stage.containment, own)
