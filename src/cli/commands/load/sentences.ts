@@ -147,8 +147,8 @@ export function linesOnDataSet(
 ): string[] {
   if (line.data === null || summary === null) return []
 
-  const prepares = summary.stages.filter(
-    ({ name, type }) => type === 'prepare' && stages.some(({ keys, isKept }) => isKept && keys.name === name),
+  const prepares = summary.stages.filter(({ name }) =>
+    stages.some(({ keys, isKept, isMeasured }) => isKept && !isMeasured && keys.name === name),
   )
   if (prepares.length === 0) return []
 

@@ -62,9 +62,7 @@ function withOneStorage(facts: readonly string[], { storage }: RunSummary): read
 /** One whole curve after another. `varyingIn`: the parts that make the rows of a phase, if the summary doesn't have all of them yet. */
 export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => readonly string[]): PhaseRow[] {
   const parts = new Map(partsOf(summary).map((part) => [part.name, part]))
-  const measured = loadedPoints(summary).filter(
-    ({ answer, results }) => answer !== null && results.some(({ type }) => type !== 'cleanup'),
-  )
+  const measured = loadedPoints(summary).filter(({ isLoadKnown, results }) => isLoadKnown && results.length > 0)
 
   return [...Map.groupBy(measured, ({ phase }) => phase)].flatMap(([phase, points]) => {
     const stepped = points.flatMap(({ steps }) => steps.map(({ setting }) => setting))
@@ -119,16 +117,18 @@ function rowOfTarget({ name, figure }: TargetFigures): Omit<PhaseRow, 'notes'> {
   }
 }
 
-/** A run that only cleans up has measured nothing. */
-function linesOnDeletes({ answers, stages }: RunSummary): string[] {
-  const cleanups = stages.filter(
-    ({ type, sequence }) => type === 'cleanup' && answers.some(({ sequences }) => sequences.includes(sequence)),
-  )
-  const deleted = sum(
-    cleanups.flatMap(({ ops }) => ops),
-    ({ op, count }) => (op === 'delete' ? count : 0),
-  )
-  return cleanups.length === 0 ? [] : [`Deleted ${plural(deleted, 'object')}`]
+/** Each phase of a line has a load. An answer without one is that of --delete-data, whose rate measures nothing. */
+function linesOnDeletes(summary: RunSummary): string[] {
+  const cleanups = loadedPoints(summary).filter(({ answer, isLoadKnown }) => answer !== null && !isLoadKnown)
+  const deletes = cleanups.flatMap(({ all }) => all.flatMap(({ ops }) => ops)).filter(({ op }) => op === 'delete')
+  return cleanups.length === 0
+    ? []
+    : [
+        `Deleted ${plural(
+          sum(deletes, ({ count }) => count),
+          'object',
+        )}`,
+      ]
 }
 
 /** No figure and no name may be cut. If the terminal is too narrow, the latencies get a table of their own. */
