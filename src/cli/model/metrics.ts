@@ -141,7 +141,7 @@ const PAUSE_METRICS = {
   recovery: {
     title: 'recovery',
     description:
-      'longest time from a command of `during` until the rate and the p99 are back at their level before it and stay there',
+      'longest recovery after a `during` command: the time until the rate and the p99 are back at their earlier level, and stay there',
     unit: 's',
     better: 'lower',
     takesWorst: true,
