@@ -34,6 +34,9 @@ static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer 
   });
 }
 
+/** No request ever waits here. */
+static void flush(KernelQueue *q) { (void)q; }
+
 /** It needs Linux 4.19. */
 static void listen_to_doorbell(KernelQueue *q) {
   Aio *aio = (Aio *)q;
@@ -64,7 +67,7 @@ static void close_aio(KernelQueue *q) {
 KernelQueue *open_aio(uint32_t count, int doorbell) {
   Aio *aio = calloc(1, sizeof *aio + (count + 1) * sizeof(struct io_event));
   if (!aio) return 0;
-  aio->queue = (KernelQueue){send_row, listen_to_doorbell, collect, close_aio};
+  aio->queue = (KernelQueue){send_row, flush, listen_to_doorbell, collect, close_aio};
   aio->lanes = count;
   aio->doorbell = doorbell;
 

@@ -36,8 +36,8 @@ struct Ring {
   uint32_t away;
   /** Those with the kernel. */
   uint32_t in_kernel;
-  /** `size`: requests that the queue holds back. `most`: see BATCH_MS_EACH. */
-  struct { bool is_allowed; uint32_t size; double most; } batch;
+  /** `size`: requests that the queue holds back, at `offsets`. `most`: see BATCH_MS_EACH. */
+  struct { bool is_allowed; uint32_t size; double most, offsets[BATCH_MAX]; } batch;
   Timer timer;
   /** Lanes that can begin a row. The one that has been free for longest goes first. */
   struct { uint32_t first, last, count; } free;
@@ -55,7 +55,7 @@ void close_ring(Ring *ring) {
   free(ring);
 }
 
-/** The kernel would merge neighbouring blocks of a batch into one request, and needs longer for a large block. */
+/** Blocks in order are neighbours, which can't share a batch. And the kernel needs longer for a large block. */
 static bool allows_batches(const Load *load) {
   if (!load || !has_only_blocks_up_to(load, BATCHED_BLOCK_MAX)) return false;
   for (Int i = 0; i < load->entry_count; i++) {
@@ -157,8 +157,22 @@ static void complete(Ring *ring, uint32_t number, int32_t got, double t) {
   add_free(ring, number);
 }
 
+/** The kernel would merge it with such a neighbour, and the storage would get one request for two operations. */
+static bool is_near_batch(const Ring *ring, double offset) {
+  for (uint32_t i = 0; i < ring->batch.size; i++) {
+    if (__builtin_fabs(ring->batch.offsets[i] - offset) <= BATCHED_BLOCK_MAX) return true;
+  }
+  return false;
+}
+
 /** Whether the newest request may wait for others. A batch is never larger than what the device has already, so the device stays busy. */
-static bool joins_batch(Ring *ring) {
+static bool joins_batch(Ring *ring, const Row *r) {
+  if (RARELY(ring->batch.size == BATCH_MAX || is_near_batch(ring, r->offset))) {
+    ring->queue->flush(ring->queue);
+    ring->batch.size = 0;
+  }
+
+  ring->batch.offsets[ring->batch.size] = r->offset;
   uint32_t size = ring->batch.size + 1;
   bool may_grow = size + 1 <= ring->batch.most && size < BATCH_MAX && 2 * size < ring->in_kernel;
   // After the last free lane, `collect` follows at once.
@@ -186,7 +200,7 @@ static void send_row(Ring *ring, uint32_t number, Row *r, double turn) {
   ring->running[number] = (Running){.row = r, .with = KERNEL};
   ring->away++;
   ring->in_kernel++;
-  int32_t failed = ring->queue->send(ring->queue, number, r, first, joins_batch(ring));
+  int32_t failed = ring->queue->send(ring->queue, number, r, first, joins_batch(ring, r));
   if (RARELY(failed)) complete(ring, number, failed, ring->now);
 }
 

@@ -40,6 +40,8 @@ static void enter(Uring *u, uint32_t results, uint32_t flags, const struct io_ur
   if (taken > 0) u->unsent -= taken;
 }
 
+static void flush(KernelQueue *q) { enter((Uring *)q, 0, 0, 0); }
+
 static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool may_wait) {
   Uring *u = (Uring *)q;
   bool is_pinned = u->has_pinned && first.data + first.length <= u->lanes[number]->io.buffer + PINNED;
@@ -55,7 +57,7 @@ static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer 
     .buf_index = is_pinned ? number : 0,
     .user_data = number,
   });
-  if (!may_wait) enter(u, 0, 0, 0);
+  if (!may_wait) flush(q);
   return 0;
 }
 
@@ -165,7 +167,7 @@ static void allow_workers(const Uring *u) {
 KernelQueue *open_uring(Lane **lanes, uint32_t count, int doorbell) {
   Uring *u = calloc(1, sizeof *u);
   if (!u) return 0;
-  u->queue = (KernelQueue){send_row, listen_to_doorbell, collect, close_uring};
+  u->queue = (KernelQueue){send_row, flush, listen_to_doorbell, collect, close_uring};
   u->lanes = lanes;
   u->count = count;
   u->doorbell = doorbell;
