@@ -36,15 +36,18 @@ const ENGINES = ['--ioengine=libaio', '--ioengine=io_uring']
 const TUNED =
   '--ioengine=io_uring --fixedbufs --registerfiles --iodepth_batch_submit=8 --iodepth_batch_complete_min=1 --iodepth_batch_complete_max=32'
 
+/** fio doesn't say when its load ended. It exits within this time after that, ms. */
+const FIO_END_MS = 400
+
 const PACELINE = fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
-const USAGE = `Usage: npm run bench -- cpu FOLDER [CASE...] [--tuned] [--seconds 5] [--turns 2] [--size 512m]
+const USAGE = `Usage: npm run bench -- cpu FOLDER [CASE...] [--tuned] [--seconds 10] [--turns 2] [--size 512m]
 Cases: ${Object.keys(CASES).join(' ')}`
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     tuned: { type: 'boolean', default: false },
-    seconds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '10' },
     turns: { type: 'string', default: '2' },
     size: { type: 'string', default: '512m' },
   },
@@ -61,30 +64,35 @@ const run = promisify(execFile)
 const results = await mkdtemp(path.resolve(folder, 'paceline-bench-results-'))
 const data = await mkdtemp(path.resolve(folder, 'paceline-bench-cpu-'))
 
-async function fio(flags: string): Promise<string> {
-  const common = `--name=job --filename=fio --size=${values.size} --direct=1 --output-format=json`
-  return (await run('fio', `${common} ${flags}`.split(' '), { cwd: data })).stdout
+/** Runs a program, and records the CPU time of all its processes. That includes the kernel's workers for io_uring. */
+async function watch(program: string, args: readonly string[]): Promise<{ stdout: string; cpu: TreeCpu }> {
+  const running = run(program, args, { cwd: data })
+  const cpu = new TreeCpu(running.child.pid ?? 0)
+  const { stdout } = await running.finally(() => cpu.stop())
+  return { stdout, cpu }
 }
 
-/** fio's own figure for its CPU time leaves out its other threads, and those of the kernel for io_uring. */
+function fio(flags: string): ReturnType<typeof watch> {
+  const common = `--name=job --filename=fio --size=${values.size} --direct=1 --output-format=json`
+  return watch('fio', `${common} ${flags}`.split(' '))
+}
+
 async function measureFio({ op, depth, rate }: Case, engine: string): Promise<Figures> {
   const paced = rate === undefined ? '' : ` --rate_iops=${rate} --rate_process=poisson`
   const load = `--rw=${op} --bs=4k --iodepth=${depth} --norandommap --time_based --runtime=${values.seconds}${paced}`
-  type Job = Record<'read' | 'write', { iops: number }> & Record<'usr_cpu' | 'sys_cpu', number>
-  const { jobs }: { jobs: Job[] } = JSON.parse(await fio(`${engine} ${load}`))
+  const { stdout, cpu } = await fio(`${engine} ${load}`)
+  const end = Date.now()
 
+  const { jobs }: { jobs: Record<'read' | 'write', { iops: number }>[] } = JSON.parse(stdout)
   const iops = sum(jobs.map(({ read, write }) => read.iops + write.iops))
-  const cpus = sum(jobs.map((job) => job.usr_cpu + job.sys_cpu)) / 100
+  const cpus = cpu.cpusBetween(end - 1000 * Number(values.seconds), end - FIO_END_MS)
   return { iops, cpuUsPerOp: (1e6 * cpus) / iops }
 }
 
-/** It counts all threads of the command and of its agent. */
 async function measureOurs({ op, depth, rate }: Case): Promise<Figures> {
   const paced = rate === undefined ? '' : ` --io-rate ${rate}`
   const flags = `${op} --depth ${depth} --size ${values.size} --duration ${values.seconds}s --json${paced}`.split(' ')
-  const running = run(process.execPath, [PACELINE, 'load', data, ...flags, '--out', results])
-  const cpu = new TreeCpu(running.child.pid ?? 0)
-  const { stdout } = await running.finally(() => cpu.stop())
+  const { stdout, cpu } = await watch(process.execPath, [PACELINE, 'load', data, ...flags, '--out', results])
 
   const { summary }: { summary: RunSummary } = JSON.parse(stdout)
   const stage = summary.stages.find(({ type }) => type === 'execute')
