@@ -80,7 +80,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     record: whatWasTested(summary, moments.origin, seconds),
     focus: focusOf(summary).filter((one) => series.some(({ sequence }) => sequence === one.sequence)),
     sweeps: shownSweeps(sweepsOfRun(loaded)),
-    loads: Object.fromEntries(loadsInWords(loaded)),
+    loads: Object.fromEntries([...loadsInWords(loaded)].filter(([sequence]) => measured.has(sequence))),
     hasSlowHosts: summary.answers.some(({ points }) =>
       points.some(({ isChosen, slow }) => isChosen && slow !== undefined),
     ),
