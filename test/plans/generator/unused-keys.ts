@@ -58,7 +58,13 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   },
   {
     reason: 'They are about the data of earlier runs. test/e2e/load-data.test.ts has them.',
-    keys: { prepare: 'keep', cleanup: 'data_sets', execute: 'only_own_files', hybrid: 'only_own_files' },
+    keys: {
+      plan: 'only_own_files',
+      prepare: 'keep',
+      cleanup: 'data_sets',
+      execute: 'only_own_files',
+      hybrid: 'only_own_files',
+    },
   },
   {
     reason: 'They say how agents are started.',
