@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { type ByteRate, bytesPerSecondOf, shortUri } from '../../io/mod.ts'
+import { plainName } from '../shared/names.ts'
 import {
   durationText,
   parseByteRate,
@@ -12,9 +13,8 @@ import {
   parseSize,
   readingsOf,
   sizeText,
-} from '../language/quantities.ts'
-import { plainName } from '../shared/names.ts'
-import { within } from './quantities.ts'
+  within,
+} from '../shared/quantities.ts'
 
 const DAY_MS = 86_400_000
 

@@ -3,12 +3,12 @@
 import { largestOf } from '../../io/mod.ts'
 import type { Whole } from '../kinds/kind.ts'
 import { servicesIn } from '../language/object-storage.ts'
-import { binarySpelling, parseNumber, parseSize, readingsOf } from '../language/quantities.ts'
 import { duration } from '../language/schema-values.ts'
 import type { KnownKey, Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import { metricOf } from '../model/mod.ts'
 import { formatCount } from '../shared/format.ts'
+import { binarySpelling, parseNumber, parseSize, readingsOf } from '../shared/quantities.ts'
 import { describeCharacter } from '../shared/width.ts'
 
 /** Says how `1.500 MB` is read, and that a plain number as the limit of a latency means seconds. */

@@ -6,11 +6,11 @@ import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { valueAt } from '../../language/plain-values.ts'
-import { durationText, shortSizeText } from '../../language/quantities.ts'
 import { objectSize } from '../../language/schema-sizes.ts'
 import { settingText } from '../../language/set-flag.ts'
 import { YamlText } from '../../language/yaml.ts'
 import { commandLine, srunWords } from '../../session/leftovers.ts'
+import { durationText, shortSizeText } from '../../shared/quantities.ts'
 import type { Target } from '../own-target.ts'
 
 export type Line = Options<'load'>

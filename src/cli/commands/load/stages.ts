@@ -3,8 +3,8 @@
 import { listsNames, meanBytes } from '../../../io/mod.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import type { Amount } from '../../kinds/kind.ts'
-import { durationText, parseByteRate, shortSizeText } from '../../language/quantities.ts'
 import { sum } from '../../shared/numbers.ts'
+import { durationText, parseByteRate, shortSizeText } from '../../shared/quantities.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import { keptFolderOf } from './data-set.ts'
 import {

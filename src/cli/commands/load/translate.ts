@@ -3,8 +3,8 @@
 import { listsNames } from '../../../io/mod.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import type { Amount } from '../../kinds/kind.ts'
-import { shortSizeText, sizeText } from '../../language/quantities.ts'
 import { sum } from '../../shared/numbers.ts'
+import { shortSizeText, sizeText } from '../../shared/quantities.ts'
 import { CLEANUP, type Keys, planText } from '../own-plan.ts'
 import {
   combinationsOf,

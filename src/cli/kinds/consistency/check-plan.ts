@@ -2,8 +2,8 @@
 
 import { stringify } from 'yaml'
 import type { PromiseName } from '../../../io/mod.ts'
-import { durationText } from '../../language/quantities.ts'
 import { formatSeconds, withoutZeros } from '../../shared/format.ts'
+import { durationText } from '../../shared/quantities.ts'
 
 const USUAL_SECONDS = 25
 const LONGEST_SECONDS = 60

@@ -10,10 +10,10 @@ import {
   patienceOf,
   promisesOn,
 } from '../../../io/mod.ts'
-import { durationText } from '../../language/quantities.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { oneOf } from '../../language/schema-values.ts'
 import { formatCount } from '../../shared/format.ts'
+import { durationText } from '../../shared/quantities.ts'
 import { expectOf, length, repeat } from '../keys.ts'
 import { type Reading, type Scene, stageKind } from '../kind.ts'
 import { isStored, opIn, placesText, storeOf, urisOf } from '../work.ts'

@@ -10,11 +10,11 @@ import {
   transferOf,
   type WorkloadOp,
 } from '../../../io/mod.ts'
-import { parseByteRate, parseSize } from '../../language/quantities.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { formatCount } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { parseByteRate, parseSize } from '../../shared/quantities.ts'
 import type { WrittenRepeats } from '../keys.ts'
 import type { Reading, Scene, StageWorks } from '../kind.ts'
 import { type Role, rolesIn } from './roles.ts'

@@ -1,7 +1,7 @@
 /** Steps over the size of objects or blocks. plan/stages/step-sets.ts prepares the objects of each step. */
 
-import { parseSize } from '../../language/quantities.ts'
 import type { OpTemplate } from '../../language/storage.ts'
+import { parseSize } from '../../shared/quantities.ts'
 import type { WrittenRepeats } from '../keys.ts'
 import type { Reading, Scene, StageDraft } from '../kind.ts'
 import { placeOfStage } from '../work.ts'

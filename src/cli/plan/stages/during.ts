@@ -3,10 +3,10 @@
 import { z } from 'zod'
 import { ACTIONS_MAX } from '../../../io/mod.ts'
 import { commandKeys } from '../../kinds/mod.ts'
-import { durationText } from '../../language/quantities.ts'
 import { duration, peerName, text } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
+import { durationText } from '../../shared/quantities.ts'
 import { shellWord } from '../../shared/width.ts'
 import type { PlannedCommand } from '../types.ts'
 

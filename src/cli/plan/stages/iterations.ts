@@ -11,12 +11,12 @@ import {
   type StageKind,
   type WrittenRepeats,
 } from '../../kinds/mod.ts'
-import { durationText, parseByteRate, shortSizeText, sizeText } from '../../language/quantities.ts'
 import { blockSize, lanesMax } from '../../language/schema-storage.ts'
 import { anyRate, count, size } from '../../language/schema-values.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { PlanSource } from '../../language/source.ts'
 import { axisRank, type IterationOutline } from '../../model/mod.ts'
+import { durationText, parseByteRate, shortSizeText, sizeText } from '../../shared/quantities.ts'
 import { checkPeakSteps } from './peak-steps.ts'
 import type { ClassifiedSteps } from './step-kinds.ts'
 import { readTurns, type Turns } from './turns.ts'

@@ -9,9 +9,9 @@
 import { isPathOfFolders, mayMatch, type ObjectSet, OPERATIONS } from '../../../io/mod.ts'
 import { type PlanContext, setsOf } from '../../kinds/mod.ts'
 import { type AgentPlace, alikeAmong, Places } from '../../language/places.ts'
-import { parseSize } from '../../language/quantities.ts'
 import type { PlanSource } from '../../language/source.ts'
 import { expandOps, type OpTemplate, type PrepareTemplate } from '../../language/storage.ts'
+import { parseSize } from '../../shared/quantities.ts'
 import type { Stage } from './read-stages.ts'
 
 /** A prepare with exactly one entry of `ensure_objects`, or with its tree. */
