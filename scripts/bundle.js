@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -37,6 +38,8 @@ export async function makeBundle(project = root) {
   const name = PREFIX + fingerprint(project)
   mkdirSync(folder, { recursive: true })
   const draft = mkdtempSync(path.join(folder, 'draft-'))
+  // A temp folder is private, and other users of this clone would then start from the sources, which is slower.
+  chmodSync(draft, statSync(folder).mode)
   const home = path.join(folder, name)
   await writeBundle(bundler, project, draft, {
     source: (file) => JSON.stringify(pathToFileURL(file).href),
