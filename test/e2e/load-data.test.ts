@@ -211,3 +211,11 @@ it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
     expect(emptyShares().map(Math.round)).toEqual([0, 0])
   },
 )
+
+it('a mistyped set in a bucket is named, because nothing was deleted', LONG, async () => {
+  await using cluster = await Cluster.create()
+  const endpoint = await bucketOf(new Service({ ms: 1 }))
+
+  const { stderr } = await ended(cluster, `s3://bucket --data typo --delete-data --endpoint ${endpoint}`)
+  expect(stderr).toMatch(/Nothing was deleted: the listing of\s+s3:\/\/bucket\/typo/)
+})

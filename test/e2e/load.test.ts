@@ -55,6 +55,7 @@ it('several targets have a row each, and a slow one is named and holds no other 
 
   expect(stdout).toMatch(/^get +4 KiB x 6 .*\n( {2}s3:\S+ +\d.*\n){3} {2}s3:\S+ is clearly slower: /m)
   expect(stdout.match(/\S+(?= is clearly slower)/g)).toEqual([targets[2], targets[2]])
+  expect(stdout).toContain('the total is all work in the time of the slowest')
   for (const { log, objects } of services) {
     expect([log.filter(({ op }) => op === 'put').length, log.length, objects.size]).toEqual([40, 80, 0])
   }

@@ -56,6 +56,11 @@ describe('the load of a stage', () => {
 })
 
 describe('the rows of a study', () => {
+  it('have the rate of each target, as it was typed', async () => {
+    const two = 's3://one s3://two get --size 4k --io-rate'
+    expect(namesOf(await runsOf('a', [`${two} 100,200`, `${two} 300`]))).toEqual(['get-100', 'get-200', 'get-300'])
+  })
+
   it('never average different loads, so a loss at one depth fails', async () => {
     const lines = loop(GET, '--concurrency', 1, 8)
     const slower: Speed = (load) => (load.concurrency === '8' ? 10 : 2 * BY_DEPTH(load))

@@ -2,6 +2,7 @@
 
 import { CHANGES_OF_FILES, isFull, isUnsupported } from '../../../io/mod.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
+import type { RunSummary } from '../../model/mod.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { formatBytes, plural, withoutZeros } from '../../shared/format.ts'
@@ -146,6 +147,7 @@ export function linesOnDataSet(
   { summary, status }: SessionEnd,
 ): string[] {
   if (line.data === null || summary === null) return []
+  if (line.deleteData) return status === 'completed' ? linesOnMissingSet(line, targets, summary) : []
 
   const prepares = summary.stages.filter(({ name }) =>
     stages.some(({ keys, isKept, isMeasured }) => isKept && !isMeasured && keys.name === name),
@@ -156,11 +158,20 @@ export function linesOnDataSet(
     prepares.flatMap(({ ops }) => ops),
     ({ op, count }) => (op === 'put' ? count : 0),
   )
+  const hasFailed = status !== 'completed' || summary.verdict === 'failed' || summary.verdict === 'data_lost'
   const what = written === 0 ? 'had all that this line needs' : `has got ${plural(written, 'new object')}`
   return [
-    `The data set ${line.data} ${status === 'completed' ? `${what}, and stays` : 'stays'}. To delete it:`,
+    `The data set ${line.data} ${hasFailed ? 'stays' : `${what}, and stays`}. To delete it:`,
     lineText({ ...deletingData(line), ...withTargets(targets.map((target) => uriOf(line, target))) }),
   ]
+}
+
+/** In a bucket or on other hosts, only the run finds out that the name may be wrong. */
+function linesOnMissingSet(line: Line, targets: Targets, { stages }: RunSummary): string[] {
+  if (stages.some(({ ops }) => ops.some(({ op, count }) => op === 'delete' && count > 0))) return []
+
+  const places = targets.map((target) => dataSetIn(line, target)).join(', ')
+  return [`Nothing was deleted: the listing of ${places} had no object that --data has kept. Check the name`]
 }
 
 /** For --no-cleanup. `folder`: the results. */

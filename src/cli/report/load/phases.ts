@@ -12,7 +12,7 @@ import { partInWords } from '../study/load-words.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
 import { checkLines, joinBlocks, type TableOptions, tableLines, textLines, warningLines } from '../terminal-text.ts'
-import { notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
+import { noteOnEnds, notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
@@ -43,13 +43,22 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
   return joinBlocks([
     [
       ...incomplete,
-      ...[...withOneStorage(facts, summary), ...total, ...linesOnDeletes(summary)].map((text) => ({ text })),
+      ...[...withOneStorage(facts, summary), ...total, ...lineOnTargets(summary), ...linesOnDeletes(summary)].map(
+        (text) => ({ text }),
+      ),
     ].flatMap((line) => textLines(line, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
     ...tablesOf(rows, look),
     checkLines(checks, look),
   ])
+}
+
+function lineOnTargets({ outline }: RunSummary): string[] {
+  const [targets] = outline.stages.flatMap(({ iterations }) => iterations.flatMap(({ load }) => load?.targets ?? []))
+  return targets === undefined
+    ? []
+    : [`The first row of a load is the total of ${targets} targets, also in its jobs and depth`]
 }
 
 /** The facts begin with a line for each gateway or host, and these would fill the screen. */
@@ -102,7 +111,11 @@ function rowsOf(part: Part, point: LoadedPoint, varying: readonly string[]): Pha
     ...targets.map(rowOfTarget),
   ]
 
-  const all = [...notesOnSlower(targets, point.load.io_rate !== undefined), ...notes]
+  const all = [
+    ...notesOnSlower(targets, point.load.io_rate !== undefined),
+    ...noteOnEnds(targets, readingIn(metrics, 'ops', null)?.value ?? 0),
+    ...notes,
+  ]
   return rows.map((row) => ({ ...row, notes: row === rows.at(-1) ? all : [] }))
 }
 
@@ -121,14 +134,8 @@ function rowOfTarget({ name, figure }: TargetFigures): Omit<PhaseRow, 'notes'> {
 function linesOnDeletes(summary: RunSummary): string[] {
   const cleanups = loadedPoints(summary).filter(({ answer, isLoadKnown }) => answer !== null && !isLoadKnown)
   const deletes = cleanups.flatMap(({ all }) => all.flatMap(({ ops }) => ops)).filter(({ op }) => op === 'delete')
-  return cleanups.length === 0
-    ? []
-    : [
-        `Deleted ${plural(
-          sum(deletes, ({ count }) => count),
-          'object',
-        )}`,
-      ]
+  const deleted = sum(deletes, ({ count }) => count)
+  return cleanups.length === 0 ? [] : [`Deleted ${plural(deleted, 'object')}`]
 }
 
 /** No figure and no name may be cut. If the terminal is too narrow, the latencies get a table of their own. */

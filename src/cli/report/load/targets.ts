@@ -13,6 +13,8 @@ const RATE_SHARE_MIN = 0.75
 const LATENCY_FACTOR_MAX = 2
 /** With fewer operations on a usual target, one slow operation would decide. */
 const OPS_MIN = 30
+/** Up to this factor, the rates of the targets add up to their total. */
+const SUM_FACTOR_MAX = 1.1
 /** If a mix has both kinds of an operation, each is an entry of its own: "/dev/sdb randread". */
 const OP_IN_NAME = / ((rand)?(read|write)|(multi_)?delete)$/
 
@@ -85,4 +87,12 @@ export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: bo
     const takesLonger = isFixedRate && mean > LATENCY_FACTOR_MAX * usual('mean')
     return takesLonger ? note(`a mean of ${formatMeasured(mean, 'us')}`, formatMeasured(usual('mean'), 'us')) : []
   })
+}
+
+/** With --once, a fast target ends early, and its rate only counts its own time. `total`: ops/s. */
+export function noteOnEnds(targets: readonly TargetFigures[], total: number): Line[] {
+  const addsUp = sum(targets, ({ figure }) => figure('ops') ?? 0) <= SUM_FACTOR_MAX * total
+  return addsUp
+    ? []
+    : [{ text: 'the targets ended at different times; the total is all work in the time of the slowest' }]
 }

@@ -80,7 +80,10 @@ function chartsSection(data: ReportData): Child {
 
 /** "before: s3://bench/ (doubtful)", without the subfolder that only this run had. */
 function sourceOf({ label, run, tested, overview: { verdict } }: ReportData): string {
-  const targets = tested[0]?.replaceAll(`/paceline-${run}/`, '/') ?? ''
+  const targets = (tested[0] ?? '')
+    .split(`/paceline-${run}/`)
+    .map((part, at) => (at === 0 ? part : part.replace(/^[^\s,]*/, '')))
+    .join('/')
   const doubt = verdict.tone === 'good' ? '' : ` (${verdict.word.toLowerCase()})`
   return (label === undefined ? targets : `${label}: ${targets}`) + doubt
 }

@@ -92,10 +92,16 @@ function loadOf({ steps }: AnswerPoint, planned: Load, results: readonly StageSu
 
   return loadFrom({
     ...load,
+    io_rate: load.io_rate?.replace(/^[\d.]+/, (amount) => `${ofEachTarget(Number(amount), load)}`),
     size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results) : null),
     jobs,
     depth: jobs && load.concurrency && Number((Number(load.concurrency) / jobs).toPrecision(6)),
   })
+}
+
+/** A plan has the rate of all its targets, and an agent reports the jobs of all. A load has those of each, as a line does. */
+function ofEachTarget(total: number, { targets = '1' }: Load): number {
+  return Number((total / Number(targets)).toPrecision(12))
 }
 
 /** A part that changes with the steps is no setting of its own: fio's `bs` follows `env.BS`, and the lanes follow `accelerators`. */
@@ -110,11 +116,12 @@ function withoutFollowers(curve: readonly LoadedPoint[]): readonly LoadedPoint[]
 }
 
 /** Without jobs, each lane of a sequential load is a stream of its own, and the lanes of a random load share all files. */
-function jobsOf({ jobs, concurrency, op = '' }: Load, results: readonly StageSummary[]): number | null {
+function jobsOf(load: Load, results: readonly StageSummary[]): number | null {
+  const { jobs, concurrency, op = '' } = load
   if (jobs !== 'auto' && jobs !== 'none') return Number(jobs) || null
 
   const found = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.jobs ?? []))
-  if (found.length > 0) return Math.max(...found)
+  if (found.length > 0) return ofEachTarget(Math.max(...found), load)
   return /\b(read|write)\b/.test(op) ? Number(concurrency) || null : 1
 }
 

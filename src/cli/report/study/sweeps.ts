@@ -141,7 +141,7 @@ function sweepOf(
     load: loadOfChart(phase, own, parts),
     axes: axes.map(({ key, values }) => ({
       key,
-      title: titleOfPart(key),
+      title: titleOfPart(key) + (key === 'io_rate' && own.some(({ load }) => load.targets) ? ' and target' : ''),
       values: values.map((value) => ({
         text: valueText(key, value),
         words: partInWords(key, value),

@@ -25,6 +25,10 @@ export function depthNote(work: ExecuteWork, { seats, boards }: Launched, result
   const hasFailures = status !== 'ok' || stats.some(({ errors }) => errors > 0)
   if (isPaced(work) || hasFailures || seconds < JUDGED_SECONDS_MIN || measuring.lanes < 2) return null
 
+  // With a fixed amount of work, the lanes of a fast drive end before those of a slow one.
+  const hasGroups = new Set(work.ops.map(({ laneGroup }) => laneGroup)).size > 1
+  if (hasGroups && (work.isEpoch === true || work.opsMax !== null)) return null
+
   const share = busyShareOf(work, result)
   if (share >= DEPTH_SHARE_MIN) return null
   return causeOf('DEPTH_NOT_REACHED', { reached: Number((share * measuring.lanes).toFixed(1)), lanes: measuring.lanes })

@@ -100,6 +100,7 @@ export async function loadOnDevices(
   const ops = work.ops.map((op, at) =>
     all[at] == null ? op : { ...op, uris: [`direct://${all[at].path}`], pattern: '' },
   )
+  const unfilledPaths = [...new Set(unfilled.map(({ path }) => path))]
   const folders = own.map(({ path }) => splitName(`file://${path}`)[0].slice(0, -1))
   return {
     work: { ...work, ops },
@@ -108,7 +109,7 @@ export async function loadOnDevices(
     containment: { ...runtime.containment, allow: folders },
     warnings: [
       ...[...new Set(unwritten.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_VERIFIED', { device })),
-      ...[...new Set(unfilled.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_FILLED', { device })),
+      ...(unfilledPaths.length === 0 ? [] : [causeOf('DEVICE_NOT_FILLED', { device: unfilledPaths.join(', ') })]),
       ...[...shares.values()].flatMap(({ causes }) => causes),
     ],
     readsMixedFiles: [...shares.values()].some(({ isSure }) => !isSure),

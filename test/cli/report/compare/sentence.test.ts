@@ -35,6 +35,21 @@ it('names the largest gain, counts the others, and adds a loss', () => {
   )
 })
 
+it('says so if further loads may have changed in the same direction', () => {
+  const before = thrice('before', { plan: SWEEP })
+  const after = [110, 120, 130].map((unsure) =>
+    generatedRun({
+      label: 'after',
+      plan: SWEEP,
+      rate: (step) => ({ 'read-2': 191, 'read-8': unsure + 10 })[step] ?? 100,
+    }),
+  )
+
+  expect(sentenceOf(before, after)).toBe(
+    '"after" is 91 % faster than "before" in 4 KiB gets at depth 2, and possibly in 1 more.',
+  )
+})
+
 it('says in which part the loads differ, also if the gate fails', () => {
   const comparison = compareMany([
     ...thrice('a', { plan: atDepth(8) }),

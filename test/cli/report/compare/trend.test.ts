@@ -98,7 +98,7 @@ it('takes any number of folders, but only with --compare', () => {
   expect([...compare, dir, ...others]).toEqual(names)
   expect(optionsOf('a', 'b', '--compare', 'c')).toMatchObject({ compare: ['c'], dir: 'a', others: ['b'] })
   expect(() => optionsOf('a', 'b')).toThrow('takes one DIR')
-  expect(optionsOf('--compare', 'parent')).toMatchObject({ compare: [], dir: 'parent' })
+  expect(optionsOf('--compare', 'parent')).toMatchObject({ compare: ['parent'], others: [] })
 })
 
 it('orders folders by their dates, and names one that it cannot read', async () => {

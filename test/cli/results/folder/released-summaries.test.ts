@@ -1,6 +1,6 @@
 /**
  * The summaries of the sample folders are byte for byte those of release fee0bd6, in the same order of keys, except
- * for the checks, the causes, the timeline, the classes and single texts of errors, and the lists of slow agents that they get, and two wordings.
+ * for the checks, the causes, the timeline, the loads, the classes and single texts of errors, and the lists of slow agents that they get, and two wordings.
  * The digests (SHA-256) were made with that release. To see a difference,
  * rebuild a sample in a checkout of each version, and compare the two files.
  */
@@ -16,7 +16,8 @@ import { tempFolder } from '../../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../formats/', import.meta.url))
 
-const ADDED = /,\s*"(slow|classes)": ?\[[^\]]*\]|,\s*"(onlyOn|error[123])": ?"[^"]*"|,\s*"timesItself": ?true/g
+const ADDED =
+  /,\s*"(slow|classes)": ?\[[^\]]*\]|,\s*"(onlyOn|error[123])": ?"[^"]*"|,\s*"timesItself": ?true|,\s*"load": ?\{[^}]*\}/g
 const withoutTimeline = (key: string, value: unknown) =>
   ['disturbances', 'windows', 'causes'].includes(key) ? undefined : value
 const TIMELINE = /,\n( +)"(disturbances|windows|causes)": (\[\]|\[\n.*?\n\1\])/gs

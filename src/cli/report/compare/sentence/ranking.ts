@@ -161,6 +161,13 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
   ]
   if (more > 0) clauses.push(['', `, and in ${more} more of ${plural(loads, 'load')}`])
 
+  // Otherwise the loads that aren't counted would seem to be unchanged.
+  const agreeing = leads.filter(
+    (one) => one.winner === winner && one.loser === loser && (isMain(one) || !isMain(first)),
+  )
+  const possible = first.isSure ? stepsIn(agreeing).size - more - 1 : 0
+  if (possible > 0) clauses.push(['', `, and possibly in ${possible} more`])
+
   const opposite = leads.filter((one) => one.winner === loser && one.loser === winner)
   const [against] = opposite
   if (against === undefined) return clauses

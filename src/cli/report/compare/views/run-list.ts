@@ -11,15 +11,24 @@ import type { ComparedRun } from '../types.ts'
 
 export interface ListedRun extends ComparedRun {
   /** One for each measured stage, as the run itself has shown it. */
-  readonly answers: readonly { readonly stage: string; readonly load: string; readonly answer: string }[]
+  readonly answers: readonly ListedAnswer[]
+}
+
+interface ListedAnswer {
+  readonly stage: string
+  readonly load: string
+  readonly answer: string
+  /** How many loads a curve has. `load` is the one that gave its answer. */
+  readonly loads?: number
 }
 
 export function answersOfRun(summary: RunSummary): ListedRun['answers'] {
-  return overviewOf(summary).headlines.map(({ name, load, figure }) => ({
-    stage: name,
-    load,
-    answer: figure?.text ?? 'none',
-  }))
+  const points = summary.answers.flatMap((answer) => answer.points)
+
+  return overviewOf(summary).headlines.map(({ name, load, figure }) => {
+    const loads = points.filter(({ part, steps }) => part === name && steps.length > 0).length
+    return { stage: name, load, answer: figure?.text ?? 'none', ...(loads > 1 && { loads }) }
+  })
 }
 
 export function runListLines(runs: readonly ListedRun[], look: TableOptions): string[] {
@@ -47,8 +56,8 @@ function dateOf({ startedAt }: ListedRun): string {
   return startedAt === null ? 'not started' : formatDate(startedAt)
 }
 
-function loadOf({ stage, load }: ListedRun['answers'][number]): string {
-  return `${stage} ${load}`.trim()
+function loadOf({ stage, load, loads }: ListedAnswer): string {
+  return `${stage} ${load}`.trim() + (loads === undefined ? '' : ` (1 of ${loads} loads)`)
 }
 
 function tableOf(runs: readonly ListedRun[]): Table {

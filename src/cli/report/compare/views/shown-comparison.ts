@@ -110,7 +110,11 @@ const CHANCES = {
 export function judgedGroups({ limit, changes, unjudged = [] }: Judgement): ShownComparison['judged'] {
   const share = formatShare(limit)
   if (changes.length + unjudged.length === 0) return [{ title: `Nothing is worse by more than ${share}.`, items: [] }]
-  const groups = Map.groupBy(changes, ({ verdict, change, noise, mayBeOfFormat }) => {
+
+  const { failing = [], harmless = [] } = Object.groupBy(changes, ({ verdict }) =>
+    verdict === 'worse' ? 'failing' : 'harmless',
+  )
+  const groups = Map.groupBy([...failing, ...harmless], ({ verdict, change, noise, mayBeOfFormat }) => {
     if (mayBeOfFormat) return ', but the result formats count this differently. Repeat the older run'
 
     // Half the rate is worse whatever the noise is.
@@ -122,6 +126,7 @@ export function judgedGroups({ limit, changes, unjudged = [] }: Judgement): Show
       title: `Worse by more than ${share}${why}:`,
       items: own.map(({ stage, op, name, change }) => `${stage}, ${op}: ${name} ${changeText(change)}`),
     })),
+    ...(harmless.length === 0 ? [] : [{ title: 'A list with a "but" doesn\'t fail the comparison.', items: [] }]),
     ...(unjudged.length === 0 ? [] : [{ title: 'Not judged, so the comparison fails:', items: unjudged }]),
   ]
 }

@@ -136,7 +136,7 @@ function barChart(
   })
 
   const counts = [...new Set(columns.map(({ runs }) => runs.length))].sort((a, b) => a - b)
-  const runs = `${counts.length > 1 ? `${counts[0]} to ` : ''}${plural(counts.at(-1) ?? 0, 'run')} each`
+  const runs = `${counts.length > 1 ? `${counts[0]} to ` : ''}${plural(counts.at(-1) ?? 0, 'run')} in each group`
   const sources = new Set(row.cells.flatMap((cell) => (cell?.source ? SOURCES[cell.source] : [])))
   const lines =
     sources.size === 0
