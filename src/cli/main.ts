@@ -1,14 +1,17 @@
 /** The program, started directly or by bin/paceline.js. Only this file decides when the process ends. */
 
+import { randomBytes } from 'node:crypto'
 import { printFailure, runCommand } from './commands/dispatch.ts'
 import { exit, exitAtOnce } from './shared/exit.ts'
 import { followStarter } from './shared/starter.ts'
 import { watchStandardStreams } from './terminal/standard-streams.ts'
 
+const NUDGE_MS = 5000
+
 process.on('uncaughtException', (error) => exitAtOnce(printFailure(error)))
 const printed = watchStandardStreams()
 // Keeps the process alive while a command waits only for timers and sockets that wouldn't.
-setInterval(() => {}, 2 ** 30)
+setInterval(nudgeThreadPool, NUDGE_MS)
 void run(process.argv.slice(2)).then(printed).then(exit)
 
 async function run(argv: readonly string[]): Promise<number> {
@@ -18,4 +21,12 @@ async function run(argv: readonly string[]): Promise<number> {
     return printFailure(error)
   }
   return await runCommand(argv)
+}
+
+/**
+ * glibc before 2.41 can lose the signal that wakes Node's thread pool (its bug 25847). A call on a file then waits until the pool gets
+ * another request, which at the end of a command never comes. This request needs no file system, so it can't hang itself.
+ */
+function nudgeThreadPool(): void {
+  randomBytes(1, () => {})
 }
