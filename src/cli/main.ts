@@ -24,8 +24,8 @@ async function run(argv: readonly string[]): Promise<number> {
 }
 
 /**
- * glibc before 2.41 can lose the signal that wakes Node's thread pool (its bug 25847). A call on a file then waits until the pool gets
- * another request, which at the end of a command never comes. This request needs no file system, so it can't hang itself.
+ * On a busy host, Node's thread pool can miss a wake-up, probably through glibc's bug 25847. A call on a file then waits until the pool
+ * gets another request, which at the end of a command never comes. This request needs no file system, so it can't hang itself.
  */
 function nudgeThreadPool(): void {
   randomBytes(1, () => {})
