@@ -35,7 +35,7 @@ it.each([
     const cwd = cluster.folder
     const bench = path.join(cwd, 'bench')
     mkdirSync(bench)
-    // Of so short a run, only a rate that fell to half counts. A busy machine still reaches this one.
+    // A fixed rate is judged by its latencies, and so short a run can't prove a change of those. A busy machine still reaches this rate.
     const short = plan
       .replace('direct:///mnt/bench', `file://${bench}`)
       .replace('30s', '2s\nio_rate: { iops: 10, distribution: fixed }')
@@ -48,7 +48,7 @@ it.each([
       const program = new Program(['bash', '-e', '-c', command], { cwd, env })
       expect((await program.ended).code, `${command}\n${program.stdout}${program.stderr}`).toBe(0)
     }
-    expect(readFileSync(comparison, 'utf8')).toMatch(/^\| `execute` \| `get` \| IOPS \| /m)
+    expect(readFileSync(comparison, 'utf8')).toMatch(/^\| `execute` \| `get` \| mean \| /m)
   },
   240_000,
 )

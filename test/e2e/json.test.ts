@@ -30,6 +30,7 @@ it('all commands describe one run in the same words', async () => {
   for (const name of ['status', 'abort'])
     expect(await documentOf(cluster, name, name, ...client)).toMatchObject({ run })
   await documentOf(cluster, 'report --compare', 'report', '--compare', results, results, '--fail-above', '5%')
+  expect((await cluster.command(['report', '--compare', results, '--fail-above', '5%']).ended).code).toBe(2)
   const report = cluster.command(['report', results, '--json'])
   await report.ended
   expect(JSON.parse(report.stdout)).toEqual(summary)

@@ -17,10 +17,10 @@ import { compareFolders, listFolders } from './report/many-runs.ts'
 import { runFoldersIn } from './report/read-runs.ts'
 
 /** The exit code is about the folder, not about its run: 1 if a file isn't whole and can't be made again. */
-export async function rebuildReport(command: Options<'report'>): Promise<number> {
+export async function rebuildReport(command: Options<'report'>, words: readonly string[] = []): Promise<number> {
   const given = [command.dir, ...command.others]
   if (command.record.length > 0) return await recordFolders([...command.record, ...given], command)
-  if (command.compare.length > 0) return await compareFolders(await comparedIn(command), command)
+  if (command.compare.length > 0) return await compareFolders(await comparedIn(command, words), command)
 
   const isParent = command.join.length === 0 && (await runFoldersIn(command.dir)).length > 0
   if (isParent || command.csv !== null) return await listFolders(given, command)
@@ -44,10 +44,12 @@ export async function rebuildReport(command: Options<'report'>): Promise<number>
   return summary.damaged === undefined ? 0 : VERDICTS.unfinished.exit
 }
 
-/** Without an operand, `dir` repeats the flag's folder. */
-async function comparedIn({ compare, dir, others }: Options<'report'>): Promise<string[]> {
-  const all = [...compare, ...(compare.includes(dir) ? [] : [dir]), ...others]
-  if (all.length > 1 || (await runFoldersIn(dir)).length > 1) return all
+/** Without an operand, `dir` repeats the flag's folder. Only the typed words tell that from a folder that is named twice. */
+async function comparedIn({ compare, dir, others }: Options<'report'>, words: readonly string[]): Promise<string[]> {
+  const mentions = words.filter((word) => word === dir || word === `--compare=${dir}`)
+  const isAlone = compare.length === 1 && compare[0] === dir && mentions.length === 1
+  if (!isAlone) return [...compare, dir, ...others]
+  if ((await runFoldersIn(dir)).length > 1) return [dir]
 
   throw usageError(
     `--compare needs two or more runs, but ${dir} has fewer. Name their folders, or the folder that has them`,
