@@ -6,7 +6,17 @@ import { Prng } from '../sim/prng.ts'
 import { BY_DEPTH, runOfLine, type Speed } from './studies.ts'
 
 const PHASES = {
-  's3://bucket': ['get', 'put', 'put get', 'get put', 'put stat delete', 'get delete', 'get get', 'get:70,put:30', 'put get --once'],
+  's3://bucket': [
+    'get',
+    'put',
+    'put get',
+    'get put',
+    'put stat delete',
+    'get delete',
+    'get get',
+    'get:70,put:30',
+    'put get --once',
+  ],
   '/mnt/x': ['randread', 'write read', 'write read --once', 'randread:70,randwrite:30'],
 }
 const LISTS = {
@@ -31,7 +41,8 @@ function studyOf(random: Prng): { start: string; lists: Lists } {
 /** `split` divides the values of a flag among lines. */
 function linesOf(start: string, lists: Lists, split: (values: Lists[number][1]) => Lists[number][1][]): string[] {
   let lines = [start]
-  for (const [flag, values] of lists) lines = lines.flatMap((line) => split(values).map((own) => `${line} --${flag} ${own}`))
+  for (const [flag, values] of lists)
+    lines = lines.flatMap((line) => split(values).map((own) => `${line} --${flag} ${own}`))
   return lines
 }
 
@@ -53,22 +64,36 @@ async function shapeOf(before: readonly string[], after: readonly string[]) {
     charts: JSON.parse(JSON.stringify(charts, (_, one) => (typeof one === 'number' ? one.toPrecision(6) : one))),
     settings,
     columns: head,
-    steps: [...new Set(body.map((row) => row.split(',').slice(stepAt - 1, stepAt + 1).join()))].sort(),
+    steps: [
+      ...new Set(
+        body.map((row) =>
+          row
+            .split(',')
+            .slice(stepAt - 1, stepAt + 1)
+            .join(),
+        ),
+      ),
+    ].sort(),
     warnings: comparison.warnings.filter((text) => /differ|only in/.test(text)),
     unjudged: comparison.unjudged,
     verdict: verdictOfJudgement(judge(comparison, 0.1)),
   }
 }
 
-it.each(Array.from({ length: Number(process.env.STUDIES ?? 16) }, (_, at) => at + 1))('the study of seed %i', async (seed) => {
-  const random = new Prng(seed)
-  const { start, lists } = studyOf(random)
-  const list = linesOf(start, lists, (values) => [values])
-  const loop = linesOf(start, lists, (values) => values.map((value) => [value]))
-  const split = linesOf(start, lists, (values) => (random.chance(0.5) ? [values.slice(1), values.slice(0, 1)] : [values]))
+it.each(Array.from({ length: Number(process.env.STUDIES ?? 16) }, (_, at) => at + 1))(
+  'the study of seed %i',
+  async (seed) => {
+    const random = new Prng(seed)
+    const { start, lists } = studyOf(random)
+    const list = linesOf(start, lists, (values) => [values])
+    const loop = linesOf(start, lists, (values) => values.map((value) => [value]))
+    const split = linesOf(start, lists, (values) =>
+      random.chance(0.5) ? [values.slice(1), values.slice(0, 1)] : [values],
+    )
 
-  const expected = await shapeOf(list, list)
-  expect(expected, list[0]).toMatchObject({ warnings: [], unjudged: [], settings: [], verdict: 'passed' })
-  expect(expected.charts.length).toBeGreaterThan(0)
-  expect(await shapeOf(loop, split), `${list[0]}, split into ${split.length}`).toEqual(expected)
-})
+    const expected = await shapeOf(list, list)
+    expect(expected, list[0]).toMatchObject({ warnings: [], unjudged: [], settings: [], verdict: 'passed' })
+    expect(expected.charts.length).toBeGreaterThan(0)
+    expect(await shapeOf(loop, split), `${list[0]}, split into ${split.length}`).toEqual(expected)
+  },
+)

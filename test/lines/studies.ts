@@ -53,6 +53,10 @@ function workOf(load: Load | undefined, speed: Speed): Work {
     return { ...done, bytes: bytes * done.count }
   })
   const jobs = load.jobs === 'auto' ? 1 : Number(load.jobs) || undefined
-  const measuring = { ...plainResult({ startedAt: 0, endedAt: 0 }).measuring, lanes: Number(load.concurrency), ...(jobs && { jobs }) }
+  const measuring = {
+    ...plainResult({ startedAt: 0, endedAt: 0 }).measuring,
+    lanes: Number(load.concurrency),
+    ...(jobs && { jobs }),
+  }
   return { seconds: 1, result: { stats, measuring } }
 }

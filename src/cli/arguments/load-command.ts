@@ -126,7 +126,7 @@ export const load = command({
     'A phase uses what an earlier one has written; other data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give lists to one or two flags: each combination gets a row.',
   ],
   notes: [
-    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C. With several targets of one kind, flags count for each.',
+    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. With several targets of one kind, flags count for each. The load works in a new subfolder, and removes it, also after Ctrl-C.',
     'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile in ~/.aws, or --vm-identity. Other hosts do not get your environment: give them these variables with --env-file.',
     'On a raw device, a line that only reads never writes. Without --size, a line that reads and writes uses the first 1GiB, and others the whole device.',
     exitCodes,
