@@ -10,7 +10,7 @@ const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
 const launchers = [
   'test/hosts/{ssh,ssh-follow,ssh-restarts,ssh-resume,ssh-table,readme,untidy-site,site-traits,site-networks}.test.ts',
-  'test/hosts/{load-data,old-node}.test.ts',
+  'test/hosts/{load,old-node}.test.ts',
   'test/clusters/{kubernetes,slurm}.test.ts',
 ]
 /** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */
@@ -40,7 +40,7 @@ const timed = [
 
 /** These start first, so that no worker idles at the end. Vitest only knows the sizes of the files in a fresh clone. */
 const slowest = [
-  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts', 'hosts/load-data'],
+  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts', 'hosts/load'],
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/load', 'e2e/load-data'],

@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSyn
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { readmeArguments } from '../docs/readme.ts'
+import { expectScaling, SCALING_WORDS } from '../lines/scaling.ts'
 import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
 
 const LIMITS = 'containers: [{ resources: { limits: { memory: 512Mi } } }]'
@@ -172,6 +173,15 @@ stages: [{ name: first, type: integrity, duration: 60s, objects: 8, concurrency:
   it('names a run whose ID was forgotten, and stops it without its key', async () => {
     await endsWith(run(planOn('null://x/', '1h'), ...FITTING, '--agents', '2', '--detach', '--run-id', 'Lost_1'), 0)
     await lab.stopForgotten('Lost_1', ['--kubernetes', '--namespace', 'bench'])
+  })
+
+  it('runs a line on a claim with one pod, and then with two', async () => {
+    const flags = ['--kubernetes', '--namespace', 'bench', ...FITTING, '--claim', 'data']
+    const started = lab.start('', [lab.executable, 'load', '/mnt/bench', ...SCALING_WORDS.split(' '), ...flags])
+    await endsWith(started, 0)
+    expectScaling(started.stdout)
+    expect(lab.summary().agents).toHaveLength(2)
+    expect(readdirSync(shared).filter((name) => name.startsWith('paceline-load'))).toEqual([])
   })
 
   it('profiles a claim', { tags: ['soak'] }, async () => {

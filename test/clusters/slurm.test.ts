@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { readmeArguments } from '../docs/readme.ts'
+import { expectScaling, SCALING_WORDS } from '../lines/scaling.ts'
 import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
 
 const NODES = ['node1', 'node2', 'node3']
@@ -64,6 +65,14 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(inCache('runs')).toEqual([])
     expect(await lab.do('run', 'scontrol', 'show', 'job')).toContain('JobState=COMPLETED')
     expect(await lab.do('run', 'sh', '-c', 'cat /proc/[0-9]*/comm || true')).not.toContain('salloc')
+  })
+
+  it('runs a line on one node, and then on two', async () => {
+    const started = lab.start('', [lab.executable, 'load', lab.folder, ...SCALING_WORDS.split(' '), '--slurm'])
+    await endsWith(started, 0)
+    expectScaling(started.stdout)
+    expect(lab.summary()).toMatchObject({ status: 'completed', agents: ['node1', 'node2'] })
+    expect(readdirSync(lab.folder).filter((name) => name.startsWith('paceline-load'))).toEqual([])
   })
 
   it('profiles a folder', async () => {

@@ -1,4 +1,4 @@
-/** `paceline load --data` on hosts that only have an SSH server. */
+/** `paceline load` on hosts that only have an SSH server. */
 
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
@@ -6,9 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sum } from '../../src/cli/shared/numbers.ts'
 import { launcher } from '../e2e/cluster.ts'
 import { linesOnOneSet } from '../lines/data-set.ts'
+import { expectScaling, SCALING_WORDS } from '../lines/scaling.ts'
 import { SshHosts, whyNoSsh } from './ssh-hosts.ts'
 
-describe.skipIf(whyNoSsh() !== null)('load --data --hosts', { timeout: 900_000 }, () => {
+describe.skipIf(whyNoSsh() !== null)('load --hosts', { timeout: 900_000 }, () => {
   let set: SshHosts
   beforeAll(async () => {
     set = await SshHosts.create(3)
@@ -23,8 +24,16 @@ describe.skipIf(whyNoSsh() !== null)('load --data --hosts', { timeout: 900_000 }
   const writtenIn = (text: string): number => Number(/has got (\d+) new object/.exec(text)?.[1] ?? 0)
   const deletionIn = (text: string): string => /^ {2}paceline load (.*--delete-data.*)/m.exec(text)?.[1] ?? ''
 
-  it('ten lines on one to three hosts write a shared set once', async ({ onTestFinished }) => {
+  it('runs a line on the first host, and then on two', async ({ onTestFinished }) => {
     // Each host has its own /tmp.
+    const folder = mkdtempSync('/var/tmp/pl-load-')
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+
+    expectScaling(await finished(`${folder} ${SCALING_WORDS} --hosts h1,h2`))
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it('ten lines on one to three hosts write a shared set once', async ({ onTestFinished }) => {
     const folder = mkdtempSync('/var/tmp/pl-data-')
     onTestFinished(() => rmSync(folder, { recursive: true }))
 
