@@ -137,14 +137,7 @@ it.skipIf(!isRoot || !hasProgram('bindfs'))(
 
 it('file systems with caches of their own are named', () => {
   const on = (fileSystem: string): string | undefined => {
-    vi.mocked(mounts.mountOf).mockReturnValueOnce({
-      fileSystem,
-      device: '',
-      mountPoint: '/',
-      options: [],
-      root: '/',
-      number: '0:1',
-    })
+    vi.mocked(mounts.fileSystemOf).mockReturnValueOnce(fileSystem)
     return afterDrop(['/data'])?.code
   }
   expect(['ext4', 'zfs', 'fuse.rclone'].map(on)).toEqual([undefined, 'CACHE_NOT_DROPPED', 'CACHE_UNKNOWN'])
