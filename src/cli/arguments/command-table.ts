@@ -85,32 +85,28 @@ export const run = command({
     plan: flag('PLAN.yaml', path.default(QUICKSTART)),
     set,
     ...hosts,
-    ssh: toggle('run on the addresses of the agents in the plan, with its SSH settings'),
+    ssh: toggle("run over SSH, with the agents' addresses and the SSH settings from the plan"),
     port,
     attach: optional(
       'RUN',
       peerName,
-      'follow a run on hosts again, or fetch its results; needs no plan. An unknown ID lists the runs there',
+      'reconnect to a run on other hosts, or fetch its results; needs no plan. An unknown ID lists the runs on those hosts',
     ),
-    agents: agents(
-      'number of local agents or pods, including those that the plan names (default: the number it lists, else 3)',
-    ),
+    agents: agents('total number of local agents or pods (default: as many as the plan lists, else 3)'),
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
     cleanupRun,
     resume,
-    kill: kill(
-      'kill the leader, or the agent with this name, with SIGKILL while it waits at the barrier of this stage',
-    ),
+    kill: kill('send SIGKILL to WHO (an agent\'s name, or "leader") while it waits at the barrier of this stage'),
     backAfter: optional(
       'TIME',
       duration.refine((ms) => ms <= 86_400_000, 'must be at most 24h'),
-      'start the agent that --kill has killed again after this time; it takes part again if the barrier has rejoin',
+      'restart the killed agent after this time; it only takes part again if the plan sets barrier.rejoin',
     ),
     secretFile,
     envFile,
     allow: allowOnly,
-    allowExec: toggle('not needed: a plan that you run may run its commands'),
+    allowExec: toggle('not needed: "paceline run" always allows the plan\'s commands'),
     endpoint,
     ...launching,
   },
@@ -141,12 +137,12 @@ const replay = command({
     speed: optional(
       'FACTOR',
       z.string().regex(/^(max|[0-9]{1,6}(\.[0-9]{1,3})?)$/, 'must be max, or a factor such as 2'),
-      '2: twice as fast as it was; max: as fast as possible (default: 1)',
+      '2 is twice the logged speed, and max is as fast as possible (default: 1)',
     ),
     target: optional(
       'URI',
       uriPrefix.transform((uri) => uri.replace(/^(?=\/)/, 'file://')),
-      'the folder or bucket to replay on (default: that of the log; writes there need --allow)',
+      'the folder or bucket to replay on (default: the location in the log, where writes need --allow)',
     ),
     from: optional(
       'URI',
@@ -157,7 +153,7 @@ const replay = command({
     cacheBlocks: optional(
       'N',
       z.string().regex(/^[0-9]{1,9}$/, 'must be a whole number'),
-      'blocks of a KV cache that stay in memory (default: none)',
+      'number of KV cache blocks that stay in memory (default: none)',
     ),
     blockSize: optional(
       'SIZE',
@@ -184,7 +180,7 @@ const replay = command({
 
 export const node = command({
   name: 'node',
-  summary: 'start one agent, which joins the others with its run ID and waits for plans',
+  summary: 'start one agent, which joins agents with the same run ID and waits for plans',
   options: {
     runId,
     name: optional('NAME', peerName, 'name of this agent (default: <hostname>-<pid>)'),
@@ -195,7 +191,9 @@ export const node = command({
     ),
     join: repeatable('ADDRESS', address, 'address of a peer to join: a multiaddr or HOST:PORT; may be repeated'),
     secretFile,
-    insecure: toggle('listen on all interfaces without a secret: anyone who can connect can submit plans'),
+    insecure: toggle(
+      'listen on all interfaces without a secret key, so anyone who can connect can submit plans; unrelated to TLS',
+    ),
     envFile,
     allow: allow(
       'storage that plans may use; may be repeated (default: a "paceline" folder in the temp and working directories)',
@@ -204,12 +202,14 @@ export const node = command({
     allowPlan: optional(
       'SHA-256',
       z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of a plan, in hex'),
-      'allow the targets and commands of the plan with this checksum; --allow still limits its storage',
+      'allow the plan with this checksum to use its targets and run its commands; --allow, if given, still limits the storage',
     ),
     workHere: toggle('with --allow-plan: fio works in the current folder, unless --allow names a folder'),
     endpoint,
     // This command's --insecure is about the mesh, and neither flag may imply the other.
-    insecureTls: insecure,
+    insecureTls: toggle(
+      'skip the TLS certificate check of object storage, like --insecure of "paceline run"; requests can then be intercepted',
+    ),
     proxy,
     vmIdentity,
     out,
@@ -217,24 +217,26 @@ export const node = command({
     results: optional(
       'all|reports',
       z.enum(['all', 'reports'], 'must be all or reports'),
-      'reports: only keep what the agents reported, from which "paceline report" makes the rest (default: all)',
+      'with reports, keep only the agents\' raw reports, from which "paceline report" can build the other files later (default: all)',
     ),
     linger: optional('SECONDS', seconds, `with --once: ${lingering}`),
     metrics: optional(
       'own|all',
       z.enum(['own', 'all'], 'must be own or all'),
-      'all: /metrics covers all agents, so scrape only this node (default: own)',
+      'with all, /metrics covers all agents, so you only scrape this node (default: own)',
     ),
     log: optional(
       'json|pretty',
       z.enum(['json', 'pretty'], 'must be json or pretty'),
       'log format (default: pretty on a terminal, else json)',
     ),
-    kill: kill('kill this node with SIGKILL at the barrier of this stage, if WHO is its name, or leader and it leads'),
+    kill: kill(
+      'kill this node with SIGKILL at the barrier of this stage, if WHO is its name; "leader" matches if this node is the leader',
+    ),
     once: toggle('exit after one plan, with its exit code'),
     noMdns,
     noRendezvous: toggle('do not look for peers on this host through the temp directory'),
-    stopOnEof: toggle('leave when standard input closes; ignore Ctrl-C, which the parent process handles'),
+    stopOnEof: toggle('exit when standard input closes; ignore Ctrl-C, which the parent process handles'),
   },
   rules: [
     lingerAlone,
@@ -243,7 +245,7 @@ export const node = command({
   ],
   notes: [
     'SIGTERM and Ctrl-C make the node leave the run cleanly: a leader hands over, and finished stages and their ' +
-      'results are kept. The exit code is then 0. If a plan was running, it is 130 after Ctrl-C, and 5 (excluded) ' +
+      'results are kept. The exit code is then 0. If a plan was running, the code is instead 130 after Ctrl-C, or 5 (excluded) ' +
       'after SIGTERM with --once. A second signal quits at once. With nohup, the node keeps running when its terminal ' +
       'closes.',
     exitCodes,
@@ -265,10 +267,10 @@ const submit = command({
     resume,
     detach: toggle('return as soon as the plan is accepted'),
     attach: toggle(
-      'without PLAN.yaml: follow the plan that runs, or fetch the results of the last one; Ctrl-C leaves it running',
+      "follow the running plan, or fetch the last plan's results; takes no PLAN.yaml. Ctrl-C leaves the plan running",
     ),
     json,
-    out: optional('DIR', path, 'folder for the results (default: ./results); none with --detach'),
+    out: optional('DIR', path, 'folder for the results (default: ./results); not written with --detach'),
   },
   rules: [
     { without: ['runId', 'resume'], error: 'submit needs --run-id ID' },
@@ -291,7 +293,7 @@ const submit = command({
     },
     skipsPrepare,
   ],
-  notes: [planFile, `${ctrlC} If the plan is still waiting for agents, it is cancelled.`, exitCodes],
+  notes: [planFile, `${ctrlC} Ctrl-C cancels a plan that is still waiting for agents.`, exitCodes],
 })
 
 const status = command({
@@ -299,11 +301,11 @@ const status = command({
   summary: 'show the agents of a run and what they are doing',
   options: {
     ...client,
-    verbose: toggle('show versions, clock offsets and addresses instead of the work'),
+    verbose: toggle("show versions, clock offsets and addresses instead of each agent's activity"),
     untilAllBack: optional(
       'TIME',
       duration.refine((ms) => ms <= 86_400_000, 'must be at most 24h'),
-      'first wait up to this long until all agents of the running plan are at work, such as after a restart',
+      'first wait up to this long for all agents of the running plan to be working, such as after a restart',
     ),
     json,
   },
@@ -339,8 +341,8 @@ const abort = command({
   ],
   notes: [
     'If no plan is running, one that is still waiting for agents is cancelled.',
-    'A run that this machine has started with --hosts, --slurm or --kubernetes needs only its --run-id. On another machine, add that flag. An unknown ID lists the runs there.',
-    'Exit codes: 0 aborted or cancelled, or nothing was running; 1 no abort was decided, so only the agents in reach have stopped; 4 no peer found.',
+    'If this machine started the run with --hosts, --slurm or --kubernetes, --run-id is enough. On another machine, also give the flag that the run was started with. An unknown ID lists the runs that were found.',
+    'Exit codes: 0 aborted or cancelled, or nothing was running; 1 the agents could not agree to abort, so only reachable agents have stopped; 4 no peer found.',
   ],
 })
 
@@ -354,7 +356,7 @@ const validate = command({
 
 const meet = command({
   name: 'meet',
-  summary: 'wait for other processes, and print the data of all',
+  summary: "wait for other processes, and print each one's data",
   options: {
     group: flag('GROUP', peerName),
     data: optional('DATA', z.string()),
@@ -371,7 +373,7 @@ const meet = command({
   },
   notes: [
     'A barrier for shell scripts. It prints one JSON object with the DATA of each process by name. DATA is text; - reads it ' +
-      'from standard input. The same GROUP works again for the next barrier. Between hosts, all need the same --secret-file.',
+      'from standard input. The same GROUP works again for the next barrier. Processes on different hosts need the same --secret-file.',
     'Exit codes: 0 all have met; 2 bad usage, DATA too large, or name taken; 3 a process was lost; 4 too few came within ' +
       '--timeout; 5 the others continued without this process; 130 interrupted.',
   ],
@@ -387,7 +389,7 @@ export const verify = command({
     hosts: optional(
       'LIST',
       hostList,
-      'read on these hosts over SSH; each audits the objects of the agent that ran on it',
+      'read on these hosts over SSH; each host checks the objects of the agent that ran on it',
     ),
     hostsFile: hosts.hostsFile,
     onHost: toggle('internal, used by --hosts: audit the objects that standard input lists'),
@@ -400,14 +402,14 @@ export const verify = command({
     json,
   },
   notes: [
-    'It only reads, and needs no agents. Any result folder of the run will do, also if all hosts lost power. With several folders, it uses the newest records.',
-    'Exit codes: 0 all is there; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
+    'This command only reads, and needs no agents. Any result folder of the run works, even if all hosts lost power. With several folders, it uses the newest records of acknowledged writes.',
+    'Exit codes: 0 all data is intact; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })
 
 const keygen = command({
   name: 'keygen',
-  summary: 'make a key for a private mesh',
+  summary: 'make the secret key that the agents of a run share',
   options: { file: file() },
   notes: ['Without FILE the key is printed. An existing file is never overwritten; a new one is readable only by you.'],
 })

@@ -61,7 +61,7 @@ export const json = toggle('print one JSON document to standard output at the en
 export const OUT_DEFAULT = 'results'
 export const out = flag('DIR', path.default(OUT_DEFAULT), 'folder for the results (default: ./results)')
 export const file = (help?: string, env?: string) => optional('FILE', path, help, env)
-export const secretFile = file('key of the private mesh, made by "paceline keygen"', 'PACELINE_SECRET_FILE')
+export const secretFile = file('secret key that the agents share, made by "paceline keygen"', 'PACELINE_SECRET_FILE')
 export const noMdns = toggle('do not look for peers by multicast DNS')
 export const envFile = file('set the environment variables in this file, such as credentials for S3')
 export const client = {
@@ -79,20 +79,21 @@ export const endpoint = optional(
   'server for s3://, az:// and gs:// targets (default: from the environment and ~/.aws)',
 )
 export const insecure = toggle(
-  'skip the TLS certificate check of object storage, as for a self-signed one. Requests can then be intercepted; results say so',
+  'skip the TLS certificate check of object storage, such as for a self-signed certificate. Requests can then be intercepted, and the results carry a warning',
 )
 export const proxy = toggle(
-  'reach object storage through the proxy in HTTPS_PROXY or HTTP_PROXY of each agent, and measure it too (default: directly)',
+  'reach object storage through the proxy in HTTPS_PROXY or HTTP_PROXY of each agent, so the results include the proxy (default: connect directly)',
 )
 export const vmIdentity = toggle(
-  "use the identity of each agent's machine or pod at AWS, Azure or Google instead of keys: its IAM role, managed identity or service account",
+  "authenticate with the IAM role, managed identity or service account of each agent's machine or pod (AWS, Azure, Google), instead of keys",
 )
-export const lingering = 'keep serving --http this long after the plan, and as long as a page is open'
+export const lingering =
+  'keep the --http server up this long after the plan ends, and while a browser has its page open'
 export const pages = {
   http: optional(
     'HOST:PORT',
     hostPort,
-    'serve the live view and Prometheus metrics there, read-only (port 0: any free port; needs a token unless on loopback)',
+    'serve the read-only live view and Prometheus metrics at this address; port 0 picks a free port. Addresses other than loopback need a token',
   ),
   httpTokenFile: file(
     'file with the token for --http (default: none on loopback, otherwise one is generated and printed)',
@@ -114,7 +115,7 @@ export const skips = {
 }
 export const settings = (help: string) => repeatable('KEY=VALUE', z.string(), help)
 export const set = settings(
-  'change a key of the plan, as in --set duration=10s --set target=s3://other/ --set stages.mixed.concurrency=64; stages.*.duration: in all stages that have one',
+  'override a key of the plan, such as duration=10s or stages.mixed.concurrency=64; may be repeated. stages.*.duration=10s changes every stage that has a duration',
 )
 export const setForRequests = settings(
   'set a key for all requests to object storage, as in --set encryption=sse-kms or --set headers.NAME=VALUE; may be repeated',
@@ -122,7 +123,7 @@ export const setForRequests = settings(
 export const cleanupRun = optional(
   'ID',
   peerName,
-  "only delete the plan's prepared objects, and what the run with this ID has put",
+  "only clean up: delete the plan's prepared objects and the objects that the run with this ID has put",
 )
 export const kill = (help: string) =>
   optional('WHO@STAGE', z.string().regex(/^[\w.-]{1,64}@.{1,256}$/, 'must be leader@STAGE or AGENT@STAGE'), help)
@@ -152,14 +153,14 @@ export const hosts = {
     hostList,
     'run on these hosts over SSH: names, addresses or aliases, such as a,b or node[01-16] (default: this machine)',
   ),
-  hostsFile: file('a hostfile with one host on each line, also in the format of MPI or PBS'),
+  hostsFile: file('a hostfile with one host per line; MPI and PBS formats also work'),
   slurm: toggle('run one agent on each node of the current Slurm job, or of a new one'),
   nodes: optional(
     'N',
     count(AGENTS_MAX),
-    "with --slurm: number of nodes (default: the job's, else the plan's agents, else 3)",
+    'with --slurm: number of nodes (default: all in the current job, else one per agent in the plan, else 3)',
   ),
-  kubernetes: toggle('run one agent in each of --agents pods, with your kubectl and its context'),
+  kubernetes: toggle('run each agent in a pod, using your kubectl context; --agents sets the number of pods'),
   claim: optional('NAME', kubernetesName, 'with --kubernetes: an existing volume claim that all pods mount'),
   storageClass: optional('NAME', kubernetesName, 'with --kubernetes: make a volume of this class for each pod'),
   volumeSize: optional(
@@ -173,12 +174,12 @@ export const hosts = {
   mount: optional(
     'PATH',
     path.startsWith('/', 'must be a full path'),
-    "where the pods mount the volume (default: /mnt/bench if the plan works below it, else the plan's target)",
+    "where the pods mount the volume (default: /mnt/bench if the plan's paths are below that folder, else the plan's target)",
   ),
   namespace: optional(
     'NAME',
     kubernetesName,
-    'with --kubernetes: namespace of the pods (default: that of the context)',
+    'with --kubernetes: namespace of the pods (default: from the kubectl context)',
   ),
   image: optional('IMAGE', path, 'with --kubernetes: any image with glibc and sh (default: debian:12-slim)'),
   runAs: optional('UID[:GID]', userAndGroup, 'with --kubernetes: user of the pods (default: 1000)'),

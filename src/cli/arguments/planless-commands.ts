@@ -40,11 +40,11 @@ export const profile = command({
   summary: 'measure a folder, a bucket or a raw device in about a minute, without a plan',
   options: {
     target: flag('TARGET', place),
-    time: flag('TIME', runTime.prefault('60s'), 'how long all stages together take (default: 60s)'),
+    time: flag('TIME', runTime.prefault('60s'), 'total time for all stages (default: 60s)'),
     size: optional(
       'SIZE',
       size.refine((bytes) => bytes >= 2 ** 22 && bytes <= 2 ** 44, 'must be between 4MiB and 16TiB'),
-      'maximum size of the data of each agent (default: 4GiB or half the free space; 1GiB in folders of other hosts)',
+      'maximum data size per agent (default: 4GiB or half the free space; 1GiB in folders on other hosts)',
     ),
     only: optional(
       'STAGE,...',
@@ -58,15 +58,15 @@ export const profile = command({
     concurrency: optional(
       'N',
       count(4096),
-      'queue depth of each agent in the chosen stages; for a peak, its largest depth (default: 1 to 32; peaks: 256)',
+      'queue depth of each agent in the chosen stages (default: 1 to 32); in peak stages, the maximum depth (default: 256)',
     ),
     blockSize: optional(
       'SIZE',
       size.refine((bytes) => bytes >= 1 && bytes <= 2 ** 30, 'must be between 1 byte and 1GiB'),
-      'size of the reads and writes in the chosen stages; on object storage, that of the objects',
+      'size of the reads and writes in the chosen stages; on object storage, the object size',
     ),
     buffered: toggle(
-      'for folders of other hosts that have no direct I/O: sync writes, and drop the cache before reads',
+      'use buffered I/O, for folders on other hosts without direct I/O; writes are synced, and the cache is dropped before reads',
     ),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
     set: setForRequests,
@@ -81,8 +81,8 @@ export const profile = command({
   rules: [lingerAlone, ...hostRules([])],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. The profile works in a new subfolder, and removes it, also after Ctrl-C.',
-    'TARGET may also be a raw device such as /dev/sdb. Without --allow, the profile only reads it. --size limits it to its first bytes.',
-    'It is an ordinary plan, saved as plan.yaml in the results. "paceline report --compare" compares two profiles.',
+    'TARGET may also be a raw device such as /dev/sdb. Without --allow, the profile only reads it. With --size, only the start of the device is used.',
+    'A profile is an ordinary plan, saved as plan.yaml in the results. "paceline report --compare" compares two profiles.',
     exitCodes,
   ],
 })
@@ -96,14 +96,14 @@ export const check = command({
     duration: optional(
       'TIME',
       runTime,
-      'how long all promises together are tested (default: 25s, and up to 60s while a promise lacks rounds)',
+      'total test time (default: 25s, extended up to 60s if a promise needs more test rounds)',
     ),
     promises: optional(
       'LIST',
       path
         .transform((list) => [...new Set(list.split(',').map((name) => name.trim()))])
         .pipe(z.array(z.enum(PROMISES, `must be some of ${PROMISES.join(', ')}, with commas between them`))),
-      `test only these, and end with exit code 7 if one can't be checked: ${PROMISES.join(', ')} (default: all for this storage)`,
+      `test only these guarantees, and exit with code 7 if one can't be checked: ${PROMISES.join(', ')} (default: all for this storage)`,
     ),
     set: setForRequests,
     ...hosts,
@@ -113,9 +113,9 @@ export const check = command({
   },
   rules: [lingerAlone, ...hostRules([])],
   notes: [
-    'TARGET is a folder, or a URI such as s3://bucket/prefix. A second one is another way to the same storage: another mount, or another endpoint as in s3://host2:9000/bucket/prefix.',
+    'TARGET is a folder, or a URI such as s3://bucket/prefix. A second TARGET is another mount or endpoint of the same storage, such as s3://host2:9000/bucket/prefix.',
     'The check works in a new subfolder, and removes it, also after Ctrl-C. Its plan is saved as plan.yaml in the results; add "during" there to test a failover.',
-    'Exit codes: 0 no promise is broken; 7 one is broken, or one of --promises is unchecked; 1 nothing could be checked, or the run failed. The others are those of "paceline run".',
+    'Exit codes: 0 no promise is broken; 7 one is broken, or one of --promises is unchecked; 1 nothing could be checked, or the run failed. Other codes are as for "paceline run".',
   ],
 })
 
@@ -128,7 +128,7 @@ export const diagnose = command({
     time: flag(
       'TIME',
       duration.refine((ms) => ms >= 1000 && ms <= 300_000, 'must be between 1s and 5m').prefault('2s'),
-      'how long each host or endpoint is measured at a time (default: 2s)',
+      'duration of each measurement of a host or endpoint (default: 2s)',
     ),
     blockSize: flag(
       'SIZE',
@@ -149,8 +149,8 @@ export const diagnose = command({
   },
   rules: [lingerAlone, ...hostRules([])],
   notes: [
-    'TARGET is a folder, or a URI such as s3://gateway1:9000/bucket. Further ones are other ways to the same storage: mounts or gateways.',
-    'The diagnosis works in a new subfolder, and removes it, also after Ctrl-C. It takes a little over a minute for three hosts and three targets.',
-    'Exit codes: 0 it could measure, whatever it found. The others are those of "paceline run".',
+    'TARGET is a folder, or a URI such as s3://gateway1:9000/bucket. Further targets are other mounts or gateways of the same storage.',
+    'The diagnosis works in a new subfolder, and removes it, also after Ctrl-C. A diagnosis takes a little over a minute for three hosts and three targets.',
+    'Exit codes: 0 the diagnosis completed, whatever it found. Other codes are as for "paceline run".',
   ],
 })

@@ -26,11 +26,15 @@ const junit = file('also write the record as JUnit XML, with a test case for eac
 
 export const accept = command({
   name: 'accept',
-  summary: 'test a folder or a bucket against requirements, and write one record',
+  summary: 'test a folder or a bucket against requirements, and write an acceptance record',
   options: {
     target: optional('TARGET', place),
     other: optional('TARGET', place),
-    for: repeatable('NAME|PLAN', path, 'a name from --list, or a plan with expect; may be repeated'),
+    for: repeatable(
+      'NAME|PLAN',
+      path,
+      'the requirement to test: a name from --list, or a plan with expect; may be repeated',
+    ),
     list: toggle('show the requirements that come with Paceline, each with its source'),
     junit,
     set: setForRequests,
@@ -51,9 +55,9 @@ export const accept = command({
     ...hostRules([]),
   ],
   notes: [
-    'TARGET is a folder, or a URI such as s3://bucket/prefix. Each plan runs in a new subfolder, which is removed, also after Ctrl-C. Plans must name no other place.',
-    'A second TARGET is another mount or endpoint of the same storage. A plan with promises, such as locks, uses both at once. Any other plan runs once on each.',
-    'Exit codes: 0 ACCEPTED: every row held; 2 bad usage or plan. Otherwise the first that applies: 8 data was lost; 1 a run failed or is incomplete; 130 interrupted; 7 NOT ACCEPTED.',
+    'TARGET is a folder, or a URI such as s3://bucket/prefix. Each plan runs in a new subfolder, which is removed, also after Ctrl-C. The plans must not use storage outside TARGET.',
+    'A second TARGET is another mount or endpoint of the same storage. A plan that tests consistency, such as locks, uses both targets at once. Any other plan runs once on each target.',
+    'Exit codes: 0 ACCEPTED: all requirements met; 2 bad usage or plan. Otherwise the first that applies: 8 data was lost; 1 a run failed or is incomplete; 130 interrupted; 7 NOT ACCEPTED.',
   ],
 })
 
@@ -66,19 +70,15 @@ export const report = command({
     compare: several(
       'DIR',
       path,
-      'compare the runs in these folders or their parent, in groups by their labels and settings: --compare results',
+      'compare the runs in these result folders, or in a parent folder; runs are grouped by label and settings',
     ),
     baseline: optional(
       'LABEL',
       z.string().max(4096, 'is too long'),
-      'the group that the others are compared with (default: that of the oldest run)',
+      "the group that the others are compared with (default: the oldest run's group)",
     ),
-    csv: file('write a row for each run, load and operation to this file, for one DIR or many'),
-    record: several(
-      'DIR',
-      path,
-      'join the limits of the runs in these folders into one acceptance record: --record results/*',
-    ),
+    csv: file('write a CSV file with one row for each run, load and operation; takes one or several DIRs'),
+    record: several('DIR', path, 'combine the runs in these folders into one acceptance record: --record results/*'),
     join: several(
       'DIR',
       path,
@@ -88,12 +88,10 @@ export const report = command({
     failAbove: optional(
       'SHARE',
       share,
-      'end with exit code 7 if a rate or a p99 is worse by more than this, such as 10%, and by more than equal runs vary',
+      'exit with code 7 if a rate or p99 is worse than the baseline by more than this, such as 10%, and by more than the run-to-run variation',
     ),
     markdown: toggle('print the comparison as a Markdown table, for a pull request'),
-    out: file(
-      'file for the page of a comparison or a record (default: ./compare.html; ./record.html, with record.json beside it)',
-    ),
+    out: file('HTML file to write (default: ./compare.html for --compare; ./record.html and record.json for --record)'),
     json,
   },
   rules: [
@@ -117,7 +115,7 @@ export const report = command({
     },
   ],
   notes: [
-    'DIR is a result folder, whose report.html is written again. If DIR contains result folders instead, their runs are listed.',
-    'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse. With --record, they are those of "paceline accept".',
+    'DIR is a result folder; its report.html is regenerated. If DIR contains result folders instead, their runs are listed.',
+    'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse. With --record, the codes are as for "paceline accept".',
   ],
 })
