@@ -30,7 +30,9 @@ export const length = duration({ min: 1 })
 export const uncounted = ignored('the number of objects follows from prepare')
 export const timeoutSecs = length
   .optional()
-  .describe('Fail an agent that works on the stage for longer than this. Waiting for others is not included.')
+  .describe(
+    "Timeout for each agent's work in the stage, not counting its wait for other agents. An agent that exceeds it fails.",
+  )
 
 export const environment = z
   .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of an environment variable'), argument())
@@ -49,7 +51,7 @@ export const turns = {
         .max(stepsMax),
     )
     .optional()
-    .describe('Run the stage once for each value of env.NAME, which the commands of during get; see pauses.md.'),
+    .describe('Run the stage once for each value of env.NAME, a variable for the commands in during; see pauses.md.'),
 }
 
 /** Keys of a load curve. */
@@ -67,22 +69,22 @@ export const stepped = {
       }),
     )
     .optional()
-    .describe(
-      'Run the stage once for each value of one or two settings, for a load curve or turns; see "Load curves" in plan.md.',
-    ),
+    .describe('Run a sweep: the stage runs once for each value of one or two settings; see "Load curves" in plan.md.'),
   stop_when: z
     .strictObject({
       p99_above: duration({ min: 0.001 })
         .optional()
-        .describe('The 99th percentile of the latency was above this. The answer is the best step within this limit.'),
+        .describe(
+          "Stop when a step's p99 latency exceeds this limit. The stage's result is the best step within the limit.",
+        ),
       gain_below: percentage()
         .optional()
         .describe(
-          'Operations per second grew by less than this over the highest rate before. Steps over size or block_size compare their throughput.',
+          'Stop when a step improves on the best rate so far by less than this. Sweeps over size or block_size compare throughput, others operations per second.',
         ),
     })
     .optional()
-    .describe('Leave out the remaining steps after one for which this is true.'),
+    .describe('End a sweep early, after the first step that meets one of these conditions.'),
 }
 
 /** Only for loads whose lanes Paceline sets. */
@@ -90,7 +92,7 @@ export const answered = {
   answer: oneOf(['knee', 'peak'])
     .optional()
     .describe(
-      'The step of a curve over concurrency that answers for the stage. peak: its highest rate, with what limited it; see peaks.md. Default: knee.',
+      "Which step of a concurrency sweep is the stage's result. knee (the default) is the step after which more load mostly adds latency. peak is the step with the highest rate, and the results say what limited it; see peaks.md.",
     ),
 }
 
@@ -98,26 +100,29 @@ export const answered = {
 export const steppedProgram = {
   ...stepped,
   steps: stepped.steps.describe(
-    'Run the stage once for each listed value of env.NAME or agents; see "Load curves" in plan.md. With agent, the agents take turns.',
+    'Run the stage once for each listed value of env.NAME or agents; see "Load curves" in plan.md. With the setting agent, one agent runs at a time.',
   ),
 }
 
 export const cache = oneOf(['keep', 'drop'])
   .prefault('keep')
   .describe(
-    "drop: forget the cached pages of the stage's files before it starts, so that their first reads come from the storage.",
+    "With drop, the stage's files are evicted from the page cache before it starts. Unlike drop_caches, this needs no root.",
   )
 
 const steadyRule = z.strictObject({
-  round: duration({ min: 1 })
-    .optional()
-    .meta({ description: 'Length of a round. In fio stages, the job says how long it runs.', default: '60s' }),
-  window: count(2, runsMax).prefault(5).describe('How many rounds are compared: the last ones.'),
-  range: percentage().prefault('20%').describe('Their rates differ by at most this share of their mean.'),
+  round: duration({ min: 1 }).optional().meta({
+    description: 'Duration of each round (repetition) of the load. In fio stages, the job sets the duration.',
+    default: '60s',
+  }),
+  window: count(2, runsMax).prefault(5).describe('Number of most recent rounds that are compared.'),
+  range: percentage()
+    .prefault('20%')
+    .describe('Maximum difference between the rates of the compared rounds, relative to their mean.'),
   slope: percentage()
     .prefault('10%')
-    .describe('The line fitted through them rises or falls by at most this share of their mean, from end to end.'),
-  at_most: count(2, runsMax).prefault(25).describe('End after this many rounds, steady or not.'),
+    .describe('Maximum total rise or fall of a line fitted through the compared rates, relative to their mean.'),
+  at_most: count(2, runsMax).prefault(25).describe("Maximum number of rounds, even if the rate isn't steady."),
 })
 
 /** For stages whose rate depends only on the storage. */
@@ -127,15 +132,11 @@ export const untilSteady = {
       error: ({ input }) => notThis('true, false or a mapping', input),
     })
     .optional()
-    .describe(
-      'Repeat the stage in rounds until its rate is steady on all agents together; see "Steady state" in plan.md.',
-    ),
+    .describe('Repeat the stage until the combined rate of the agents is steady; see "Steady state" in plan.md.'),
 }
 
 export const repeat = {
-  repeat: count(1, runsMax)
-    .optional()
-    .describe('Run the stage this many times. Results also have the median and the range.'),
+  repeat: count(1, runsMax).optional().describe('Run the stage this many times, and report the median and the range.'),
 }
 
 /** How a limit is written for each unit, and its value in that unit. */
@@ -180,9 +181,7 @@ export function expectOf(ops: readonly string[]): { readonly expect: z.ZodOption
   return {
     expect: (z.strictObject({ ...limits, ...byOp, ...scopes }) as z.ZodType<Limits>)
       .optional()
-      .describe(
-        'What the results must reach, for all operations or for one. If they don\'t, "run" ends with exit code 7.',
-      ),
+      .describe('Pass or fail limits for the results. If one isn\'t met, "paceline run" exits with code 7.'),
   }
 }
 

@@ -37,11 +37,11 @@ export const requestKeys = {
   part_size: size(1)
     .optional()
     .describe(
-      'Object storage: the part size of multipart uploads, which larger objects use. In a get entry: read each object in ranges of this size.',
+      'Object storage: larger objects use multipart uploads with this part size. In a get entry, objects are read in ranges of this size.',
     ),
   part_concurrency: count(1, 256)
     .optional()
-    .describe('Parts of one upload that are sent at the same time. In a get entry: its parallel ranges. Default: 1.'),
+    .describe('Number of parts of one upload, or ranges of one get, that are transferred in parallel. Default: 1.'),
   sign_payload: flag()
     .optional()
     .describe('S3: sign puts with the SHA-256 of their contents, which the server then computes too. Default: false.'),
@@ -52,12 +52,12 @@ export const requestKeys = {
     .record(z.string().min(1).max(128), text('a text', 256))
     .refine(isFew, tooMany)
     .optional()
-    .describe('Tags of new objects, and those that the operation tag sets (S3, Azure).'),
+    .describe('Tags for new objects and for the tag operation (S3, Azure).'),
   headers: z
     .record(headerName, ascii('a text'))
     .refine(isFew, tooMany)
     .optional()
-    .describe('More HTTP headers for requests to object storage.'),
+    .describe('Additional HTTP headers for requests to object storage.'),
 }
 
 const profileName = text('the name of a profile', 200).refine((name) => name.trim() !== '', 'must not be empty')
@@ -72,12 +72,14 @@ export const profiles = z
 
 export const storeKeys = {
   ...requestKeys,
-  credentials: profiles.optional().describe('Profiles in ~/.aws of each agent. The lanes use them in turn.'),
+  credentials: profiles
+    .optional()
+    .describe("Names of profiles in each agent's ~/.aws. The lanes use them round robin."),
   addressing: oneOf(['path', 'virtual_host'])
     .optional()
     .describe('S3: path-style URLs, or the bucket in the host name. Default: as the profile says, or path.'),
   create_bucket: flag().prefault(false).describe('Create missing buckets and containers. A cleanup leaves them.'),
-  versioning: flag().prefault(false).describe('Buckets that create_bucket creates keep old versions (S3, Google).'),
+  versioning: flag().prefault(false).describe('Enable versioning in buckets that create_bucket creates (S3, Google).'),
   encryption: oneOf(['sse-s3', 'sse-kms', 'sse-c'])
     .optional()
     .describe('S3: server-side encryption. For sse-c, agents read the key from PACELINE_SSE_C_KEY.'),

@@ -37,14 +37,12 @@ export const blockSize = size(1).refine((bytes) => bytes <= 2 ** 30, 'must be at
 const sizes = {
   size_spec: objectSize
     .optional()
-    .describe(
-      'Size of each object: 4KiB, a range such as { min: 4KiB, max: 1MiB }, a mapping with type uniform, lognormal or log_uniform, or a list of sizes with weights.',
-    ),
+    .describe('Size of each object, such as 4KiB, or a distribution of sizes; see "Values" in plan.md.'),
   size_distribution: objectSize.optional().describe('The same as size_spec.'),
   object_size: objectSize.optional().describe('The same as size_spec.'),
   size: objectSize.optional().describe('The same as size_spec.'),
-  min_size: size().optional().describe('Smallest size of an even distribution.'),
-  max_size: size().optional().describe('Largest size of an even distribution.'),
+  min_size: size().optional().describe('Minimum of a uniform size distribution.'),
+  max_size: size().optional().describe('Maximum of a uniform size distribution.'),
 }
 
 const fill = oneOf(['random', 'prand', 'zero']).transform((kind) => (kind === 'zero' ? 'zero' : 'random'))
@@ -58,29 +56,31 @@ const content = {
     ),
   dedup_factor: factor
     .prefault(1)
-    .describe('Each block occurs this many times in an object. Blocks have 1 MiB, or less if the ratio needs it.'),
-  compress_factor: factor.prefault(1).describe('Objects can be compressed to one Nth of their size.'),
+    .describe('Deduplication ratio: each block (up to 1 MiB) occurs this many times in its object.'),
+  compress_factor: factor.prefault(1).describe('Compression ratio: with 2, objects compress to half their size.'),
 }
 
 const useMultiEndpoint =
-  'false: use only the target, or the URI as it is written. By default, all endpoints of multi_endpoint take turns if the target is below one of them.'
+  'With false, multi_endpoint is ignored for these objects. By default, requests use all endpoints if the target is below one of them.'
 
 const objects = z.strictObject({
   base_uri: path()
     .optional()
     .describe('Folder for the objects: a URI, or a path below the target. Default: the target itself.'),
-  count: count(0, objectsMax).describe('Number of objects. With a directory_structure: 0, or its number of files.'),
+  count: count(0, objectsMax).describe(
+    'Number of objects. With a directory_structure, give 0 or the number of files in the tree.',
+  ),
   ...sizes,
   ...content,
   fill: oneOf(['random', 'prand', 'zero', 'none'])
     .transform((kind) => (kind === 'prand' ? 'random' : kind))
     .prefault('random')
     .describe(
-      'Content of the objects: random bytes, which cannot be compressed, or zeros. prand is the same as random. none: files get their size without being written.',
+      'Content of the objects. random and prand both write incompressible bytes, and zero writes zeros. With none, files get their size without being written.',
     ),
   credentials: profiles
     .optional()
-    .describe('Profiles in ~/.aws that prepare and clean up this folder. Default: see tenants.md.'),
+    .describe('Profiles in ~/.aws with which this folder is prepared and cleaned up; see tenants.md.'),
   use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
 })
 
@@ -100,8 +100,10 @@ const tree = z.strictObject({
   distribution: oneOf(['bottom', 'all'])
     .prefault('bottom')
     .describe('Which folders have files: only the lowest level, or all.'),
-  dir_mask: mask(2).prefault('sai3bench.d%d_w%d.dir').describe('Folder names: level, and number within the folder.'),
-  file_mask: mask(1).prefault('file_%08d.dat').describe('File names, with the number of the file.'),
+  dir_mask: mask(2)
+    .prefault('sai3bench.d%d_w%d.dir')
+    .describe("Pattern for folder names. The first %d is the level, the second the folder's number within its parent."),
+  file_mask: mask(1).prefault('file_%08d.dat').describe("Pattern for file names, which contain the file's number."),
 })
 
 /** Keys of the section `prepare`, and of prepare stages with their own objects. */
@@ -109,26 +111,30 @@ export const prepareKeys = {
   ensure_objects: z.array(objects).max(entriesMax).prefault([]).describe('Sets of objects to create.'),
   directory_structure: tree
     .optional()
-    .describe('Folder tree below the first base_uri. Its files have the sizes and content of that entry.'),
+    .describe(
+      'Folder tree below the first base_uri. Its files have the size and content of that ensure_objects entry.',
+    ),
   prepare_strategy: oneOf(['sequential', 'parallel'])
     .prefault('sequential')
-    .describe('Create one set after the other, or all sets mixed.'),
+    .describe('Create the sets of ensure_objects one after another, or all at once.'),
   skip_verification: flag()
     .prefault(false)
     .describe('Assume that the objects exist, without checking or creating them.'),
   force_overwrite: flag().prefault(false).describe('Write every object, even if it exists.'),
   post_prepare_delay: duration()
     .prefault(0)
-    .describe('Pause after the objects were created, for storage that lists them late.'),
+    .describe('Time to wait after creating the objects, for storage whose listings lag behind.'),
   key_prefix_shards: count(0, 65_536)
     .prefault(0)
-    .describe('Spread objects over this many prefixes: 00/, 01/, ... 0: no prefixes.'),
+    .describe('Spread objects over this many prefixes (00/, 01/, ...). 0 means no prefixes.'),
   cleanup: flag().prefault(false).describe('Add a cleanup stage, in a plan without stages.'),
   cleanup_only: flag().prefault(false).describe('Only validate and clean up, in a plan without stages.'),
   cleanup_mode: oneOf(['strict', 'tolerant', 'best_effort', 'besteffort'])
     .transform((mode) => (mode === 'besteffort' ? 'best_effort' : mode))
     .prefault('tolerant')
-    .describe('Errors that fail a cleanup: strict any, tolerant all except missing objects, best_effort none.'),
+    .describe(
+      'strict fails the cleanup on any error. tolerant ignores missing objects. best_effort ignores all errors.',
+    ),
   enabled: ignored('use skip: [prepare]', true),
 }
 
@@ -145,13 +151,13 @@ export const prepareSection = z.strictObject({
 })
 
 const rateKeys = z.strictObject({
-  iops: rate().prefault('max').describe('Operations per second and agent, over all its lanes. max or 0: no limit.'),
-  throughput: byteRate().optional().describe('Instead of iops: bytes per second and agent, such as 200MiB/s.'),
+  iops: rate().prefault('max').describe('Operations per second for each agent. max or 0 means no limit.'),
+  throughput: byteRate().optional().describe('Bytes per second for each agent, such as 200MiB/s, instead of iops.'),
   distribution: oneOf(['exponential', 'uniform', 'deterministic', 'fixed'])
     .transform((kind) => (kind === 'exponential' ? kind : 'fixed'))
     .optional()
     .describe(
-      'exponential: random gaps between operations, as from independent clients. Others: equal gaps. Default: exponential for iops, equal for throughput.',
+      'exponential spaces operations randomly, like independent clients. The other values space them evenly. Default: exponential for iops, even for throughput.',
     ),
 })
 
@@ -217,15 +223,17 @@ const skew = z
   .strictObject({
     zipf: amount(0.01, 10)
       .optional()
-      .describe('Exponent of a Zipf distribution: the k-th hottest is chosen in proportion to 1 / k^zipf.'),
+      .describe(
+        'Exponent of a Zipf distribution: the k-th most popular object or block is chosen in proportion to 1 / k^zipf.',
+      ),
     hot: percentage()
       .refine((hot) => hot > 0 && hot < 1, 'must be above 0% and below 100%')
       .optional()
-      .describe('Instead of zipf: the part of the objects or blocks that is hot.'),
+      .describe('Percentage of the objects or blocks that are hot. Use it with share, instead of zipf.'),
     share: percentage()
       .refine((share) => share <= 1, 'must be at most 100%')
       .optional()
-      .describe('The part of the operations that goes to the hot ones.'),
+      .describe('Percentage of the operations that go to the hot objects or blocks.'),
   })
   .transform((written, context): SkewSpec => {
     const { zipf, hot, share } = written
@@ -254,71 +262,79 @@ export const workload = z
       ),
       path: path()
         .prefault('')
-        .describe('The objects, with * and ? as wildcards. For put, list, versions, mkdir and rmdir: the folder.'),
+        .describe(
+          'The objects, with * and ? as wildcards. For put, list, versions, mkdir and rmdir, path is the folder to work in.',
+        ),
       weight: weight()
         .prefault(1)
         .describe('How often this operation is chosen, relative to the weights of the others, such as 70 or 2.5.'),
       concurrency: count(1, lanesMax)
         .optional()
-        .describe('Most lanes that perform this operation at the same time. Default: no limit.'),
+        .describe('Maximum number of lanes that perform this operation at once. Default: no limit.'),
       ...sizes,
       ...content,
       range_size: size(1)
         .optional()
-        .describe('Read only this many bytes, at a random multiple of it. Default: the whole object.'),
+        .describe('Read one range of this size, at a random aligned offset. Default: the whole object.'),
       block_size: blockSize
         .prefault('4 KiB')
         .describe(
-          'Bytes of one read or write: any size that the storage allows. In a put or get of a file: of each system call, without this default.',
+          'Size of each read or write. For a put or get of a file, it is the size of each system call, by default up to 1 MiB.',
         ),
       offset: size()
         .optional()
-        .describe("Raw devices: with size, the part that this entry uses, counted from the plan's offset."),
+        .describe(
+          "Raw devices: offset and size select the region that this entry uses. offset is relative to the plan's offset.",
+        ),
       pattern: oneOf(['random', 'sequential', 'interleaved'])
         .prefault('random')
         .describe(
-          'Order of the blocks. sequential: each lane has a stretch of its own. interleaved: lane i of n takes blocks i, i + n, ...',
+          'Order of the blocks. With sequential, each lane goes through its own region. With interleaved, lane i of n takes blocks i, i + n, ...',
         ),
       blocks: oneOf(['all', 'written'])
         .prefault('all')
         .describe(
-          'written: only the blocks that earlier sequential or interleaved writes have reached. See written-blocks.md.',
+          'With written, reads only use blocks that earlier sequential or interleaved writes have covered; see written-blocks.md.',
         ),
-      skew: skew.optional().describe('Choose some objects more often; with read and write, some blocks. See skew.md.'),
+      skew: skew.optional().describe('Access some objects or blocks more often than others; see skew.md.'),
       sync: z
         .union([z.literal('end', { error: wrongSync }), flag()], { error: wrongSync })
         .prefault(false)
         .describe(
-          "Files: each put or write ends when the device has the data. end: each lane waits for its writes once, within the stage's time.",
+          'Files: with true, each put or write is synced to the device. With end, each lane syncs once after its last write, within the measured time.',
         ),
       folder: oneOf(['shared', 'per_lane'])
         .prefault('shared')
-        .describe('Where new files and folders go: into path, or into a folder of each lane below it.'),
-      name: text('a name', entryNameCharsMax).optional().describe('Gives this entry a row of its own in all results.'),
+        .describe('Create new files and folders directly in path, or in a subfolder for each lane.'),
+      name: text('a name', entryNameCharsMax)
+        .optional()
+        .describe('Name under which the results show this entry separately.'),
       agents: z
         .union([agent.transform((one) => [one]), z.array(agent).min(1).max(entriesMax)], {
           error: ({ input }) => notThis('a list of names of agents, or of their numbers from 1', input),
         })
         .optional()
-        .describe('Only these agents perform it: their names, or their numbers from 1. Default: all.'),
+        .describe('The agents that run this entry, by name or by number (from 1). Default: all.'),
       io_rate: ioRate
         .optional()
-        .describe('Its own rate. The entry then has lanes of its own: its concurrency, or as many as the stage.'),
+        .describe(
+          "Rate limit for this entry, per agent. The entry then gets separate lanes, as many as its own or the stage's concurrency.",
+        ),
       lane_group: text('a name', entryNameCharsMax)
         .optional()
         .describe(
-          "Entries with this name share lanes that no others use. Each group has the stage's concurrency and jobs; see jobs.md.",
+          "Entries with the same lane_group share a separate pool of lanes. Each pool has the stage's concurrency and jobs; see jobs.md.",
         ),
       credentials: profiles
         .optional()
         .describe(
-          'Profiles in ~/.aws of a tenant, which has its own lanes and rows. Default: those of the plan. See tenants.md.',
+          "Run this entry as a tenant with these ~/.aws profiles, and with separate lanes and results; see tenants.md. Default: the plan's profiles.",
         ),
       ...requestKeys,
       page_size: count(1, 5000)
         .optional()
-        .describe('Object storage: names that each request of a listing asks for (max-keys). Default: 1,000.'),
-      batch_size: count(1, 1000).prefault(100).describe('Objects that one multi_delete deletes.'),
+        .describe('Object storage: number of names that each list request asks for (max-keys). Default: 1,000.'),
+      batch_size: count(1, 1000).prefault(100).describe('Number of objects that one multi_delete deletes.'),
       versions: count(1, factorMax).prefault(1).describe('Object storage: put each object this many times.'),
       recursive: flag().prefault(false).describe('Has no effect: rmdir removes empty folders.'),
       use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
@@ -330,14 +346,14 @@ export const multiEndpoint = z.strictObject({
   strategy: oneOf(['round_robin', 'least_connections'])
     .prefault('round_robin')
     .describe(
-      'round_robin: endpoints take turns. least_connections (S3 only): the one with the fewest requests in progress.',
+      'How each request chooses its endpoint. least_connections (S3 only) picks the one with the fewest requests in flight.',
     ),
   endpoints: z
     .array(target())
     .min(1)
     .max(endpointsMax)
     .describe(
-      'Ways to the same storage: full paths or URIs of mount points, or addresses of an S3 server. Ranges such as gw[1-4] and gw{1...4} count as several.',
+      'Mount points (full paths or URIs) or S3 addresses of the same storage. Ranges such as gw[1-4] and gw{1...4} are expanded.',
     ),
 })
 

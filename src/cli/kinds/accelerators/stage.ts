@@ -21,17 +21,19 @@ export const paceKeys = {
       compute: duration({ min: 0.001 }).describe('How long an accelerator computes on one batch.'),
       accelerators: count(1, acceleratorsMax)
         .prefault(1)
-        .describe('Accelerators per agent, unless it has its own in distributed.agents.'),
+        .describe('Number of accelerators per agent. distributed.agents can override it.'),
       prefetch: count(1, 10_000)
         .optional()
-        .describe('Batches that each accelerator reads ahead. Default: enough for all lanes, and at least 2.'),
+        .describe(
+          'Number of batches that each accelerator reads ahead. Default: enough for all lanes, and at least 2.',
+        ),
       needed: percentage()
         .refine((share) => share <= 1, 'must be at most 100%')
         .prefault('90%')
-        .describe('How busy the accelerators must be.'),
+        .describe('Minimum share of the time that the accelerators must spend computing.'),
     })
     .optional()
-    .describe('Read at the pace of accelerators that train a model; see ai.md.'),
+    .describe('Simulate model training: read only as fast as the accelerators (GPUs) consume the data; see ai.md.'),
 }
 
 /** What `steps` may change in a stage with a pace. */

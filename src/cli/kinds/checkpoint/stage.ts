@@ -24,17 +24,20 @@ const models = {
 const bytesPerParameter = 14
 
 export const checkpoint = stageKind({
-  about: 'All ranks write their part at the same moment, with fsync. Then other agents read the parts; see ai.md.',
+  about:
+    'Simulates training checkpoints: all ranks write their part at once, with fsync, and other agents then read the parts; see ai.md.',
   keys: {
     model: oneOf(Object.keys(models) as (keyof typeof models)[])
       .optional()
-      .describe('Sets the size and the ranks.'),
-    size: size(1).optional().describe('Size of one checkpoint, all parts together, instead of a model.'),
+      .describe('A preset for size and ranks.'),
+    size: size(1).optional().describe('Total size of one checkpoint, instead of a model.'),
     ranks: count(1, lanesMax)
       .optional()
-      .describe('Parts of a checkpoint, shared among the agents. Default: those of the model, or one for each agent.'),
+      .describe(
+        'Number of parts of a checkpoint, divided among the agents. Default: as in the model, or one per agent.',
+      ),
     count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
-    every: duration().prefault(0).describe('Least time from the start of one checkpoint to the start of the next.'),
+    every: duration().prefault(0).describe('Minimum time between the starts of two checkpoints.'),
     path: path().prefault('checkpoints/').describe('Folder of the parts: below the target, or a URI.'),
     cache: oneOf(['keep', 'drop'])
       .refine(
@@ -42,7 +45,9 @@ export const checkpoint = stageKind({
         'can only be drop: a restore reads from the storage. To measure cached reads, use an execute stage',
       )
       .prefault('drop')
-      .describe('Cached pages of the parts are always dropped before the reads, so keep is refused.'),
+      .describe(
+        'The checkpoint is always dropped from the page cache before it is read, so the value keep is refused.',
+      ),
     threads,
     ...expectOf(workloadOps),
   },

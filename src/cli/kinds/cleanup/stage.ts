@@ -34,7 +34,7 @@ const FOLDERS_MAX = 1000
 
 export const cleanup = stageKind({
   about:
-    "Deletes the objects that the plan's prepare names, even if they were there before, and those that this run has put.",
+    "Deletes the plan's prepared objects, even if they existed before the run, and the objects that this run has put.",
   keys: {
     concurrency: lanes,
     threads,
@@ -44,7 +44,7 @@ export const cleanup = stageKind({
       })
       .prefault(false)
       .describe(
-        'Also remove the folders of the objects and the target itself, if they are empty. A list stands for the targets.',
+        "Also remove the objects' folders and the target folder, if they are empty. If you give a list of folders, those are removed instead of the target folder.",
       ),
     data_sets: z
       .array(path())

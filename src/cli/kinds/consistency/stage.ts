@@ -19,11 +19,13 @@ import { type Reading, type Scene, stageKind } from '../kind.ts'
 import { isStored, opIn, placesText, storeOf, urisOf } from '../work.ts'
 
 const keys = {
-  duration: length.optional().describe('How long all promises together are tested. Default: that of the plan.'),
+  duration: length
+    .optional()
+    .describe('Total time for testing all promises (guarantees of the storage). Default: that of the plan.'),
   max_duration: length
     .optional()
     .describe(
-      'If a promise lacks rounds after the duration, go on until it has enough, at most until this time. Default: the duration.',
+      'If a promise has had too few test rounds after the duration, keep testing up to this total time. Default: the duration.',
     ),
   promises: z
     .array(oneOf(PROMISES))
@@ -31,9 +33,9 @@ const keys = {
     .max(PROMISES.length)
     .optional()
     .describe(
-      "The promises to test. If one of them can't be checked, the verdict is NOT MET. Default: all that this kind of storage can make.",
+      "The promises to test. If one of them can't be checked, the verdict is NOT MET. Default: all that apply to this kind of storage.",
     ),
-  io_rate: ioRate.optional().describe('Calls of each agent to the storage. Default: that of the plan.'),
+  io_rate: ioRate.optional().describe("Rate limit for each agent's calls to the storage. Default: that of the plan."),
   ...repeat,
   ...expectOf(['read', 'write']),
 }

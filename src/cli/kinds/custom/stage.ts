@@ -12,14 +12,14 @@ import { environmentOf } from '../work.ts'
 export const commandKeys = {
   command: argument()
     .refine((value) => value !== '', 'must be a command, not an empty text')
-    .describe('The program.'),
+    .describe('The program to run.'),
   args: z
     .array(argument())
     .max(1000)
     .prefault([])
-    .describe('Its arguments. There is no shell, so nothing in them is expanded.'),
+    .describe("The program's arguments. There is no shell, so nothing in them is expanded."),
   env: environment.describe(
-    "Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_... The submitter's commands also get all of the user's.",
+    'Environment variables, in addition to PATH, HOME, TMPDIR and PACELINE_... A command on the submitting machine also inherits your whole environment.',
   ),
   timeout: length.optional().describe('Stop the command after this time and fail the stage.'),
 }

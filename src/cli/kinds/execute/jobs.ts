@@ -15,9 +15,15 @@ export const jobKeys = {
       error: ({ input }) => notThis(`auto, or a number from 1 to ${DEPTH_MAX}`, input),
     })
     .optional()
-    .describe("Blocks: divide each agent's lanes among this many jobs, like fio's numjobs; see jobs.md."),
-  depth: count(1, DEPTH_MAX).optional().describe("Blocks: the queue depth of each job, like fio's iodepth."),
-  files_per_job: count(1, objectsMax).optional().describe('The most files that each job uses. Default: no limit.'),
+    .describe(
+      "For block reads and writes: divide each agent's lanes among this many jobs, like fio's numjobs; see jobs.md.",
+    ),
+  depth: count(1, DEPTH_MAX)
+    .optional()
+    .describe("For block reads and writes: the queue depth of each job, like fio's iodepth."),
+  files_per_job: count(1, objectsMax)
+    .optional()
+    .describe('Maximum number of files that each job uses. Default: no limit.'),
 }
 
 type WrittenJobs = Written<typeof jobKeys> & WrittenRepeats & { readonly concurrency?: number | undefined }

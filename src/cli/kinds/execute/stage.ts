@@ -37,7 +37,7 @@ const keys = {
   ...paceKeys,
   epochs: count(1, 100)
     .optional()
-    .describe('Instead of a duration: go through all objects or blocks this many times, each time up to a barrier.'),
+    .describe('Number of passes over all objects or blocks, instead of a duration. Each pass ends at a barrier.'),
   max_duration: length
     .optional()
     .describe('With epochs: end each epoch after this time, even if objects or blocks are left.'),

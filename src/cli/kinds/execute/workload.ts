@@ -42,7 +42,7 @@ export const workloadKeys = {
   setup: flag()
     .optional()
     .describe(
-      'The stage only creates data for later ones, like a prepare. It has no answer, and "busy" answers don\'t fail it. Default: false.',
+      "The stage only creates data for later stages. It has no overall result, and throttling errors don't fail it. Default: false.",
     ),
   concurrency: lanes,
   ...jobKeys,
@@ -55,11 +55,13 @@ export const workloadKeys = {
   shift: count(0, 100_000)
     .optional()
     .describe(
-      'Each agent works on the share of the agent this many places after it, so that no host reads its own cache.',
+      'Shift the work between agents, so that no host reads its own cache. With 1, each agent uses the objects or blocks of the next agent.',
     ),
   only_own_files: flag()
     .optional()
-    .describe("Fail before the start if a write would meet a file that Paceline hasn't made. Default: false."),
+    .describe(
+      "Fail the stage before it starts if it would write to a file that Paceline didn't create. Default: false.",
+    ),
   cache,
   ...stepped,
   ...answered,

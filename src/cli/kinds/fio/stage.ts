@@ -36,9 +36,11 @@ const LOAD_OPTIONS = [
 ]
 
 const keys = {
-  job: argument().optional().describe('Text of a fio job file. Sections after a stonewall get a barrier of their own.'),
+  job: argument()
+    .optional()
+    .describe('Text of a fio job file. At each stonewall, all agents wait for each other before they continue.'),
   job_file: text('the name of a job file').optional().describe('A job file, relative to the plan, instead of job.'),
-  env: environment.describe('Variables of the job. An agent can have values of its own.'),
+  env: environment.describe('Variables for the job file. distributed.agents can override them.'),
   cache,
   ...steppedProgram,
   ...repeat,
@@ -48,7 +50,7 @@ const keys = {
 
 export const fio = stageKind({
   about:
-    'Runs a fio job on every member at the same time; needs fio there. Nodes that you start yourself need --allow-exec.',
+    'Runs a fio job on all agents at once. Each host needs fio, and nodes that you start yourself need --allow-exec.',
   keys,
   completion: 'script_exit',
   isExternal: true,

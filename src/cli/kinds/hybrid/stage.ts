@@ -23,15 +23,17 @@ import { secondsOfLoad } from '../slow-storage.ts'
 export const hybrid = stageKind({
   about: 'Runs the workload for a given time or number of operations, whichever ends first.',
   keys: {
-    max_duration: length.optional().describe('Longest time. With only expected_tasks, there is no limit.'),
+    max_duration: length.optional().describe('Maximum duration of the load. Default with expected_tasks: no limit.'),
     duration: length.optional().describe('The same as max_duration.'),
     expected_tasks: count(1, objectsMax)
       .optional()
-      .describe('Most operations per agent, after the warm-up. If they create or remove objects, there is no warm-up.'),
+      .describe(
+        'Maximum number of operations per agent, not counting the warm-up. With this key, a workload that creates or removes objects has no warm-up.',
+      ),
     versioned_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        'Like expected_tasks, but only if the stage puts into a bucket that may keep old versions. That is assumed on Google, and in a plan with neither a validation nor a cleanup.',
+        "Like expected_tasks, but only applies if the stage puts into a bucket that keeps old versions. Paceline assumes versioning if it can't check: on Google, or if the plan has neither a validation nor a cleanup stage.",
       ),
     ...workloadKeys,
   },

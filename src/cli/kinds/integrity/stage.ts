@@ -39,7 +39,7 @@ const keys = {
   objects: count(1, objectsMax)
     .prefault(1000)
     .describe(
-      'Objects that each agent overwrites in turn. Before the load, it writes the same number of cold ones, which are only read.',
+      'Number of objects that each agent keeps overwriting. Before the load, it also writes this many cold objects, which are never overwritten.',
     ),
   size: size(SECTOR_BYTES)
     .refine((bytes) => bytes % SECTOR_BYTES === 0 && bytes <= sizeMax, 'must be a multiple of 512 bytes, up to 64MiB')
@@ -51,13 +51,13 @@ const keys = {
   concurrency: count(2, INTEGRITY_LANES_MAX).prefault(4).describe('Lanes per agent: half of them write, half read.'),
   io_rate: ioRate
     .optional()
-    .describe('Writes and reads of each agent together, at equal gaps. Default: that of the plan.'),
+    .describe('Rate limit per agent for writes and reads together, evenly spaced. Default: that of the plan.'),
   sync: flag()
     .prefault(true)
     .describe('On files, a write is acknowledged after fsync. With false, it is acknowledged after the write call.'),
   settle: duration()
     .prefault('10s')
-    .describe('How long an object must stay old or missing before the audit calls it lost and not stale.'),
+    .describe('How long an object must stay outdated or missing before the audit counts it as lost instead of stale.'),
   ...turns,
   ...repeat,
   ...expectOf(['read', 'write']),
@@ -65,7 +65,7 @@ const keys = {
 
 export const integrity = stageKind({
   about:
-    'Checks that the storage keeps what it acknowledged, while something fails; see failover.md. timeout_secs limits its audit; without it, the audit ends if the storage gives no answer for 120 s.',
+    'Checks that the storage keeps acknowledged writes through a failure; see failover.md. A final audit reads the objects back. The audit ends after timeout_secs, or by default when the storage is silent for 120 s.',
   keys,
   completion: 'duration',
   ends: 'after its duration and its audit',

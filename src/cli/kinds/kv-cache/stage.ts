@@ -16,12 +16,12 @@ export const replayWithTraces = stageKind({
   keys: {
     ...replayKeys,
     log: replayKeys.log.describe(
-      'A log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. The same path on every host.',
+      'A log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. It must have the same path on every host.',
     ),
     cache_blocks: count(0, cacheBlocksMax)
       .optional()
       .describe(
-        'For traces of KV caches: blocks that stay in memory. Other hits are read from the storage; see ai.md.',
+        'For traces of KV caches: number of blocks that stay in memory. Hits on other blocks read from the storage; see ai.md.',
       ),
     block_size: size(1).prefault('64KiB').describe('For traces of KV caches without sizes: the size of a block.'),
     expect,

@@ -14,7 +14,9 @@ export const prepare = stageKind({
   about: 'Creates objects: those in its own ensure_objects, or else those of the plan.',
   keys: {
     ...prepareKeys,
-    keep: flag().prefault(false).describe('Its objects are part of a data set, which cleanups leave; see objects.md.'),
+    keep: flag()
+      .prefault(false)
+      .describe("Keep the objects as a data set, which cleanup stages don't delete; see objects.md."),
     concurrency: lanes,
     threads,
     expected_objects: uncounted,

@@ -8,20 +8,20 @@ import { type Effects, type Scene, type StageWorks, stageKind } from '../kind.ts
 import { isStored, lanesOf, workloadOf } from '../work.ts'
 
 export const replay = stageKind({
-  about: 'Repeats the operations of a log. The agents share them, so each is done once.',
+  about: 'Repeats each operation of a log once, divided among the agents.',
   keys: {
     log: text('the path of an operation log').describe(
-      'A log of Paceline, sai3-bench or warp, or a result folder with the logs of all agents. The same path on every host.',
+      'A log of Paceline, sai3-bench or warp, or a result folder with the logs of all agents. It must have the same path on every host.',
     ),
     speed: speed()
       .prefault(1)
-      .describe('2: twice as fast as it was. max or 0: as fast as possible. Latencies count from the planned start.'),
-    target: place()
-      .optional()
-      .describe('Another place for the objects: a URI or a full path. Default: where they were.'),
+      .describe(
+        "Speed factor: 2 is twice the logged speed, and max or 0 is as fast as possible. Latencies count from an operation's scheduled start.",
+      ),
+    target: place().optional().describe('The URI or full path to replay on. Default: the location in the log.'),
     from: text()
       .optional()
-      .describe('What the target takes the place of. Default: the folder that all objects have in common.'),
+      .describe('The prefix in the log that target replaces. Default: the common folder of all logged objects.'),
     concurrency: lanes,
     threads,
     ...expectOf(workloadOps),

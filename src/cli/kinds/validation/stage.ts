@@ -23,7 +23,7 @@ import { ownedStoreOf, putUrisOf, setsOf, urisOf } from '../work.ts'
 
 export const validation = stageKind({
   about:
-    'Checks that every target can be reached, permissions, free space, that the agents share the objects, and that all run the same version.',
+    'Checks access, permissions and free space on every target. Also checks that the agents see the same objects and run the same version.',
   aliases: ['preflight'],
   keys: { timeout_secs: timeoutSecs, expected_objects: uncounted },
   completion: 'validation_passed',

@@ -19,33 +19,35 @@ const builtIn = {
 const settings = {
   type: oneOf(['all_or_nothing', 'majority', 'best_effort'])
     .optional()
-    .meta({ description: 'When the next stage may start.', default: builtIn.type }),
+    .meta({ description: 'The policy for slow, failed and lost agents; see policies.md.', default: builtIn.type }),
   heartbeat_interval: duration({ min: 1 })
     .optional()
-    .meta({ description: 'How often members send a sign of life.', default: builtIn.heartbeat_interval }),
-  missed_threshold: count(1, 1000)
-    .optional()
-    .meta({ description: 'Query a member after this many intervals without one.', default: builtIn.missed_threshold }),
+    .meta({ description: "Time between an agent's heartbeats.", default: builtIn.heartbeat_interval }),
+  missed_threshold: count(1, 1000).optional().meta({
+    description: 'Number of missed heartbeats after which an agent is queried directly.',
+    default: builtIn.missed_threshold,
+  }),
   query_timeout: duration({ min: 1 })
     .optional()
-    .meta({ description: 'How long to wait for its answer.', default: builtIn.query_timeout }),
-  query_retries: count(0, 100)
-    .optional()
-    .meta({ description: 'Unanswered queries after which the member counts as dead.', default: builtIn.query_retries }),
+    .meta({ description: 'Timeout of each query to a silent agent.', default: builtIn.query_timeout }),
+  query_retries: count(0, 100).optional().meta({
+    description: 'Number of unanswered queries after which an agent counts as dead.',
+    default: builtIn.query_retries,
+  }),
   agent_barrier_timeout: duration({ min: 1 }).optional().meta({
     description:
-      'How long to wait for the others after the first member has finished the stage. The default never ends the wait for an agent that is working.',
+      'How long to wait for the other agents after the first has finished the stage. Unless you set this key, agents that are still working never time out.',
     default: builtIn.agent_barrier_timeout,
   }),
   timeout_seconds: duration({ min: 1 }).optional().describe('Older name of agent_barrier_timeout.'),
   straggler_grace: duration().optional().meta({
     description:
-      'Extra time for late members after a majority has finished. Used by majority. The default never excludes an agent that is working.',
+      'With type majority: how long to wait for late agents after a majority has finished. Unless you set this key, agents that are still working are never excluded.',
     default: builtIn.straggler_grace,
   }),
   rejoin: duration({ min: 1 })
     .optional()
-    .describe('How long to wait for a lost agent to come back. For majority and best_effort. Default: not at all.'),
+    .describe("With majority or best_effort: how long to wait for a lost agent to come back. Default: don't wait."),
 }
 
 const barrier = z.strictObject(settings)
@@ -71,7 +73,9 @@ export const barrierSync = z.strictObject({
 
 /** In a plan without stages, these keys are at the top, and belong to the stage that runs the workload. */
 export const commonKeys = {
-  requirement: text('a text', 200).optional().describe("Name of the stage's rows in an acceptance record."),
+  requirement: text('a text', 200)
+    .optional()
+    .describe("Name under which an acceptance record lists the stage's limits."),
   barrier: ownBarrier.describe('Barrier settings of the stage. Default: those of the plan.'),
   optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
   timeout_secs: timeoutSecs,
@@ -82,17 +86,19 @@ const listedKeys = {
   name: name()
     .optional()
     .describe(
-      'Name in results and events. Default: the type, and from the second stage of a type on with a number: execute-2.',
+      'Name in results and events. Default: the type, with a number from the second stage of that type on, such as execute-2.',
     ),
   sweep: name()
     .optional()
     .describe(
-      'Stages with the same name here are one [sweep](comparisons.md#rows) in reports, as steps are. Those with equal loads are its repeats.',
+      'Reports show stages with the same value as one [sweep](comparisons.md#rows). Stages in it with identical loads count as repeats.',
     ),
   order: count(0, 1_000_000_000)
     .optional()
-    .describe('Stages run in this order. If one has a number, each needs its own. Default: the order of the list.'),
-  completion: text().optional().describe('Checked only: the type decides when a stage ends.'),
+    .describe(
+      'Position of the stage. If one stage has an order, all need distinct ones. Default: the order of the list.',
+    ),
+  completion: text().optional().describe('Has no effect, but must fit the type, which decides when a stage ends.'),
   ...commonKeys,
 }
 

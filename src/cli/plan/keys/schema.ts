@@ -26,11 +26,11 @@ import { barrierSync, commonKeys, stage } from './schema-stages.ts'
 const agent = z.strictObject({
   id: peerName().optional().describe('The --name of a peer. Default: any peer.'),
   target_override: target().optional().describe('Target for this agent: a URI or a full path.'),
-  concurrency_override: count(1, lanesMax).optional().describe('Lanes on this agent, in every stage.'),
+  concurrency_override: count(1, lanesMax).optional().describe('Queue depth of this agent, in every stage.'),
   threads: threads.describe('Object storage: threads on this agent, in every stage.'),
   accelerators: count(1, acceleratorsMax)
     .optional()
-    .describe('Accelerators of this agent, in every stage with a pace and in each of its steps.'),
+    .describe('Number of accelerators of this agent, in every stage and step with a pace.'),
   multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
   address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
   listen_port: ignored('use --listen when you start the node'),
@@ -41,7 +41,7 @@ const agent = z.strictObject({
 })
 
 const ssh = z.strictObject({
-  user: text('a user name').optional().describe('Default: as in your SSH configuration.'),
+  user: text('a user name').optional().describe('Login name. Default: as in your SSH configuration.'),
   key_path: text('a file').optional().describe('File with the private key.'),
   known_hosts: text('a file').optional().describe('File with the keys of the hosts.'),
   enabled: ignored('use paceline run --ssh', true),
@@ -56,9 +56,9 @@ const distributed = z.strictObject({
     .max(agentsMax)
     .prefault([])
     .describe(
-      'Agents that take part: by name if each has an id, otherwise only their number counts. Default: all peers present.',
+      'The agents that take part. If every item has an id, agents are chosen by name. Otherwise the list only says how many agents are needed. Default: all that are present.',
     ),
-  stages: stages.describe("The same as stages at the top, in sai3-bench's place."),
+  stages: stages.describe("sai3-bench's spelling of the top-level key stages."),
   barrier_sync: barrierSync.optional().describe('Barrier settings for all stages.'),
   agent_ready_timeout: duration({ min: 1 })
     .prefault('30s')
@@ -66,16 +66,22 @@ const distributed = z.strictObject({
   tree_creation_mode: oneOf(['isolated', 'coordinator', 'concurrent'])
     .prefault('concurrent')
     .describe(
-      'isolated: each agent creates its own objects, in a folder with its name. Others: each agent creates a share of them.',
+      'With isolated, each agent creates all objects in a folder named after it. Otherwise the agents divide the work of creating one shared set.',
     ),
   path_selection: oneOf(['random', 'partitioned', 'exclusive', 'weighted'])
     .prefault('random')
-    .describe('Objects that an agent works on: any, mostly its own share, only its own share, or a mix.'),
-  partition_overlap: amount(0, 1).prefault(0.3).describe('Fraction of operations on objects outside the own share.'),
+    .describe(
+      'Which objects an agent uses: any (random), only its own share (exclusive), or mostly its own share (partitioned and weighted).',
+    ),
+  partition_overlap: amount(0, 1)
+    .prefault(0.3)
+    .describe(
+      "With partitioned or weighted: fraction of operations that choose among all objects, not only the agent's share.",
+    ),
   shared_filesystem: flag()
     .optional()
     .describe(
-      'true: agents share all objects, even through different endpoints or mounts. false: each has its own. Default: as tree_creation_mode says, by URI or by markers.',
+      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. For the default, see tree_creation_mode, and "One storage or several" in objects.md.',
     ),
   path_template: ignored(
     'in isolated mode each agent uses a folder with its name; use agents[].target_override for another one',
@@ -92,7 +98,7 @@ const perfLog = z.strictObject({
   interval: duration({ min: 100, max: 3_600_000 })
     .prefault('1s')
     .describe(
-      'Time per row of perf_log.tsv. It doubles whenever a stage reaches 3,600 rows per agent, or 40,000 rows in all.',
+      'Time that each row of perf_log.tsv covers. The interval doubles whenever a stage reaches 3,600 rows per agent, or 40,000 rows in all.',
     ),
   path: ignored('perf_log.tsv is always in the result folder'),
   enabled: ignored('perf_log.tsv is always written', true),
@@ -108,28 +114,32 @@ const errorHandling = z.strictObject({
   max_error_share: amount(0, 1)
     .prefault(0.1)
     .describe(
-      'Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors in the window of a fault are left out. So is the overload at the end of a search, unless you write this key.',
+      "Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. Errors from the overload that ends a search for the highest load only count if you set this key.",
     ),
   measure_throttling: flag()
     .prefault(false)
     .describe(
-      'Show the share of requests that object storage throttles. Such errors only count for max_error_share if you write that key.',
+      'Show the share of requests that object storage throttles. Throttling errors then only count toward max_error_share if you set that key.',
     ),
   error_rate_threshold: amount(0.001, 1_000_000)
     .optional()
-    .describe('Above this many errors per second on one agent, a lane pauses after each error. Default: no pauses.'),
-  error_rate_window: amount(0.1, 3600).prefault(1).describe('Seconds over which that rate is measured.'),
-  backoff_duration: duration().prefault('5s').describe('Length of that pause.'),
+    .describe(
+      'If an agent has more errors per second than this, its lanes pause after each error. Default: no pauses.',
+    ),
+  error_rate_window: amount(0.1, 3600)
+    .prefault(1)
+    .describe('Number of seconds over which errors are counted for error_rate_threshold.'),
+  backoff_duration: duration().prefault('5s').describe('How long a lane pauses when error_rate_threshold is exceeded.'),
   retry_on_error: flag()
     .prefault(false)
-    .describe('Repeat failed operations of a workload. All attempts count as one operation with one latency.'),
-  max_retries: count(0, 1000).prefault(3).describe('Attempts after the first.'),
-  initial_retry_delay_ms: count(0, retryDelayMsMax).prefault(100).describe('Pause before the second attempt.'),
-  max_retry_delay_ms: count(0, retryDelayMsMax).prefault(5000).describe('Longest pause between attempts.'),
-  retry_backoff_multiplier: amount(1, 1000)
-    .prefault(2)
-    .describe('Each pause is this many times as long as the one before.'),
-  retry_jitter_factor: amount(0, 1).prefault(0.25).describe('Fraction by which each pause varies at random.'),
+    .describe(
+      'Retry failed operations of a workload. All attempts count as one operation with one latency. Even without this key, object storage requests are retried after transient errors: by default up to 3 attempts on S3, and 4 on Azure and Google.',
+    ),
+  max_retries: count(0, 1000).prefault(3).describe('Maximum number of retries with retry_on_error.'),
+  initial_retry_delay_ms: count(0, retryDelayMsMax).prefault(100).describe('Delay before the first retry.'),
+  max_retry_delay_ms: count(0, retryDelayMsMax).prefault(5000).describe('Maximum delay between retries.'),
+  retry_backoff_multiplier: amount(1, 1000).prefault(2).describe('Factor by which the delay grows with each retry.'),
+  retry_jitter_factor: amount(0, 1).prefault(0.25).describe('Fraction by which each retry delay varies at random.'),
 })
 
 /** Leaves out the keys that belong to the plan, and that its stages inherit. */
@@ -151,60 +161,60 @@ export const stageKeys = { ...withoutInherited(loadKeys), ...commonKeys }
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
-  source: text('a text', 1000).optional().describe('Where its limits come from, for an acceptance record.'),
+  source: text('a text', 1000).optional().describe("Source of the plan's limits, which an acceptance record quotes."),
   target: target()
     .optional()
     .describe(
-      'Where the objects are: a full path (direct I/O where it is possible), file:// (page cache), direct:// (O_DIRECT), s3://, az://, gs://, null:// (no storage), or a raw device such as /dev/sdb.',
+      'The storage to test: a full path, a URI such as s3://bucket/prefix/, or a raw device; see "Targets" in plan.md.',
     ),
   offset: size().prefault(0).describe('Raw devices: the first byte that the plan uses.'),
-  size: size(1).optional().describe('Raw devices: how much the plan uses from offset on. Default: all up to the end.'),
+  size: size(1).optional().describe('Raw devices: number of bytes to use, starting at offset. Default: up to the end.'),
   max_size: size(2 ** 20)
     .optional()
-    .describe('Raw devices, instead of size: use this much, or all whole MiB of a smaller device.'),
+    .describe('Raw devices: like size, but a smaller device is accepted, and used up to its last whole MiB.'),
   duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
   concurrency: count(1, lanesMax)
     .prefault(16)
-    .describe('Queue depth of each agent: its lanes, or operations in flight.'),
+    .describe('Queue depth of each agent: its number of lanes (operations in flight).'),
   threads: threads.describe(
-    'Object storage: threads per agent that send the requests of its lanes. Default: as many as the load needs and the CPUs allow.',
+    'Object storage: number of threads per agent that send requests. Default: as many as the load needs and the CPUs allow.',
   ),
   warmup_period: duration()
     .prefault(0)
-    .describe('Run the workload this long before the measurement starts. It comes on top of the duration.'),
+    .describe('Unmeasured time for which the workload runs first, in addition to the duration.'),
   prepare: prepareSection.optional().describe('Objects to create before the workload.'),
   workload: workload.prefault([]).describe('Operations of execute stages.'),
   io_rate: ioRate
     .optional()
-    .describe('Run at a fixed rate instead of as fast as possible: 500 (operations) or 200MiB/s, per agent.'),
-  stages: stages.describe('What the agents do, in the order of the list. Each stage ends at a barrier.'),
+    .describe('Rate limit per agent, such as 500 (operations per second) or 200MiB/s. Default: no limit.'),
+  stages: stages.describe('The stages to run, in order. Each ends at a barrier.'),
   ...stageKeys,
-  barrier: commonKeys.barrier.describe(
-    'Barrier settings for all stages. Without stages: for the workload, and `type` with `rejoin` also for the prepare and the cleanup.',
-  ),
+  barrier: commonKeys.barrier.describe('Barrier settings for all stages; see "Stages" in plan.md.'),
   multi_endpoint: multiEndpoint
     .optional()
     .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),
-  verify: flag().prefault(false).describe('Compare what gets read with what was written.'),
+  verify: flag().prefault(false).describe('Check that reads return the data that was written.'),
   checksum: oneOf(['crc32', 'md5', 'none'])
     .optional()
     .describe('Checksum that S3 puts are sent with: crc32 like AWS clients, md5 for older servers, or none.'),
   ...storeKeys,
   huge_pages: flag()
     .prefault(true)
-    .describe('Buffers of direct I/O ask for huge pages. With false, they have usual pages, like those of fio.'),
+    .describe('Use huge pages for the buffers of direct I/O. Set false to use normal pages, as fio does.'),
   dynamic_put_pool: flag()
     .prefault(false)
     .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),
   op_timeout: duration({ min: 1 })
     .optional()
     .describe(
-      'A measured operation that takes longer counts as an error. It also says how long other work waits for silent storage. Default: only 60 s without progress count; see time-limits.md.',
+      'A measured operation that takes longer counts as an error. By default, an operation only times out after 60 s without progress. The key also sets how long other work waits for unresponsive storage; see time-limits.md.',
     ),
-  error_handling: errorHandling.prefault({}).describe('What to do about operations of a workload that fail.'),
+  error_handling: errorHandling.prefault({}).describe('How to handle failed operations of a workload.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),
   op_log: flag().prefault(false).describe('Log every operation to agents/<name>/op_log.tsv.zst in the result folder.'),
-  op_log_path: text('a file name').optional().describe('The same with another file name. Folders in it are ignored.'),
+  op_log_path: text('a file name')
+    .optional()
+    .describe('Like op_log, but with this file name. Folders in the path are ignored.'),
   skip: z
     .array(oneOf(stageTypes))
     .max(stageTypes.length)
@@ -213,17 +223,23 @@ export const planSchema = z.strictObject({
   cleanup_run: text('the ID of a run')
     .refine((id) => plainName.pattern.test(id), `must be ${plainName.words}`)
     .optional()
-    .describe("Only delete the plan's prepared objects, and what the run with this ID has put, as --cleanup-run does."),
+    .describe(
+      "Only clean up: delete the plan's prepared objects and the objects that the run with this ID has put, as --cleanup-run does.",
+    ),
   left_behind: z
     .string()
     .optional()
-    .describe('Further files and folders of an earlier run to delete. --cleanup-run sets it from the result folder.'),
+    .describe(
+      "Additional files and folders of an earlier run that the cleanup should delete. --cleanup-run sets this key from that run's result folder.",
+    ),
   agent_names: z
     .array(peerName())
     .min(1)
     .max(agentsMax)
     .optional()
-    .describe('The agents of steps: { agent: each }, if distributed.agents has no ids. "paceline run" sets it.'),
+    .describe(
+      'Agent names for steps: { agent: each }, if distributed.agents has no ids. "paceline run" sets this key.',
+    ),
   distributed: distributed.prefault({}).describe('Agents, stages and barriers.'),
   force_overwrite: ignored('use prepare.force_overwrite'),
   backend: ignored('use target'),

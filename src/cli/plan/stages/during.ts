@@ -15,21 +15,23 @@ const NAME_CHARS_MAX = 200
 export const during = z
   .array(
     z.strictObject({
-      at: duration().describe('Time from the start of the load, which includes its warm-up.'),
+      at: duration().describe('When to run the command, counted from the start of the load, including the warm-up.'),
       name: text('a name', NAME_CHARS_MAX)
         .optional()
         .describe('Name in results and in the chart. Default: the command.'),
       on: peerName()
         .optional()
         .describe(
-          'The agent that runs it, with the permissions of custom stages. Default: where the plan was submitted.',
+          'The agent that runs the command. A node that you start yourself needs --allow-exec. Default: the machine that submitted the plan.',
         ),
       ...commandKeys,
     }),
   )
   .max(ACTIONS_MAX)
   .optional()
-  .describe('Commands that run once, each at its time; see pauses.md. If one fails or never runs, the stage fails.')
+  .describe(
+    'Commands to run at given times during the stage; see pauses.md. If one fails or never runs, the stage fails.',
+  )
 
 /** `lengthMs`: of the stage; null if no duration ends it. Results find commands by name, so equal names get a number. */
 export function readDuring(
