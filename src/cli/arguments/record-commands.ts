@@ -56,7 +56,7 @@ export const accept = command({
   ],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. Each plan runs in a new subfolder, which is removed, also after Ctrl-C. The plans must not use storage outside TARGET.',
-    'A second TARGET is another mount or endpoint of the same storage. A plan that tests consistency, such as locks, uses both targets at once. Any other plan runs once on each target.',
+    'A second TARGET is another mount or endpoint of the same storage. A plan that tests guarantees between hosts, such as locks, uses both targets at once. Any other plan runs once on each target.',
     'Exit codes: 0 ACCEPTED: all requirements met; 2 bad usage or plan. Otherwise the first that applies: 8 data was lost; 1 a run failed or is incomplete; 130 interrupted; 7 NOT ACCEPTED.',
   ],
 })
