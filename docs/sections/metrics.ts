@@ -1,13 +1,13 @@
 import { families } from '../../src/cli/live/mod.ts'
-import { markdownTable } from './table.ts'
+import { titledLists } from './table.ts'
 
-/** Each metric as its samples are named. */
+const PLURALS = { gauge: 'Gauges', counter: 'Counters', histogram: 'Histograms', summary: 'Summaries' } as const
+
+/** Each metric as its samples are named, by type. */
 export function metricsTable(): string {
-  const rows = Object.values(families).map(({ name, type, labels, help }) => [
-    `\`${name}${type === 'counter' ? '_total' : ''}\``,
-    type,
-    labels.length === 0 ? '' : labels.map((label) => `\`${label}\``).join(', '),
-    help,
-  ])
-  return `${markdownTable(['metric', 'type', 'labels', 'meaning'], rows)}\n`
+  const rows = Object.values(families).map(({ name, type, labels, help }) => ({
+    title: `${PLURALS[type]} (labels in parentheses)`,
+    cells: [`\`${name}${type === 'counter' ? '_total' : ''}\``, labels.map((label) => `\`${label}\``).join(', '), help],
+  }))
+  return titledLists(rows)
 }

@@ -6,7 +6,7 @@ const text = z.string()
 const number = z.number()
 const names = z.array(text).readonly()
 const plan = number.describe('number of the plan in its run: 1, 2, ...')
-const sequence = number.describe('number of the barrier: 0 before the first stage, i after stage i')
+const sequence = number.describe('number of the barrier: 0 before the first stage, 1 after the first stage, and so on')
 const stage = text.describe("the stage's name")
 const term = number.describe('number of the election that the leader won')
 const leader = text.describe('name of the leader')
@@ -22,7 +22,10 @@ export const logEventSchema = z.discriminatedUnion('event', [
     })
     .describe('the node accepts connections'),
   z
-    .strictObject({ event: z.literal('node.leaving'), reason: text.describe('the signal, or another cause') })
+    .strictObject({
+      event: z.literal('node.leaving'),
+      reason: text.describe('the signal that stopped the node, or another cause'),
+    })
     .describe('the node is leaving the run cleanly'),
   z
     .strictObject({
@@ -48,9 +51,9 @@ export const logEventSchema = z.discriminatedUnion('event', [
       event: z.literal('plan.accepted'),
       plan,
       hash: text.describe('SHA-256 of the plan as submitted'),
-      agents: names.describe('the roster'),
+      agents: names.describe('the agents that take part'),
       stages: names.describe('stages in order'),
-      uid: text.optional().describe('tells this run of the plan from all others'),
+      uid: text.optional().describe('unique ID of this run of the plan'),
     })
     .describe('all agents have agreed to take part'),
   z
@@ -60,9 +63,9 @@ export const logEventSchema = z.discriminatedUnion('event', [
       returning: z
         .boolean()
         .describe(
-          'true: this peer asks to take the place of the lost agent with its name; false: it waits for the next plan',
+          'true if this peer asks to replace the lost agent of the same name; false if it waits for the next plan',
         ),
-      message: text.describe('the same for people'),
+      message: text.describe('a readable explanation'),
     })
     .describe('a plan is running without this peer, for example after a restart'),
   z
@@ -88,13 +91,15 @@ export const logEventSchema = z.discriminatedUnion('event', [
       seconds: number.describe('measured run time, without waiting'),
       reason: text.optional().describe('why it failed; absent if ok'),
       code: text.optional().describe('stable error code; absent if ok'),
-      skipped: text.optional().describe('why this step of a load curve, or this round, was left out; absent if it ran'),
+      skipped: text
+        .optional()
+        .describe('why this step of a load curve, or this round of `until_steady`, was skipped; absent if it ran'),
     })
     .describe('this peer finished a stage'),
   z
     .strictObject({ event: z.literal('share.taken'), plan, sequence, stage, excluded: names, helpers: names })
     .describe(
-      'agents were excluded from a prepare or a cleanup; the helpers finish their share, and then wait at its barrier again',
+      'agents were excluded from a prepare or cleanup stage. The `helpers` finish their work, and then wait at the barrier again',
     ),
   z
     .strictObject({ event: z.literal('barrier.waiting'), plan, sequence, stage })
@@ -107,7 +112,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
         .optional()
         .describe('lost agents that the barrier waits for, with `rejoin`; absent if there are none'),
     })
-    .describe('which peers are ready, as reported by the leader; logged when it changes'),
+    .describe('the leader has reported a change in which peers are ready'),
   z
     .strictObject({
       event: z.literal('barrier.released'),
@@ -121,15 +126,17 @@ export const logEventSchema = z.discriminatedUnion('event', [
         .array(z.strictObject({ name: text, reason: text }).readonly())
         .readonly()
         .describe(
-          'agents that were excluded, and why: dead, failed, straggler, left; unreachable if this agent continues alone',
+          'the excluded agents. The reason is `dead`, `failed`, `straggler` or `left`, or `unreachable` if this agent continues alone',
         ),
       startAt: number.describe(
-        "start time of the next stage on the leader's clock, ms since 1970; the start is later if agents needed longer to get ready, or if the leader was lost",
+        "planned start of the next stage, in ms since 1970 on the leader's clock. The real start is later if agents need longer to get ready, or if the leader is lost",
       ),
       waitedMs: number.describe('how long this peer waited, ms'),
       unilateral: z.boolean().describe('true if this peer released the barrier alone, without a quorum'),
     })
-    .describe('the members agreed to continue (with `best_effort` and without a quorum: this peer continues alone)'),
+    .describe(
+      'the agents agreed to continue. Under `best_effort`, it can also mean that this peer continues alone, without a quorum',
+    ),
   z
     .strictObject({
       event: z.literal('agent.returned'),
@@ -139,11 +146,11 @@ export const logEventSchema = z.discriminatedUnion('event', [
       peerId: text.describe('libp2p peer ID of the new process'),
     })
     .describe(
-      'the agents have admitted a process in the place of a lost agent, during this stage; that process logs all earlier barriers first',
+      'a new process has replaced a lost agent during this stage. The new process first logs the events of all earlier barriers',
     ),
   z
     .strictObject({ event: z.literal('barrier.aborted'), plan, sequence, term, leader, reason: text })
-    .describe('the members agreed to abort the plan'),
+    .describe('the agents agreed to abort the plan'),
   z
     .strictObject({
       event: z.literal('message.rejected'),
