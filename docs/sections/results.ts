@@ -8,10 +8,12 @@ import {
   CHECKS,
   type CheckRule,
   causeSchema,
+  checkRuleOf,
   checkSchema,
   diagnosticSchema,
   EXPECTATION,
   figuresSchema,
+  inCapitals,
   iterationCauseSchema,
   METRICS,
   type Metric,
@@ -19,40 +21,49 @@ import {
   runDisturbanceSchema,
   stageSchema,
   summarySchema,
+  type Verdict,
+  verdictSchema,
   weightOf,
 } from '../../src/cli/model/mod.ts'
 import { type CauseRow, PROMISES } from '../../src/io/mod.ts'
-import { joinedRows, markdownList, titledLists } from './table.ts'
+import { joinedRows, markdownList, titledLists, wrapped } from './table.ts'
 
-const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>])[] = [
+const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>, intro?: string])[] = [
   ['The run', summarySchema.shape],
-  ['away[]', absenceSchema.shape],
-  ['resumed[]', attemptSchema.shape],
-  ['disturbances[]', runDisturbanceSchema.shape],
-  ['answers[]', answerSchema.shape],
-  ['checks[]', checkSchema.shape],
+  ['away[]', absenceSchema.shape, 'Each item is one absence of an agent.'],
+  ['resumed[]', attemptSchema.shape, 'Each item is an earlier attempt of a resumed run.'],
+  ['disturbances[]', runDisturbanceSchema.shape, 'Each item is a period in which something was wrong.'],
+  ['answers[]', answerSchema.shape, 'Each item is the overall result of one stage.'],
+  ['checks[]', checkSchema.shape, 'Each item is one check of a stage, or of the whole run.'],
   ['checks[].causes[]', causeSchema.shape],
-  ['metrics[]', readingSchema.shape],
-  ['stages[]', stageSchema.shape],
+  ['metrics[]', readingSchema.shape, 'Each item is one figure in `answers` or `stages`.'],
+  ['stages[]', stageSchema.shape, 'Each item is one iteration of a stage.'],
   ['stages[].causes[]', iterationCauseSchema.shape],
   ['stages[].diagnostics[]', diagnosticSchema.shape],
-  ['stages[].agents[]', agentSchema.shape],
-  ['ops[]', figuresSchema.shape],
+  ['stages[].agents[]', agentSchema.shape, "Each item is one agent's work in one iteration."],
+  [
+    'ops[]',
+    figuresSchema.shape,
+    'Each item has the figures of one type of operation, for an iteration or for one agent.',
+  ],
 ]
 
 /** The fields of summary.json. */
 export function resultsTable(): string {
-  const tables = parts.map(([title, fields]) => {
+  const tables = parts.map(([title, fields, intro]) => {
     const rows = Object.entries(fields).map(([name, schema]) => [`\`${name}\``, schema.description ?? ''])
     const plainFirst = rows.toSorted(([, a], [, b]) => Number(a !== '') - Number(b !== ''))
-    return `## ${title}\n\n${markdownList(joinedRows(plainFirst))}`
+    return [`## ${title}`, intro, markdownList(joinedRows(plainFirst))].filter(Boolean).join('\n\n')
   })
   return `${tables.join('\n\n')}\n`
 }
 
 export function stageMetricsTable(): string {
   const rows = Object.entries<Metric>(METRICS).map(([name, { unit, better, description }]) => ({
-    title: better === 'higher' ? 'Higher is better (`_above`)' : 'Lower is better (`_below`)',
+    title:
+      better === 'higher'
+        ? 'Higher is better, so limits usually end in `_above`'
+        : 'Lower is better, so limits usually end in `_below`',
     cells: [
       `\`${name}\``,
       unit,
@@ -72,38 +83,97 @@ export function checksTable(): string {
   return `${markdownList([['a key of `expect`, such as `get.p99_below`', EXPECTATION.claim], ...joinedRows(rules)])}\n`
 }
 
+type CodedRow = CauseRow & { readonly code: string }
+
 /** Rows of causes use these words for several checks. */
-const FAMILIES: Readonly<Record<string, string>> = { expect: 'a key of `expect`', promise: 'a promise' }
+const FAMILIES: Readonly<Record<string, string>> = { expect: 'A limit of `expect`', promise: 'A consistency promise' }
 
-/** The table of causes, by their checks. */
+/** `either` is the default, and has no list. */
+const DIRECTIONS = {
+  better: 'With these causes, the storage may be worse than its figures',
+  worse: 'With these causes, the storage may be better than its figures',
+  none: 'These causes raise no doubt',
+} as const
+
+/** All causes with their meanings, and then the properties that only scripts and acceptance records need. */
 export function causesTable(): string {
-  const rows = Object.entries(CAUSES).map(([code, row]) => {
-    const meaning = withNames(row.when ?? String(row.text))
-    return { title: titleOf(row), cells: [`\`${code}\``, marksOf(code, row).join('; '), meaning] }
+  const rows = Object.entries(CAUSES).map(([code, row]) => ({ code, ...row }))
+  const ofChecks = rows.filter(({ result }) => result !== undefined)
+  const others = rows.filter(({ result }) => result === undefined)
+
+  const bySubject = [...Map.groupBy(ofChecks, subjectOf)].sort(([a], [b]) => Number(a > b) - Number(a < b))
+  const sections = [
+    ...bySubject.map(([subject, own]) => [subject, claimOf(own) + meanings(own.toSorted(mildestFirst), consequenceOf)]),
+    ['Causes without a check', meanings(others, (row) => `These ${severityOf(row)}s don't change the verdict`)],
+    ['Severities and outcomes', severities(ofChecks)],
+    ['Doubts in acceptance records', directions(ofChecks)],
+  ]
+  return sections.map(([heading, text]) => `### ${heading}\n\n${text}`).join('\n')
+}
+
+function meanings(rows: readonly CodedRow[], titleOf: (row: CodedRow) => string): string {
+  const cellsOf = ({ code, when, text }: CodedRow) => [`\`${code}\``, withNames(when ?? String(text))]
+  return titledLists(rows.map((row) => ({ title: titleOf(row), cells: cellsOf(row) })))
+}
+
+function subjectOf({ checks }: CauseRow): string {
+  return checks?.map((name) => FAMILIES[name] ?? `\`${name}\``).join(' and ') ?? 'Any check'
+}
+
+/** A paragraph for the causes of one check; empty if they are about several. */
+function claimOf([first]: readonly CauseRow[]): string {
+  const [name = '', ...others] = first?.checks ?? []
+  if (!Object.hasOwn(CHECKS, name) || others.length > 0) return ''
+  return `${wrapped(`This check tests whether ${checkRuleOf(name).claim}.`)}\n\n`
+}
+
+/** "`no_errors` is broken and the verdict is DOUBTFUL if". */
+function consequenceOf(row: CodedRow): string {
+  const state = `${subjectOf(row)} ${(row.checks?.length ?? 1) > 1 ? 'are' : 'is'} ${row.result}`
+  if (row.result === 'held') return `${state} if`
+
+  const verdict = verdictOf(row)
+  return `${state}${verdict === 'passed' ? ', without lowering the verdict,' : ` and the verdict is ${inCapitals(verdict)}`} if`
+}
+
+function verdictOf({ code, checks = [] }: CodedRow): Verdict {
+  // All promises have the same weights.
+  return weightOf({ code, check: checks[0] === 'promise' ? 'flock' : (checks[0] ?? 'complete') })
+}
+
+function mildestFirst(a: CodedRow, b: CodedRow): number {
+  const rank = (row: CodedRow) => (row.result === 'held' ? -1 : verdictSchema.options.indexOf(verdictOf(row)))
+  return rank(a) - rank(b)
+}
+
+function severityOf({ severity }: CauseRow): string | undefined {
+  return severity === 'limit' ? 'warning' : severity
+}
+
+function severities(rows: readonly CodedRow[]): string {
+  const shown = rows.filter(({ severity }) => severity !== undefined)
+  const groups = Map.groupBy(shown, (row) => {
+    const outcome = row.effect === undefined ? '' : `, and set the iteration's \`outcome\` to \`${row.effect}\``
+    return `These are ${severityOf(row)}s${outcome}`
   })
-  return titledLists(rows.sort((a, b) => Number(a.title > b.title) - Number(a.title < b.title)))
+  const intro = 'The following causes of checks also appear in `diagnostics`. The others only appear in `checks`.'
+  return `${intro}\n\n${codeLists([...groups])}\n`
 }
 
-function titleOf({ checks, severity }: CauseRow): string {
-  if (checks === undefined) return severity === undefined ? 'Causes of any check' : 'Causes without a check'
-  return `Causes of ${checks.map((name) => FAMILIES[name] ?? `\`${name}\``).join(' and ')}`
+function directions(rows: readonly CodedRow[]): string {
+  const groups = Object.entries(DIRECTIONS).map(
+    ([name, title]) => [title, rows.filter(({ direction }) => direction === name)] as const,
+  )
+  const intro =
+    'An [acceptance record](acceptance.md#a-doubt-has-a-direction) assumes that figures may be wrong in either direction if a check is broken or unchecked. The exceptions are:'
+  return `${wrapped(intro)}\n\n${codeLists(groups)}\n`
 }
 
-function marksOf(code: string, { checks = [], result, direction, severity, effect }: CauseRow): string[] {
-  const marks: string[] = result === undefined ? [] : [result]
-
-  if (result !== undefined && result !== 'held') {
-    // All promises have the same weights.
-    const weight = weightOf({ code, check: checks[0] === 'promise' ? 'flock' : (checks[0] ?? 'complete') })
-    marks.push(weight === 'passed' ? 'listed' : `\`${weight}\``)
-  }
-
-  if (direction !== undefined && direction !== 'either') marks.push(direction)
-  if (severity !== undefined) marks.push(severity === 'limit' ? 'warning' : severity)
-  if (effect !== undefined) marks.push(effect)
-  return marks
+function codeLists(groups: readonly (readonly [title: string, rows: readonly CodedRow[]])[]): string {
+  return markdownList(groups.map(([title, rows]) => [title, rows.map(({ code }) => `\`${code}\``).join(', ')]))
 }
 
+/** "{count:read} failed" becomes "`<count>` reads failed". */
 function withNames(template: string): string {
   return (
     template
@@ -111,6 +181,6 @@ function withNames(template: string): string {
       // Some values bring their own space. Markdown would join two names that touch.
       .replace(/(?<=[\w})])\{/g, ' {')
       .replace(/\{\w+:[\w ]*\|([\w ]*)\}/g, '$1')
-      .replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name, noun) => `\`${name}\`${noun ? ` ${noun}s` : ''}`)
+      .replace(/\{(\w+)(?::([\w ]*))?\}/g, (_, name, noun) => `\`<${name}>\`${noun ? ` ${noun}s` : ''}`)
   )
 }

@@ -18,22 +18,29 @@ export const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
 
 export const readingSchema = z.object({
   name: text.describe('name of the [metric](results.md#metrics)'),
-  op: text.nullable().describe('its operation; null for all operations together, or for the stage as a whole'),
-  value: number.describe('of several iterations: their median, unless the metric takes the worst'),
+  op: text
+    .nullable()
+    .describe('the operation that was measured; null for all operations together, or for the stage as a whole'),
+  value: number.describe('the value. With several iterations, it is their median or, for some metrics, the worst'),
   unit: unitSchema,
-  lowest: number.optional().describe('of several iterations'),
-  highest: number.optional().describe('of several iterations'),
-  worstIn: text.optional().describe('name of the iteration that the value is from, if it is the worst of several'),
-  unknown: number.optional().describe('number of iterations that have no value; a limit for it is then unchecked'),
+  lowest: number.optional().describe('the range of the values, if there are several iterations'),
+  highest: number.optional().describe('the range of the values, if there are several iterations'),
+  worstIn: text.optional().describe('name of the worst iteration, if `value` comes from it'),
+  unknown: number
+    .optional()
+    .describe('number of iterations without a value. If there are any, limits on this metric are unchecked'),
 })
 
 export const diagnosticSchema = z.object({
   code: text.describe('a stable [code](causes.md)'),
   severity: z.enum(['error', 'warning', 'note']).describe('`error`, `warning` or `note`'),
   agents: z.array(text).describe('agents that it is about; empty if it is about the whole stage'),
-  values: z.record(text, z.unknown()).transform(knownValues).describe('the numbers and names in the text'),
-  text: text.describe('a sentence for people'),
-  advice: text.describe('may be empty'),
+  values: z
+    .record(text, z.unknown())
+    .transform(knownValues)
+    .describe('the numbers and names that appear in the message'),
+  text: text.describe('the message'),
+  advice: text.describe('what to do about it; may be empty'),
 })
 
 export const expectationResultSchema = z.object({ text, value: text, isMet: z.boolean() })
@@ -95,20 +102,30 @@ const pointSchema = z.object({
 export const answerSchema = z.object({
   name: text.describe('name of the stage in the plan'),
   type: text,
-  sequences: z.array(number).describe('its iterations that ran: entries of `stages`'),
+  sequences: z.array(number).describe('the `sequence` of each iteration that ran; see `stages`'),
   verdict: verdictSchema,
-  metrics: z.array(readingSchema).describe('the result of the stage, its headline first'),
+  metrics: z.array(readingSchema).describe("the stage's overall figures, the most important one first"),
   text: text
     .default('')
     .describe(
-      'the answer in one line, if it is a sentence as in a [failover test](failover.md) or a curve with a limit; otherwise empty',
+      'a one-line summary, for a [failover test](failover.md) or a load curve with a latency limit, for example; otherwise empty',
     ),
-  main: z.array(text).describe('names of the metrics by which comparisons judge it'),
-  expectations: z.array(expectationResultSchema).describe('what the plan expects, and what was reached'),
+  main: z.array(text).describe('names of the metrics that comparisons use for this stage'),
+  expectations: z.array(expectationResultSchema).describe('each limit of `expect`, and the value that was reached'),
   points: z
     .array(pointSchema)
     .describe(
-      'one for each step and part, so three for `concurrency: [1, 8, 64]`. `counted` lists the iterations that its metrics come from. `isChosen` marks the points that give the answer: the best step of a curve, or all turns (`isTurn`), of which the worst counts. `provesRate`: lower limits on the rate judge this step instead. `limitedBy`: what limited a [peak](peaks.md); `wasBusy`: its failures were "busy" answers. `outside`: why a step is outside the limit; `scaling`: `speedUp` and `efficiency` over the fewest agents; `slow`: slow agents',
+      [
+        'the result of each step and part of the stage. `concurrency: [1, 8, 64]` gives three points. The main fields are:',
+        "`counted`: the iterations that the point's metrics come from",
+        "`isChosen`: true if the point gives the stage's overall result. That is the best step of a curve, or every step that tests one host (`isTurn`)",
+        '`provesRate`: true if limits such as `ops_above` are judged on this step instead of the chosen one',
+        '`limitedBy`: what limited a [peak](peaks.md)',
+        '`wasBusy`: true if all failures in this step of a peak were "busy" answers',
+        '`outside`: why the step missed the latency limit',
+        '`scaling`: `speedUp` and `efficiency`, relative to the step with the fewest agents',
+        '`slow`: agents that were slow',
+      ].join('\n  - '),
     ),
 })
 

@@ -21,19 +21,23 @@ export const attemptSchema = z.object({
   folder: text.describe('name of its result folder'),
   plan: z.number().describe('number of its plan'),
   id: text.describe('unique ID of its plan'),
-  status: text.describe('how it ended, as `status` of the run'),
+  status: text.describe("how the attempt ended, like the run's `status`"),
   reason: text.describe('why it ended'),
-  isClean: z.boolean().describe('it ended with an abort, and no agent was lost in its last iteration'),
-  sequence: sequence.describe('its first iteration without a release, with which the next attempt began'),
-  mayHaveGoneOn: z.boolean().describe('the iteration after the interrupted ones may have begun without a trace'),
+  isClean: z.boolean().describe('true if the attempt was aborted, and no agent was lost in its last iteration'),
+  sequence: sequence.describe("the first iteration that the attempt didn't complete. The next attempt began there"),
+  mayHaveGoneOn: z.boolean().describe('true if one more iteration may have started without leaving any results'),
   interrupted: z
     .array(interruptedSchema)
-    .describe('the iterations that it had begun, with `sequence`, `name`, `seconds` and `ops`; they are in no answer'),
+    .describe(
+      "the iterations that were cut off, with `sequence`, `name`, `seconds` and `ops`. They don't count in the stages' results",
+    ),
   machines: z
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .optional()
-    .describe('as `machines` of the run, which has those of the last attempt; since format 8'),
-  causes: z.array(standingSchema).describe('its causes that still count, each with its `check` and `sequence`'),
+    .describe("the hosts of this attempt, since format 8. The run's own `machines` describes the last attempt"),
+  causes: z
+    .array(standingSchema)
+    .describe("the attempt's causes that still affect the verdict, each with its `check` and `sequence`"),
 })
 
 export type EndedAttempt = z.infer<typeof attemptSchema>

@@ -20,12 +20,19 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
   disturbances: z
     .array(z.number())
     .optional()
-    .describe("of a pause or an outage: its positions in the iteration's `disturbances`, from 0"),
+    .describe("for a pause or an outage, its indexes in the iteration's `disturbances`, from 0"),
   excuse: z
     .enum(['fault', 'kill', 'return', 'overload', 'no_answer'])
     .optional()
     .describe(
-      "why no check counts it: it is the result of a `fault` that you asked for, of a `kill`, of a `return` within `rejoin`, or of the `overload` of a step. `no_answer` means that the iteration doesn't give the answer of its stage, such as a set-up, or a step outside the limit of its curve",
+      [
+        'why checks ignore this cause:',
+        '`fault`: it resulted from a fault that you asked for',
+        '`kill`: it resulted from `--kill`',
+        '`return`: it resulted from the absence of an agent that came back within `rejoin`',
+        '`overload`: it resulted from a step that overloaded the storage on purpose',
+        "`no_answer`: the stage's overall result doesn't use this iteration, such as a set-up, or a step beyond the latency limit",
+      ].join('\n  - '),
     ),
 })
 
@@ -36,12 +43,16 @@ export const checkSchema = z.object({
   causes: z
     .array(causeSchema)
     .default([])
-    .describe('why it has this result, the decisive one first; those that held are only listed if the check held'),
-  text: text.describe('its first causes as sentences for people, which may change between releases'),
-  verdict: verdictSchema.describe('what it means for the verdict; `passed` if it held or is only listed'),
+    .describe(
+      'the reasons for the result, the decisive one first. Causes in favor of the check are only listed if it held',
+    ),
+  text: text.describe('the first causes as messages, whose wording may change between releases'),
+  verdict: verdictSchema.describe(
+    "the verdict that this check implies; `passed` if it doesn't lower the run's verdict",
+  ),
   limit: z.number().optional(),
   value: z.number().optional().describe('the value that was reached; missing if it is unknown'),
-  isLowerBound: z.boolean().optional().describe('the true value is `value` or more'),
+  isLowerBound: z.boolean().optional().describe('true if the real value may be higher than `value`'),
   unit: unitSchema.optional(),
   agents: z.array(text).optional().describe('agents that it is about; missing if it is about all'),
 })

@@ -14,25 +14,26 @@ export const EXPECTATION: CheckRule = { claim: 'the limit is met', broken: 'not_
 
 export const CHECKS = {
   complete: {
-    claim: "every agent's work is in the result, and the result folder is whole",
+    claim: "the results include every agent's work, and no result file is missing or damaged",
     broken: 'doubtful',
     unchecked: 'unfinished',
   },
   reached_storage: {
     ...condition,
     claim:
-      'reads came from the storage and synced writes went there: not from a cache, holes, or a file system in memory',
+      'reads and synced writes reached the storage, rather than a cache, holes in files, or a file system in memory',
   },
   client_had_room: {
     ...condition,
-    claim: 'no agent was held back by its threads, the CPUs that it may use, or its CPU quota',
+    claim: 'no agent was limited by its threads, its CPUs or its CPU quota',
   },
   in_step: { ...condition, claim: "the agents' loads overlapped, so their rates may be added" },
   no_errors: { ...condition, claim: 'no operation failed' },
   no_pause: {
     ...condition,
     unchecked: 'doubtful',
-    claim: 'the storage never stood still for more than a second, in whole or, except with fio, in part',
+    claim:
+      'the storage never stalled for more than a second, either completely or for some objects. With fio, only complete stalls are checked',
   },
   rate_reached: { ...condition, claim: 'the agents reached the fixed rate of the plan' },
   within_limit: {

@@ -28,7 +28,7 @@ export const commandFields = {
     )
     .default([])
     .describe(
-      'commands of `during`: where and when each ran, for how long, and why it failed; rate and highest p99 of a sample `before` and `after` it, up to the neighbouring commands',
+      'the commands of `during`: where and when each ran, for how long, and why it failed. `before` and `after` have the rate and the highest sampled p99 since the previous command and until the next',
     ),
   recoveries: z
     .array(
@@ -36,6 +36,6 @@ export const commandFields = {
     )
     .optional()
     .describe(
-      'for each command: the time until the load was [back at its level](pauses.md#thresholds); null without a level before it or samples after it; `isOpen`: the stage ended first; `sampleMs`: the length of the samples, if that is 2 s or more',
+      'the time that the load needed to [recover](pauses.md#thresholds) after each command; null if too little load ran before or after it. `isOpen` is true if the stage ended first. `sampleMs` gives the resolution, if that is 2 s or coarser',
     ),
 }

@@ -71,7 +71,8 @@ const COMMON_METRICS = {
   },
   first_byte: {
     title: 'time to first byte',
-    description: 'median time to the first byte of an answer from object storage; without an operation, that of gets',
+    description:
+      'median time to the first byte of a response from object storage. It refers to gets unless you name an operation',
     unit: 'us',
     better: 'lower',
     ofStage: ({ firstByte }, op) => firstByte.find((one) => one.op === op)?.p50Us,
@@ -109,7 +110,7 @@ const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest pause or outage: a time in which all operations of one kind, or those on some objects, waited or failed; unknown if operations still fail or hang at the end, or if the stage may hide a longer one',
+      'longest time in which all operations of one type, or all on some objects, hung or failed. It is unknown if operations still fail or hang at the end, or if a longer pause may have gone unnoticed',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -141,7 +142,7 @@ const PAUSE_METRICS = {
   recovery: {
     title: 'recovery',
     description:
-      'longest recovery after a `during` command: the time until the rate and the p99 are back at their earlier level, and stay there',
+      'longest time after a `during` command until the rate and the p99 return to their earlier level and stay there',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -171,7 +172,7 @@ export const METRICS = {
   // It compares steps, so no iteration has a value.
   efficiency: {
     title: 'efficiency',
-    description: 'lowest efficiency among the steps of `steps: { agents }`; only for `expect`',
+    description: 'lowest scaling efficiency of any step of `steps: { agents }`; only for `expect`',
     unit: '%',
     better: 'higher',
     isSecondary: true,

@@ -13,17 +13,21 @@ export const pauseFields = {
   pauses: z
     .array(span)
     .default([])
-    .describe('its [pauses](pauses.md#the-timeline), from the start of the stage; `isOpen`: the stage ended first'),
+    .describe(
+      'the [pauses](pauses.md#the-timeline), timed from the start of the stage. `isOpen` is true if the stage ended during the pause',
+    ),
   longestPauseMs: number
     .default(0)
-    .describe('the longest of `pauses`; 0 without one. The metric `pause` also counts outages'),
+    .describe('length of the longest pause, or 0. Unlike the metric `pause`, it ignores outages'),
   partialOutages: z
     .array(span.extend({ hasHung: z.boolean() }))
     .optional()
-    .describe('the same for outages, with `hasHung`'),
+    .describe(
+      'the outages, in which only some operations failed or hung. They have the fields of `pauses`, and `hasHung`',
+    ),
   longestOutageMs: number
     .optional()
-    .describe("the longest of `partialOutages`; 0 without one; missing if the stage doesn't look for them"),
+    .describe("length of the longest outage, or 0; missing if the stage doesn't look for outages"),
 }
 
 /** "8.1": pauses are measured to about a tenth of a second. */

@@ -26,21 +26,21 @@ export const figuresSchema = z.object({
     .string()
     .max(20)
     .describe(
-      'the `op` of a workload entry; fio has `read`, `write`, `trim`, `sync`, or what an engine without data does',
+      'name of the operation. For fio, it is `read`, `write`, `trim`, `sync`, or the operation of an engine that transfers no data',
     ),
   count: number.describe('operations that succeeded'),
-  bytes: number.describe('bytes transferred by them'),
-  errors: number.describe('failed operations; not in rates, and only in latencies if they had no answer'),
+  bytes: number.describe('bytes that the successful operations transferred'),
+  errors: number.describe(
+    'failed operations. Rates exclude them, and latencies only include those that got no response',
+  ),
   unanswered: number
     .optional()
     .describe(
-      'operations that timed out or still waited at the end, also those that were due and never sent, or in the last edition of a lost process',
+      'operations that timed out, or were still waiting when the stage ended or their agent was lost. This includes operations that were due but never sent',
     ),
   opsPerSecond: number.describe('`count` / `seconds` of the stage'),
   mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
-  names: number
-    .optional()
-    .describe('only of `list` and `versions`: the names that they have found; unknown up to format 6'),
+  names: number.optional().describe('number of names that `list` or `versions` found; since format 7'),
   namesPerSecond: number.optional().describe('`names` / `seconds`'),
   namesPerListing: number.optional().describe('`names` / `count`'),
   meanUs: number.describe('exact mean latency'),
@@ -71,60 +71,73 @@ const done = z.object({ seconds: number, ops: number, bytes: number })
 
 /** How results were measured. Folders of format 1 may not have these. */
 const measured = {
-  warmup: warmup.optional().describe('operations during the warm-up; of the results, only perf_log.tsv includes them'),
+  warmup: warmup
+    .optional()
+    .describe('operations during the warm-up. Of the other results, only perf_log.tsv includes them'),
   latencyFrom: z
     .enum(['start', 'intended_start'])
     .optional()
-    .describe('`start`, or `intended_start` with a fixed rate'),
-  clockReadNs: number.optional().describe('time to read the clock, ns; part of each latency'),
+    .describe('where latencies begin: at the `start`, or with a fixed rate at the `intended_start`'),
+  clockReadNs: number.optional().describe('time needed to read the clock, which each latency includes'),
   lanes: number.optional(),
-  jobs: number.optional().describe('jobs that shared the lanes; missing in a stage without jobs'),
+  jobs: number.optional().describe('number of jobs that shared the lanes; missing in a stage without jobs'),
   threads: z.enum(['own', 'shared']).optional().describe('whether lanes had their `own` threads or `shared` ones'),
   requestThreads: number.optional().describe('threads that sent the requests; only on object storage'),
   busyShare: number.optional().describe('share of the time that lanes spent in operations'),
   turnShare: number
     .optional()
     .describe('share of the time that lanes waited for their next operation; not part of any latency'),
-  laneOpsMin: number.optional().describe('fewest and most operations of a lane'),
-  laneOpsMax: number.optional().describe('fewest and most operations of a lane'),
+  laneOpsMin: number.optional().describe('lowest and highest number of operations of any lane'),
+  laneOpsMax: number.optional().describe('lowest and highest number of operations of any lane'),
   lagMs: number.optional().describe('longest delay of an operation after its intended start'),
   timedOut: number.optional().describe('operations that took longer than `op_timeout`; they are among the errors'),
-  hungMs: number.optional().describe('if every lane still waited long after the end: the shortest of these waits'),
+  hungMs: number
+    .optional()
+    .describe("the shortest wait of any lane, if all lanes were still waiting long after the stage's end"),
   stalledMs: number.optional().describe('time for which the agent was suspended or got no CPU'),
-  firstDone: done.optional().describe('what all lanes had done when the first and the last one ended'),
-  lastDone: done.optional().describe('what all lanes had done when the first and the last one ended'),
+  firstDone: done
+    .optional()
+    .describe("the agent's totals when its first lane finished, and when its last lane finished"),
+  lastDone: done
+    .optional()
+    .describe("the agent's totals when its first lane finished, and when its last lane finished"),
 }
 
 export const agentSchema = z.object({
   name: text,
   status: z.enum(['ok', 'failed']).describe('`ok` or `failed`'),
-  reason: text.describe('why it failed'),
+  reason: text.describe('why the agent failed'),
   code: text.optional().describe('the [code](troubleshooting.md) of that reason'),
-  cause: text.optional().describe('the code of the error behind it, such as `ENOSPC`'),
-  late: z.boolean().describe('it finished after the barrier was released'),
-  partial: z.boolean().default(false).describe('it was stopped or lost before the end, and no successor continued'),
+  cause: text.optional().describe('the code of the underlying error, such as `ENOSPC`'),
+  late: z.boolean().describe('true if the agent finished after the barrier was released'),
+  partial: z
+    .boolean()
+    .default(false)
+    .describe('true if the agent was stopped or lost before the end, and no new process continued its work'),
   startedAt: number.describe("Unix time in ms by the agent's clock"),
   endedAt: number.describe("Unix time in ms by the agent's clock"),
-  offsetMs: number.default(0).describe("add this to get the leader's clock"),
+  offsetMs: number.default(0).describe("add this to the agent's times to get the leader's clock"),
   isOffsetUnknown: z
     .boolean()
     .optional()
-    .describe("its clock wasn't compared with the leader's, so `offsetMs` is only assumed"),
-  seconds: number.describe('measured time, without warm-up, waiting and absences; its own rates are based on it'),
+    .describe("true if the agent's clock wasn't compared with the leader's, so `offsetMs` is a guess"),
+  seconds: number.describe(
+    "the agent's measured time, without warm-up, waiting and absences. Its rates are based on this time",
+  ),
   parts: z
     .array(z.object({ name: text, afterMs: number, ms: number }))
     .optional()
-    .describe('for each section of a fio job: when its measured time began after `startedAt`, and how long it was'),
+    .describe('the start (relative to `startedAt`) and length of the measured time of each fio section'),
   waitedMs: number
     .nullable()
     .default(null)
-    .describe('from the end of its work to the start of the next stage; null if there was none'),
+    .describe("time from the end of the agent's work to the start of the next stage; null if none followed"),
   ops: z.array(figuresSchema),
   warnings: z.array(text).describe('problems that make the results doubtful'),
   errors: z.array(z.object({ message: text, count: number })).describe('an example of each kind of error'),
   lateByMs: number
     .optional()
-    .describe('if it came back during the iteration: its last process began this long after `startedAt`'),
+    .describe("how long after `startedAt` the agent's last process began, if it came back during the iteration"),
   processes: z
     .array(
       z.object({
@@ -137,35 +150,48 @@ export const agentSchema = z.object({
     )
     .optional()
     .describe(
-      'if it was lost, stopped or restarted: the time of each process whose work this row contains, after `startedAt`. Without `isFinal`, that is its last [edition](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`. With `mayHaveReadHoles`, it was lost before it could search its files for holes',
+      "when each process of a lost, stopped or restarted agent worked, relative to `startedAt`. If `isFinal` is false, the figures are the process's last [partial results](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`. `mayHaveReadHoles` means that it was lost before it could check its files for holes",
     ),
-  kept: z.array(number).optional().describe('if a prepare has found objects and kept them: how many of each set'),
-  retries: number.optional().describe('attempts that failed and were repeated, with those of the warm-up'),
-  exitCode: number.nullable().describe('of a custom command'),
+  kept: z.array(number).optional().describe('how many existing objects a prepare stage kept, for each set of objects'),
+  retries: number.optional().describe('attempts that failed and were retried, including the warm-up'),
+  exitCode: number.nullable().describe('exit code of a custom command'),
   cpu: z
     .object({ host: number.nullable(), process: number.nullable() })
     .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
-  room: roomSchema.optional().describe('the evidence of [client_had_room](checks.md#client_had_room)'),
-  reach: reachSchema.optional().describe('the evidence of [reached_storage](checks.md#reached_storage)'),
+  room: roomSchema
+    .optional()
+    .describe('the measurements behind the check [client_had_room](checks.md#client_had_room)'),
+  reach: reachSchema
+    .optional()
+    .describe('the measurements behind the check [reached_storage](checks.md#reached_storage)'),
   touches: z
     .array(touchSchema)
     .optional()
     .describe(
-      'which files it used, and how often: the evidence for [reads from a cache](acceptance.md#reads-from-a-cache)',
+      'which files the agent used, and how often. Acceptance records use this to detect [reads from a cache](acceptance.md#reads-from-a-cache)',
     ),
-  network: networkSchema.optional().describe('the [interface](slow-hosts.md#links) that led to the storage'),
-  nfs: nfsSchema.optional().describe('only on NFS: requests, their total ms in the client and on the way, and repeats'),
-  tls: tlsSchema.optional().describe('only with [TLS](object-storage.md#tls): what its connections used'),
-  hadHugePages: z.boolean().optional().describe('only for large [direct](plan.md#direct-io) blocks on a local disk'),
-  endpoints: z.array(endpoint).optional().describe("its share of the stage's `endpoints`"),
-  hasEndpointsAlike: z.boolean().optional().describe('each of them got the same mix of operations'),
+  network: networkSchema.optional().describe('the [network interface](slow-hosts.md#links) that led to the storage'),
+  nfs: nfsSchema
+    .optional()
+    .describe('the number of NFS requests and retransmissions, and their total queue and round-trip times'),
+  tls: tlsSchema
+    .optional()
+    .describe("the [TLS](object-storage.md#tls) versions and ciphers of the agent's connections"),
+  hadHugePages: z
+    .boolean()
+    .optional()
+    .describe(
+      'whether the buffers were in huge pages; only for large [direct](plan.md#direct-io) blocks on a local disk',
+    ),
+  endpoints: z.array(endpoint).optional().describe("the agent's own figures for each endpoint"),
+  hasEndpointsAlike: z.boolean().optional().describe('true if all endpoints got the same mix of operations'),
   addresses: z
     .array(endpoint.extend({ address: text.optional(), request: text.optional() }))
     .optional()
     .describe(
-      'the same by `address` and kind of `request`, if a name has several; with warm-up and retries. `connect` has the turns that a dead address missed',
+      'figures for each IP `address` and type of `request`, if a server name has several addresses. They include warm-up and retries. The type `connect` counts requests that had to skip a dead address',
     ),
-  limits: z.array(text).default([]).describe('what limited the speed other than the storage'),
+  limits: z.array(text).default([]).describe('messages about bottlenecks other than the storage'),
   ...measured,
 })
 
@@ -198,19 +224,23 @@ const failures = z
 /** The fields before those of the kinds. */
 export const firstFields = {
   sequence: number.describe('position in the plan, from 1'),
-  name: text.describe('name of the stage, with the number or the value of its iteration'),
+  name: text.describe("name of the stage, plus the iteration's number or step value"),
   type: text.default(''),
   policy: z.enum(['all_or_nothing', 'majority', 'best_effort']),
   outcome: z
     .enum(['complete', 'degraded', 'failed', 'aborted'])
     .describe('`complete`, `failed`, `aborted`, or `degraded` if operations failed or work is missing'),
-  skipped: text.default('').describe('why this step of a load curve, or this round, was left out; empty if it ran'),
+  skipped: text
+    .default('')
+    .describe('why this step of a load curve, or this round of `until_steady`, was skipped; empty if it ran'),
   ioRate: number
     .optional()
-    .describe('with `io_rate: auto`: the rate of this step, per agent, in ops/s or in the unit of the search'),
-  unilateral: z.boolean().describe('released by this peer alone, without a quorum'),
-  leader: text.describe('leader that released it'),
-  term: number.describe('term of that leader'),
+    .describe(
+      "the rate per agent that `io_rate: auto` chose for this step, in ops/s or in the unit of the plan's `io_rate`",
+    ),
+  unilateral: z.boolean().describe('true if this peer passed the barrier alone, without a quorum'),
+  leader: text.describe('the leader that released the barrier'),
+  term: number.describe('number of the election that this leader won'),
   members: names.describe('agents that took part'),
   counted: names.describe('agents whose whole work is in the results'),
   partial: names
@@ -218,33 +248,37 @@ export const firstFields = {
     .describe(
       'agents that were stopped, lost or restarted during the iteration; the work that they did is in the results',
     ),
-  missing: names.describe('members whose work is not in the results'),
+  missing: names.describe('agents that took part, but whose work is not in the results'),
   absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
-  killed: names.optional().describe('agents that `--kill` ended at its barrier'),
+  killed: names.optional().describe('agents that `--kill` ended at this barrier'),
   excluded: z
     .array(z.object({ name: text, reason: text, isBackInTime: z.boolean().optional() }))
     .describe(
-      'processes that were replaced (with `isBackInTime`), or excluded at its barrier: `dead`, `failed`, `straggler` or `left`',
+      'agents that were excluded at this barrier, with the reason `dead`, `failed`, `straggler` or `left`. It also lists processes that a restart replaced, with `isBackInTime`',
     ),
-  madeUp: names.optional().describe('excluded agents whose share of a prepare or a cleanup the others have finished'),
-  returned: names.optional().describe('lost agents that were admitted again during it'),
-  seconds: number.describe('measured time of the slowest agent, with its absences; all total rates are based on it'),
-  waitedMs: number.describe('time from the first ready agent to the release; not included in other results'),
+  madeUp: names.optional().describe('excluded agents whose prepare or cleanup work the other agents finished'),
+  returned: names.optional().describe('lost agents that rejoined during the iteration'),
+  seconds: number.describe(
+    'measured time of the slowest agent, including its absences. All total rates are based on this time',
+  ),
+  waitedMs: number.describe('how long the first agent waited at the barrier; not included in other results'),
   startSpreadMs: number
     .nullable()
     .default(null)
-    .describe('time between the first and the last start; null for one agent'),
+    .describe("time between the first and the last agent's start; null for one agent"),
   outages: z
     .array(z.object({ agent: text, from: number, until: number }))
     .default([])
     .describe(
-      "agents that were cut off from the others, and when: Unix time in ms by the leader's clock; up to their report",
+      "which agents were cut off from the others before they reported, and when (Unix time in ms on the leader's clock)",
     ),
   ops: z.array(figuresSchema).describe('results by operation, all agents together'),
   allWorking: z
     .object({ seconds: number, opsPerSecond: number, mibPerSecond: number })
     .optional()
-    .describe('if agents finished at different times: the time in which all worked, and their rate in it'),
+    .describe(
+      'the time in which all agents were working, and their rate in that time; only if they finished at different times',
+    ),
   fromDevice: number
     .nullable()
     .default(null)
@@ -255,16 +289,16 @@ export const firstFields = {
     .describe('share of the data written that had reached the storage when the stage ended; null if unknown'),
   toDeviceMax: number
     .optional()
-    .describe('the most that `toDevice` can be, if result folders on the same device leave it unknown'),
+    .describe('upper bound of `toDevice`, if writes to result folders on the same device hide its exact value'),
   fromServer: z
     .record(z.string().max(20), number)
     .optional()
-    .describe('only on NFS and SMB: requests to the server for each `stat`, `list` and `setattr`, 0 to 1'),
+    .describe('share of the `stat`, `list` and `setattr` operations that reached the server; only on NFS and SMB'),
   endpoints: z
     .array(endpoint)
     .default([])
     .describe(
-      'operations and their latencies (µs) by endpoint, if the plan has several; since format 7 without the wait for a lane',
+      'operations and latencies (µs) for each endpoint, if there are several. Since format 7, these latencies exclude the wait for a lane',
     ),
   firstByte: z
     .array(z.object({ op: z.string().max(20), ...times.shape }))
@@ -285,7 +319,7 @@ export const firstFields = {
     .nullable()
     .default(null)
     .describe(
-      'with `until_steady`, in the last round: rounds so far, how many were compared, whether their rate was steady',
+      'the number of rounds, how many were compared, and whether their rate was steady; only in the last round of `until_steady`',
     ),
   repeated: z
     .object({
@@ -295,16 +329,13 @@ export const firstFields = {
     .nullable()
     .default(null)
     .describe(
-      'with `repeat` or `until_steady`, in the last run: median and range of all runs, or of the rounds compared',
+      'median and range of all runs of `repeat`, or of the compared rounds of `until_steady`; only in the last run',
     ),
   expectations: z
     .array(expectationResultSchema)
     .default([])
-    .describe('as in `answers`; in the last run if there are several'),
-  verified: z
-    .object({ reads: number, bytes: number })
-    .optional()
-    .describe('with `verify`: the reads whose data was compared'),
+    .describe('the same as in `answers`; with several runs, only the last one has it'),
+  verified: z.object({ reads: number, bytes: number }).optional().describe('the reads whose data `verify` compared'),
   ...pauseFields,
   ...commandFields,
 }
@@ -313,12 +344,15 @@ export const firstFields = {
 export const lastFields = {
   agents: z.array(agentSchema),
   metrics: z.array(readingSchema).default([]),
-  causes: z.array(iterationCauseSchema).default([]).describe('all that was noticed in it'),
+  causes: z
+    .array(iterationCauseSchema)
+    .default([])
+    .describe('everything that Paceline [noticed](causes.md) in this iteration'),
   diagnostics: z
     .array(diagnosticSchema)
     .default([])
-    .describe('its `causes` with sentences, and with at most five pauses and five outages'),
-  notes: z.array(text).describe('sentences of the diagnostics about failures, missing work and limits'),
+    .describe('the `causes` with their messages, limited to five pauses and five outages'),
+  notes: z.array(text).describe('the messages of those `diagnostics` that are about failures, missing work and limits'),
   ...timelineFields,
 }
 

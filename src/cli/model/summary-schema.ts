@@ -47,47 +47,51 @@ const damageSchema = z.object({ file: text, problem: z.enum(['missing', 'cut sho
 
 export const absenceSchema = z.object({
   agent: text,
-  lostIn: number.describe('`sequence` of the iteration in which its process was lost'),
-  backIn: number.nullable().describe("`sequence` of the iteration in which it was admitted again; null if it wasn't"),
-  isInTime: z.boolean().describe('it came back within `rejoin`'),
-  isResumed: z.literal(true).optional().describe('it came back because the run was [resumed](#resumed)'),
-  from: number.describe("its last sign of life: Unix time in ms by the leader's clock"),
-  until: number.nullable().describe('when it worked or waited again; null if it never did'),
-  lacking: z.array(number).describe('`sequence` of each iteration that lacks its work, in whole or in part'),
+  lostIn: number.describe('`sequence` of the iteration in which the agent was lost'),
+  backIn: number.nullable().describe('`sequence` of the iteration in which the agent rejoined; null if it never did'),
+  isInTime: z.boolean().describe('true if the agent came back within `rejoin`'),
+  isResumed: z.literal(true).optional().describe('true if the agent came back because the run was [resumed](#resumed)'),
+  from: number.describe("the agent's last sign of life, as Unix time in ms on the leader's clock"),
+  until: number.nullable().describe('when the agent took part again; null if it never did'),
+  lacking: z.array(number).describe("`sequence` of each iteration that lacks some or all of the agent's work"),
 })
 
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z
-    .literal([1, 2, 3, 4, 5, 6, 7, 8, FORMAT])
-    .describe('format of the folder; later releases open all older ones'),
+  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, FORMAT]).describe('format version of the result folder'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
-  line: text.optional().describe('the line of `paceline load` as it was typed, without secrets'),
+  line: text.optional().describe('the `paceline load` command as it was typed, without secrets'),
   plan: number.describe('number of the plan in its run'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z
     .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
     .describe('how the plan ended for this peer; `running` if the peer was killed before the end'),
   verdict: verdictSchema.default('unfinished'),
-  reason: text.describe('why it did not complete'),
-  unilateral: z.boolean().describe('this peer continued or stopped alone, without a quorum'),
+  reason: text.describe('why the plan did not complete'),
+  unilateral: z.boolean().describe('true if this peer continued or stopped alone, without a quorum'),
   agents: names.describe('agents that began the run'),
-  away: z.array(absenceSchema).optional().describe('with `rejoin`: each time that an agent was [away](#away)'),
-  resumed: z.array(attemptSchema).optional().describe('if the run was [resumed](resume.md): its earlier attempts'),
-  answers: z.array(answerSchema).default([]).describe('one for each measured stage'),
+  away: z.array(absenceSchema).optional().describe('each [absence](#away) of an agent, if the plan has `rejoin`'),
+  resumed: z.array(attemptSchema).optional().describe('the earlier attempts of a [resumed](resume.md) run'),
+  answers: z
+    .array(answerSchema)
+    .default([])
+    .describe('the [overall result](results.md#the-answer-of-a-stage) of each measured stage'),
   checks: z.array(checkSchema).default([]),
   bottlenecks: z
     .array(bottleneckSchema)
     .optional()
-    .describe('only for a diagnosis: the [causes](diagnose.md) that it found'),
-  disturbances: z.array(runDisturbanceSchema).default([]).describe('the earliest first'),
-  stages: z.array(stageSchema).describe('results by [iteration](glossary.md)'),
+    .describe('the bottlenecks that [`paceline diagnose`](diagnose.md) found'),
+  disturbances: z
+    .array(runDisturbanceSchema)
+    .default([])
+    .describe('the periods in which something was wrong, earliest first'),
+  stages: z.array(stageSchema).describe('the results of each [iteration](glossary.md)'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z
     .array(z.object({ fromSequence: number, term: number, name: text }))
-    .describe('leaders, and the first barrier that each decided'),
+    .describe('each leader, with the first barrier that it decided'),
   machines: z
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .default([])
@@ -96,14 +100,14 @@ export const summarySchema = z.object({
     .array(storageSchema)
     .default([])
     .describe(
-      'file system, device and mount point of each target; since format 8 also its `settings`: `mountOptions`, `scheduler`, `readAhead`, `writeCache`',
+      'file system, device and mount point of each target. Since format 8, `settings` adds `mountOptions`, `scheduler`, `readAhead` and `writeCache`',
     ),
   outline: outlineSchema.default({ name: '', stages: [] }).describe('as in `outline.json`'),
   damaged: z
     .array(damageSchema)
     .optional()
     .describe(
-      'files that are [not whole](results.md#a-damaged-folder), each with its `problem`; only in the output of `--json`',
+      '[missing or damaged files](results.md#a-damaged-folder), each with its `problem`; only in the output of `--json`',
     ),
 })
 

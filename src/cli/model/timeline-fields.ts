@@ -11,22 +11,27 @@ const disturbanceSchema = z.object({
     .enum(['pause', 'outage', 'errors', 'slow', 'absence'])
     .describe('what was wrong: see [the timeline](pauses.md#the-timeline)'),
   agents: z.array(text).describe('agents that saw it, or that were absent'),
-  op: text.nullable().describe('the operation of a pause or an outage; otherwise null'),
-  fromMs: number.describe("its start, ms after the start of its iteration's load"),
+  op: text.nullable().describe('the operation that a pause or an outage affected; otherwise null'),
+  fromMs: number.describe("its start, in ms after the iteration's load began"),
   ms: number.describe('its length'),
-  isOpen: z.boolean().describe('it had not ended when the iteration did, so `ms` is a lower bound'),
+  isOpen: z.boolean().describe('true if it was still going on when the iteration ended, so `ms` is a lower bound'),
   failed: number
     .optional()
-    .describe('of errors: failed operations; a failed read that a write waited for counts twice'),
-  hasHung: z.boolean().optional().describe('of an outage: one operation got no answer'),
-  hasTimedOut: z.boolean().optional().describe('`op_timeout` ended it, so the storage may have been back earlier'),
-  fault: text.optional().describe('name of the fault in whose window it lies; missing if there is none'),
+    .describe(
+      'for the kind `errors`, the number of failed operations. A failed read counts twice if a write was waiting for it',
+    ),
+  hasHung: z.boolean().optional().describe('true if an operation got no response during an outage'),
+  hasTimedOut: z
+    .boolean()
+    .optional()
+    .describe('true if `op_timeout` ended it, so the storage may have recovered earlier'),
+  fault: text.optional().describe('name of the fault in whose [window](pauses.md#windows) it happened, if any'),
 })
 
 export const runDisturbanceSchema = z.object({
   sequence: number.describe('`sequence` of its iteration'),
   ...disturbanceSchema.shape,
-  isResult: z.boolean().describe('a fault that you asked for excuses it'),
+  isResult: z.boolean().describe("true if a fault that you asked for explains it, so it doesn't lower the verdict"),
 })
 
 const windowSchema = z.object({
@@ -58,19 +63,19 @@ export const timelineFields = {
     .array(disturbanceSchema)
     .optional()
     .describe(
-      'the [disturbances](#disturbances) of its load; `pauses`, `partialOutages` and `recoveries` show parts of them',
+      "the iteration's [disturbances](#disturbances). `pauses`, `partialOutages` and `recoveries` are extracts of this list",
     ),
   windows: z
     .array(windowSchema)
     .optional()
     .describe(
-      'for each command, and each agent that came back within `rejoin`: the [time that this fault excuses](pauses.md#the-rules), ms; `untilMs` is null if the storage never recovered; `lateMs`: how long after its end a command acted',
+      "the [periods in which errors are expected](pauses.md#the-rules), in ms: one for each command, and for each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered. `lateMs` is the delay between a command's end and its effect",
     ),
   unseen: z
     .array(unseenSchema)
     .optional()
     .describe(
-      'if it was released, and an agent has no final report of the whole stage: [what nobody saw](policies.md#what-nobody-saw); empty if all limits can be judged',
+      '[work that may be missing](policies.md#what-nobody-saw) because an agent has no final report for the whole stage; empty if all limits can still be judged',
     ),
   atWorst: z
     .array(
@@ -78,7 +83,7 @@ export const timelineFields = {
     )
     .optional()
     .describe(
-      'if [a fixed rate or count](policies.md#a-fixed-rate-or-count) bounds the unseen operations: the `values` of metrics if all of them failed or never ended, for the stage, an `entry` or an `agent`',
+      'worst-case `values` of the metrics, assuming that all unreported operations failed or hung. It needs [a fixed rate or count](policies.md#a-fixed-rate-or-count). Each item is for the stage, a workload `entry` or an `agent`',
     ),
   replaced: z
     .object({
@@ -87,7 +92,7 @@ export const timelineFields = {
     })
     .optional()
     .describe(
-      'only if processes were lost in its load. Its `mayHideMs` is the longest pause that their loss may hide, or null if that is unknown. Its `ops` lists their operations in format 5, and is empty from format 6 on, where the totals include them',
+      "only present if an agent's process was lost during the load. `mayHideMs` is the longest pause that could have gone unnoticed, or null if unknown. `ops` is only filled in format 5, whose totals omit the lost operations",
     ),
 }
 

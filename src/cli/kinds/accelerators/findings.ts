@@ -20,7 +20,9 @@ const fields = {
   accelerators: z
     .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
     .optional()
-    .describe('with [`pace`](ai.md#training-reads): those of all agents, how busy they were and must be, 0 to 1'),
+    .describe(
+      'the total number of accelerators of [`pace`](ai.md#training-reads), the share of the time that they were `busy`, and the share `needed`',
+    ),
 }
 
 type Own = ValuesIn<typeof fields>
@@ -38,9 +40,15 @@ const causes = {
     severity: 'warning',
     checks: ['accelerators_fed'],
     result: 'broken',
+    when: '{count} accelerators were busy for {busy} % of the time, but needed {needed} %',
     text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
   },
-  ALL_FED: { checks: ['accelerators_fed'], result: 'held', text: 'The storage fed {count:accelerator}' },
+  ALL_FED: {
+    checks: ['accelerators_fed'],
+    result: 'held',
+    when: 'The storage kept {count} accelerators busy enough',
+    text: 'The storage fed {count:accelerator}',
+  },
 } as const
 
 const causeOf = causeMakerOf<typeof causes>()
@@ -51,7 +59,7 @@ export const accelerators = {
   metrics: {
     accelerators: {
       title: 'accelerators fed',
-      description: 'number of accelerators if they were as busy as `pace` needs, else 0',
+      description: 'number of accelerators, or 0 if they were less busy than `pace` requires',
       unit: 'count',
       better: 'higher',
       isRate: true,
@@ -72,7 +80,7 @@ export const accelerators = {
   },
   checks: {
     accelerators_fed: {
-      claim: 'the accelerators were as busy as `pace` needs',
+      claim: 'the accelerators were as busy as `pace` requires',
       broken: 'doubtful',
       unchecked: 'doubtful',
     },

@@ -29,7 +29,7 @@ const fields = {
     })
     .optional()
     .describe(
-      'of a [checkpoint](ai.md#checkpoints): parts that were written or read, the time of the slowest rank, and its agent',
+      'how many parts of a [checkpoint](ai.md#checkpoints) were written or read, and the time and agent of the slowest rank',
     ),
 }
 
@@ -41,6 +41,7 @@ const causes = {
     ...failure,
     checks: ['whole_checkpoints'],
     result: 'broken',
+    when: 'Only {parts} of {ranks} parts of the checkpoint were saved or read',
     text: 'The checkpoint is incomplete: only {parts} of {ranks} parts were {done}',
   },
 

@@ -89,13 +89,11 @@ const seenSchema = integritySchema
   .extend({ lost: number.exactOptional(), diverged: number.exactOptional() })
 
 const fields = {
-  integrity: integritySchema
-    .optional()
-    .describe('in the audit of an integrity stage; see [failover tests](failover.md)'),
+  integrity: integritySchema.optional().describe('the findings of the audit of a [failover test](failover.md)'),
   seenInLoad: seenSchema
     .optional()
     .describe(
-      'in the load of an integrity stage, if reads were corrupt or stale, or objects were missing for longer than `settle`; its audit includes them',
+      "corrupt reads, stale reads, and objects that were missing for longer than `settle` during the load of an integrity stage. The audit's findings include them",
     ),
 }
 
@@ -121,6 +119,7 @@ const causes = {
     ...failure,
     checks: ['no_loss'],
     result: 'broken',
+    when: '{count} objects lost writes that the storage had acknowledged',
     text: '{least}{count:object} lost what the storage had acknowledged{writes}{example}',
     phrases: (values: Example & Partial<LostWrites>) => ({
       least: values.mayHaveLostMore ? 'At least ' : '',
@@ -132,6 +131,7 @@ const causes = {
     ...failure,
     checks: ['no_corruption'],
     result: 'broken',
+    when: '{count} objects returned corrupt data',
     text: '{count:object} returned corrupt data{example}',
     phrases: suchAs,
   },
@@ -139,6 +139,7 @@ const causes = {
     ...failure,
     checks: DATA_CHECKS,
     result: 'broken',
+    when: '{count} objects were wrong through some endpoints or agents, but correct through others',
     text: '{count:object} read wrong through some endpoints or agents, and right through others{example}',
     phrases: suchAs,
     advice: 'Check the replicas and the caches of the mounts. If they may lag for longer, raise settle',
@@ -146,6 +147,7 @@ const causes = {
   UNCHECKED: {
     ...unsure,
     effect: 'failed',
+    when: "The audit couldn't check {count} objects: {reason}",
     text: NOT_READ,
     phrases: suchAs,
     advice: 'Run "paceline verify" on the result folder while the storage can be read',
@@ -159,25 +161,30 @@ const causes = {
   WRITER_UNFINISHED: {
     ...unsure,
     verdict: 'doubtful',
+    when: "{agents} didn't finish, so only its writes up to {until} were audited",
     text: '{agents} did not finish: its writes up to {until} were audited',
   },
   WRITER_RETURNED: {
     severity: 'note',
     explainedBy: ['no_loss'],
+    when: '{agents} came back, and its writes up to {until} were audited. Writes in its last 10 ms are unknown',
     text: '{agents} came back, and its writes up to {until} were audited. Nobody heard of writes in its last 10 ms',
   },
   OWN_STORAGE: {
     severity: 'note',
+    when: 'No other agent can access the objects that {agents} wrote, so it reads them back itself',
     text: 'No other agent reaches the objects of {agents}, so only their writer reads them',
     advice: 'If the storage should be shared, check the mounts',
   },
   WRITER_BEHIND: {
     ...unsure,
+    when: "{agents} didn't finish, and may have many unaudited writes after {until}",
     text: '{agents} did not finish, and may have written much more after {until}: those writes were not audited',
     advice: 'Run "paceline verify" on several result folders of the run, best with that of this agent',
   },
   WRITER_UNHEARD: {
     ...unsure,
+    when: "{agents} never reported its writes, so they weren't audited",
     text: 'Nothing was heard of {agents}, so its writes were not audited',
     advice: 'Run "paceline verify" with the result folder of this agent too. If that folder is gone, repeat the test',
   },
@@ -195,7 +202,11 @@ const causes = {
   },
   NONE_LOST: { checks: ['no_loss'], result: 'held', text: 'No object was missing or too old' },
   NONE_CORRUPT: { checks: ['no_corruption'], result: 'held', text: 'No object that was found is corrupt' },
-  ONLY_RESTART_UNKNOWN: { ...held, text: 'Only the last 10 ms before the restart of {writers} are unknown' },
+  ONLY_RESTART_UNKNOWN: {
+    ...held,
+    when: 'Only the writes in the last 10 ms before {writers} restarted are unknown',
+    text: 'Only the last 10 ms before the restart of {writers} are unknown',
+  },
   NOTHING_ACKNOWLEDGED: {
     ...open,
     text: 'The storage acknowledged no write, so there was nothing to read back',
@@ -204,12 +215,26 @@ const causes = {
   AUDIT_MISSING: noAudit,
   AUDIT_NOT_REACHED: { ...noAudit, verdict: 'unfinished', when: 'The run ended before an audit had results' },
   // Those of `paceline verify`.
-  STILL_UNCHECKED: { ...open, text: NOT_READ, phrases: suchAs },
-  LOAD_UNHEARD: { ...open, text: 'This folder knows of none of its writes, so they were not checked' },
-  OVERWRITTEN: { ...open, text: "Stage {stage} has written to its device since, so its objects can't be checked" },
+  STILL_UNCHECKED: {
+    ...open,
+    when: "`paceline verify` couldn't check {count} objects: {reason}",
+    text: NOT_READ,
+    phrases: suchAs,
+  },
+  LOAD_UNHEARD: {
+    ...open,
+    when: "The result folder has no record of the stage's writes for `paceline verify` to check",
+    text: 'This folder knows of none of its writes, so they were not checked',
+  },
+  OVERWRITTEN: {
+    ...open,
+    when: "The later stage {stage} wrote to the same device, so the objects can't be checked",
+    text: "Stage {stage} has written to its device since, so its objects can't be checked",
+  },
   WRITERS_UNKNOWN: {
     ...open,
     verdict: 'doubtful',
+    when: "decisions.jsonl doesn't say which agents wrote, so `paceline verify` may have missed some writers",
     text: "decisions.jsonl doesn't say which agents wrote, so some may be missing",
     advice: 'Copy the whole result folder',
   },
@@ -223,7 +248,8 @@ export const integrity = {
   metrics: {
     stale: {
       title: 'stale data',
-      description: 'longest time for which a read returned old data after its reader had heard of a newer version',
+      description:
+        'longest time for which reads still returned old data after the reader had learned of a newer version',
       unit: 's',
       better: 'lower',
       takesWorst: true,

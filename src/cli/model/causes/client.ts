@@ -41,12 +41,14 @@ export const CLIENT_CAUSES = {
   CLIENT_SATURATED: {
     ...client.broken,
     direction: 'worse',
+    when: "The client's CPUs were saturated",
     text: `The client's CPUs were saturated, ${FASTER}`,
     advice: 'Use more hosts, or stop other programs on them',
   },
   CLIENT_CONFINED: {
     ...client.broken,
     direction: 'worse',
+    when: "The client may use only {cpus} of the host's {hostCpus} CPUs, and saturated them",
     text: `The client may use only {cpus} of {hostCpus:CPU}, and had no time to spare there, ${FASTER}`,
     advice: 'Give it more CPUs (taskset, cpuset, srun --cpus-per-task)',
   },
@@ -56,20 +58,33 @@ export const CLIENT_CAUSES = {
   LOAD_MAY_BE_LIGHTER: {
     ...client.broken,
     direction: 'either',
+    when: 'A busy client may have generated less load than planned (only in acceptance records)',
     text: 'A busy client may make less load than planned, so this figure may also be too good',
     advice: 'For a latency, use one lane or an io_rate',
   },
-  ROOM_NOT_REPORTED: roomUnknown(
-    'these results come from a command or an older release, and lack its CPU limits',
-    'Measure again with a workload',
-  ),
-  TOO_SHORT_FOR_CPU: roomUnknown('the stage took less than {seconds} s', 'Make it longer'),
-  CPU_UNREADABLE: roomUnknown("the agent can't read /proc/stat", 'Run it on Linux, and on Deno with -A'),
-  QUOTA_UNREADABLE: roomUnknown("the agent can't read the CPU quota of its control group", 'Mount /sys/fs/cgroup'),
-  THREADS_UNSEEN: roomUnknown(
-    "the agent's runtime doesn't say how busy its threads are",
-    'Run it on Node or a newer Deno',
-  ),
+  ROOM_NOT_REPORTED: {
+    ...roomUnknown(
+      'these results come from a command or an older release, and lack its CPU limits',
+      'Measure again with a workload',
+    ),
+    when: 'The results come from a command or an older release, and lack CPU limits',
+  },
+  TOO_SHORT_FOR_CPU: {
+    ...roomUnknown('the stage took less than {seconds} s', 'Make it longer'),
+    when: 'The stage took less than {seconds} s',
+  },
+  CPU_UNREADABLE: {
+    ...roomUnknown("the agent can't read /proc/stat", 'Run it on Linux, and on Deno with -A'),
+    when: "The agent can't read /proc/stat",
+  },
+  QUOTA_UNREADABLE: {
+    ...roomUnknown("the agent can't read the CPU quota of its control group", 'Mount /sys/fs/cgroup'),
+    when: "The agent can't read its cgroup's CPU quota",
+  },
+  THREADS_UNSEEN: {
+    ...roomUnknown("the agent's runtime doesn't say how busy its threads are", 'Run it on Node or a newer Deno'),
+    when: "The agent's runtime doesn't report how busy its threads are",
+  },
 
   // An agent's own sentence says "this agent".
   STALLED: { ...IO_CAUSES.STALLED, text: '{agents} {was} stalled for {seconds} s (suspended or starved of CPU)' },

@@ -19,7 +19,7 @@ export const HOST_CAUSES = {
   OVERLAP_UNSURE: {
     ...inStep.unchecked,
     direction: 'none',
-    when: 'The loads are too short, or their starts too uncertain, to show that they overlapped',
+    when: 'The loads were too short, or their start times too uncertain, to prove an overlap',
     text: (values: Parameters<typeof overlap>[0]) =>
       `${overlap(values)}. That doesn't show that they worked together: let the load run longer`,
   },
@@ -36,11 +36,13 @@ export const HOST_CAUSES = {
     checks: ['in_step'],
     result: 'broken',
     direction: 'better',
+    when: 'Agents started up to {apart} s apart in a stage of {seconds} s',
     text: "Agents started up to {apart} s apart in a stage of {seconds} s: they didn't load the storage together all the time",
     advice: 'The sum of their rates is too high. Look for busy hosts, and for delays that differ between agents',
   },
   SLOW_AGENT: {
     severity: 'warning',
+    when: '{agents} was {percent} % slower than [a typical agent](slow-hosts.md#the-standard)',
     text: '{agents} {was} {percent} % slower than the median agent{among}',
     phrases: standardPhrase,
     tells: 'slow',
@@ -49,6 +51,7 @@ export const HOST_CAUSES = {
   },
   SLOW_AGENT_LATENCY: {
     severity: 'warning',
+    when: 'On {agents}, the {metric} latency of {op} was {ms} ms, against {usualMs} ms on a typical agent',
     text: '{agents} {was} slower than the median agent{among}: the {metric} of {op}s was {ms} ms instead of {usualMs} ms',
     phrases: standardPhrase,
     tells: 'slow',
@@ -57,6 +60,7 @@ export const HOST_CAUSES = {
   },
   SLOW_ENDPOINT: {
     severity: 'warning',
+    when: 'The p50 of {endpoint} was {ms} ms, against {usualMs} ms at the other endpoints',
     text: '{endpoint} was slower than the other endpoints: its p50 was {ms} ms instead of {usualMs} ms',
     shown: 'as_answer',
   },
@@ -67,6 +71,7 @@ export const HOST_CAUSES = {
   },
   SLOW_PATH: {
     severity: 'warning',
+    when: '{endpoint} was slow only for {agents}: its p50 was {ms} ms instead of {usualMs} ms',
     text: 'Only for {agents}, {endpoint} was slower than the other endpoints: its p50 was {ms} ms instead of {usualMs} ms',
     shown: 'as_answer',
   },
@@ -82,6 +87,7 @@ export const HOST_CAUSES = {
   },
   LINK_FULL: {
     severity: 'warning',
+    when: 'The network link of {agents} was saturated: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
     text: 'The link of {agents} was full: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
     shown: 'as_answer',
   },

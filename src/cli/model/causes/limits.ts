@@ -181,56 +181,117 @@ function bestStep(
 export const LIMIT_CAUSES = {
   LIMIT_MET: { ...expected.held, ...judged, when: 'The value is within the limit' },
   LIMIT_MISSED: { ...expected.broken, ...judged, when: 'The value is beyond the limit' },
-  RECORDED_MET: { ...expected.held, ...recorded, when: 'A folder of format 1 or 2 says that the limit was met' },
-  RECORDED_MISSED: { ...expected.broken, ...recorded, when: "A folder of format 1 or 2 says that it wasn't met" },
+  RECORDED_MET: { ...expected.held, ...recorded, when: 'A result folder of format 1 or 2 recorded it as met' },
+  RECORDED_MISSED: { ...expected.broken, ...recorded, when: 'A result folder of format 1 or 2 recorded it as missed' },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: 'this stage did not measure it: not at all, not beyond one hour (`why` is `range`), not under the planned load (`rate`), or not without a wait for a lease (`lease`)',
+    when: "the stage didn't measure this metric. Or, depending on `why`, latencies exceeded one hour (`range`), the load missed its `io_rate` (`rate`), or an agent waited for a [lease](cut-off-agents.md#leases) (`lease`)",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
-  LIMIT_NO_SUCCESS: open('no {failedOp} succeeded'),
-  LIMIT_NO_OPERATION: open('there was no {op}'),
-  LIMIT_NO_STEP: open('no step was within the limit of stop_when'),
-  LIMIT_NO_VALUE: open('{iteration} has no value for it'),
-  LIMIT_TIMED_OUT: open('operations of {iteration} timed out. Raise op_timeout'),
-  LIMIT_TOO_FINE: open('only values above {missed} are measured. Raise the limit, or limit max instead'),
-  LIMIT_OUTAGE_UNSURE: open(
-    'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
-  ),
-  LIMIT_ROUNDED: open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
-  LIMIT_STILL_OPEN: open('{iteration} ended before it was known. See the warnings, and repeat the test'),
+  LIMIT_NO_SUCCESS: { ...open('no {failedOp} succeeded'), when: 'no operation of type {failedOp} succeeded' },
+  LIMIT_NO_OPERATION: { ...open('there was no {op}'), when: 'no operation of type {op} ran' },
+  LIMIT_NO_STEP: {
+    ...open('no step was within the limit of stop_when'),
+    when: 'no step of the load curve met the latency limit in `stop_when`',
+  },
+  LIMIT_NO_VALUE: { ...open('{iteration} has no value for it'), when: '{iteration} has no value for the metric' },
+  LIMIT_TIMED_OUT: {
+    ...open('operations of {iteration} timed out. Raise op_timeout'),
+    when: 'operations of {iteration} hit `op_timeout`',
+  },
+  LIMIT_TOO_FINE: {
+    ...open('only values above {missed} are measured. Raise the limit, or limit max instead'),
+    when: 'the limit is below {missed}, the smallest value that can be measured',
+  },
+  LIMIT_OUTAGE_UNSURE: {
+    ...open(
+      'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
+    ),
+    when: 'too few operations succeeded between failures to rule out an outage of {missed}',
+  },
+  LIMIT_ROUNDED: {
+    ...open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
+    when: 'latencies were rounded up by up to {percent} %, which could change the result',
+  },
+  LIMIT_STILL_OPEN: {
+    ...open('{iteration} ended before it was known. See the warnings, and repeat the test'),
+    when: '{iteration} ended before the value was known',
+  },
   LIMIT_STILL_FAILING: open('operations still failed or hung when {iteration} ended'),
-  LIMIT_NOT_BACK: open('{iteration} ended before the load was back at its level. Let it run longer'),
-  LIMIT_NO_LEVEL: open(
-    '{iteration} has no load to compare before and after "{command}". Leave a few seconds on both sides of each command',
-  ),
+  LIMIT_NOT_BACK: {
+    ...open('{iteration} ended before the load was back at its level. Let it run longer'),
+    when: '{iteration} ended before the load had recovered',
+  },
+  LIMIT_NO_LEVEL: {
+    ...open(
+      '{iteration} has no load to compare before and after "{command}". Leave a few seconds on both sides of each command',
+    ),
+    when: '{iteration} has too little load before or after {command} to measure a recovery',
+  },
   LIMIT_NOT_RUN: open('there are no results of {iteration}'),
   LIMIT_CUT_SHORT: open('{iteration} did not run to its end'),
-  LIMIT_WORKED_ON: open('{missing} may have worked on unseen after second {from} of {iteration}'),
-  LIMIT_GAP: open('more than 2 s of the work of {missing} are missing after second {from} of {iteration}'),
-  LIMIT_ONLY_AT_END: open('{missing} had not reported this figure yet when it was lost in {iteration}'),
-  LIMIT_LACKS_SAMPLES: open('some samples of {missing} in {iteration} did not reach its witnesses'),
-  LIMIT_LEFT_OPEN: open(
-    'operations of {missing} waited or failed from second {from} of {iteration}, and nobody saw that end within the limit',
-  ),
+  LIMIT_WORKED_ON: {
+    ...open('{missing} may have worked on unseen after second {from} of {iteration}'),
+    when: 'the agent {missing} may have done unreported work after second {from} of {iteration}',
+  },
+  LIMIT_GAP: {
+    ...open('more than 2 s of the work of {missing} are missing after second {from} of {iteration}'),
+    when: 'over 2 s of the work of agent {missing} are missing after second {from} of {iteration}',
+  },
+  LIMIT_ONLY_AT_END: {
+    ...open('{missing} had not reported this figure yet when it was lost in {iteration}'),
+    when: 'the agent {missing} was lost in {iteration} before it reported this metric',
+  },
+  LIMIT_LACKS_SAMPLES: {
+    ...open('some samples of {missing} in {iteration} did not reach its witnesses'),
+    when: 'some chart samples of agent {missing} in {iteration} were lost',
+  },
+  LIMIT_LEFT_OPEN: {
+    ...open(
+      'operations of {missing} waited or failed from second {from} of {iteration}, and nobody saw that end within the limit',
+    ),
+    when: 'operations of agent {missing} hung or failed from second {from} of {iteration}, possibly for longer than the limit',
+  },
   // The next three are only in folders of format 5.
-  LIMIT_LACKS_BEGINNING: open(
-    'all agents were restarted, so the results lack the beginning of {iteration}. Add an agent that keeps running',
-  ),
-  LIMIT_UNWATCHED: open(
-    'restarts have left a part of {iteration} unwatched. Let all agents work for a few seconds before and after each restart',
-  ),
-  LIMIT_MAY_HIDE: open('an agent that was restarted may have waited or failed for up to {missed} in {iteration}'),
-  LIMIT_LACKS_AGENTS: open('the work of {missing} is missing. Repeat the test with all agents'),
-  LIMIT_IDLE: open('{idle} has no value for it in {iteration}'),
-  LIMIT_NO_SCALING: open('the step with {agents} agents has no efficiency. All steps must run, with all their agents'),
+  LIMIT_LACKS_BEGINNING: {
+    ...open(
+      'all agents were restarted, so the results lack the beginning of {iteration}. Add an agent that keeps running',
+    ),
+    when: 'all agents were restarted, so the beginning of {iteration} is missing (format 5)',
+  },
+  LIMIT_UNWATCHED: {
+    ...open(
+      'restarts have left a part of {iteration} unwatched. Let all agents work for a few seconds before and after each restart',
+    ),
+    when: 'restarts left part of {iteration} unobserved (format 5)',
+  },
+  LIMIT_MAY_HIDE: {
+    ...open('an agent that was restarted may have waited or failed for up to {missed} in {iteration}'),
+    when: 'a restart may hide a pause of up to {missed} in {iteration} (format 5)',
+  },
+  LIMIT_LACKS_AGENTS: {
+    ...open('the work of {missing} is missing. Repeat the test with all agents'),
+    when: 'the results lack the work of agent {missing}',
+  },
+  LIMIT_IDLE: {
+    ...open('{idle} has no value for it in {iteration}'),
+    when: 'the agent or workload entry {idle} has no value for the metric in {iteration}',
+  },
+  LIMIT_NO_SCALING: {
+    ...open('the step with {agents} agents has no efficiency. All steps must run, with all their agents'),
+    when: 'the efficiency with {agents} agents is unknown, because a step or an agent is missing',
+  },
 
-  BEST_STEP: { ...curve.held, when: 'This is the best step within the limit', text: bestStep },
-  NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none was within the limit', text: noStep },
+  BEST_STEP: {
+    ...curve.held,
+    when: 'A step of the load curve met the latency limit. `values` describes the best such step',
+    text: bestStep,
+  },
+  NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none met the latency limit', text: noStep },
   NO_STEP_YET: {
     ...curve.unchecked,
-    when: 'No step was within the limit, but some have no results or waited for a lease',
+    when: 'No step met the latency limit, but some have no results or waited for a [lease](cut-off-agents.md#leases)',
     text: noStep,
   },
 } as const

@@ -71,6 +71,7 @@ export const STORAGE_CAUSES = {
   NOT_MOUNTED: {
     ...storage.broken,
     direction: 'better',
+    when: "/etc/fstab lists {mountPoint}, but it isn't mounted",
     text: "/etc/fstab lists {mountPoint}, but it isn't mounted, so the file system above it was measured",
     advice: 'Mount it',
   },
@@ -83,6 +84,7 @@ export const STORAGE_CAUSES = {
   EMPTY_ON_ROOT: {
     ...storage.unchecked,
     direction: 'none',
+    when: '{folder} was an empty folder on the root file system, so a mount may be missing',
     text: 'It is unknown whether the right storage was measured, because {folder} was an empty folder on the root file system',
     advice: 'Make sure that no mount is missing there',
   },
@@ -95,14 +97,14 @@ export const STORAGE_CAUSES = {
   HOLES_READ: {
     ...storage.broken,
     direction: 'better',
-    when: 'Files have blocks that were never written',
+    when: 'The files that were read have holes (blocks that were never written)',
     text: holes,
   },
   HOLES_CACHED: {
     ...storage.broken,
     direction: 'better',
     verdict: 'passed',
-    when: 'The same, and the plan asks for the cache',
+    when: 'The files that were read have holes, but the plan allows cached reads',
     text: holes,
   },
   COMPRESSED_CACHED: {
@@ -114,6 +116,7 @@ export const STORAGE_CAUSES = {
   DIRECT_READS_SHORT: {
     ...storage.broken,
     direction: 'better',
+    when: 'Only {percent} % of the directly read data came from the storage. The files probably have holes, or the file system ignores direct I/O',
     text: 'Only {percent} % of the data read came from the storage. Direct I/O bypasses the cache, so the other blocks were probably never written, or the file system ignores direct I/O',
     advice: 'Write the files first, and check the mount options',
   },
@@ -148,23 +151,27 @@ export const STORAGE_CAUSES = {
   NAME_REQUESTS_UNCLEAR: {
     ...storage.unchecked,
     direction: 'none',
+    when: 'The {op} operations were too few to count on the file server, or other operations sent the same requests',
     text: 'It is unknown whether the {op} operations reached the file server, because they were too few, or other operations sent the same requests',
     advice: 'Measure them in a longer stage of their own',
   },
   HOLES_UNKNOWN: {
     ...storage.unchecked,
     direction: 'none',
+    when: 'The agent was lost before it could check its files for holes',
     text: 'It is unknown whether the server sent data or the zeros of holes, because the agent was lost before it had searched its files',
   },
   BUFFER_HITS_COUNTED: {
     ...storage.unchecked,
     direction: 'none',
+    when: 'The counters of {fileSystem} include small reads that its client buffer served',
     text: 'It is unknown whether small reads came from the storage, because {fileSystem} also counts those from its buffer of an open file',
     advice: 'Use direct://, or direct=1 in a fio job',
   },
   TOO_FEW_READS: {
     ...storage.unchecked,
     direction: 'none',
+    when: 'There were too few reads to judge',
     text: 'It is unknown whether reads came from the storage, because there were too few of them',
     advice: 'Make the stage longer',
   },
@@ -187,6 +194,7 @@ export const STORAGE_CAUSES = {
   TOO_FEW_WRITES: {
     ...storage.unchecked,
     direction: 'none',
+    when: "The load wrote so little that logs and results could explain the disk's traffic",
     text: 'It is unknown whether synced writes reached the storage, because logs and results on the same disk could explain so little traffic',
     advice: 'Write more than 100 KB/s on each agent',
   },
@@ -209,6 +217,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     verdict: 'passed',
     direction: 'better',
+    when: 'The latency covers writes into the page cache, but not the later sync',
     text: 'This is the latency of writes into the page cache, without the sync that followed',
     advice: 'Use "sync: true" or direct I/O; for a fio job, limit all operations, or its syncs',
   },
@@ -219,23 +228,32 @@ export const STORAGE_CAUSES = {
     when: "A promise wasn't tested between different hosts or mounts",
     text: "It wasn't tested between different hosts or mounts",
   },
-  HIDDEN_BY_FUSE: hidden(
-    'a FUSE or shared-folder mount hides that, and its program may have a cache of its own',
-    "Turn that program's cache off, and compare with the counters of the storage",
-  ),
-  HIDDEN_BY_OVERLAY: hidden("the container's own file system hides its disk", 'Measure a mounted volume'),
-  HIDDEN_BY_OWN_CACHE: hidden(
-    'this file system has a cache of its own',
-    'Use more data than the host has memory, and compare with the counters of the storage',
-  ),
-  NO_COUNTERS: hidden(
-    'an agent found no counters of the kernel for {fileSystems}',
-    'Compare with the counters of the storage',
-  ),
+  HIDDEN_BY_FUSE: {
+    ...hidden(
+      'a FUSE or shared-folder mount hides that, and its program may have a cache of its own',
+      "Turn that program's cache off, and compare with the counters of the storage",
+    ),
+    when: "A FUSE or shared-folder mount hides the storage's traffic, and may have its own cache",
+  },
+  HIDDEN_BY_OVERLAY: {
+    ...hidden("the container's own file system hides its disk", 'Measure a mounted volume'),
+    when: "The container's file system hides the disk's traffic",
+  },
+  HIDDEN_BY_OWN_CACHE: {
+    ...hidden(
+      'this file system has a cache of its own',
+      'Use more data than the host has memory, and compare with the counters of the storage',
+    ),
+    when: 'The file system has its own cache',
+  },
+  NO_COUNTERS: {
+    ...hidden('an agent found no counters of the kernel for {fileSystems}', 'Compare with the counters of the storage'),
+    when: 'An agent found no kernel counters for {fileSystems}',
+  },
   REACH_NOT_REPORTED: {
     ...storage.unchecked,
     direction: 'none',
-    when: "A prepare, a command or an older release doesn't say where the load went",
+    when: 'The results lack I/O counters, because they come from a prepare stage, a command or an older release',
     text: ({ isSetUp }: { isSetUp?: number | undefined }) =>
       isSetUp
         ? "It is unknown whether the load reached the storage, because a stage that only sets up doesn't check that"

@@ -27,7 +27,7 @@ type WorkValues = { count: number; killed: string; back: string; resumed?: strin
 export const WORK_CAUSES = {
   WORK_COUNTED: {
     ...complete.held,
-    when: 'The results have the work of all agents, except for absences after --kill or within rejoin',
+    when: 'The results have the work of all agents, except while an agent was away because of `--kill` or a restart within `rejoin`',
     text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
       `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
@@ -43,6 +43,7 @@ export const WORK_CAUSES = {
   },
   LOAD_WITHOUT_LEASE: {
     ...complete.broken,
+    when: 'The figures include time in which an agent waited for its [lease](cut-off-agents.md#leases)',
     text: "The figures include the wait for a lease, which isn't the storage's doing",
     advice: 'Check the network between the agents, and repeat the stage',
   },
@@ -50,6 +51,7 @@ export const WORK_CAUSES = {
   PLAN_NOT_COMPLETED: { ...complete.unchecked, explainedBy: ['plan_end'], text: 'The plan did not complete' },
   CONTINUED_ALONE: {
     ...complete.broken,
+    when: 'This agent lost contact with the others, so later results contain only its own work',
     text: 'This agent lost the others and continued alone: from then on, results contain only its own work',
   },
   STAGE_STOPPED: {
@@ -74,7 +76,7 @@ export const WORK_CAUSES = {
   NOT_RUN: { ...complete.unchecked, text: 'There are no results of {iteration}' },
   FOLDER_DAMAGED: {
     ...complete.unchecked,
-    when: 'Files of the result folder are not whole. Its values have the problem of each',
+    when: 'Result files are missing or damaged. `values` has the problem of each file',
     text: (files: Record<string, string>) =>
       `The result folder is incomplete: ${describeDamage(Object.entries(files).map(([file, problem]) => ({ file, problem })))}`,
     advice: 'Copy the folder again, or use the folder of another agent',
@@ -83,8 +85,16 @@ export const WORK_CAUSES = {
 
   UNSEEN_ITERATION: { ...unseen, text: 'There are no results of {iteration}' },
   UNSEEN_AGENTS: { ...unseen, text: 'The work of {count:agent} is missing', advice: 'Repeat the test with all agents' },
-  UNSEEN_BEFORE_LOSS: { ...unseen, text: 'Some checks are open for what {agents} did before the others took over' },
-  UNSEEN_REST: { ...unseen, text: 'The stage was stopped early, so some checks are open' },
+  UNSEEN_BEFORE_LOSS: {
+    ...unseen,
+    when: 'Other agents finished the work of {agents}, whose own report is missing',
+    text: 'Some checks are open for what {agents} did before the others took over',
+  },
+  UNSEEN_REST: {
+    ...unseen,
+    when: 'The stage was stopped early',
+    text: 'The stage was stopped early, so some checks are open',
+  },
   NO_AGENT_RESULTS: {
     checks: ['reached_storage', 'client_had_room'],
     result: 'unchecked',
@@ -92,14 +102,23 @@ export const WORK_CAUSES = {
     text: 'There are no results of {agent}',
   },
 
-  NOT_RELEASED: { ...afterEnd, text: 'The run ended before this stage was released' },
-  RELEASED_ALONE: { ...failure, text: 'Released without a quorum: only the work of this peer is included' },
-  ABORTED: { ...afterEnd, text: 'aborted: {reason}' },
+  NOT_RELEASED: {
+    ...afterEnd,
+    when: "The run ended before the agents passed this stage's barrier",
+    text: 'The run ended before this stage was released',
+  },
+  RELEASED_ALONE: {
+    ...failure,
+    when: 'This agent passed the barrier without a majority, so only its own work is included',
+    text: 'Released without a quorum: only the work of this peer is included',
+  },
+  ABORTED: { ...afterEnd, when: 'The plan was aborted: {reason}', text: 'aborted: {reason}' },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
   AGENT_LOST: { ...absence, text: '{agents} {was} lost' },
   SHARE_MADE_UP: {
     severity: 'warning',
     shown: 'as_answer',
+    when: 'The remaining agents finished the prepare or cleanup work of {agents}',
     text: 'The others finished the share of {agents} on their storage',
   },
   OBJECTS_NOT_PREPARED: {
@@ -107,6 +126,7 @@ export const WORK_CAUSES = {
     severity: 'error',
     verdict: 'failed',
     phrases: ({ unsure }: { unsure: number }) => ({ lacks: unsure > 0 ? 'lacks up to' : 'lacks' }),
+    when: 'Up to {count} objects are missing after the prepare stage',
     text: 'The storage {lacks} {count:object} of this prepare',
     advice: 'Run it again with --prepare-only, which keeps the objects that exist',
   },
@@ -115,48 +135,86 @@ export const WORK_CAUSES = {
   EXCLUDED_FAILED: { ...afterEnd, text: '{agents} {was} excluded because its stage failed' },
   EXCLUDED_LATE: { ...absence, text: '{agents} {was} excluded because it was too late' },
   RESULTS_LACKING: { ...afterLoss, text: "Results don't include {agents}" },
-  RESULTS_TOO_LATE: { ...absence, text: "Results don't include {agents}: too late for the barrier" },
-  AGENT_ABSENT: { ...afterLoss, text: '{agents} took no part: lost or excluded in an earlier stage' },
-  AGENT_STOPPED: { ...afterEnd, ...absence, text: 'Incomplete: {agents} {was} stopped before the end' },
+  RESULTS_TOO_LATE: {
+    ...absence,
+    when: "{agents} reached the barrier too late, so its work isn't in the results",
+    text: "Results don't include {agents}: too late for the barrier",
+  },
+  AGENT_ABSENT: {
+    ...afterLoss,
+    when: '{agents} was lost or excluded in an earlier stage',
+    text: '{agents} took no part: lost or excluded in an earlier stage',
+  },
+  AGENT_STOPPED: {
+    ...afterEnd,
+    ...absence,
+    when: '{agents} was stopped before the end',
+    text: 'Incomplete: {agents} {was} stopped before the end',
+  },
   AGENT_CAME_BACK: {
     ...afterLoss,
+    when: 'The work of {agents} is only included from its return at second {seconds}',
     text: 'The results have the work of {agents} only from {seconds} s on, after it came back',
   },
   START_MISSED: {
     ...absence,
+    when: "{agents} received the stage's start time too late, and only began at second {seconds}",
     text: '{agents} learned of the common start late, and {was} absent until second {seconds}',
     advice: 'Check the network between the agents',
   },
   MAY_HAVE_GONE_ON: {
     severity: 'warning',
+    when: '{agents} stopped responding. Its pending operations, fio or commands may have continued after this stage',
     text: '{agents} fell silent. Operations in flight, fio and commands may have gone on there after this stage',
   },
   MAY_HAVE_WORKED_ON: {
     severity: 'warning',
+    when: '{agents} stopped responding. Under `best_effort`, it may have kept working after this stage',
     text: '{agents} fell silent, and may have gone on working after this stage: best_effort holds nobody back',
   },
   AGENT_WAS_AWAY: {
     ...absence,
     merge: 'never',
+    when: 'The work of {agents} is missing from second {from} to {until}',
     text: 'The results have no work of {agents} from second {from} to {until}',
   },
   AGENT_KNOWN_UNTIL: {
     ...absence,
     merge: 'never',
+    when: 'The work of {agents} is only known up to second {seconds}',
     text: 'The results have the work of {agents} up to second {seconds}',
   },
-  AGENT_WITHOUT_FIGURES: { ...absence, text: '{agents} had reported no figures yet' },
+  AGENT_WITHOUT_FIGURES: {
+    ...absence,
+    when: "{agents} didn't finish, and had reported no figures yet",
+    text: '{agents} had reported no figures yet',
+  },
   AGENT_STOPPED_APART: {
     ...absence,
+    when: '{agents} was stopped early, and its work is listed outside the totals',
     text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
   },
   AGENT_LATE: { ...failure, text: '{agents} finished after the barrier was released' },
   AGENT_LATE_APART: {
     ...failure,
+    when: '{agents} finished after the barrier was released, and its work is listed outside the totals',
     text: '{agents} finished after the barrier was released; its work is listed separately and not included in the totals',
   },
-  REPORT_UNREADABLE: { ...failure, text: 'Cannot read the report of {reason}' },
-  AGENT_CUT_OFF: { severity: 'warning', text: '{agents} {was} cut off from {from} to {until} UTC, and is back' },
+  REPORT_UNREADABLE: {
+    ...failure,
+    when: "An agent's report is unreadable: {reason}",
+    text: 'Cannot read the report of {reason}',
+  },
+  AGENT_CUT_OFF: {
+    severity: 'warning',
+    when: "{agents} couldn't reach the other agents from {from} to {until} UTC",
+    text: '{agents} {was} cut off from {from} to {until} UTC, and is back',
+  },
   // A note in a summary of format 1 or 2.
-  OTHER_NOTE: { result: 'broken', severity: 'warning', text: '{text}' },
+  OTHER_NOTE: {
+    result: 'broken',
+    severity: 'warning',
+    when: 'A summary of format 1 or 2 has the note {text}',
+    text: '{text}',
+  },
 } as const satisfies CauseRows

@@ -35,6 +35,7 @@ export const checkpointResult = {
 export const checkpointCauses = {
   READ_OWN_PARTS: {
     severity: 'limit',
+    when: 'An agent read back its own checkpoint parts, because no other agent shares its storage',
     text: 'No other agent shares this storage, so the writer read its own parts',
   },
 } as const

@@ -60,6 +60,7 @@ export const fioCauses = {
   FIO_THREAD_BUSY: {
     severity: 'limit',
     explainedBy: ['client_had_room'],
+    when: 'fio was the bottleneck: a thread was {percent} % busy, which raised the latencies',
     text: 'fio was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
   },
   FIO_PERCENTILES_END: {
@@ -72,6 +73,7 @@ export const fioCauses = {
   },
   FIO_ENDED_IN_RAMP: {
     severity: 'warning',
+    when: 'fio job {job} ended during its `ramp_time`, so it has no results',
     text: 'fio job {job} ended during its ramp_time, so it has no results. Set time_based and runtime, or shorten ramp_time',
   },
   FIO_FILES_LEFT: {
@@ -80,16 +82,19 @@ export const fioCauses = {
   },
   FIO_SHARED_FILE: {
     severity: 'note',
+    when: 'Agents that share a file system all use the same file {file}. With `fio --client`, each host would get its own',
     text: 'Agents that have {file} on one file system use the same file, but "fio --client" would give each host its own',
     advice:
       'For a file per agent, put the variable PACELINE_PEER into filename. To share it without this note, set unique_filename=0',
   },
   FIO_SPACE_IF_SHARED: {
     severity: 'note',
+    when: 'If the agents share this storage, it lacks the space for all their fio files: {reason}',
     text: "If the agents share this storage, fio's files of all agents don't fit: {reason}",
   },
   FIO_SPACE_UNCHECKED: {
     severity: 'note',
+    when: "Free space wasn't checked for fio job {job}, because the amount that it writes is unknown",
     text: 'The free space was not checked for fio job {job}: how much it writes depends on the storage',
   },
 } as const

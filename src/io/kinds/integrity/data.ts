@@ -256,6 +256,7 @@ export const integrityCauses = {
     effect: 'degraded',
     checks: ['complete'],
     result: 'broken',
+    when: 'A failover test stopped writing early, because {count} objects had failed writes or wrong reads. All acknowledged writes are still audited',
     text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
   },
   ENDPOINT_SILENT: {
@@ -269,6 +270,7 @@ export const integrityCauses = {
   ENDPOINT_READ_ONLY: { severity: 'note', text: '{uri} answered reads, but acknowledged no write' },
   FEW_COLD_OBJECTS: {
     severity: 'note',
+    when: 'There was only time to write {count} of {wanted} [cold objects](failover.md#the-integrity-stage)',
     text: 'Only {count} of {wanted} cold objects were written in the time that they get',
     advice: 'Raise duration, or lower objects',
   },
@@ -282,6 +284,7 @@ export const integrityCauses = {
   },
   FEWER_OBJECTS: {
     severity: 'note',
+    when: "An agent's region of the device only fits {count} of {wanted} objects, and {count} cold objects",
     text: "An agent's region of the device only has room for {count} of {wanted} objects, and as many cold ones",
     advice: 'Use more of the device, or lower objects',
   },
@@ -290,6 +293,7 @@ export const integrityCauses = {
     effect: 'degraded',
     checks: ['complete'],
     result: 'broken',
+    when: 'A restarted agent wrote nothing, because its earlier objects fill its region of the device',
     text: "After its restart, this agent wrote nothing: its region of the device has no room beside its former process's objects",
     advice: 'Use more of the device, or lower objects',
   },
@@ -302,10 +306,12 @@ export const integrityCauses = {
   },
   AUDITOR_LOST: {
     severity: 'note',
+    when: 'Objects may remain in {folder}, because the agent {auditor} was lost before it finished auditing them',
     text: 'Objects that the lost agent {auditor} had to audit may stay in {folder}: they may be evidence, or are out of reach',
   },
   EVIDENCE_KEPT: {
     severity: 'note',
+    when: 'The cleanup kept {count} lost, corrupt, diverged or unchecked objects in {folder} as evidence',
     text: 'The cleanup left {count:object} in {folder} untouched, as evidence: lost, corrupt, diverged or unchecked',
   },
 } as const

@@ -32,6 +32,7 @@ export const kvCacheCauses = {
     effect: 'degraded',
     checks: ['complete'],
     result: 'broken',
+    when: 'The trace is truncated, so only {count} requests were replayed',
     text: 'The trace ends early: only {count:request} can be repeated',
   },
   TRACE_UNIT_UNSURE: {

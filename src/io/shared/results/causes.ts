@@ -27,6 +27,7 @@ export const IO_CAUSES = {
   WAITED_FOR_LEASE: {
     severity: 'warning',
     shown: 'for_run',
+    when: "An agent waited {seconds} s for its [lease](cut-off-agents.md#leases), because it couldn't reach a majority",
     text: 'The work waited for {seconds} s, because no majority of the agents was in reach to renew its lease',
   },
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
@@ -48,6 +49,7 @@ export const IO_CAUSES = {
     merge: { worstBy: 'ms' },
     severity: 'warning',
     tells: 'slow',
+    when: '{percent} % of the operations waited for a free lane, {ms} ms on average. The latencies include this',
     text: '{percent} % of the operations waited for a free lane, {ms} ms on average, because concurrency allowed no more at once. The latencies include this',
     advice: MORE_LANES,
   },
@@ -57,6 +59,7 @@ export const IO_CAUSES = {
     result: 'broken',
     verdict: 'failed',
     tells: 'errors',
+    when: 'More than {percent} % of the operations failed, which exceeds `max_error_share`. That is only allowed during a planned fault, or in the overloaded step that ends a search',
     text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault, or for the overload at the end of a search',
   },
   LANES_ABANDONED: {
@@ -68,48 +71,61 @@ export const IO_CAUSES = {
     tells: 'absence',
     text: '{agent} did not finish its share of the prepared objects, so some may be missing',
   },
-  MAKE_UP_FAILED: { ...missing, text: 'Could not finish the share of {lost}: {reason}' },
+  MAKE_UP_FAILED: {
+    ...missing,
+    when: "An agent couldn't finish the work of the lost agents {lost}: {reason}",
+    text: 'Could not finish the share of {lost}: {reason}',
+  },
   FIGURES_NOT_SENT: {
     severity: 'warning',
     checks: ['complete'],
     result: 'unchecked',
+    when: 'The figures from before a resume were too large to send to this agent',
     text: 'This folder lacks the figures from before the run was resumed, because they were too large to be sent',
     advice: 'Use the folder of the command that resumed it, or the one that it was resumed from',
   },
   OBJECTS_RAN_OUT: {
     ...missing,
+    when: 'The operation {op} ran out of objects before the stage ended',
     text: '{op} ran out of objects before the stage ended',
     advice: 'Prepare more, or reduce the weight, warm-up or duration of the deletes in this and earlier stages',
   },
   OBJECTS_MISSING: {
     ...missing,
     merge: { worstBy: 'count' },
+    when: 'The listing of {uri} lacks at least {count} objects that the plan wrote and never deleted',
     text: 'The listing of {uri} lacks at least {count} of the objects that this plan has written and not deleted',
     advice: 'Unless another program has removed them, the storage has lost them, or lists them late',
   },
   ENTRY_WITHOUT_AGENTS: {
     ...missing,
+    when: "The workload entry {entry} didn't run, because none of its agents ({named}) took part",
     text: 'Nobody performed {entry}: none of its agents ({named}) takes part in this stage',
   },
   VERSIONS_END_LOAD: {
     severity: 'note',
+    when: 'Each agent stopped after {count} operations, because the bucket may keep old versions',
     text: 'The bucket may keep old versions, so each agent ended an iteration with operation number {count}',
     advice: 'For a longer load, raise the --size of a profile, or the versioned_tasks of a plan',
   },
   DEPTH_NOT_REACHED: {
     ...belowRow,
+    when: 'On average, only {reached} of {lanes} operations were in flight',
     text: 'the depth was not reached: only {reached} of {lanes} operations were in flight on average; more jobs may help',
   },
   DEPTH_BY_THREADS: {
     ...belowRow,
+    when: 'The storage may have seen a lower queue depth, because neither Linux AIO nor io_uring was available',
     text: 'the depth may not have reached the storage: this agent could use neither Linux AIO nor io_uring',
   },
   DEPTH_INTO_CACHE: {
     ...belowRow,
+    when: 'Without direct I/O, the queue depth only applied to the page cache',
     text: 'the depth only reached the page cache; the storage gets it with direct I/O',
   },
   WORK_ENDS_LOAD: {
     ...belowRow,
+    when: 'The load finished all {count} operations after {seconds} of {duration} s',
     text: 'ended early, after {seconds} of {duration} s: it had done all its {count:operation}',
     merge: {
       same: ['duration'],
@@ -118,11 +134,13 @@ export const IO_CAUSES = {
   },
   TIME_ENDS_LOAD: {
     ...belowRow,
+    when: 'The load hit its time limit of {duration} s with {left} operations left',
     text: 'ended at its time limit of {duration} s, with {left:operation} not done',
     merge: { same: ['duration'], total: (all) => ({ ...all[0], left: sumOf(all, 'left') }) },
   },
   TOO_FEW_FOR_DEPTH: {
     ...belowRow,
+    when: 'An agent had only {count} operations, too few for a queue depth of {lanes}',
     text: 'too few objects or blocks for a depth of {lanes}: an agent had only {count:operation}',
     merge: { same: ['lanes'], total: (all) => ({ ...all[0], count: Math.min(...numbersOf(all, 'count')) }) },
   },
@@ -133,6 +151,7 @@ export const IO_CAUSES = {
   },
   HOLLOW_NOT_VERIFIED: {
     severity: 'warning',
+    when: "Reads of files with `fill: none` weren't verified, because their blocks may never have been written",
     text: 'Reads of files with fill: none were not verified, because their blocks may never have been written',
     advice:
       'Write them first in a stage with epochs: 1, with a block_size that divides their size, or read with blocks: written',
@@ -145,36 +164,50 @@ export const IO_CAUSES = {
   },
   NO_WRITTEN_BLOCKS: {
     ...missing,
+    when: 'The workload entry {entry} found no completely written block to read',
     text: '{entry} had nothing to read, because no whole block is known to be written',
     advice: 'Write for longer, or read with the block_size of the writes',
   },
   WRITTEN_BLOCKS_UNKNOWN: {
     ...missing,
+    when: 'The workload entry {entry} may have skipped blocks, because the list of blocks that {writers} wrote is incomplete',
     text: '{entry} may have left out blocks that {writers} wrote, because not all of them are known, as after a lost process or many errors',
   },
   WRITTEN_BLOCKS_SCATTERED: {
     ...missing,
+    when: 'The workload entry {entry} skipped some written blocks, because they form over a million separate ranges',
     text: '{entry} left out some blocks of interleaved writes, because they form more than a million ranges',
     advice: 'Use one block_size for these writes and reads, and one concurrency for the writes',
   },
   WRITTEN_BYTES_LEFT_OUT: {
     severity: 'note',
+    when: 'The workload entry {entry} skipped {bytes} bytes in partly written blocks',
     text: '{entry} left out {bytes:written byte} in blocks that are only partly written',
     advice: 'Choose a block_size that divides that of the writes',
   },
   EMPTY_LISTINGS: {
     severity: 'warning',
     shown: 'as_answer',
+    when: '{count} listings of {uri} were empty, and so unrealistically fast',
     text: '{count:listing} of {uri} {count:was|were} empty, and a listing without names is faster than a real one',
     advice: 'Correct the path, or prepare objects there',
   },
   FILE_ENDS_LEFT_OUT: {
     severity: 'note',
+    when: 'The workload entry {entry} skipped {bytes} bytes at the ends of files, because epochs use whole blocks',
     text: 'The epoch uses whole blocks only, so {entry} left out {bytes:byte} at the ends of files',
     advice: 'Choose a block_size that divides the size of the files',
   },
-  LOG_ENDS_EARLY: { ...missing, text: 'The log ends early, in {where}: only {count:operation} can be repeated' },
-  LOG_WITHOUT_SIZES: { ...missing, text: 'The log has no column "bytes", so {count:put} wrote 0 bytes' },
+  LOG_ENDS_EARLY: {
+    ...missing,
+    when: 'The replay log {where} is truncated, so only {count} operations were replayed',
+    text: 'The log ends early, in {where}: only {count:operation} can be repeated',
+  },
+  LOG_WITHOUT_SIZES: {
+    ...missing,
+    when: 'The replay log has no column "bytes", so {count} puts wrote 0 bytes',
+    text: 'The log has no column "bytes", so {count:put} wrote 0 bytes',
+  },
   OP_LOG_INCOMPLETE: { ...missing, text: 'The operation log {file} is incomplete: {reason}' },
   CACHE_NOT_DROPPED: {
     ...missing,
@@ -182,6 +215,7 @@ export const IO_CAUSES = {
     result: 'unchecked',
     direction: 'better',
     verdict: 'doubtful',
+    when: 'Dropping the page cache failed: {reason}',
     text: 'Cached files were not dropped, so reads may come from memory: {reason}',
   },
   OBJECTS_NOT_DELETED: { ...leftOver, text: 'Could not delete {objects}' },
@@ -195,6 +229,7 @@ export const IO_CAUSES = {
   },
   DELETES_UNSURE: {
     severity: 'warning',
+    when: "The credentials can't list, so the count of deletes may include objects that were already gone",
     text: "The count of deletes may be too high: the credentials can't list, so objects that were already gone count too",
   },
   FOLDER_NOT_REMOVED: { ...leftOver, text: 'Could not remove the empty folder {folder}: {reason}' },
@@ -206,11 +241,13 @@ export const IO_CAUSES = {
     checks: ['no_pause'],
     result: 'unchecked',
     tells: 'slow',
+    when: 'No operation of one type succeeded for {seconds} s, but a slow agent or normally slow operations could explain that',
     text: 'No operation of one kind succeeded for {seconds} s, but this agent or its usual operations were too slow to tell whether the storage paused',
     advice: 'Repeat the test with less load on the host',
   },
   OUTAGE_UNSURE: {
     severity: 'note',
+    when: 'Too few {op} operations succeeded between failures to rule out an outage of {seconds} s',
     text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',
     advice: 'For a more exact longest pause, raise the rate, or read a few objects again and again',
   },
@@ -221,7 +258,7 @@ export const IO_CAUSES = {
     result: 'broken',
     tells: 'pause',
     text: '{operations}',
-    when: 'Operations ended long after the time of the stage was over',
+    when: "Operations finished long after the stage's time was up",
   },
   RETRIED: {
     severity: 'warning',
@@ -235,29 +272,34 @@ export const IO_CAUSES = {
   },
   FEWER_LANES: {
     severity: 'warning',
+    when: 'The plan asks for {wanted} lanes, but only {possible} are possible: {reason}',
     text: 'The plan asks for {wanted} lanes; only {possible} are possible ({limit})',
     // Results before format 9 have no reason.
     phrases: ({ reason = 'see ulimit -n' }: { reason?: string }) => ({ limit: reason }),
   },
   LATENCIES_ROUNDED: {
     severity: 'warning',
+    when: 'Percentiles may be up to {percent} % too high, because [large reports were shortened](results.md#results-of-very-many-agents)',
     text: 'Percentiles may be up to {percent} % too high: latencies were rounded up, so that the results of all agents fit into one message. Counts, rates, means and maxima are exact',
   },
   DETAILS_LEFT_OUT: {
     severity: 'note',
+    when: 'The results lack {details}, because [large reports were shortened](results.md#results-of-very-many-agents)',
     text: 'The results lack {details}, so that those of all agents fit into one message',
   },
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
-  ROWS_SKIPPED: { severity: 'warning', text: 'Not repeated: {rows}' },
+  ROWS_SKIPPED: { severity: 'warning', when: 'A replay skipped {rows} of its log', text: 'Not repeated: {rows}' },
   SPACE_MAY_RUN_OUT: {
     severity: 'warning',
     shown: 'for_run',
+    when: '{uri} has {free} free, but the plan may write up to {needed}',
     text: '{uri} has {free} of free space, but the plan needs {needed} if its timed writes fill their files',
     advice: 'If the storage can write that much in their time, shorten them or use smaller files',
   },
   SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
   LINKS_SKIPPED: {
     severity: 'warning',
+    when: '{count} symbolic links in {uri} were skipped, such as {example}. Only gets and stats follow links, and only to allowed files',
     text: 'Symbolic links in {uri} were left out ({count}, such as {example}): only gets and stats follow links, and only to files in allowed places',
     advice: 'Add --allow for the place that they point to',
   },
@@ -283,20 +325,24 @@ export const IO_CAUSES = {
   },
   PROBE_LEFT: {
     severity: 'warning',
+    when: "Objects in {folder} can't be permanently deleted ({reason}). The plan's objects and `.paceline-probe-*` stay there, and the run uses no lock file",
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
   OBJECTS_RESTORED: {
     severity: 'note',
     merge: { same: [], total: (all) => ({ deleted: sumOf(all, 'deleted'), prepared: sumOf(all, 'prepared') }) },
+    when: "Before resuming, Paceline deleted {deleted} objects and prepared {prepared} again. This isn't measured",
     text: 'The resume first deleted {deleted:object} and prepared {prepared} again, which is in no figure',
   },
   PUTS_STAY: {
     severity: 'warning',
+    when: "Objects that the interrupted stage put into {folders} couldn't be deleted ({reason}). No later stage uses them",
     text: 'What the interrupted stage has put into {folders} stays there. No later stage uses it: {reason}',
   },
   SETS_NOT_COMPARED: {
     severity: 'warning',
     shown: 'for_run',
+    when: "{folders} have objects with equal names, and Paceline couldn't tell whether they are the same objects: {reason}",
     text: "The sets in {folders} have equal names, and a marker couldn't tell whether they are the same objects: {reason}",
     advice: 'On one storage they count twice, so give each set its own folder',
   },
@@ -311,6 +357,7 @@ export const IO_CAUSES = {
   },
   PROXY_USED: {
     severity: 'warning',
+    when: 'Requests to {server} used the proxy in {variable}, so the figures include the proxy',
     text: 'Requests to {server} used the proxy in {variable}, so it was measured too',
   },
   PROXY_NOT_SET: {
@@ -320,6 +367,7 @@ export const IO_CAUSES = {
   },
   ONLY_ONE_ENDPOINT: {
     severity: 'warning',
+    when: '`least_connections` fell back to round robin, because no other host serves the bucket of {uri}',
     text: 'least_connections: {uri} has no other host with the same bucket; using round robin',
   },
   OBJECTS_ASSUMED: {
@@ -329,14 +377,17 @@ export const IO_CAUSES = {
 
   LANES_IDLE: {
     ...ofClient,
+    when: 'Paceline was the bottleneck: lanes spent only {percent} % of their time in operations',
     text: 'Paceline was the limit, not the storage: lanes spent only {percent} % of their time in operations',
   },
   THREAD_BUSY: {
     ...ofClient,
+    when: 'Paceline was the bottleneck: a thread was {percent} % busy, which raised the latencies',
     text: 'Paceline was the limit, not the storage: a thread was busy for {percent} % of the time, and latencies include waiting for it',
   },
   LANE_THREAD_BUSY: {
     ...ofClient,
+    when: "The client was the bottleneck: a lane's thread was {percent} % busy",
     text: "The client was the limit, not the storage: a lane's thread was busy for {percent} % of the time",
   },
   NO_MORE_THREADS: {
@@ -345,14 +396,20 @@ export const IO_CAUSES = {
     result: 'unchecked',
     direction: 'worse',
     verdict: 'doubtful',
+    when: "The agent couldn't start more threads, so {count} operations delayed other lanes and raised their latencies",
     text: 'The agent could start no more threads, so {count:operation} held up other lanes, whose latencies include this',
     advice: 'Allow one thread for each lane (ulimit -u, TasksMax, or the PID limit of the pod)',
   },
   LANES_STARVED: {
     ...limit,
+    when: 'One of {lanes} lanes did only {fewest} operations, while the average was {mean}',
     text: 'Some lanes were starved: one of {lanes} did {fewest} operations, the average is {mean}',
   },
-  CPU_SATURATED: { ...ofClient, text: 'Client CPU was saturated; the storage may be faster than these results' },
+  CPU_SATURATED: {
+    ...ofClient,
+    when: "The client's CPUs were saturated",
+    text: 'Client CPU was saturated; the storage may be faster than these results',
+  },
   CPU_SATURATED_BY_CACHE: {
     ...limit,
     explainedBy: ['client_had_room', 'READ_FROM_MEMORY'],
@@ -360,6 +417,7 @@ export const IO_CAUSES = {
   },
   CPU_THROTTLED: {
     ...ofClient,
+    when: 'A CPU quota throttled the client for {percent} % of the time',
     text: 'A CPU quota held the client back for {percent} % of the time; the storage may be faster than these results',
   },
   DIRECT_FROM_CACHE: {
@@ -382,6 +440,7 @@ export const IO_CAUSES = {
   },
   NO_NATIVE_MODULE: {
     ...limit,
+    when: "Paceline couldn't use its native module, so its file access was several times slower: {reason}",
     text: "Files were reached through the runtime, which is several times slower than Paceline's own module: {reason}",
   },
   OBJECTS_STAY: {
@@ -390,11 +449,16 @@ export const IO_CAUSES = {
     text: '{count} {count:object stays|objects stay} in {folder}, because this run did not create {count:it|them}: {examples}',
   },
 
-  MORE_WARNINGS: { severity: 'note', when: 'A report has no room for all warnings of its agent', text: '{text}' },
+  MORE_WARNINGS: { severity: 'note', when: 'An agent had more warnings than fit into its report', text: '{text}' },
 
   // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
-  OTHER_PROBLEM: { ...missing, text: '{text}', when: 'A problem that has only a sentence, and no code of its own' },
-  OTHER_LIMIT: { ...limit, shown: 'for_run', text: '{text}' },
+  OTHER_PROBLEM: { ...missing, text: '{text}', when: 'An agent reported a problem that has no code' },
+  OTHER_LIMIT: {
+    ...limit,
+    shown: 'for_run',
+    when: 'Something other than the storage limited the speed, as {text} explains',
+    text: '{text}',
+  },
 
   ...KIND_CAUSES,
 } as const satisfies CauseRows

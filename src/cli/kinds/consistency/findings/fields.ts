@@ -74,7 +74,7 @@ export type Consistency = z.infer<typeof consistencySchema>
 export const fields = {
   consistency: consistencySchema
     .optional()
-    .describe('of a [consistency stage](consistency.md#results): the rounds and examples of each promise'),
+    .describe('the test rounds and examples of each promise of a [consistency stage](consistency.md#results)'),
 }
 
 export type Own = ValuesIn<typeof fields>
