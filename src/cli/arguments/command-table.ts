@@ -208,7 +208,7 @@ export const node = command({
     endpoint,
     // This command's --insecure is about the mesh, and neither flag may imply the other.
     insecureTls: toggle(
-      'skip the TLS certificate check of object storage, like --insecure of "paceline run"; requests can then be intercepted',
+      'skip the TLS certificate check of object storage, like --insecure of "paceline run". Requests can then be intercepted, and the results carry a warning',
     ),
     proxy,
     vmIdentity,
@@ -223,7 +223,7 @@ export const node = command({
     metrics: optional(
       'own|all',
       z.enum(['own', 'all'], 'must be own or all'),
-      'with all, /metrics covers all agents, so you only scrape this node (default: own)',
+      "with all, this node's /metrics covers all agents, so one scrape is enough (default: own)",
     ),
     log: optional(
       'json|pretty',
@@ -231,7 +231,7 @@ export const node = command({
       'log format (default: pretty on a terminal, else json)',
     ),
     kill: kill(
-      'kill this node with SIGKILL at the barrier of this stage, if WHO is its name; "leader" matches if this node is the leader',
+      'kill this node with SIGKILL at this stage\'s barrier, if WHO matches. WHO is an agent\'s name, or "leader"',
     ),
     once: toggle('exit after one plan, with its exit code'),
     noMdns,
@@ -245,8 +245,8 @@ export const node = command({
   ],
   notes: [
     'SIGTERM and Ctrl-C make the node leave the run cleanly: a leader hands over, and finished stages and their ' +
-      'results are kept. The exit code is then 0. If a plan was running, the code is instead 130 after Ctrl-C, or 5 (excluded) ' +
-      'after SIGTERM with --once. A second signal quits at once. With nohup, the node keeps running when its terminal ' +
+      'results are kept. The exit code is normally 0. During a plan, Ctrl-C gives 130, and SIGTERM gives 5 (excluded) ' +
+      'if the node has --once. A second signal quits at once. With nohup, the node keeps running when its terminal ' +
       'closes.',
     exitCodes,
   ],
@@ -340,7 +340,7 @@ const abort = command({
     { given: ['namespace'], without: ['kubernetes'], error: '--namespace needs --kubernetes' },
   ],
   notes: [
-    'If no plan is running, one that is still waiting for agents is cancelled.',
+    'If no plan is running, abort cancels a plan that is waiting for agents.',
     'If this machine started the run with --hosts, --slurm or --kubernetes, --run-id is enough. On another machine, also give the flag that the run was started with. An unknown ID lists the runs that were found.',
     'Exit codes: 0 aborted or cancelled, or nothing was running; 1 the agents could not agree to abort, so only reachable agents have stopped; 4 no peer found.',
   ],
@@ -402,7 +402,7 @@ export const verify = command({
     json,
   },
   notes: [
-    'This command only reads, and needs no agents. Any result folder of the run works, even if all hosts lost power. With several folders, it uses the newest records of acknowledged writes.',
+    "This command only reads, and needs no agents. Any agent's result folder works, even if all hosts lost power. With several folders, it uses the newest records of acknowledged writes.",
     'Exit codes: 0 all data is intact; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })

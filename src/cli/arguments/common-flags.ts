@@ -158,7 +158,7 @@ export const hosts = {
   nodes: optional(
     'N',
     count(AGENTS_MAX),
-    'with --slurm: number of nodes (default: all in the current job, else one per agent in the plan, else 3)',
+    "with --slurm: number of nodes (default: the whole current job; for a new job, the plan's number of agents, or 3)",
   ),
   kubernetes: toggle('run each agent in a pod, using your kubectl context; --agents sets the number of pods'),
   claim: optional('NAME', kubernetesName, 'with --kubernetes: an existing volume claim that all pods mount'),
@@ -174,7 +174,7 @@ export const hosts = {
   mount: optional(
     'PATH',
     path.startsWith('/', 'must be a full path'),
-    "where the pods mount the volume (default: /mnt/bench if the plan's paths are below that folder, else the plan's target)",
+    "where the pods mount the volume (default: the plan's target, or /mnt/bench if the plan's paths are below /mnt/bench)",
   ),
   namespace: optional(
     'NAME',

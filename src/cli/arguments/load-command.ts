@@ -39,12 +39,12 @@ export const load = command({
     size: optional(
       'SIZE,...',
       sizes,
-      'size of each object or file, or of the region to use on a device. Default: 1MiB; 1GiB with --jobs or if all phases use blocks; 4KiB if no phase transfers data',
+      'size of each object or file, or of the region to use on a device. The default is 1MiB, but 1GiB with --jobs or for pure block I/O, and 4KiB for pure metadata loads',
     ),
     count: optional(
       'N',
       objectCount,
-      'total number of objects or files; a put phase only stops at this number with --once. Default per agent: 1000, or 1 if all phases use blocks. The default size and count shrink to fit 2GiB per agent',
+      "total number of objects or files (default per agent: 1000, or 1 for pure block I/O). Without --once, a put phase doesn't stop at this number. The defaults of --size and --count shrink to fit 2GiB per agent",
     ),
     blockSize: optional(
       'SIZE,...',
@@ -55,15 +55,21 @@ export const load = command({
     jobs: optional(
       'N,...',
       depths,
-      "jobs per agent for block I/O, like fio's numjobs; without --count, each job gets one file (default with direct I/O: one job per file)",
+      "jobs per agent for block I/O, like fio's numjobs (default with direct I/O: one per file). Without --count, each job gets one file",
     ),
-    depth: optional('N,...', depths, "queue depth of each job, like fio's iodepth (default with --jobs: 1)"),
+    depth: optional(
+      'N,...',
+      depths,
+      "queue depth of each job for block I/O, like fio's iodepth (default with --jobs: 1)",
+    ),
     duration: optional(
       'TIME',
       duration.refine((ms) => ms >= 1 && ms <= WEEK_MS, 'must be between 1ms and 7d'),
       'how long each phase runs (default: 10s); with --once, its time limit',
     ),
-    once: toggle('use each object or block once, as a delete phase always does; a put phase creates --count objects'),
+    once: toggle(
+      'end each phase after one pass over the objects or blocks; puts create --count objects. Deletes always run this way',
+    ),
     warmup: optional(
       'TIME',
       duration.refine((ms) => ms <= WEEK_MS, 'must be at most 7d'),
@@ -122,8 +128,8 @@ export const load = command({
     { given: ['nodes'], with: ['agents'], error: '--nodes: --agents also sets the number of nodes. Leave one out' },
   ],
   intro: [
-    'Phases run in order. Each is an operation, or a mix such as get:70,put:30. put, get, stat, list and delete work on whole objects or files. read and write (sequential) and randread and randwrite (random) work on blocks; in a bucket, block reads are ranged gets. Files also support mkdir, rmdir, rename and setattr. Buckets also support copy, tag, versions and multi_delete.',
-    'A phase uses the data that an earlier phase wrote. Any other data that it needs is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give lists to one or two flags: each combination is measured.',
+    'Phases run in order. Each is an operation, or a mix such as get:70,put:30. The operations put, get, stat, list and delete work on whole objects or files. For block I/O, read and write are sequential, and randread and randwrite are random. In a bucket, block reads are ranged gets. Files also support mkdir, rmdir, rename and setattr. Buckets also support copy, tag, versions and multi_delete.',
+    'A phase uses the data that an earlier phase wrote. Missing data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give one or two flags a list of values: each combination is measured.',
   ],
   notes: [
     'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. Several targets must be of one kind, and flags such as --count apply to each. The load works in a new subfolder, and removes it, also after Ctrl-C.',

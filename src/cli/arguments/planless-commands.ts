@@ -44,7 +44,7 @@ export const profile = command({
     size: optional(
       'SIZE',
       size.refine((bytes) => bytes >= 2 ** 22 && bytes <= 2 ** 44, 'must be between 4MiB and 16TiB'),
-      'maximum data size per agent (default: 4GiB or half the free space; 1GiB in folders on other hosts)',
+      'maximum data size per agent (default: 4GiB, at most half the free space; 1GiB for folders on other hosts)',
     ),
     only: optional(
       'STAGE,...',
@@ -66,7 +66,7 @@ export const profile = command({
       'size of the reads and writes in the chosen stages; on object storage, the object size',
     ),
     buffered: toggle(
-      'use buffered I/O, for folders on other hosts without direct I/O; writes are synced, and the cache is dropped before reads',
+      'use buffered I/O; needed if a folder on other hosts lacks direct I/O. Writes are synced, and the cache is dropped before reads',
     ),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
     set: setForRequests,
@@ -103,7 +103,7 @@ export const check = command({
       path
         .transform((list) => [...new Set(list.split(',').map((name) => name.trim()))])
         .pipe(z.array(z.enum(PROMISES, `must be some of ${PROMISES.join(', ')}, with commas between them`))),
-      `test only these guarantees, and exit with code 7 if one can't be checked: ${PROMISES.join(', ')} (default: all for this storage)`,
+      `test only these promises (guarantees), and exit with code 7 if one can't be checked: ${PROMISES.join(', ')} (default: all for this storage)`,
     ),
     set: setForRequests,
     ...hosts,
@@ -114,8 +114,8 @@ export const check = command({
   rules: [lingerAlone, ...hostRules([])],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. A second TARGET is another mount or endpoint of the same storage, such as s3://host2:9000/bucket/prefix.',
-    'The check works in a new subfolder, and removes it, also after Ctrl-C. Its plan is saved as plan.yaml in the results; add "during" there to test a failover.',
-    'Exit codes: 0 no promise is broken; 7 one is broken, or one of --promises is unchecked; 1 nothing could be checked, or the run failed. Other codes are as for "paceline run".',
+    'The check works in a new subfolder, and removes it, also after Ctrl-C. The generated plan is saved as plan.yaml in the results. To test a failover, add "during" to that plan and run it.',
+    'Exit codes: 0 no promise is broken; 7 a promise is broken, or one named in --promises couldn\'t be checked; 1 nothing could be checked, or the run failed. Other codes are as for "paceline run".',
   ],
 })
 

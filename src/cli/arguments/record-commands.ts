@@ -22,7 +22,7 @@ import { flag, optional, path, place, repeatable, several, share, toggle } from 
 /** The folder of the plans that `--for` knows by name. */
 export const REQUIREMENTS = fileURLToPath(new URL('../../../examples/requirements/', import.meta.url))
 
-const junit = file('also write the record as JUnit XML, with a test case for each row')
+const junit = file('also write the record as JUnit XML, with a test case for each limit or promise')
 
 export const accept = command({
   name: 'accept',
@@ -82,13 +82,13 @@ export const report = command({
     join: several(
       'DIR',
       path,
-      'after a crash, merge the result folders of the agents of one run into the first folder: --join copies/*',
+      "after a crash, merge the agents' result folders of one run into the first folder: --join copies/*",
     ),
     junit,
     failAbove: optional(
       'SHARE',
       share,
-      'exit with code 7 if a rate or p99 is worse than the baseline by more than this, such as 10%, and by more than the run-to-run variation',
+      "exit with code 7 if a rate or p99 is worse than the baseline by more than this, such as 10%. Changes within the run-to-run variation don't count",
     ),
     markdown: toggle('print the comparison as a Markdown table, for a pull request'),
     out: file('HTML file to write (default: ./compare.html for --compare; ./record.html and record.json for --record)'),

@@ -80,7 +80,7 @@ export const stepped = {
       gain_below: percentage()
         .optional()
         .describe(
-          'Stop when a step improves on the best rate so far by less than this. Sweeps over size or block_size compare throughput, others operations per second.',
+          'Stop when a step beats the best earlier rate by less than this percentage. Sweeps over size or block_size compare throughput, others operations per second.',
         ),
     })
     .optional()
@@ -100,7 +100,7 @@ export const answered = {
 export const steppedProgram = {
   ...stepped,
   steps: stepped.steps.describe(
-    'Run the stage once for each listed value of env.NAME or agents; see "Load curves" in plan.md. With the setting agent, one agent runs at a time.',
+    'Run the stage once for each listed value of env.NAME or agents; see "Load curves" in plan.md. With agent: each, the agents run one at a time.',
   ),
 }
 
@@ -121,7 +121,7 @@ const steadyRule = z.strictObject({
     .describe('Maximum difference between the rates of the compared rounds, relative to their mean.'),
   slope: percentage()
     .prefault('10%')
-    .describe('Maximum total rise or fall of a line fitted through the compared rates, relative to their mean.'),
+    .describe('Maximum rise or fall of the trend line across the compared rounds, relative to their mean rate.'),
   at_most: count(2, runsMax).prefault(25).describe("Maximum number of rounds, even if the rate isn't steady."),
 })
 

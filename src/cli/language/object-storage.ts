@@ -37,7 +37,7 @@ export const requestKeys = {
   part_size: size(1)
     .optional()
     .describe(
-      'Object storage: larger objects use multipart uploads with this part size. In a get entry, objects are read in ranges of this size.',
+      'Object storage: part size for multipart uploads, which all objects above this size use. Set on a get, it splits each read into ranges of this size.',
     ),
   part_concurrency: count(1, 256)
     .optional()
@@ -77,8 +77,8 @@ export const storeKeys = {
     .describe("Names of profiles in each agent's ~/.aws. The lanes use them round robin."),
   addressing: oneOf(['path', 'virtual_host'])
     .optional()
-    .describe('S3: path-style URLs, or the bucket in the host name. Default: as the profile says, or path.'),
-  create_bucket: flag().prefault(false).describe('Create missing buckets and containers. A cleanup leaves them.'),
+    .describe("S3: path-style or virtual-hosted URLs. Default: the AWS profile's setting, or else path."),
+  create_bucket: flag().prefault(false).describe("Create missing buckets and containers. Cleanups don't delete them."),
   versioning: flag().prefault(false).describe('Enable versioning in buckets that create_bucket creates (S3, Google).'),
   encryption: oneOf(['sse-s3', 'sse-kms', 'sse-c'])
     .optional()

@@ -61,7 +61,7 @@ const content = {
 }
 
 const useMultiEndpoint =
-  'With false, multi_endpoint is ignored for these objects. By default, requests use all endpoints if the target is below one of them.'
+  'Set false to ignore multi_endpoint for these objects. By default, requests use all endpoints if the target URI starts with one of them.'
 
 const objects = z.strictObject({
   base_uri: path()
@@ -111,9 +111,7 @@ export const prepareKeys = {
   ensure_objects: z.array(objects).max(entriesMax).prefault([]).describe('Sets of objects to create.'),
   directory_structure: tree
     .optional()
-    .describe(
-      'Folder tree below the first base_uri. Its files have the size and content of that ensure_objects entry.',
-    ),
+    .describe('Folder tree to create. The first item of ensure_objects sets its location, file size and content.'),
   prepare_strategy: oneOf(['sequential', 'parallel'])
     .prefault('sequential')
     .describe('Create the sets of ensure_objects one after another, or all at once.'),
@@ -127,8 +125,10 @@ export const prepareKeys = {
   key_prefix_shards: count(0, 65_536)
     .prefault(0)
     .describe('Spread objects over this many prefixes (00/, 01/, ...). 0 means no prefixes.'),
-  cleanup: flag().prefault(false).describe('Add a cleanup stage, in a plan without stages.'),
-  cleanup_only: flag().prefault(false).describe('Only validate and clean up, in a plan without stages.'),
+  cleanup: flag().prefault(false).describe("Clean up after the workload. Only for plans that don't list stages."),
+  cleanup_only: flag()
+    .prefault(false)
+    .describe("Run nothing but validation and cleanup. Only for plans that don't list stages."),
   cleanup_mode: oneOf(['strict', 'tolerant', 'best_effort', 'besteffort'])
     .transform((mode) => (mode === 'besteffort' ? 'best_effort' : mode))
     .prefault('tolerant')
@@ -157,7 +157,7 @@ const rateKeys = z.strictObject({
     .transform((kind) => (kind === 'exponential' ? kind : 'fixed'))
     .optional()
     .describe(
-      'exponential spaces operations randomly, like independent clients. The other values space them evenly. Default: exponential for iops, even for throughput.',
+      'exponential spaces operations randomly, like independent clients. The other values space them evenly. Default: exponential with iops, evenly spaced with throughput.',
     ),
 })
 
@@ -294,7 +294,7 @@ export const workload = z
       blocks: oneOf(['all', 'written'])
         .prefault('all')
         .describe(
-          'With written, reads only use blocks that earlier sequential or interleaved writes have covered; see written-blocks.md.',
+          'With the value written, reads only use blocks that earlier sequential or interleaved writes have covered; see written-blocks.md.',
         ),
       skew: skew.optional().describe('Access some objects or blocks more often than others; see skew.md.'),
       sync: z
@@ -305,7 +305,7 @@ export const workload = z
         ),
       folder: oneOf(['shared', 'per_lane'])
         .prefault('shared')
-        .describe('Create new files and folders directly in path, or in a subfolder for each lane.'),
+        .describe('shared creates new files and folders directly in path. per_lane gives each lane its own subfolder.'),
       name: text('a name', entryNameCharsMax)
         .optional()
         .describe('Name under which the results show this entry separately.'),
@@ -318,7 +318,7 @@ export const workload = z
       io_rate: ioRate
         .optional()
         .describe(
-          "Rate limit for this entry, per agent. The entry then gets separate lanes, as many as its own or the stage's concurrency.",
+          "Rate limit for this entry, per agent. The entry gets its own lanes, as many as its concurrency (by default, the stage's concurrency).",
         ),
       lane_group: text('a name', entryNameCharsMax)
         .optional()
@@ -328,7 +328,7 @@ export const workload = z
       credentials: profiles
         .optional()
         .describe(
-          "Run this entry as a tenant with these ~/.aws profiles, and with separate lanes and results; see tenants.md. Default: the plan's profiles.",
+          "Profiles in ~/.aws for this entry (default: the plan's). They make it a tenant, with separate lanes and results; see tenants.md.",
         ),
       ...requestKeys,
       page_size: count(1, 5000)

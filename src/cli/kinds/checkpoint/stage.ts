@@ -34,7 +34,7 @@ export const checkpoint = stageKind({
     ranks: count(1, lanesMax)
       .optional()
       .describe(
-        'Number of parts of a checkpoint, divided among the agents. Default: as in the model, or one per agent.',
+        'Number of ranks (writers of one part each), divided among the agents. Default: as in the model, or one per agent.',
       ),
     count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
     every: duration().prefault(0).describe('Minimum time between the starts of two checkpoints.'),

@@ -25,7 +25,7 @@ const keys = {
   max_duration: length
     .optional()
     .describe(
-      'If a promise has had too few test rounds after the duration, keep testing up to this total time. Default: the duration.',
+      "Extend the stage up to this total time if a promise hasn't been tested often enough. Default: the duration.",
     ),
   promises: z
     .array(oneOf(PROMISES))

@@ -23,17 +23,19 @@ import { secondsOfLoad } from '../slow-storage.ts'
 export const hybrid = stageKind({
   about: 'Runs the workload for a given time or number of operations, whichever ends first.',
   keys: {
-    max_duration: length.optional().describe('Maximum duration of the load. Default with expected_tasks: no limit.'),
+    max_duration: length
+      .optional()
+      .describe('Time limit of a hybrid stage. Default: no limit if expected_tasks is set.'),
     duration: length.optional().describe('The same as max_duration.'),
     expected_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        'Maximum number of operations per agent, not counting the warm-up. With this key, a workload that creates or removes objects has no warm-up.',
+        'Maximum number of operations per agent, not counting the warm-up. If the workload creates or removes objects, the warm-up is skipped.',
       ),
     versioned_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        "Like expected_tasks, but only applies if the stage puts into a bucket that keeps old versions. Paceline assumes versioning if it can't check: on Google, or if the plan has neither a validation nor a cleanup stage.",
+        'Like expected_tasks, but only for stages that put into a bucket with versioning. Paceline always assumes versioning on Google, and in plans that lack both a validation and a cleanup stage.',
       ),
     ...workloadKeys,
   },

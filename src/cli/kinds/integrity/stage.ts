@@ -57,7 +57,9 @@ const keys = {
     .describe('On files, a write is acknowledged after fsync. With false, it is acknowledged after the write call.'),
   settle: duration()
     .prefault('10s')
-    .describe('How long an object must stay outdated or missing before the audit counts it as lost instead of stale.'),
+    .describe(
+      "How long the audit waits for an outdated or missing object. If the object doesn't recover, it counts as lost instead of stale.",
+    ),
   ...turns,
   ...repeat,
   ...expectOf(['read', 'write']),
@@ -65,7 +67,7 @@ const keys = {
 
 export const integrity = stageKind({
   about:
-    'Checks that the storage keeps acknowledged writes through a failure; see failover.md. A final audit reads the objects back. The audit ends after timeout_secs, or by default when the storage is silent for 120 s.',
+    "Checks that the storage keeps acknowledged writes through a failure; see failover.md. A final audit reads the objects back. timeout_secs limits the audit. Without that key, the audit gives up if the storage doesn't answer for 120 s.",
   keys,
   completion: 'duration',
   ends: 'after its duration and its audit',

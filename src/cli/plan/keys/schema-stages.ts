@@ -36,13 +36,13 @@ const settings = {
   }),
   agent_barrier_timeout: duration({ min: 1 }).optional().meta({
     description:
-      'How long to wait for the other agents after the first has finished the stage. Unless you set this key, agents that are still working never time out.',
+      "How long to wait for the other agents after the first has finished the stage. The default doesn't apply to agents that are still working, except in custom stages; see policies.md.",
     default: builtIn.agent_barrier_timeout,
   }),
   timeout_seconds: duration({ min: 1 }).optional().describe('Older name of agent_barrier_timeout.'),
   straggler_grace: duration().optional().meta({
     description:
-      'With type majority: how long to wait for late agents after a majority has finished. Unless you set this key, agents that are still working are never excluded.',
+      "With type majority: how long to wait for late agents after a majority has finished. The default doesn't exclude agents that are still working, except in custom stages.",
     default: builtIn.straggler_grace,
   }),
   rejoin: duration({ min: 1 })
@@ -85,20 +85,20 @@ export const commonKeys = {
 const listedKeys = {
   name: name()
     .optional()
-    .describe(
-      'Name in results and events. Default: the type, with a number from the second stage of that type on, such as execute-2.',
-    ),
+    .describe('Name in results and events. Default: the type, numbered if it repeats (execute, execute-2, ...).'),
   sweep: name()
     .optional()
     .describe(
-      'Reports show stages with the same value as one [sweep](comparisons.md#rows). Stages in it with identical loads count as repeats.',
+      'A name that groups several stages into one [sweep](comparisons.md#rows) in reports. Stages of a sweep with identical loads count as repeats.',
     ),
   order: count(0, 1_000_000_000)
     .optional()
     .describe(
-      'Position of the stage. If one stage has an order, all need distinct ones. Default: the order of the list.',
+      'Position of the stage. If you use this key, give every stage a different number. Default: the order of the list.',
     ),
-  completion: text().optional().describe('Has no effect, but must fit the type, which decides when a stage ends.'),
+  completion: text()
+    .optional()
+    .describe("Has no effect: the stage's type decides when it ends. A value that contradicts the type is refused."),
   ...commonKeys,
 }
 

@@ -58,7 +58,7 @@ const distributed = z.strictObject({
     .describe(
       'The agents that take part. If every item has an id, agents are chosen by name. Otherwise the list only says how many agents are needed. Default: all that are present.',
     ),
-  stages: stages.describe("sai3-bench's spelling of the top-level key stages."),
+  stages: stages.describe('The same as the top-level stages, for sai3-bench plans.'),
   barrier_sync: barrierSync.optional().describe('Barrier settings for all stages.'),
   agent_ready_timeout: duration({ min: 1 })
     .prefault('30s')
@@ -66,12 +66,12 @@ const distributed = z.strictObject({
   tree_creation_mode: oneOf(['isolated', 'coordinator', 'concurrent'])
     .prefault('concurrent')
     .describe(
-      'With isolated, each agent creates all objects in a folder named after it. Otherwise the agents divide the work of creating one shared set.',
+      'With isolated, each agent creates all objects in its own folder, named after the agent. With the other values, the agents create one shared set together.',
     ),
   path_selection: oneOf(['random', 'partitioned', 'exclusive', 'weighted'])
     .prefault('random')
     .describe(
-      'Which objects an agent uses: any (random), only its own share (exclusive), or mostly its own share (partitioned and weighted).',
+      'With random, each agent uses all objects. exclusive gives each agent its own share. With partitioned or weighted, agents mostly use their own share.',
     ),
   partition_overlap: amount(0, 1)
     .prefault(0.3)
@@ -81,7 +81,7 @@ const distributed = z.strictObject({
   shared_filesystem: flag()
     .optional()
     .describe(
-      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. For the default, see tree_creation_mode, and "One storage or several" in objects.md.',
+      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, tree_creation_mode and a test decide; see "One storage or several" in objects.md.',
     ),
   path_template: ignored(
     'in isolated mode each agent uses a folder with its name; use agents[].target_override for another one',
@@ -114,12 +114,12 @@ const errorHandling = z.strictObject({
   max_error_share: amount(0, 1)
     .prefault(0.1)
     .describe(
-      "Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. Errors from the overload that ends a search for the highest load only count if you set this key.",
+      "Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. A search for the highest load may end in overload, whose errors only count if you set this key explicitly.",
     ),
   measure_throttling: flag()
     .prefault(false)
     .describe(
-      'Show the share of requests that object storage throttles. Throttling errors then only count toward max_error_share if you set that key.',
+      "Show the share of requests that object storage throttles. Throttling errors then don't count toward the default max_error_share, only toward one that you set.",
     ),
   error_rate_threshold: amount(0.001, 1_000_000)
     .optional()
@@ -161,7 +161,9 @@ export const stageKeys = { ...withoutInherited(loadKeys), ...commonKeys }
 
 export const planSchema = z.strictObject({
   name: text('a name', 100).optional().describe('Name of the plan, for the title of its report.'),
-  source: text('a text', 1000).optional().describe("Source of the plan's limits, which an acceptance record quotes."),
+  source: text('a text', 1000)
+    .optional()
+    .describe('Where the limits in expect come from, such as a contract. Acceptance records quote this text.'),
   target: target()
     .optional()
     .describe(
@@ -171,7 +173,7 @@ export const planSchema = z.strictObject({
   size: size(1).optional().describe('Raw devices: number of bytes to use, starting at offset. Default: up to the end.'),
   max_size: size(2 ** 20)
     .optional()
-    .describe('Raw devices: like size, but a smaller device is accepted, and used up to its last whole MiB.'),
+    .describe('Raw devices: like size, but if the device is smaller, use all of it, rounded down to whole MiB.'),
   duration: duration().prefault('60s').describe('How long execute stages run, unless they have their own duration.'),
   concurrency: count(1, lanesMax)
     .prefault(16)
@@ -179,9 +181,7 @@ export const planSchema = z.strictObject({
   threads: threads.describe(
     'Object storage: number of threads per agent that send requests. Default: as many as the load needs and the CPUs allow.',
   ),
-  warmup_period: duration()
-    .prefault(0)
-    .describe('Unmeasured time for which the workload runs first, in addition to the duration.'),
+  warmup_period: duration().prefault(0).describe('Unmeasured warm-up time before the duration starts.'),
   prepare: prepareSection.optional().describe('Objects to create before the workload.'),
   workload: workload.prefault([]).describe('Operations of execute stages.'),
   io_rate: ioRate
@@ -203,11 +203,11 @@ export const planSchema = z.strictObject({
     .describe('Use huge pages for the buffers of direct I/O. Set false to use normal pages, as fio does.'),
   dynamic_put_pool: flag()
     .prefault(false)
-    .describe('Gets and stats also use objects that the same lane has put, if their path matches.'),
+    .describe('Let each lane also get and stat the objects that it has put, if they match the path.'),
   op_timeout: duration({ min: 1 })
     .optional()
     .describe(
-      'A measured operation that takes longer counts as an error. By default, an operation only times out after 60 s without progress. The key also sets how long other work waits for unresponsive storage; see time-limits.md.',
+      'A measured operation that takes longer counts as an error. By default, an operation only times out after 60 s without progress. This key also affects the timeouts of prepare, cleanup and other stages; see time-limits.md.',
     ),
   error_handling: errorHandling.prefault({}).describe('How to handle failed operations of a workload.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),
@@ -219,7 +219,7 @@ export const planSchema = z.strictObject({
     .array(oneOf(stageTypes))
     .max(stageTypes.length)
     .prefault([])
-    .describe('Types of stages to leave out. Objects of skipped prepare stages must exist.'),
+    .describe('Types of stages to leave out. If you skip prepare, its objects must already exist.'),
   cleanup_run: text('the ID of a run')
     .refine((id) => plainName.pattern.test(id), `must be ${plainName.words}`)
     .optional()

@@ -22,7 +22,7 @@ export const during = z
       on: peerName()
         .optional()
         .describe(
-          'The agent that runs the command. A node that you start yourself needs --allow-exec. Default: the machine that submitted the plan.',
+          'The agent that runs the command. An agent started with paceline node needs --allow-exec. Default: the machine that submitted the plan.',
         ),
       ...commandKeys,
     }),
