@@ -156,7 +156,7 @@ function severities(rows: readonly CodedRow[]): string {
     const outcome = row.effect === undefined ? '' : `, and set the iteration's \`outcome\` to \`${row.effect}\``
     return `These are ${severityOf(row)}s${outcome}`
   })
-  const intro = 'The following causes of checks also appear in `diagnostics`. The others only appear in `checks`.'
+  const intro = 'Most causes that affect a check only appear in `checks`. These also appear in `diagnostics`:'
   return `${intro}\n\n${codeLists([...groups])}\n`
 }
 
@@ -165,7 +165,7 @@ function directions(rows: readonly CodedRow[]): string {
     ([name, title]) => [title, rows.filter(({ direction }) => direction === name)] as const,
   )
   const intro =
-    'An [acceptance record](acceptance.md#a-doubt-has-a-direction) assumes that figures may be wrong in either direction if a check is broken or unchecked. The exceptions are:'
+    'If a check is broken or unchecked, an [acceptance record](acceptance.md#a-doubt-has-a-direction) assumes that the figures may be too good or too poor. The exceptions are:'
   return `${wrapped(intro)}\n\n${codeLists(groups)}\n`
 }
 

@@ -42,7 +42,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
     .describe('the last connection to a peer has closed'),
   z
     .strictObject({ event: z.literal('leader.elected'), term, leader })
-    .describe('this peer follows a new leader, or leads itself'),
+    .describe('a new leader was elected, possibly this peer'),
   z
     .strictObject({ event: z.literal('leader.lost'), term, leader, reason: text })
     .describe('this peer has no leader until the next election'),
@@ -126,7 +126,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
         .array(z.strictObject({ name: text, reason: text }).readonly())
         .readonly()
         .describe(
-          'the excluded agents. The reason is `dead`, `failed`, `straggler` or `left`, or `unreachable` if this agent continues alone',
+          'the excluded agents. The reason is `dead`, `failed`, `straggler` or `left`. An agent that continues alone lists the others as `unreachable`',
         ),
       startAt: number.describe(
         "planned start of the next stage, in ms since 1970 on the leader's clock. The real start is later if agents need longer to get ready, or if the leader is lost",
@@ -146,7 +146,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
       peerId: text.describe('libp2p peer ID of the new process'),
     })
     .describe(
-      'a new process has replaced a lost agent during this stage. The new process first logs the events of all earlier barriers',
+      "a new process has replaced a lost agent during this stage. That process's log begins with all earlier barriers",
     ),
   z
     .strictObject({ event: z.literal('barrier.aborted'), plan, sequence, term, leader, reason: text })

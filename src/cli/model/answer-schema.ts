@@ -21,7 +21,9 @@ export const readingSchema = z.object({
   op: text
     .nullable()
     .describe('the operation that was measured; null for all operations together, or for the stage as a whole'),
-  value: number.describe('the value. With several iterations, it is their median or, for some metrics, the worst'),
+  value: number.describe(
+    'the median of all iterations, or the [worst value](results.md#the-answer-of-a-stage) for metrics such as `max`',
+  ),
   unit: unitSchema,
   lowest: number.optional().describe('the range of the values, if there are several iterations'),
   highest: number.optional().describe('the range of the values, if there are several iterations'),
@@ -108,7 +110,7 @@ export const answerSchema = z.object({
   text: text
     .default('')
     .describe(
-      'a one-line summary, for a [failover test](failover.md) or a load curve with a latency limit, for example; otherwise empty',
+      'a one-line summary. Only some stages have one, such as [failover tests](failover.md) and load curves with a latency limit',
     ),
   main: z.array(text).describe('names of the metrics that comparisons use for this stage'),
   expectations: z.array(expectationResultSchema).describe('each limit of `expect`, and the value that was reached'),
@@ -116,12 +118,12 @@ export const answerSchema = z.object({
     .array(pointSchema)
     .describe(
       [
-        'the result of each step and part of the stage. `concurrency: [1, 8, 64]` gives three points. The main fields are:',
+        'one result for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields are:',
         "`counted`: the iterations that the point's metrics come from",
-        "`isChosen`: true if the point gives the stage's overall result. That is the best step of a curve, or every step that tests one host (`isTurn`)",
-        '`provesRate`: true if limits such as `ops_above` are judged on this step instead of the chosen one',
-        '`limitedBy`: what limited a [peak](peaks.md)',
-        '`wasBusy`: true if all failures in this step of a peak were "busy" answers',
+        "`isChosen`: true if the point gives the stage's overall result. If each step tests one host (`steps[].isTurn`), all are chosen, and the worst counts",
+        '`provesRate`: true if the chosen step misses a minimum rate such as `ops_above`, so that this step is judged instead',
+        '`limitedBy`: the bottleneck in a search for the [peak rate](peaks.md)',
+        '`wasBusy`: true if this step of such a search had failures, all of them "busy" answers',
         '`outside`: why the step missed the latency limit',
         '`scaling`: `speedUp` and `efficiency`, relative to the step with the fewest agents',
         '`slow`: agents that were slow',

@@ -23,9 +23,13 @@ export const attemptSchema = z.object({
   id: text.describe('unique ID of its plan'),
   status: text.describe("how the attempt ended, like the run's `status`"),
   reason: text.describe('why it ended'),
-  isClean: z.boolean().describe('true if the attempt was aborted, and no agent was lost in its last iteration'),
+  isClean: z
+    .boolean()
+    .describe('true if the attempt ended with an orderly abort, without losing an agent in its last iteration'),
   sequence: sequence.describe("the first iteration that the attempt didn't complete. The next attempt began there"),
-  mayHaveGoneOn: z.boolean().describe('true if one more iteration may have started without leaving any results'),
+  mayHaveGoneOn: z
+    .boolean()
+    .describe('true if the iteration after the interrupted ones may have started, but left no results'),
   interrupted: z
     .array(interruptedSchema)
     .describe(

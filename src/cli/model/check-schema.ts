@@ -31,7 +31,7 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
         '`kill`: it resulted from `--kill`',
         '`return`: it resulted from the absence of an agent that came back within `rejoin`',
         '`overload`: it resulted from a step that overloaded the storage on purpose',
-        "`no_answer`: the stage's overall result doesn't use this iteration, such as a set-up, or a step beyond the latency limit",
+        "`no_answer`: the stage's overall result doesn't use this iteration, for example because it only prepares data or exceeds the latency limit",
       ].join('\n  - '),
     ),
 })
@@ -43,10 +43,8 @@ export const checkSchema = z.object({
   causes: z
     .array(causeSchema)
     .default([])
-    .describe(
-      'the reasons for the result, the decisive one first. Causes in favor of the check are only listed if it held',
-    ),
-  text: text.describe('the first causes as messages, whose wording may change between releases'),
+    .describe("the reasons for the result, the decisive one first. A check that didn't hold only lists its problems"),
+  text: text.describe('the messages of the first causes. Their wording may change between releases'),
   verdict: verdictSchema.describe(
     "the verdict that this check implies; `passed` if it doesn't lower the run's verdict",
   ),

@@ -21,7 +21,7 @@ export const CHECKS = {
   reached_storage: {
     ...condition,
     claim:
-      'reads and synced writes reached the storage, rather than a cache, holes in files, or a file system in memory',
+      "reads and synced writes reached the storage, and weren't served by a cache, sparse files or an in-memory file system",
   },
   client_had_room: {
     ...condition,

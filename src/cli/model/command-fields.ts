@@ -28,7 +28,7 @@ export const commandFields = {
     )
     .default([])
     .describe(
-      'the commands of `during`: where and when each ran, for how long, and why it failed. `before` and `after` have the rate and the highest sampled p99 since the previous command and until the next',
+      'the commands of `during`: where and when each ran, for how long, and why it failed. `before` has the rate and the highest sampled p99 since the previous command. `after` has the same until the next command',
     ),
   recoveries: z
     .array(

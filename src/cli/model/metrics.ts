@@ -110,7 +110,7 @@ const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest time in which all operations of one type, or all on some objects, hung or failed. It is unknown if operations still fail or hang at the end, or if a longer pause may have gone unnoticed',
+      'longest time for which one type of operation, or access to some objects, hung or failed. It has no value if the stage ends in such a pause, or if a longer pause may have gone unnoticed',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -142,7 +142,7 @@ const PAUSE_METRICS = {
   recovery: {
     title: 'recovery',
     description:
-      'longest time after a `during` command until the rate and the p99 return to their earlier level and stay there',
+      'longest time that the rate and the p99 needed to settle at their earlier level after a `during` command',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -172,7 +172,7 @@ export const METRICS = {
   // It compares steps, so no iteration has a value.
   efficiency: {
     title: 'efficiency',
-    description: 'lowest scaling efficiency of any step of `steps: { agents }`; only for `expect`',
+    description: 'speed-up as a share of linear scaling, in the worst step of `steps: { agents }`; only for `expect`',
     unit: '%',
     better: 'higher',
     isSecondary: true,

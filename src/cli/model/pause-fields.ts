@@ -18,7 +18,7 @@ export const pauseFields = {
     ),
   longestPauseMs: number
     .default(0)
-    .describe('length of the longest pause, or 0. Unlike the metric `pause`, it ignores outages'),
+    .describe('length of the longest pause, or 0. Unlike the metric `pause`, it ignores `partialOutages`'),
   partialOutages: z
     .array(span.extend({ hasHung: z.boolean() }))
     .optional()

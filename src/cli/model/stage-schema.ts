@@ -26,12 +26,12 @@ export const figuresSchema = z.object({
     .string()
     .max(20)
     .describe(
-      'name of the operation. For fio, it is `read`, `write`, `trim`, `sync`, or the operation of an engine that transfers no data',
+      'name of the operation. fio jobs have `read`, `write`, `trim` and `sync`. fio engines that transfer no data have their own names',
     ),
   count: number.describe('operations that succeeded'),
   bytes: number.describe('bytes that the successful operations transferred'),
   errors: number.describe(
-    'failed operations. Rates exclude them, and latencies only include those that got no response',
+    'failed operations. Rates exclude them. Latencies exclude them too, unless they are `unanswered`',
   ),
   unanswered: number
     .optional()
@@ -71,29 +71,25 @@ const done = z.object({ seconds: number, ops: number, bytes: number })
 
 /** How results were measured. Folders of format 1 may not have these. */
 const measured = {
-  warmup: warmup
-    .optional()
-    .describe('operations during the warm-up. Of the other results, only perf_log.tsv includes them'),
+  warmup: warmup.optional().describe('operations during the warm-up. Other results exclude them, except perf_log.tsv'),
   latencyFrom: z
     .enum(['start', 'intended_start'])
     .optional()
     .describe('where latencies begin: at the `start`, or with a fixed rate at the `intended_start`'),
   clockReadNs: number.optional().describe('time needed to read the clock, which each latency includes'),
   lanes: number.optional(),
-  jobs: number.optional().describe('number of jobs that shared the lanes; missing in a stage without jobs'),
+  jobs: number.optional().describe("number of [jobs](jobs.md), like fio's `numjobs`; missing in a stage without jobs"),
   threads: z.enum(['own', 'shared']).optional().describe('whether lanes had their `own` threads or `shared` ones'),
   requestThreads: number.optional().describe('threads that sent the requests; only on object storage'),
   busyShare: number.optional().describe('share of the time that lanes spent in operations'),
   turnShare: number
     .optional()
-    .describe('share of the time that lanes waited for their next operation; not part of any latency'),
+    .describe('share of the time that lanes waited between operations; not part of any latency'),
   laneOpsMin: number.optional().describe('lowest and highest number of operations of any lane'),
   laneOpsMax: number.optional().describe('lowest and highest number of operations of any lane'),
   lagMs: number.optional().describe('longest delay of an operation after its intended start'),
   timedOut: number.optional().describe('operations that took longer than `op_timeout`; they are among the errors'),
-  hungMs: number
-    .optional()
-    .describe("the shortest wait of any lane, if all lanes were still waiting long after the stage's end"),
+  hungMs: number.optional().describe("if all lanes still hung long after the stage's end, the shortest of their waits"),
   stalledMs: number.optional().describe('time for which the agent was suspended or got no CPU'),
   firstDone: done
     .optional()
@@ -137,7 +133,9 @@ export const agentSchema = z.object({
   errors: z.array(z.object({ message: text, count: number })).describe('an example of each kind of error'),
   lateByMs: number
     .optional()
-    .describe("how long after `startedAt` the agent's last process began, if it came back during the iteration"),
+    .describe(
+      'for an agent that rejoined during the iteration, the time from `startedAt` until its last process began',
+    ),
   processes: z
     .array(
       z.object({
@@ -150,9 +148,12 @@ export const agentSchema = z.object({
     )
     .optional()
     .describe(
-      "when each process of a lost, stopped or restarted agent worked, relative to `startedAt`. If `isFinal` is false, the figures are the process's last [partial results](policies.md#the-work-of-a-lost-process), whose percentiles may be too high by `roundedShare`. `mayHaveReadHoles` means that it was lost before it could check its files for holes",
+      'when each process of a lost, stopped or restarted agent worked, relative to `startedAt`\n  - `isFinal`: false if the process only left [partial results](policies.md#the-work-of-a-lost-process)\n  - `roundedShare`: how much too high their percentiles may be\n  - `mayHaveReadHoles`: true if the process was lost before it could check for sparse files',
     ),
-  kept: z.array(number).optional().describe('how many existing objects a prepare stage kept, for each set of objects'),
+  kept: z
+    .array(number)
+    .optional()
+    .describe('how many existing objects a prepare stage reused, for each set that it prepares'),
   retries: number.optional().describe('attempts that failed and were retried, including the warm-up'),
   exitCode: number.nullable().describe('exit code of a custom command'),
   cpu: z
@@ -189,7 +190,7 @@ export const agentSchema = z.object({
     .array(endpoint.extend({ address: text.optional(), request: text.optional() }))
     .optional()
     .describe(
-      'figures for each IP `address` and type of `request`, if a server name has several addresses. They include warm-up and retries. The type `connect` counts requests that had to skip a dead address',
+      'figures by IP `address` and type of `request`, if a server name has several addresses. They include warm-up and retries. The type `connect` counts how often a dead address was skipped',
     ),
   limits: z.array(text).default([]).describe('messages about bottlenecks other than the storage'),
   ...measured,
@@ -254,7 +255,7 @@ export const firstFields = {
   excluded: z
     .array(z.object({ name: text, reason: text, isBackInTime: z.boolean().optional() }))
     .describe(
-      'agents that were excluded at this barrier, with the reason `dead`, `failed`, `straggler` or `left`. It also lists processes that a restart replaced, with `isBackInTime`',
+      'agents that were excluded at this barrier, with the reason `dead`, `failed`, `straggler` or `left`. Restarted agents are listed too, with `isBackInTime`',
     ),
   madeUp: names.optional().describe('excluded agents whose prepare or cleanup work the other agents finished'),
   returned: names.optional().describe('lost agents that rejoined during the iteration'),
@@ -270,14 +271,14 @@ export const firstFields = {
     .array(z.object({ agent: text, from: number, until: number }))
     .default([])
     .describe(
-      "which agents were cut off from the others before they reported, and when (Unix time in ms on the leader's clock)",
+      "periods in which an agent couldn't reach the others, up to its report. Times are Unix time in ms on the leader's clock",
     ),
   ops: z.array(figuresSchema).describe('results by operation, all agents together'),
   allWorking: z
     .object({ seconds: number, opsPerSecond: number, mibPerSecond: number })
     .optional()
     .describe(
-      'the time in which all agents were working, and their rate in that time; only if they finished at different times',
+      'the duration and total rate while all agents were working; only present if they finished at different times',
     ),
   fromDevice: number
     .nullable()
@@ -289,7 +290,7 @@ export const firstFields = {
     .describe('share of the data written that had reached the storage when the stage ended; null if unknown'),
   toDeviceMax: number
     .optional()
-    .describe('upper bound of `toDevice`, if writes to result folders on the same device hide its exact value'),
+    .describe('upper bound of `toDevice`, if that is unknown because result folders are on the same device'),
   fromServer: z
     .record(z.string().max(20), number)
     .optional()
@@ -334,8 +335,8 @@ export const firstFields = {
   expectations: z
     .array(expectationResultSchema)
     .default([])
-    .describe('the same as in `answers`; with several runs, only the last one has it'),
-  verified: z.object({ reads: number, bytes: number }).optional().describe('the reads whose data `verify` compared'),
+    .describe('as in `answers`; only in the last run of a repeated stage'),
+  verified: z.object({ reads: number, bytes: number }).optional().describe('the reads and bytes that `verify` checked'),
   ...pauseFields,
   ...commandFields,
 }
@@ -352,7 +353,7 @@ export const lastFields = {
     .array(diagnosticSchema)
     .default([])
     .describe('the `causes` with their messages, limited to five pauses and five outages'),
-  notes: z.array(text).describe('the messages of those `diagnostics` that are about failures, missing work and limits'),
+  notes: z.array(text).describe('the messages of `diagnostics` about failures, missing work and bottlenecks'),
   ...timelineFields,
 }
 

@@ -63,11 +63,13 @@ export const summarySchema = z.object({
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
   line: text.optional().describe('the `paceline load` command as it was typed, without secrets'),
-  plan: number.describe('number of the plan in its run'),
+  plan: number.describe('number of the plan, as one run can have several'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z
     .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
-    .describe('how the plan ended for this peer; `running` if the peer was killed before the end'),
+    .describe(
+      'how the plan ended for the peer (agent or command) that wrote this file; `running` if that peer was killed before the end',
+    ),
   verdict: verdictSchema.default('unfinished'),
   reason: text.describe('why the plan did not complete'),
   unilateral: z.boolean().describe('true if this peer continued or stopped alone, without a quorum'),
@@ -91,7 +93,7 @@ export const summarySchema = z.object({
   notReached: names.default([]).describe('stages that never started'),
   leaders: z
     .array(z.object({ fromSequence: number, term: number, name: text }))
-    .describe('each leader, with the first barrier that it decided'),
+    .describe('each elected leader, with its first barrier'),
   machines: z
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .default([])

@@ -18,20 +18,20 @@ const disturbanceSchema = z.object({
   failed: number
     .optional()
     .describe(
-      'for the kind `errors`, the number of failed operations. A failed read counts twice if a write was waiting for it',
+      'number of failed operations, if `kind` is `errors`. A failed read that a write waited for counts as two',
     ),
   hasHung: z.boolean().optional().describe('true if an operation got no response during an outage'),
   hasTimedOut: z
     .boolean()
     .optional()
-    .describe('true if `op_timeout` ended it, so the storage may have recovered earlier'),
+    .describe('true if the period only ended with an `op_timeout`, so the storage may have recovered earlier'),
   fault: text.optional().describe('name of the fault in whose [window](pauses.md#windows) it happened, if any'),
 })
 
 export const runDisturbanceSchema = z.object({
   sequence: number.describe('`sequence` of its iteration'),
   ...disturbanceSchema.shape,
-  isResult: z.boolean().describe("true if a fault that you asked for explains it, so it doesn't lower the verdict"),
+  isResult: z.boolean().describe("true if a deliberate fault or overload explains it, so it doesn't lower the verdict"),
 })
 
 const windowSchema = z.object({
@@ -69,13 +69,13 @@ export const timelineFields = {
     .array(windowSchema)
     .optional()
     .describe(
-      "the [periods in which errors are expected](pauses.md#the-rules), in ms: one for each command, and for each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered. `lateMs` is the delay between a command's end and its effect",
+      "the [periods in which errors are expected](pauses.md#the-rules), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered. `lateMs` is the delay between a command's end and its effect",
     ),
   unseen: z
     .array(unseenSchema)
     .optional()
     .describe(
-      '[work that may be missing](policies.md#what-nobody-saw) because an agent has no final report for the whole stage; empty if all limits can still be judged',
+      '[work that an agent may have done but never reported](policies.md#what-nobody-saw); only if the barrier was released. It is empty if all limits can still be judged',
     ),
   atWorst: z
     .array(
@@ -83,7 +83,7 @@ export const timelineFields = {
     )
     .optional()
     .describe(
-      'worst-case `values` of the metrics, assuming that all unreported operations failed or hung. It needs [a fixed rate or count](policies.md#a-fixed-rate-or-count). Each item is for the stage, a workload `entry` or an `agent`',
+      'the `values` that the metrics would have if all unreported operations failed or hung; only with [a fixed rate or count](policies.md#a-fixed-rate-or-count). Each item is for the stage, a workload `entry` or an `agent`',
     ),
   replaced: z
     .object({
@@ -92,7 +92,7 @@ export const timelineFields = {
     })
     .optional()
     .describe(
-      "only present if an agent's process was lost during the load. `mayHideMs` is the longest pause that could have gone unnoticed, or null if unknown. `ops` is only filled in format 5, whose totals omit the lost operations",
+      "only present if an agent's process was lost during the load. `mayHideMs` is the longest pause that could have gone unnoticed, or null if unknown. `ops` has the lost processes' operations in format 5; later formats count them in the totals",
     ),
 }
 

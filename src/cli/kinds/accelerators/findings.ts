@@ -21,7 +21,7 @@ const fields = {
     .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
     .optional()
     .describe(
-      'the total number of accelerators of [`pace`](ai.md#training-reads), the share of the time that they were `busy`, and the share `needed`',
+      'how many accelerators [`pace`](ai.md#training-reads) simulated, their utilization (`busy`), and the required utilization (`needed`)',
     ),
 }
 

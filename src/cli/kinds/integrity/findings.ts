@@ -93,7 +93,7 @@ const fields = {
   seenInLoad: seenSchema
     .optional()
     .describe(
-      "corrupt reads, stale reads, and objects that were missing for longer than `settle` during the load of an integrity stage. The audit's findings include them",
+      'problems that a failover test saw during its load: corrupt reads, stale reads, and objects missing for longer than `settle`. The audit includes them',
     ),
 }
 
@@ -178,7 +178,7 @@ const causes = {
   },
   WRITER_BEHIND: {
     ...unsure,
-    when: "{agents} didn't finish, and may have many unaudited writes after {until}",
+    when: "{agents} didn't finish, and may have written much more after {until} that wasn't audited",
     text: '{agents} did not finish, and may have written much more after {until}: those writes were not audited',
     advice: 'Run "paceline verify" on several result folders of the run, best with that of this agent',
   },
@@ -204,7 +204,7 @@ const causes = {
   NONE_CORRUPT: { checks: ['no_corruption'], result: 'held', text: 'No object that was found is corrupt' },
   ONLY_RESTART_UNKNOWN: {
     ...held,
-    when: 'Only the writes in the last 10 ms before {writers} restarted are unknown',
+    when: 'All writes were checked, except those in the last 10 ms before {writers} restarted',
     text: 'Only the last 10 ms before the restart of {writers} are unknown',
   },
   NOTHING_ACKNOWLEDGED: {
@@ -258,7 +258,8 @@ export const integrity = {
     },
     lost: {
       title: 'objects lost or corrupt',
-      description: 'number of objects that the audit of an integrity stage found lost, corrupt or diverged',
+      description:
+        'number of objects that a failover test found lost, corrupt, or different between endpoints or agents',
       unit: 'count',
       better: 'lower',
       takesWorst: true,

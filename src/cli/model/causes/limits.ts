@@ -185,7 +185,7 @@ export const LIMIT_CAUSES = {
   RECORDED_MISSED: { ...expected.broken, ...recorded, when: 'A result folder of format 1 or 2 recorded it as missed' },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the stage didn't measure this metric. Or, depending on `why`, latencies exceeded one hour (`range`), the load missed its `io_rate` (`rate`), or an agent waited for a [lease](cut-off-agents.md#leases) (`lease`)",
+    when: "the stage didn't measure the metric, or `why` has another reason:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `lease`: an agent waited for a [lease](cut-off-agents.md#leases)",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
@@ -208,7 +208,7 @@ export const LIMIT_CAUSES = {
     ...open(
       'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
     ),
-    when: 'too few operations succeeded between failures to rule out an outage of {missed}',
+    when: 'separate failures may really be one outage of {missed}, because too few operations succeeded between them',
   },
   LIMIT_ROUNDED: {
     ...open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
@@ -216,7 +216,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_STILL_OPEN: {
     ...open('{iteration} ended before it was known. See the warnings, and repeat the test'),
-    when: '{iteration} ended before the value was known',
+    when: "the metric couldn't be determined by the end of {iteration}",
   },
   LIMIT_STILL_FAILING: open('operations still failed or hung when {iteration} ended'),
   LIMIT_NOT_BACK: {
@@ -258,17 +258,17 @@ export const LIMIT_CAUSES = {
     ...open(
       'all agents were restarted, so the results lack the beginning of {iteration}. Add an agent that keeps running',
     ),
-    when: 'all agents were restarted, so the beginning of {iteration} is missing (format 5)',
+    when: 'all agents were restarted, so the beginning of {iteration} is missing (only in result format 5)',
   },
   LIMIT_UNWATCHED: {
     ...open(
       'restarts have left a part of {iteration} unwatched. Let all agents work for a few seconds before and after each restart',
     ),
-    when: 'restarts left part of {iteration} unobserved (format 5)',
+    when: 'restarts left part of {iteration} unobserved (only in result format 5)',
   },
   LIMIT_MAY_HIDE: {
     ...open('an agent that was restarted may have waited or failed for up to {missed} in {iteration}'),
-    when: 'a restart may hide a pause of up to {missed} in {iteration} (format 5)',
+    when: 'a restart may hide a pause of up to {missed} in {iteration} (only in result format 5)',
   },
   LIMIT_LACKS_AGENTS: {
     ...open('the work of {missing} is missing. Repeat the test with all agents'),
@@ -280,7 +280,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_NO_SCALING: {
     ...open('the step with {agents} agents has no efficiency. All steps must run, with all their agents'),
-    when: 'the efficiency with {agents} agents is unknown, because a step or an agent is missing',
+    when: "a step's scaling efficiency is unknown, because a step or an agent is missing",
   },
 
   BEST_STEP: {
@@ -291,7 +291,7 @@ export const LIMIT_CAUSES = {
   NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none met the latency limit', text: noStep },
   NO_STEP_YET: {
     ...curve.unchecked,
-    when: 'No step met the latency limit, but some have no results or waited for a [lease](cut-off-agents.md#leases)',
+    when: 'No step met the latency limit, but some steps have no results, or were delayed by a [lease](cut-off-agents.md#leases)',
     text: noStep,
   },
 } as const

@@ -151,7 +151,7 @@ export const STORAGE_CAUSES = {
   NAME_REQUESTS_UNCLEAR: {
     ...storage.unchecked,
     direction: 'none',
-    when: 'The {op} operations were too few to count on the file server, or other operations sent the same requests',
+    when: "Paceline can't tell whether {op} reached the file server: the operations were too few, or others sent the same requests",
     text: 'It is unknown whether the {op} operations reached the file server, because they were too few, or other operations sent the same requests',
     advice: 'Measure them in a longer stage of their own',
   },
@@ -164,7 +164,7 @@ export const STORAGE_CAUSES = {
   BUFFER_HITS_COUNTED: {
     ...storage.unchecked,
     direction: 'none',
-    when: 'The counters of {fileSystem} include small reads that its client buffer served',
+    when: "The counters of {fileSystem} can't distinguish small buffered reads from reads of the storage",
     text: 'It is unknown whether small reads came from the storage, because {fileSystem} also counts those from its buffer of an open file',
     advice: 'Use direct://, or direct=1 in a fio job',
   },
@@ -225,7 +225,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     verdict: 'passed',
     direction: 'better',
-    when: "A promise wasn't tested between different hosts or mounts",
+    when: 'A consistency promise was only tested within one mount',
     text: "It wasn't tested between different hosts or mounts",
   },
   HIDDEN_BY_FUSE: {
@@ -253,7 +253,7 @@ export const STORAGE_CAUSES = {
   REACH_NOT_REPORTED: {
     ...storage.unchecked,
     direction: 'none',
-    when: 'The results lack I/O counters, because they come from a prepare stage, a command or an older release',
+    when: 'The results lack I/O counters, because they come from a prepare stage, a custom command or an older release',
     text: ({ isSetUp }: { isSetUp?: number | undefined }) =>
       isSetUp
         ? "It is unknown whether the load reached the storage, because a stage that only sets up doesn't check that"

@@ -27,7 +27,7 @@ type WorkValues = { count: number; killed: string; back: string; resumed?: strin
 export const WORK_CAUSES = {
   WORK_COUNTED: {
     ...complete.held,
-    when: 'The results have the work of all agents, except while an agent was away because of `--kill` or a restart within `rejoin`',
+    when: 'The results have the work of all agents. Gaps from `--kill` or a restart within `rejoin` are allowed',
     text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
       `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
@@ -63,7 +63,7 @@ export const WORK_CAUSES = {
   STAGE_ABORTED: {
     ...complete.broken,
     verdict: 'failed',
-    when: 'Agents caused an abort',
+    when: 'The stage was aborted because an agent failed or was excluded',
     text: 'The stage was aborted',
   },
   STAGE_FAILED: { ...complete.broken, verdict: 'failed', explainedBy: ['AGENT_FAILED'], text: 'The stage failed' },
@@ -87,7 +87,7 @@ export const WORK_CAUSES = {
   UNSEEN_AGENTS: { ...unseen, text: 'The work of {count:agent} is missing', advice: 'Repeat the test with all agents' },
   UNSEEN_BEFORE_LOSS: {
     ...unseen,
-    when: 'Other agents finished the work of {agents}, whose own report is missing',
+    when: '{agents} never reported its work, although other agents finished that work',
     text: 'Some checks are open for what {agents} did before the others took over',
   },
   UNSEEN_REST: {
@@ -214,7 +214,7 @@ export const WORK_CAUSES = {
   OTHER_NOTE: {
     result: 'broken',
     severity: 'warning',
-    when: 'A summary of format 1 or 2 has the note {text}',
+    when: 'An old result folder (format 1 or 2) has a note without a code: {text}',
     text: '{text}',
   },
 } as const satisfies CauseRows

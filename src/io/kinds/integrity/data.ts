@@ -284,7 +284,7 @@ export const integrityCauses = {
   },
   FEWER_OBJECTS: {
     severity: 'note',
-    when: "An agent's region of the device only fits {count} of {wanted} objects, and {count} cold objects",
+    when: "An agent's part of the device only fits {count} of {wanted} objects. The [cold objects](failover.md#the-integrity-stage) are reduced likewise",
     text: "An agent's region of the device only has room for {count} of {wanted} objects, and as many cold ones",
     advice: 'Use more of the device, or lower objects',
   },
@@ -293,7 +293,7 @@ export const integrityCauses = {
     effect: 'degraded',
     checks: ['complete'],
     result: 'broken',
-    when: 'A restarted agent wrote nothing, because its earlier objects fill its region of the device',
+    when: "A restarted agent couldn't write, because its part of the device was already full",
     text: "After its restart, this agent wrote nothing: its region of the device has no room beside its former process's objects",
     advice: 'Use more of the device, or lower objects',
   },

@@ -80,7 +80,7 @@ export const IO_CAUSES = {
     severity: 'warning',
     checks: ['complete'],
     result: 'unchecked',
-    when: 'The figures from before a resume were too large to send to this agent',
+    when: 'The run was resumed, and the earlier results were too large to send to this agent',
     text: 'This folder lacks the figures from before the run was resumed, because they were too large to be sent',
     advice: 'Use the folder of the command that resumed it, or the one that it was resumed from',
   },
@@ -104,7 +104,7 @@ export const IO_CAUSES = {
   },
   VERSIONS_END_LOAD: {
     severity: 'note',
-    when: 'Each agent stopped after {count} operations, because the bucket may keep old versions',
+    when: 'Each agent stopped after {count} operations, to avoid filling the bucket with old versions',
     text: 'The bucket may keep old versions, so each agent ended an iteration with operation number {count}',
     advice: 'For a longer load, raise the --size of a profile, or the versioned_tasks of a plan',
   },
@@ -229,7 +229,7 @@ export const IO_CAUSES = {
   },
   DELETES_UNSURE: {
     severity: 'warning',
-    when: "The credentials can't list, so the count of deletes may include objects that were already gone",
+    when: 'Without permission to list, Paceline also counts deletes of objects that were already gone',
     text: "The count of deletes may be too high: the credentials can't list, so objects that were already gone count too",
   },
   FOLDER_NOT_REMOVED: { ...leftOver, text: 'Could not remove the empty folder {folder}: {reason}' },
@@ -247,7 +247,7 @@ export const IO_CAUSES = {
   },
   OUTAGE_UNSURE: {
     severity: 'note',
-    when: 'Too few {op} operations succeeded between failures to rule out an outage of {seconds} s',
+    when: 'Separate failures may really be one outage of {seconds} s, because too few {op} operations succeeded between them',
     text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',
     advice: 'For a more exact longest pause, raise the rate, or read a few objects again and again',
   },
@@ -258,7 +258,7 @@ export const IO_CAUSES = {
     result: 'broken',
     tells: 'pause',
     text: '{operations}',
-    when: "Operations finished long after the stage's time was up",
+    when: 'Some operations only finished long after the stage should have ended',
   },
   RETRIED: {
     severity: 'warning',
@@ -288,7 +288,11 @@ export const IO_CAUSES = {
     text: 'The results lack {details}, so that those of all agents fit into one message',
   },
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
-  ROWS_SKIPPED: { severity: 'warning', when: 'A replay skipped {rows} of its log', text: 'Not repeated: {rows}' },
+  ROWS_SKIPPED: {
+    severity: 'warning',
+    when: 'A replay skipped some rows of its log: {rows}',
+    text: 'Not repeated: {rows}',
+  },
   SPACE_MAY_RUN_OUT: {
     severity: 'warning',
     shown: 'for_run',
@@ -325,7 +329,7 @@ export const IO_CAUSES = {
   },
   PROBE_LEFT: {
     severity: 'warning',
-    when: "Objects in {folder} can't be permanently deleted ({reason}). The plan's objects and `.paceline-probe-*` stay there, and the run uses no lock file",
+    when: "Objects in {folder} can't be permanently deleted ({reason}). The plan's objects and `.paceline-probe-*` stay there. The run uses no lock file",
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
   OBJECTS_RESTORED: {
@@ -342,7 +346,7 @@ export const IO_CAUSES = {
   SETS_NOT_COMPARED: {
     severity: 'warning',
     shown: 'for_run',
-    when: "{folders} have objects with equal names, and Paceline couldn't tell whether they are the same objects: {reason}",
+    when: "Objects in {folders} have equal names. Paceline couldn't tell whether they are the same objects, so they may count twice: {reason}",
     text: "The sets in {folders} have equal names, and a marker couldn't tell whether they are the same objects: {reason}",
     advice: 'On one storage they count twice, so give each set its own folder',
   },
@@ -396,7 +400,7 @@ export const IO_CAUSES = {
     result: 'unchecked',
     direction: 'worse',
     verdict: 'doubtful',
-    when: "The agent couldn't start more threads, so {count} operations delayed other lanes and raised their latencies",
+    when: 'The agent ran out of threads, so {count} operations blocked other lanes and raised their latencies',
     text: 'The agent could start no more threads, so {count:operation} held up other lanes, whose latencies include this',
     advice: 'Allow one thread for each lane (ulimit -u, TasksMax, or the PID limit of the pod)',
   },

@@ -24,10 +24,10 @@ export const causes = {
 
   PROMISE_HELD: {
     ...held,
-    when: 'It passed [enough test rounds](consistency.md#enough-rounds), and none broke it',
+    when: 'The storage kept the promise in every test round, and there were [enough rounds](consistency.md#enough-rounds)',
     text: describeHeld,
   },
-  PROMISE_BROKEN: { ...broken, when: 'At least one test round broke it', text: describeBroken },
+  PROMISE_BROKEN: { ...broken, when: 'At least one test round broke the promise', text: describeBroken },
   PROMISE_UNCHECKED: {
     ...open,
     when: "The storage doesn't offer the feature, or the competing calls never overlapped in time",
@@ -35,27 +35,27 @@ export const causes = {
   PROMISE_LACKS_ROUNDS: {
     ...open,
     verdict: 'doubtful',
-    when: 'It had [too few test rounds](consistency.md#enough-rounds)',
+    when: 'No test round broke the promise, but there were [too few rounds](consistency.md#enough-rounds)',
   },
   NAMED_PROMISE_UNCHECKED: {
     ...open,
     verdict: 'not_met',
-    when: "The plan explicitly asks for it, and it couldn't be checked",
+    when: "The plan lists the promise, but it couldn't be checked",
   },
   PROMISE_NOT_MADE: {
     ...open,
     verdict: 'doubtful',
-    when: 'No test round broke it, but this kind of mount is known to break it',
+    when: 'No test round failed, but this kind of mount is known to break the promise',
   },
   PROMISE_NOT_RETESTED: {
     ...untested,
     verdict: 'doubtful',
-    when: 'It had too few test rounds after the last fault',
+    when: 'Too few test rounds ran after the last fault',
   },
   NAMED_PROMISE_NOT_RETESTED: {
     ...untested,
     verdict: 'not_met',
-    when: 'The plan explicitly asks for it, and it had too few test rounds after the last fault',
+    when: 'The plan lists the promise, but too few test rounds ran after the last fault',
   },
   ALL_PROMISES_UNCHECKED: { ...open, verdict: 'failed', when: 'No promise of the stage could be checked' },
   STORAGE_NOT_SHARED: { ...open, verdict: 'failed', when: "The agents don't seem to share one storage" },

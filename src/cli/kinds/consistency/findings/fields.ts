@@ -74,7 +74,9 @@ export type Consistency = z.infer<typeof consistencySchema>
 export const fields = {
   consistency: consistencySchema
     .optional()
-    .describe('the test rounds and examples of each promise of a [consistency stage](consistency.md#results)'),
+    .describe(
+      'for each promise that a [consistency stage](consistency.md#results) tested, the round counts and examples',
+    ),
 }
 
 export type Own = ValuesIn<typeof fields>
