@@ -466,6 +466,8 @@ function resultOf(row: Row): number {
   } catch (error) {
     // The storage may come back as another mount, which the open files don't belong to.
     if (codeOf(error) !== 'ENOENT') forgetHeld()
+    // Node's permission model has refused the call, so the device isn't to blame.
+    if (codeOf(error) === 'ERR_ACCESS_DENIED') return -os.constants.errno.EACCES
     if (!(error instanceof Refusal)) return -(errnoOf(codeOf(error)) ?? os.constants.errno.EIO)
     times[row.at + ROW.DETAIL] = error.detail
     return error.result

@@ -1,5 +1,6 @@
 /** A prepare of files ends when the device has the data. Otherwise the next stage would pay for writing it. */
 
+import process from 'node:process'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
 import { urisOf } from '../../lanes/lane-plan.ts'
@@ -21,7 +22,10 @@ function foldersOf(work: PrepareWork): string[] {
 
 /** Whether the lanes have to sync each file that they write. One sync at the end is much cheaper, but isn't possible everywhere. */
 export function needsFileSyncs(work: PrepareWork): boolean {
-  return foldersOf(work).some((folder) => native() === null || fileSystemKind(fileSystemOf(folder)).needsFileSyncs)
+  // Node's permission model (--permission) forbids fsync, so there a prepare can only sync with the C module.
+  if (native() === null) return process.permission === undefined && foldersOf(work).length > 0
+
+  return foldersOf(work).some((folder) => fileSystemKind(fileSystemOf(folder)).needsFileSyncs)
 }
 
 /** Call it when the lanes have ended. Returns their result, which has failed if the sync has. The wait isn't in its figures. */
