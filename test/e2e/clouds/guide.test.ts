@@ -29,7 +29,16 @@ function shortened(args: readonly string[]): string {
   return `${line}${count} --duration 1s`
 }
 
-const documented = guide.flatMap(shellLines).filter((line) => line.includes('paceline load s3://'))
+/** A loop of the shell stands for its first pass. */
+function withoutLoop(line: string): string {
+  const [, name, first = '', command] = /^for (\w+) in (\S+).*; do (.*); done$/.exec(line) ?? []
+  return command?.replaceAll(`$${name}`, first) ?? line
+}
+
+const documented = guide
+  .flatMap(shellLines)
+  .filter((line) => line.includes('paceline load s3://'))
+  .map(withoutLoop)
 const LINES = [...new Set(documented.map((line) => shortened(pacelineArguments(line) ?? [])))]
 
 it('the guide has lines for S3', () => {
