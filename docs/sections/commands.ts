@@ -39,7 +39,7 @@ export function commandsTable(): string {
       ...notes,
     ]
   })
-  const launching = `The launching commands are ${listOf(LAUNCHING)}.`
+  const launching = `The commands that start a run are ${listOf(LAUNCHING)}.`
   return [...parts.flat(), '## Shared flags', launching, sharedFlags()].join('\n\n')
 }
 
@@ -63,7 +63,7 @@ function sharedFlags(): string {
   const distinct = new Map(COMMANDS.flatMap(orderedFlags).map((flag) => [rowOf(flag).join(), flag]))
   const shared = [...distinct.values()].filter((flag) => usersOf(flag).length > 1)
   const rows = shared.map((flag) => ({
-    title: `${titleOf(usersOf(flag))}${flag.help.startsWith(FOR_PODS) ? ' with `--kubernetes`' : ''}`,
+    title: `${titleOf(usersOf(flag))}${flag.help.startsWith(FOR_PODS) ? ', with `--kubernetes`' : ''}`,
     cells: rowOf(flag).map((cell) => cell.replace(FOR_PODS, '')),
   }))
   return titledLists(rows)
@@ -72,7 +72,7 @@ function sharedFlags(): string {
 function titleOf(users: readonly string[]): string {
   if (!LAUNCHING.every((name) => users.includes(name))) return `For ${listOf(users)}`
   const others = users.filter((user) => !LAUNCHING.some((name) => name === user))
-  return `For launching commands${others.length === 0 ? '' : `, ${listOf(others)}`}`
+  return `For commands that start a run${others.length === 0 ? '' : `, and for ${listOf(others)}`}`
 }
 
 function listOf(names: readonly string[]): string {

@@ -78,7 +78,7 @@ const chapters: readonly Chapter[] = [
       Object.entries(METRICS).map(([name, { better }]) => `${name}_${better === 'higher' ? 'above' : 'below'}`),
     ),
     isBrief: true,
-    text: 'Each [metric](results.md#metrics) is a key that ends with `_above` or `_below`. A limit applies to all operations together, unless you nest it under one operation: `expect: { put: { p99_below: 10ms } }`. [`each_agent` and `entries`](plan.md#expectations) set limits for each agent, or for one entry of the workload.',
+    text: 'Each key is a metric followed by `_above` or `_below`. [Metrics](results.md#metrics) says what each one measures. A limit applies to all operations together, unless you nest it under one operation: `expect: { put: { p99_below: 10ms } }`. [`each_agent` and `entries`](plan.md#expectations) set limits for each agent, or for one entry of the workload.',
   },
   { title: '## during[]', steps: ['during', '[]'] },
   { title: '## barrier', steps: ['barrier'] },
@@ -147,7 +147,7 @@ export function planReference(): string {
 /** The description of `type` introduces the chapter of a stage. The chapter `stages[]` says which defaults come from the plan. */
 function ofStage(all: readonly Row[]): { about: string; rows: Row[] } {
   const [, names = '', about = ''] = all.find(([key]) => key === '`type`') ?? []
-  const aliases = (names.match(/`\w+`/g) ?? []).slice(1).map((alias) => ` ${alias} is the same type.`)
+  const aliases = (names.match(/`\w+`/g) ?? []).slice(1).map((alias) => ` ${alias} is an alias for this stage type.`)
   const rows = all
     .filter(([key]) => key !== '`type`')
     .map(([key, value, meaning]): Row => [key, value, meaning.replace(/ Default: (that|those) of the plan\.$/, '')])

@@ -90,7 +90,7 @@ export const run = command({
     attach: optional(
       'RUN',
       peerName,
-      'reconnect to a run on other hosts, or fetch its results; needs no plan. An unknown ID lists the runs on those hosts',
+      'reconnect to a run on other hosts, or fetch its results; needs no plan. If RUN is not found, Paceline lists the runs on those hosts',
     ),
     agents: agents('total number of local agents or pods (default: as many as the plan lists, else 3)'),
     ...skips,
@@ -189,7 +189,7 @@ export const node = command({
       address,
       'address to listen on: a multiaddr or HOST:PORT; may be repeated (default: loopback, any free port)',
     ),
-    join: repeatable('ADDRESS', address, 'address of a peer to join: a multiaddr or HOST:PORT; may be repeated'),
+    join: repeatable('ADDRESS', address, 'address of an agent to join: a multiaddr or HOST:PORT; may be repeated'),
     secretFile,
     insecure: toggle(
       'listen on all interfaces without a secret key, so anyone who can connect can submit plans; unrelated to TLS',
@@ -202,9 +202,9 @@ export const node = command({
     allowPlan: optional(
       'SHA-256',
       z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of a plan, in hex'),
-      'allow the plan with this checksum to use its targets and run its commands; --allow, if given, still limits the storage',
+      'let the plan with this checksum use the targets and run the commands that it specifies. If you give --allow, the targets must also match --allow',
     ),
-    workHere: toggle('with --allow-plan: fio works in the current folder, unless --allow names a folder'),
+    workHere: toggle('run fio in the current folder; needs --allow-plan. A folder in --allow takes precedence'),
     endpoint,
     // This command's --insecure is about the mesh, and neither flag may imply the other.
     insecureTls: toggle(
@@ -235,7 +235,7 @@ export const node = command({
     ),
     once: toggle('exit after one plan, with its exit code'),
     noMdns,
-    noRendezvous: toggle('do not look for peers on this host through the temp directory'),
+    noRendezvous: toggle('do not look for agents on this host through the temp directory'),
     stopOnEof: toggle('exit when standard input closes; ignore Ctrl-C, which the parent process handles'),
   },
   rules: [
@@ -245,8 +245,8 @@ export const node = command({
   ],
   notes: [
     'SIGTERM and Ctrl-C make the node leave the run cleanly: a leader hands over, and finished stages and their ' +
-      'results are kept. The exit code is normally 0. During a plan, Ctrl-C gives 130, and SIGTERM gives 5 (excluded) ' +
-      'if the node has --once. A second signal quits at once. With nohup, the node keeps running when its terminal ' +
+      'results are kept. The exit code is normally 0. After Ctrl-C during a plan, it is 130. A node with --once exits with 5 ' +
+      'if SIGTERM removes it from a running plan. A second signal quits at once. With nohup, the node keeps running when its terminal ' +
       'closes.',
     exitCodes,
   ],
@@ -261,7 +261,7 @@ const submit = command({
     label,
     ...client,
     runId: flag('ID', peerName.default(''), 'name of the run; needed unless --resume is given'),
-    agents: agents('agents to wait for (default: those in the plan, else all peers)'),
+    agents: agents('agents to wait for (default: those in the plan, else all present)'),
     ...skips,
     cleanupRun,
     resume,
@@ -310,7 +310,7 @@ const status = command({
     json,
   },
   notes: [
-    'Exit codes: 0 shown; 1 with --until-all-back: agents are still missing, or no plan is running; 4 no peer found.',
+    'Exit codes: 0 on success; 1 if --until-all-back finds agents still missing, or no plan running; 4 if no agent was found.',
   ],
 })
 
@@ -341,8 +341,8 @@ const abort = command({
   ],
   notes: [
     'If no plan is running, abort cancels a plan that is waiting for agents.',
-    'If this machine started the run with --hosts, --slurm or --kubernetes, --run-id is enough. On another machine, also give the flag that the run was started with. An unknown ID lists the runs that were found.',
-    'Exit codes: 0 aborted or cancelled, or nothing was running; 1 the agents could not agree to abort, so only reachable agents have stopped; 4 no peer found.',
+    'If this machine started the run with --hosts, --slurm or --kubernetes, abort only needs --run-id. On another machine, also give the flag that the run was started with. If no run has the given ID, abort lists the runs that it found.',
+    'Exit codes: 0 if the plan was stopped, or nothing was running; 1 if the agents could not agree to abort, so only reachable agents have stopped; 4 if no agent was found.',
   ],
 })
 
@@ -356,7 +356,7 @@ const validate = command({
 
 const meet = command({
   name: 'meet',
-  summary: "wait for other processes, and print each one's data",
+  summary: 'wait until several processes have called meet, and print their DATA arguments',
   options: {
     group: flag('GROUP', peerName),
     data: optional('DATA', z.string()),
@@ -372,7 +372,7 @@ const meet = command({
     ),
   },
   notes: [
-    'A barrier for shell scripts. It prints one JSON object with the DATA of each process by name. DATA is text; - reads it ' +
+    'A barrier for shell scripts. It prints one JSON object with the DATA of each process by name. DATA is text. If DATA is "-", it is read ' +
       'from standard input. The same GROUP works again for the next barrier. Processes on different hosts need the same --secret-file.',
     'Exit codes: 0 all have met; 2 bad usage, DATA too large, or name taken; 3 a process was lost; 4 too few came within ' +
       '--timeout; 5 the others continued without this process; 130 interrupted.',
@@ -392,7 +392,7 @@ export const verify = command({
       'read on these hosts over SSH; each host checks the objects of the agent that ran on it',
     ),
     hostsFile: hosts.hostsFile,
-    onHost: toggle('internal, used by --hosts: audit the objects that standard input lists'),
+    onHost: toggle('only for internal use by Paceline'),
     endpoint,
     vmIdentity,
     insecure,
@@ -402,7 +402,7 @@ export const verify = command({
     json,
   },
   notes: [
-    "This command only reads, and needs no agents. Any agent's result folder works, even if all hosts lost power. With several folders, it uses the newest records of acknowledged writes.",
+    "This command only reads, and needs no agents. Any agent's result folder works, even if all hosts lost power. If you give several result folders, verify uses their newest lists of acknowledged writes.",
     'Exit codes: 0 all data is intact; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })

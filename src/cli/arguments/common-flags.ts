@@ -62,14 +62,14 @@ export const OUT_DEFAULT = 'results'
 export const out = flag('DIR', path.default(OUT_DEFAULT), 'folder for the results (default: ./results)')
 export const file = (help?: string, env?: string) => optional('FILE', path, help, env)
 export const secretFile = file('secret key that the agents share, made by "paceline keygen"', 'PACELINE_SECRET_FILE')
-export const noMdns = toggle('do not look for peers by multicast DNS')
+export const noMdns = toggle('do not look for agents by multicast DNS')
 export const envFile = file('set the environment variables in this file, such as credentials for S3')
 export const client = {
   runId,
-  peer: repeatable('ADDRESS', address, 'address of a peer: a multiaddr or HOST:PORT; may be repeated'),
+  peer: repeatable('ADDRESS', address, 'address of an agent: a multiaddr or HOST:PORT; may be repeated'),
   secretFile,
   noMdns,
-  wait: flag('SECONDS', seconds.prefault('5'), 'how long to look for a peer (default: 5)'),
+  wait: flag('SECONDS', seconds.prefault('5'), 'how long to look for a running agent (default: 5)'),
 }
 export const allow = (help: string) => repeatable('URI-PREFIX', uriPrefix, help, Number.POSITIVE_INFINITY)
 export const allowOnly = allow('only use storage with this prefix; may be repeated (default: all that the plan names)')
@@ -93,12 +93,9 @@ export const pages = {
   http: optional(
     'HOST:PORT',
     hostPort,
-    'serve the read-only live view and Prometheus metrics at this address; port 0 picks a free port. Addresses other than loopback need a token',
+    'serve the read-only live view and Prometheus metrics at this address; port 0 picks a free port. Addresses other than loopback need a token, which Paceline generates and prints by default',
   ),
-  httpTokenFile: file(
-    'file with the token for --http (default: none on loopback, otherwise one is generated and printed)',
-    'PACELINE_HTTP_TOKEN_FILE',
-  ),
+  httpTokenFile: file('file with your own token for --http', 'PACELINE_HTTP_TOKEN_FILE'),
   linger: optional('SECONDS', seconds, lingering),
 }
 /** The last flags of each command that starts agents. */

@@ -39,23 +39,27 @@ export const load = command({
     size: optional(
       'SIZE,...',
       sizes,
-      'size of each object or file, or of the region to use on a device. The default is 1MiB, but 1GiB with --jobs or for pure block I/O, and 4KiB for pure metadata loads',
+      'size of each object or file (default: 1MiB, with the exceptions below), or of the region to use on a device',
     ),
     count: optional(
       'N',
       objectCount,
-      "total number of objects or files (default per agent: 1000, or 1 for pure block I/O). Without --once, a put phase doesn't stop at this number. The defaults of --size and --count shrink to fit 2GiB per agent",
+      "total number of objects or files (default: 1000 times the number of agents, with the exceptions below). Without --once, a put phase doesn't stop at this number",
     ),
     blockSize: optional(
       'SIZE,...',
       blockSizes,
       'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call',
     ),
-    concurrency: optional('N,...', concurrencies, 'queue depth of each agent: jobs times depth (default: 16)'),
+    concurrency: optional(
+      'N,...',
+      concurrencies,
+      'total queue depth of each agent, equal to --jobs times --depth (default: 16)',
+    ),
     jobs: optional(
       'N,...',
       depths,
-      "jobs per agent for block I/O, like fio's numjobs (default with direct I/O: one per file). Without --count, each job gets one file",
+      "jobs per agent for block I/O, like fio's numjobs (default with direct I/O: the number of files). If you give --jobs without --count, Paceline creates a file for each job, of 1GiB by default",
     ),
     depth: optional(
       'N,...',
@@ -93,7 +97,7 @@ export const load = command({
     ),
     deleteData: toggle('delete the data set that --data names, and measure nothing'),
     existing: toggle(
-      'use the existing objects of the target and its subfolders. With --allow, phases may also write blocks to a device, or to files that Paceline created',
+      'use the existing objects of the target and its subfolders. Block writes need --allow, and can only overwrite a device or files that Paceline created earlier',
     ),
     noCleanup: toggle('keep the data, and print the commands that reread it and delete it'),
     notShared: toggle('the target is separate storage on each host, such as a local disk'),
@@ -132,9 +136,10 @@ export const load = command({
     'A phase uses the data that an earlier phase wrote. Missing data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give one or two flags a list of values: each combination is measured.',
   ],
   notes: [
+    'If all phases are read, write, randread or randwrite, the default is one 1GiB file or object per agent. If all phases are metadata operations, such as stat, the default --size is 4KiB. Paceline lowers the defaults of --size and --count to fit 2GiB per agent, except when --jobs creates a file for each job.',
     'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. Several targets must be of one kind, and flags such as --count apply to each. The load works in a new subfolder, and removes it, also after Ctrl-C.',
     'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile in ~/.aws, or --vm-identity. Other hosts do not get your environment: give them these variables with --env-file.',
-    'On a raw device, a load with only read phases never writes. Without --size, a load that both reads and writes uses the first 1GiB. Other loads use the whole device.',
+    'On a raw device, a load with only read phases never writes. By default, a read-only or write-only load uses the whole device. A load that both reads and writes uses the first 1GiB, unless you give --size or --existing.',
     exitCodes,
   ],
 })

@@ -58,12 +58,12 @@ export const profile = command({
     concurrency: optional(
       'N',
       count(4096),
-      'queue depth of each agent in the chosen stages (default: 1 to 32); in peak stages, the maximum depth (default: 256)',
+      'queue depth of each agent (default: between 1 and 32, depending on the stage); in peak stages, the maximum depth (default: 256)',
     ),
     blockSize: optional(
       'SIZE',
       size.refine((bytes) => bytes >= 1 && bytes <= 2 ** 30, 'must be between 1 byte and 1GiB'),
-      'size of the reads and writes in the chosen stages; on object storage, the object size',
+      'size of each read and write; on object storage, the object size',
     ),
     buffered: toggle(
       'use buffered I/O; needed if a folder on other hosts lacks direct I/O. Writes are synced, and the cache is dropped before reads',
@@ -103,7 +103,7 @@ export const check = command({
       path
         .transform((list) => [...new Set(list.split(',').map((name) => name.trim()))])
         .pipe(z.array(z.enum(PROMISES, `must be some of ${PROMISES.join(', ')}, with commas between them`))),
-      `test only these promises (guarantees), and exit with code 7 if one can't be checked: ${PROMISES.join(', ')} (default: all for this storage)`,
+      `test only these promises (guarantees): ${PROMISES.join(', ')} (default: all for this storage)`,
     ),
     set: setForRequests,
     ...hosts,

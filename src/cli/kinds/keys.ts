@@ -100,7 +100,7 @@ export const answered = {
 export const steppedProgram = {
   ...stepped,
   steps: stepped.steps.describe(
-    'Run the stage once for each listed value of env.NAME or agents; see "Load curves" in plan.md. With agent: each, the agents run one at a time.',
+    'Run the stage once for each value of a variable (env.NAME), or for each number of agents (agents); see "Load curves" in plan.md. With agent: each, the agents run one at a time.',
   ),
 }
 

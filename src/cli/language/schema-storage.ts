@@ -68,7 +68,7 @@ const objects = z.strictObject({
     .optional()
     .describe('Folder for the objects: a URI, or a path below the target. Default: the target itself.'),
   count: count(0, objectsMax).describe(
-    'Number of objects. With a directory_structure, give 0 or the number of files in the tree.',
+    'Number of objects. With a directory_structure, give the number of files in the tree, or 0 to have it calculated.',
   ),
   ...sizes,
   ...content,
@@ -229,7 +229,7 @@ const skew = z
     hot: percentage()
       .refine((hot) => hot > 0 && hot < 1, 'must be above 0% and below 100%')
       .optional()
-      .describe('Percentage of the objects or blocks that are hot. Use it with share, instead of zipf.'),
+      .describe('Percentage of the objects or blocks that are hot. Needs the key "share", and replaces "zipf".'),
     share: percentage()
       .refine((share) => share <= 1, 'must be at most 100%')
       .optional()
@@ -284,7 +284,7 @@ export const workload = z
       offset: size()
         .optional()
         .describe(
-          "Raw devices: offset and size select the region that this entry uses. offset is relative to the plan's offset.",
+          "Raw devices: offset and size select the region that this entry uses. The entry's offset is added to the plan's top-level offset.",
         ),
       pattern: oneOf(['random', 'sequential', 'interleaved'])
         .prefault('random')
@@ -323,12 +323,12 @@ export const workload = z
       lane_group: text('a name', entryNameCharsMax)
         .optional()
         .describe(
-          "Entries with the same lane_group share a separate pool of lanes. Each pool has the stage's concurrency and jobs; see jobs.md.",
+          "Name of a group of entries with its own lanes, so that other groups can't slow it down. Each group has the stage's concurrency and jobs; see jobs.md.",
         ),
       credentials: profiles
         .optional()
         .describe(
-          "Profiles in ~/.aws for this entry (default: the plan's). They make it a tenant, with separate lanes and results; see tenants.md.",
+          "Profiles in ~/.aws for this entry (default: the plan's). An entry with its own credentials is a tenant, with separate lanes and results; see tenants.md.",
         ),
       ...requestKeys,
       page_size: count(1, 5000)

@@ -21,7 +21,7 @@ export const paceKeys = {
       compute: duration({ min: 0.001 }).describe('How long an accelerator computes on one batch.'),
       accelerators: count(1, acceleratorsMax)
         .prefault(1)
-        .describe('Number of accelerators per agent. distributed.agents can override it.'),
+        .describe('Number of accelerators per agent. The key "distributed.agents" can override it.'),
       prefetch: count(1, 10_000)
         .optional()
         .describe(
@@ -30,7 +30,9 @@ export const paceKeys = {
       needed: percentage()
         .refine((share) => share <= 1, 'must be at most 100%')
         .prefault('90%')
-        .describe('Minimum share of the time that the accelerators must spend computing.'),
+        .describe(
+          'Minimum percentage of the time that the accelerators must spend computing. Below it, the verdict is DOUBTFUL.',
+        ),
     })
     .optional()
     .describe('Simulate model training: read only as fast as the accelerators (GPUs) consume the data; see ai.md.'),

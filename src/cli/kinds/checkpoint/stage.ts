@@ -34,7 +34,7 @@ export const checkpoint = stageKind({
     ranks: count(1, lanesMax)
       .optional()
       .describe(
-        'Number of ranks (writers of one part each), divided among the agents. Default: as in the model, or one per agent.',
+        'Number of ranks (writers of one part each), divided among the agents. Default: one per agent, unless the key "model" presets the number.',
       ),
     count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
     every: duration().prefault(0).describe('Minimum time between the starts of two checkpoints.'),
@@ -45,9 +45,7 @@ export const checkpoint = stageKind({
         'can only be drop: a restore reads from the storage. To measure cached reads, use an execute stage',
       )
       .prefault('drop')
-      .describe(
-        'The checkpoint is always dropped from the page cache before it is read, so the value keep is refused.',
-      ),
+      .describe('Only drop is allowed, because a checkpoint is always dropped from the page cache before it is read.'),
     threads,
     ...expectOf(workloadOps),
   },

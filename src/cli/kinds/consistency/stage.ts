@@ -33,7 +33,7 @@ const keys = {
     .max(PROMISES.length)
     .optional()
     .describe(
-      "The promises to test. If one of them can't be checked, the verdict is NOT MET. Default: all that apply to this kind of storage.",
+      "The promises to test. Default: all that apply to this kind of storage. If you list a promise that can't be checked, the verdict is NOT MET.",
     ),
   io_rate: ioRate.optional().describe("Rate limit for each agent's calls to the storage. Default: that of the plan."),
   ...repeat,

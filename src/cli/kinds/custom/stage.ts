@@ -25,7 +25,7 @@ export const commandKeys = {
 }
 
 export const custom = stageKind({
-  about: 'Runs a command on every agent. Nodes that you start yourself need --allow-exec.',
+  about: 'Runs a command on every agent. Agents that you start with paceline node need --allow-exec.',
   keys: {
     ...commandKeys,
     ...steppedProgram,

@@ -42,7 +42,7 @@ export const workloadKeys = {
   setup: flag()
     .optional()
     .describe(
-      "Marks a stage that only creates data for later stages. It has no overall result, and throttling errors don't fail it. Default: false.",
+      "Marks a stage that only creates data for later stages. The stage gets no headline figures, and throttling errors don't fail it. Default: false.",
     ),
   concurrency: lanes,
   ...jobKeys,

@@ -40,7 +40,9 @@ const keys = {
     .optional()
     .describe('Text of a fio job file. At each stonewall, all agents wait for each other before they continue.'),
   job_file: text('the name of a job file').optional().describe('A job file, relative to the plan, instead of job.'),
-  env: environment.describe('Variables for the job file. distributed.agents can override them.'),
+  env: environment.describe(
+    'Variables for the job file. The key "distributed.agents" can override them for each agent.',
+  ),
   cache,
   ...steppedProgram,
   ...repeat,
@@ -50,7 +52,7 @@ const keys = {
 
 export const fio = stageKind({
   about:
-    'Runs a fio job on all agents at once. Each host needs fio, and nodes that you start yourself need --allow-exec.',
+    'Runs a fio job on all agents at once. Each host needs fio, and agents that you start with paceline node need --allow-exec.',
   keys,
   completion: 'script_exit',
   isExternal: true,

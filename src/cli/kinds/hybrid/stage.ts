@@ -30,12 +30,12 @@ export const hybrid = stageKind({
     expected_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        'Maximum number of operations per agent, not counting the warm-up. If the workload creates or removes objects, the warm-up is skipped.',
+        'Maximum number of operations per agent, not counting the warm-up. With this key, a workload that creates or removes objects has no warm-up.',
       ),
     versioned_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        'Like expected_tasks, but only for stages that put into a bucket with versioning. Paceline always assumes versioning on Google, and in plans that lack both a validation and a cleanup stage.',
+        'Maximum number of operations per agent in a stage that puts into a versioned bucket. Google buckets, and buckets that no validation or cleanup stage checks, count as versioned.',
       ),
     ...workloadKeys,
   },

@@ -58,7 +58,7 @@ const keys = {
   settle: duration()
     .prefault('10s')
     .describe(
-      "How long the audit waits for an outdated or missing object. If the object doesn't recover, it counts as lost instead of stale.",
+      'How long the audit waits for an outdated or missing object. An object that is still outdated or missing after this time counts as lost.',
     ),
   ...turns,
   ...repeat,

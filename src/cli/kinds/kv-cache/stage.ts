@@ -21,9 +21,9 @@ export const replayWithTraces = stageKind({
     cache_blocks: count(0, cacheBlocksMax)
       .optional()
       .describe(
-        'For traces of KV caches: number of blocks that stay in memory. Hits on other blocks read from the storage; see ai.md.',
+        'For LLM KV cache traces: number of blocks that stay in memory. A hit on any other block causes a read from the storage; see ai.md.',
       ),
-    block_size: size(1).prefault('64KiB').describe('For traces of KV caches without sizes: the size of a block.'),
+    block_size: size(1).prefault('64KiB').describe('Block size to use if an LLM KV cache trace records none.'),
     expect,
   },
   // The plan owns the blocks of a trace.

@@ -8,7 +8,7 @@ import { type Effects, type Scene, type StageWorks, stageKind } from '../kind.ts
 import { isStored, lanesOf, workloadOf } from '../work.ts'
 
 export const replay = stageKind({
-  about: 'Repeats each operation of a log once, divided among the agents.',
+  about: 'Replays a log once. The agents divide its operations among themselves.',
   keys: {
     log: text('the path of an operation log').describe(
       'A log of Paceline, sai3-bench or warp, or a result folder with the logs of all agents. It must have the same path on every host.',
@@ -16,7 +16,7 @@ export const replay = stageKind({
     speed: speed()
       .prefault(1)
       .describe(
-        "Speed factor: 2 is twice the logged speed, and max or 0 is as fast as possible. Latencies count from an operation's scheduled start.",
+        'Speed factor: 2 is twice the logged speed, and max or 0 is as fast as possible. Except at max speed, latency is measured from the time when an operation was due.',
       ),
     target: place().optional().describe('The URI or full path to replay on. Default: the location in the log.'),
     from: text()

@@ -36,13 +36,13 @@ const settings = {
   }),
   agent_barrier_timeout: duration({ min: 1 }).optional().meta({
     description:
-      "How long to wait for the other agents after the first has finished the stage. The default doesn't apply to agents that are still working, except in custom stages; see policies.md.",
+      'How long to wait for the other agents after the first has finished the stage. Unless you set this key, agents that are still working usually get more time; see policies.md.',
     default: builtIn.agent_barrier_timeout,
   }),
   timeout_seconds: duration({ min: 1 }).optional().describe('Older name of agent_barrier_timeout.'),
   straggler_grace: duration().optional().meta({
     description:
-      "With type majority: how long to wait for late agents after a majority has finished. The default doesn't exclude agents that are still working, except in custom stages.",
+      'With type majority: how long to wait for late agents after a majority has finished. Unless you set this key, agents that are still working usually get more time; see policies.md.',
     default: builtIn.straggler_grace,
   }),
   rejoin: duration({ min: 1 })
@@ -75,7 +75,7 @@ export const barrierSync = z.strictObject({
 export const commonKeys = {
   requirement: text('a text', 200)
     .optional()
-    .describe("Name under which an acceptance record lists the stage's limits."),
+    .describe('Heading under which an acceptance record lists the limits in expect.'),
   barrier: ownBarrier.describe('Barrier settings of the stage. Default: those of the plan.'),
   optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
   timeout_secs: timeoutSecs,

@@ -24,7 +24,7 @@ import { plainName } from '../../shared/names.ts'
 import { barrierSync, commonKeys, stage } from './schema-stages.ts'
 
 const agent = z.strictObject({
-  id: peerName().optional().describe('The --name of a peer. Default: any peer.'),
+  id: peerName().optional().describe('The --name of the agent that this item applies to. Default: any agent.'),
   target_override: target().optional().describe('Target for this agent: a URI or a full path.'),
   concurrency_override: count(1, lanesMax).optional().describe('Queue depth of this agent, in every stage.'),
   threads: threads.describe('Object storage: threads on this agent, in every stage.'),
@@ -34,7 +34,9 @@ const agent = z.strictObject({
   multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
   address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
   listen_port: ignored('use --listen when you start the node'),
-  env: environment.describe('Environment variables for the fio and custom stages of this agent, such as its device.'),
+  env: environment.describe(
+    'Environment variables for the fio and custom stages of this agent, for example to pass a device path.',
+  ),
   volumes: ignored('Paceline does not start containers'),
   path_template: ignored('use target_override'),
   kv_cache_dir: ignored('there is no such cache'),
@@ -71,17 +73,17 @@ const distributed = z.strictObject({
   path_selection: oneOf(['random', 'partitioned', 'exclusive', 'weighted'])
     .prefault('random')
     .describe(
-      'With random, each agent uses all objects. exclusive gives each agent its own share. With partitioned or weighted, agents mostly use their own share.',
+      'With random, each agent uses all objects. With exclusive, the objects are divided among the agents. partitioned and weighted both work like exclusive, except for the fraction of operations in partition_overlap.',
     ),
   partition_overlap: amount(0, 1)
     .prefault(0.3)
     .describe(
-      "With partitioned or weighted: fraction of operations that choose among all objects, not only the agent's share.",
+      "With partitioned or weighted: fraction of operations that choose among all objects, not only the agent's own.",
     ),
   shared_filesystem: flag()
     .optional()
     .describe(
-      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, tree_creation_mode and a test decide; see "One storage or several" in objects.md.',
+      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, Paceline follows tree_creation_mode, and tests whether the agents see the same files; see "One storage or several" in objects.md.',
     ),
   path_template: ignored(
     'in isolated mode each agent uses a folder with its name; use agents[].target_override for another one',
@@ -114,12 +116,12 @@ const errorHandling = z.strictObject({
   max_error_share: amount(0, 1)
     .prefault(0.1)
     .describe(
-      "Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. A search for the highest load may end in overload, whose errors only count if you set this key explicitly.",
+      "Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. When a search for the highest load overloads the storage, the resulting errors only fail the stage if you set this key yourself.",
     ),
   measure_throttling: flag()
     .prefault(false)
     .describe(
-      "Show the share of requests that object storage throttles. Throttling errors then don't count toward the default max_error_share, only toward one that you set.",
+      'Show the share of requests that object storage throttles. Throttling errors then count toward max_error_share only if you set max_error_share yourself.',
     ),
   error_rate_threshold: amount(0.001, 1_000_000)
     .optional()
@@ -237,9 +239,7 @@ export const planSchema = z.strictObject({
     .min(1)
     .max(agentsMax)
     .optional()
-    .describe(
-      'Agent names for steps: { agent: each }, if distributed.agents has no ids. "paceline run" sets this key.',
-    ),
+    .describe('Names of the agents, for stages that test one agent at a time. "paceline run" sets this key for you.'),
   distributed: distributed.prefault({}).describe('Agents, stages and barriers.'),
   force_overwrite: ignored('use prepare.force_overwrite'),
   backend: ignored('use target'),
