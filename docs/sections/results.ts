@@ -91,8 +91,8 @@ const FAMILIES: Readonly<Record<string, string>> = { expect: 'A limit of `expect
 /** `either` is the default, and has no list. */
 const DIRECTIONS = {
   better: 'With these causes, the storage may be worse than its figures',
-  worse: 'With these causes, the storage may be better than its figures',
-  none: 'These causes raise no doubt',
+  worse: 'With these causes, the storage may be better than its figures, so a met limit is accepted',
+  none: 'With these causes, the record still trusts the figures',
 } as const
 
 /** All causes with their meanings, and then the properties that only scripts and acceptance records need. */
@@ -124,12 +124,20 @@ function subjectOf({ checks }: CauseRow): string {
 function claimOf([first]: readonly CauseRow[]): string {
   const [name = '', ...others] = first?.checks ?? []
   if (!Object.hasOwn(CHECKS, name) || others.length > 0) return ''
-  return `${wrapped(`This check tests whether ${checkRuleOf(name).claim}.`)}\n\n`
+  return `${wrapped(`This check verifies that ${checkRuleOf(name).claim}.`)}\n\n`
 }
 
-/** "`no_errors` is broken and the verdict is DOUBTFUL if". */
+/** "The check is". The heading above has its name. */
+function openingOf({ checks = [] }: CauseRow): string {
+  const [name] = checks
+  if (name === undefined) return 'A check is'
+
+  return checks.length > 1 ? 'Both checks are' : `${FAMILIES[name] ?? 'The check'} is`
+}
+
+/** "The check is broken and the verdict is DOUBTFUL if". */
 function consequenceOf(row: CodedRow): string {
-  const state = `${subjectOf(row)} ${(row.checks?.length ?? 1) > 1 ? 'are' : 'is'} ${row.result}`
+  const state = `${openingOf(row)} ${row.result === 'unchecked' ? 'undecided (`unchecked`)' : row.result}`
   if (row.result === 'held') return `${state} if`
 
   const verdict = verdictOf(row)
@@ -153,10 +161,11 @@ function severityOf({ severity }: CauseRow): string | undefined {
 function severities(rows: readonly CodedRow[]): string {
   const shown = rows.filter(({ severity }) => severity !== undefined)
   const groups = Map.groupBy(shown, (row) => {
-    const outcome = row.effect === undefined ? '' : `, and set the iteration's \`outcome\` to \`${row.effect}\``
-    return `These are ${severityOf(row)}s${outcome}`
+    const outcome = row.effect === undefined ? '' : ` that set the iteration's \`outcome\` to \`${row.effect}\``
+    return `As ${severityOf(row)}s${outcome}`
   })
-  const intro = 'Most causes that affect a check only appear in `checks`. These also appear in `diagnostics`:'
+  const intro =
+    'Most causes that affect a check only appear in `checks`. The following causes also appear in `diagnostics`:'
   return `${intro}\n\n${codeLists([...groups])}\n`
 }
 
@@ -165,7 +174,7 @@ function directions(rows: readonly CodedRow[]): string {
     ([name, title]) => [title, rows.filter(({ direction }) => direction === name)] as const,
   )
   const intro =
-    'If a check is broken or unchecked, an [acceptance record](acceptance.md#a-doubt-has-a-direction) assumes that the figures may be too good or too poor. The exceptions are:'
+    'If a check is broken or unchecked, the figures may be wrong in either direction. An [acceptance record](acceptance.md#a-doubt-has-a-direction) then treats a met limit as unproven. Some causes are more specific:'
   return `${wrapped(intro)}\n\n${codeLists(groups)}\n`
 }
 

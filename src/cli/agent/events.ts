@@ -99,7 +99,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
   z
     .strictObject({ event: z.literal('share.taken'), plan, sequence, stage, excluded: names, helpers: names })
     .describe(
-      'agents were excluded from a prepare or cleanup stage. The `helpers` finish their work, and then wait at the barrier again',
+      "agents were excluded from a prepare or cleanup stage. The agents in `helpers` finish the excluded agents' work, and then wait at the barrier again",
     ),
   z
     .strictObject({ event: z.literal('barrier.waiting'), plan, sequence, stage })
@@ -126,7 +126,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
         .array(z.strictObject({ name: text, reason: text }).readonly())
         .readonly()
         .describe(
-          'the excluded agents. The reason is `dead`, `failed`, `straggler` or `left`. An agent that continues alone lists the others as `unreachable`',
+          'the excluded agents. The reason is `dead`, `failed`, `straggler`, `left`, or `unreachable` if this agent continues without the others',
         ),
       startAt: number.describe(
         "planned start of the next stage, in ms since 1970 on the leader's clock. The real start is later if agents need longer to get ready, or if the leader is lost",
@@ -146,7 +146,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
       peerId: text.describe('libp2p peer ID of the new process'),
     })
     .describe(
-      "a new process has replaced a lost agent during this stage. That process's log begins with all earlier barriers",
+      'a new process has replaced a lost agent during this stage. The new process first logs the events of all earlier barriers',
     ),
   z
     .strictObject({ event: z.literal('barrier.aborted'), plan, sequence, term, leader, reason: text })
@@ -169,7 +169,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
       reason: text.describe('empty if completed'),
       unilateral: z
         .boolean()
-        .describe('true if this peer continued alone at some barrier, or stopped alone, without a quorum'),
+        .describe('true if this peer acted without a quorum: it passed a barrier alone, or stopped alone'),
       results: text.describe('result folder of this peer; empty if none could be written'),
     })
     .describe('the plan has ended for this peer'),

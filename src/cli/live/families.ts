@@ -36,7 +36,7 @@ export const families = {
     "The leader's clock minus this node's; absent until it is measured",
   ),
   roundTrip: gauge('paceline_round_trip_seconds', 'Network round trip to the leader, as used for the clock offset'),
-  plan: gauge('paceline_plan', 'Number of the running plan, or of the last one'),
+  plan: gauge('paceline_plan', 'Position of the latest plan in its run: 1 for the first plan, and so on'),
   planRunning: gauge('paceline_plan_running', '1 while this node takes part in a plan'),
   planSequence: gauge('paceline_plan_sequence', 'Number of the running stage, starting at 1; 0 before the first'),
   planStages: gauge('paceline_plan_stages', 'Number of stages in the plan'),
@@ -49,12 +49,14 @@ export const families = {
   waits: familyOf('histogram')('paceline_barrier_wait_seconds', 'How long this node waited for others at barriers'),
   agentState: gauge(
     'paceline_agent_state',
-    'Always 1. State of an agent: working, ready, failed, excluded, or finished after the plan; the leader reports dead agents',
+    'Always 1. The state label is working, ready, failed, excluded, dead, or finished once the plan has ended. The leader exports this metric for dead agents',
     ['agent', 'state'],
   ),
-  agentDone: gauge('paceline_agent_stage_done_ratio', 'Share of the running stage that is done; absent while unknown', [
-    'agent',
-  ]),
+  agentDone: gauge(
+    'paceline_agent_stage_done_ratio',
+    'Fraction of the running stage that is done; absent while unknown',
+    ['agent'],
+  ),
   agentOps: counter('paceline_operations', 'Operations in all stages', ['agent']),
   agentBytes: counter('paceline_bytes', 'Bytes transferred in all stages', ['agent']),
   agentErrors: counter('paceline_errors', 'Failed operations in all stages', ['agent']),
@@ -82,13 +84,14 @@ export const families = {
   ),
   answer: gauge(
     'paceline_answer',
-    'Each metric of each measured stage of the latest plan, of all agents together: every node reports the same',
+    "The latest plan's results by stage and metric, combined over all agents. Every node exports the same values",
     ['plan', 'stage', 'metric', 'op', 'unit'],
   ),
-  verdict: gauge('paceline_verdict', 'Always 1. The verdict of the latest plan; unfinished while it runs', [
-    'plan',
-    'verdict',
-  ]),
+  verdict: gauge(
+    'paceline_verdict',
+    "Always 1. The verdict label has the latest plan's verdict, or the value unfinished while the plan runs",
+    ['plan', 'verdict'],
+  ),
   cpu: counter('process_cpu_seconds', 'CPU time of this process, including its load threads'),
   memory: gauge('process_resident_memory_bytes', 'Resident memory of this process'),
   started: gauge('process_start_time_seconds', 'When this process started, seconds since 1970'),

@@ -104,7 +104,7 @@ const pointSchema = z.object({
 export const answerSchema = z.object({
   name: text.describe('name of the stage in the plan'),
   type: text,
-  sequences: z.array(number).describe('the `sequence` of each iteration that ran; see `stages`'),
+  sequences: z.array(number).describe("the numbers of the stage's iterations that ran, as in `stages[].sequence`"),
   verdict: verdictSchema,
   metrics: z.array(readingSchema).describe("the stage's overall figures, the most important one first"),
   text: text
@@ -119,12 +119,12 @@ export const answerSchema = z.object({
     .describe(
       [
         'one result for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields are:',
-        "`counted`: the iterations that the point's metrics come from",
-        "`isChosen`: true if the point gives the stage's overall result. If each step tests one host (`steps[].isTurn`), all are chosen, and the worst counts",
-        '`provesRate`: true if the chosen step misses a minimum rate such as `ops_above`, so that this step is judged instead',
+        "`counted`: the `sequence` numbers of the iterations behind this step's metrics",
+        "`isChosen`: true if this step gives the stage's overall result. If a sweep tests one host per step (`steps[].isTurn`), it is true for every step",
+        '`provesRate`: true if this step meets a minimum rate, such as `ops_above`, which the step with `isChosen` misses',
         '`limitedBy`: the bottleneck in a search for the [peak rate](peaks.md)',
-        '`wasBusy`: true if this step of such a search had failures, all of them "busy" answers',
-        '`outside`: why the step missed the latency limit',
+        '`wasBusy`: true if this step of a peak search had errors, and all were overload responses such as HTTP 503',
+        '`outside`: why this step of a sweep missed the latency limit or counts as overloaded',
         '`scaling`: `speedUp` and `efficiency`, relative to the step with the fewest agents',
         '`slow`: agents that were slow',
       ].join('\n  - '),

@@ -20,16 +20,14 @@ const standingSchema = causeSchema.extend({
 export const attemptSchema = z.object({
   folder: text.describe('name of its result folder'),
   plan: z.number().describe('number of its plan'),
-  id: text.describe('unique ID of its plan'),
+  id: text.describe('unique ID that the plan received when this attempt was submitted'),
   status: text.describe("how the attempt ended, like the run's `status`"),
   reason: text.describe('why it ended'),
   isClean: z
     .boolean()
     .describe('true if the attempt ended with an orderly abort, without losing an agent in its last iteration'),
   sequence: sequence.describe("the first iteration that the attempt didn't complete. The next attempt began there"),
-  mayHaveGoneOn: z
-    .boolean()
-    .describe('true if the iteration after the interrupted ones may have started, but left no results'),
+  mayHaveGoneOn: z.boolean().describe('true if the attempt may have started one more iteration, which left no results'),
   interrupted: z
     .array(interruptedSchema)
     .describe(
@@ -38,7 +36,7 @@ export const attemptSchema = z.object({
   machines: z
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .optional()
-    .describe("the hosts of this attempt, since format 8. The run's own `machines` describes the last attempt"),
+    .describe("the hosts of this attempt. The run's own `machines` describes the last attempt"),
   causes: z
     .array(standingSchema)
     .describe("the attempt's causes that still affect the verdict, each with its `check` and `sequence`"),

@@ -20,18 +20,20 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
   disturbances: z
     .array(z.number())
     .optional()
-    .describe("for a pause or an outage, its indexes in the iteration's `disturbances`, from 0"),
+    .describe(
+      'if the cause is a pause or outage, the zero-based positions of the matching items in `stages[].disturbances`',
+    ),
   excuse: z
     .enum(['fault', 'kill', 'return', 'overload', 'no_answer'])
     .optional()
     .describe(
       [
         'why checks ignore this cause:',
-        '`fault`: it resulted from a fault that you asked for',
-        '`kill`: it resulted from `--kill`',
-        '`return`: it resulted from the absence of an agent that came back within `rejoin`',
-        '`overload`: it resulted from a step that overloaded the storage on purpose',
-        "`no_answer`: the stage's overall result doesn't use this iteration, for example because it only prepares data or exceeds the latency limit",
+        '`fault`: the cause resulted from a fault that you injected, such as a `during` command',
+        '`kill`: the cause resulted from `--kill`',
+        '`return`: an agent was away, but came back within `rejoin`',
+        '`overload`: a step overloaded the storage on purpose',
+        "`no_answer`: the cause arose in an iteration that isn't part of the stage's result, such as one that only prepares data or exceeds the latency limit",
       ].join('\n  - '),
     ),
 })
@@ -43,8 +45,12 @@ export const checkSchema = z.object({
   causes: z
     .array(causeSchema)
     .default([])
-    .describe("the reasons for the result, the decisive one first. A check that didn't hold only lists its problems"),
-  text: text.describe('the messages of the first causes. Their wording may change between releases'),
+    .describe(
+      'the reasons for the result, the decisive one first. Unless `result` is `held`, only the problems are listed',
+    ),
+  text: text.describe(
+    'the messages of up to three decisive items of `causes`. Their wording may change between releases',
+  ),
   verdict: verdictSchema.describe(
     "the verdict that this check implies; `passed` if it doesn't lower the run's verdict",
   ),

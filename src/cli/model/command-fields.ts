@@ -28,7 +28,7 @@ export const commandFields = {
     )
     .default([])
     .describe(
-      'the commands of `during`: where and when each ran, for how long, and why it failed. `before` has the rate and the highest sampled p99 since the previous command. `after` has the same until the next command',
+      'the commands of `during`: where and when each ran, for how long, and why it failed. `before` has the rate and the highest sampled p99 between the previous command and this one. `after` covers the time from this command to the next',
     ),
   recoveries: z
     .array(

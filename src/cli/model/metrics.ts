@@ -48,7 +48,7 @@ const COMMON_METRICS = {
   max: { ...latency('max', 'highest latency', 'maxUs', 0), takesWorst: true },
   errors: {
     title: 'errors',
-    description: 'share of the operations that failed',
+    description: 'percentage of operations that failed',
     unit: '%',
     better: 'lower',
     takesWorst: true,
@@ -56,7 +56,7 @@ const COMMON_METRICS = {
   },
   names: {
     title: 'names/s',
-    description: 'names that listings found per second, of all agents together',
+    description: 'files or objects listed per second, summed over all agents',
     unit: 'ops/s',
     isRate: true,
     better: 'higher',
@@ -64,7 +64,7 @@ const COMMON_METRICS = {
   },
   names_per_listing: {
     title: 'names/listing',
-    description: 'mean number of names that a listing found',
+    description: 'mean number of files or objects per listing',
     unit: 'count',
     better: 'higher',
     ofOp: ({ namesPerListing }) => namesPerListing ?? null,
@@ -110,7 +110,7 @@ const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest time for which one type of operation, or access to some objects, hung or failed. It has no value if the stage ends in such a pause, or if a longer pause may have gone unnoticed',
+      'longest time during which operations hung or failed, either all of one type or all on some objects. It has no value if the stage ends in such a pause, or if a longer pause may have gone unnoticed',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -172,7 +172,8 @@ export const METRICS = {
   // It compares steps, so no iteration has a value.
   efficiency: {
     title: 'efficiency',
-    description: 'speed-up as a share of linear scaling, in the worst step of `steps: { agents }`; only for `expect`',
+    description:
+      'speed-up as a percentage of linear scaling, in the worst step of `steps: { agents }`; only for `expect`',
     unit: '%',
     better: 'higher',
     isSecondary: true,

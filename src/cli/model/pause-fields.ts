@@ -22,9 +22,7 @@ export const pauseFields = {
   partialOutages: z
     .array(span.extend({ hasHung: z.boolean() }))
     .optional()
-    .describe(
-      'the outages, in which only some operations failed or hung. They have the fields of `pauses`, and `hasHung`',
-    ),
+    .describe('periods in which only some operations failed or hung. They have the fields of `pauses`, and `hasHung`'),
   longestOutageMs: number
     .optional()
     .describe("length of the longest outage, or 0; missing if the stage doesn't look for outages"),

@@ -26,12 +26,12 @@ export const figuresSchema = z.object({
     .string()
     .max(20)
     .describe(
-      'name of the operation. fio jobs have `read`, `write`, `trim` and `sync`. fio engines that transfer no data have their own names',
+      "name of the operation. fio jobs have `read`, `write`, `trim` and `sync`. Metadata engines differ: fio's `filestat`, for example, gives `stat`",
     ),
   count: number.describe('operations that succeeded'),
   bytes: number.describe('bytes that the successful operations transferred'),
   errors: number.describe(
-    'failed operations. Rates exclude them. Latencies exclude them too, unless they are `unanswered`',
+    'failed operations. Rates exclude them. Latencies include only the failures that got no response (see `unanswered`)',
   ),
   unanswered: number
     .optional()
@@ -40,7 +40,7 @@ export const figuresSchema = z.object({
     ),
   opsPerSecond: number.describe('`count` / `seconds` of the stage'),
   mibPerSecond: number.describe('MiB/s: `bytes` / 1,048,576 / `seconds`'),
-  names: number.optional().describe('number of names that `list` or `versions` found; since format 7'),
+  names: number.optional().describe('number of names that `list` or `versions` found'),
   namesPerSecond: number.optional().describe('`names` / `seconds`'),
   namesPerListing: number.optional().describe('`names` / `count`'),
   meanUs: number.describe('exact mean latency'),
@@ -71,7 +71,7 @@ const done = z.object({ seconds: number, ops: number, bytes: number })
 
 /** How results were measured. Folders of format 1 may not have these. */
 const measured = {
-  warmup: warmup.optional().describe('operations during the warm-up. Other results exclude them, except perf_log.tsv'),
+  warmup: warmup.optional().describe('operations during the warm-up. They are counted only here and in perf_log.tsv'),
   latencyFrom: z
     .enum(['start', 'intended_start'])
     .optional()
@@ -81,15 +81,21 @@ const measured = {
   jobs: number.optional().describe("number of [jobs](jobs.md), like fio's `numjobs`; missing in a stage without jobs"),
   threads: z.enum(['own', 'shared']).optional().describe('whether lanes had their `own` threads or `shared` ones'),
   requestThreads: number.optional().describe('threads that sent the requests; only on object storage'),
-  busyShare: number.optional().describe('share of the time that lanes spent in operations'),
+  busyShare: number.optional().describe('fraction of the time that lanes spent in operations'),
   turnShare: number
     .optional()
-    .describe('share of the time that lanes waited between operations; not part of any latency'),
+    .describe(
+      'fraction of the time that lanes waited for Paceline to issue their next operation; not part of any latency',
+    ),
   laneOpsMin: number.optional().describe('lowest and highest number of operations of any lane'),
   laneOpsMax: number.optional().describe('lowest and highest number of operations of any lane'),
   lagMs: number.optional().describe('longest delay of an operation after its intended start'),
   timedOut: number.optional().describe('operations that took longer than `op_timeout`; they are among the errors'),
-  hungMs: number.optional().describe("if all lanes still hung long after the stage's end, the shortest of their waits"),
+  hungMs: number
+    .optional()
+    .describe(
+      "how long all lanes had been stuck at once; present only if they were still stuck 1 s or more after the stage's planned end",
+    ),
   stalledMs: number.optional().describe('time for which the agent was suspended or got no CPU'),
   firstDone: done
     .optional()
@@ -103,7 +109,7 @@ export const agentSchema = z.object({
   name: text,
   status: z.enum(['ok', 'failed']).describe('`ok` or `failed`'),
   reason: text.describe('why the agent failed'),
-  code: text.optional().describe('the [code](troubleshooting.md) of that reason'),
+  code: text.optional().describe("the [error code](troubleshooting.md) of the agent's failure"),
   cause: text.optional().describe('the code of the underlying error, such as `ENOSPC`'),
   late: z.boolean().describe('true if the agent finished after the barrier was released'),
   partial: z
@@ -134,7 +140,7 @@ export const agentSchema = z.object({
   lateByMs: number
     .optional()
     .describe(
-      'for an agent that rejoined during the iteration, the time from `startedAt` until its last process began',
+      "if the agent rejoined during the iteration, the time from the iteration's start to the agent's latest return",
     ),
   processes: z
     .array(
@@ -148,7 +154,7 @@ export const agentSchema = z.object({
     )
     .optional()
     .describe(
-      'when each process of a lost, stopped or restarted agent worked, relative to `startedAt`\n  - `isFinal`: false if the process only left [partial results](policies.md#the-work-of-a-lost-process)\n  - `roundedShare`: how much too high their percentiles may be\n  - `mayHaveReadHoles`: true if the process was lost before it could check for sparse files',
+      "when each process of a lost, stopped or restarted agent worked, relative to `startedAt`\n  - `isFinal`: false if the process only left [partial results](policies.md#the-work-of-a-lost-process)\n  - `roundedShare`: the largest fraction by which rounding may have raised the process's latency percentiles\n  - `mayHaveReadHoles`: true if the agent's process was lost before it checked whether it had read sparse files",
     ),
   kept: z
     .array(number)
@@ -182,7 +188,7 @@ export const agentSchema = z.object({
     .boolean()
     .optional()
     .describe(
-      'whether the buffers were in huge pages; only for large [direct](plan.md#direct-io) blocks on a local disk',
+      'whether the buffers were in huge pages; present only for [direct I/O](plan.md#direct-io) with large blocks on a local disk',
     ),
   endpoints: z.array(endpoint).optional().describe("the agent's own figures for each endpoint"),
   hasEndpointsAlike: z.boolean().optional().describe('true if all endpoints got the same mix of operations'),
@@ -190,7 +196,7 @@ export const agentSchema = z.object({
     .array(endpoint.extend({ address: text.optional(), request: text.optional() }))
     .optional()
     .describe(
-      'figures by IP `address` and type of `request`, if a server name has several addresses. They include warm-up and retries. The type `connect` counts how often a dead address was skipped',
+      'figures by IP `address` and type of `request`, if a server name has several addresses. They include warm-up and retries. Items whose `request` is `connect` show how often an unreachable address was skipped',
     ),
   limits: z.array(text).default([]).describe('messages about bottlenecks other than the storage'),
   ...measured,
@@ -241,7 +247,7 @@ export const firstFields = {
     ),
   unilateral: z.boolean().describe('true if this peer passed the barrier alone, without a quorum'),
   leader: text.describe('the leader that released the barrier'),
-  term: number.describe('number of the election that this leader won'),
+  term: number.describe('number of the election that `leader` won'),
   members: names.describe('agents that took part'),
   counted: names.describe('agents whose whole work is in the results'),
   partial: names
@@ -255,7 +261,7 @@ export const firstFields = {
   excluded: z
     .array(z.object({ name: text, reason: text, isBackInTime: z.boolean().optional() }))
     .describe(
-      'agents that were excluded at this barrier, with the reason `dead`, `failed`, `straggler` or `left`. Restarted agents are listed too, with `isBackInTime`',
+      'agents that were excluded at this barrier, with the reason `dead`, `failed`, `straggler` or `left`. For a restarted agent, `isBackInTime` says whether it returned within `rejoin`',
     ),
   madeUp: names.optional().describe('excluded agents whose prepare or cleanup work the other agents finished'),
   returned: names.optional().describe('lost agents that rejoined during the iteration'),
@@ -271,7 +277,7 @@ export const firstFields = {
     .array(z.object({ agent: text, from: number, until: number }))
     .default([])
     .describe(
-      "periods in which an agent couldn't reach the others, up to its report. Times are Unix time in ms on the leader's clock",
+      "periods in which an agent couldn't reach the other agents. Times are Unix time in ms on the leader's clock",
     ),
   ops: z.array(figuresSchema).describe('results by operation, all agents together'),
   allWorking: z
@@ -283,23 +289,25 @@ export const firstFields = {
   fromDevice: number
     .nullable()
     .default(null)
-    .describe('share of the data read that came from the storage; null if unknown'),
+    .describe('fraction of the data read that came from the storage; null if unknown'),
   toDevice: number
     .nullable()
     .default(null)
-    .describe('share of the data written that had reached the storage when the stage ended; null if unknown'),
+    .describe('fraction of the data written that had reached the storage when the stage ended; null if unknown'),
   toDeviceMax: number
     .optional()
-    .describe('upper bound of `toDevice`, if that is unknown because result folders are on the same device'),
+    .describe(
+      "an upper bound that replaces `toDevice` if Paceline's own result files add writes to the device under test",
+    ),
   fromServer: z
     .record(z.string().max(20), number)
     .optional()
-    .describe('share of the `stat`, `list` and `setattr` operations that reached the server; only on NFS and SMB'),
+    .describe('fraction of the `stat`, `list` and `setattr` operations that reached the server; only on NFS and SMB'),
   endpoints: z
     .array(endpoint)
     .default([])
     .describe(
-      'operations and latencies (µs) for each endpoint, if there are several. Since format 7, these latencies exclude the wait for a lane',
+      'operations and latencies (µs) for each endpoint, if there are several. These latencies exclude the wait for a lane',
     ),
   firstByte: z
     .array(z.object({ op: z.string().max(20), ...times.shape }))
@@ -330,12 +338,14 @@ export const firstFields = {
     .nullable()
     .default(null)
     .describe(
-      'median and range of all runs of `repeat`, or of the compared rounds of `until_steady`; only in the last run',
+      'median and range over all repeats, or over the last `window` rounds of `until_steady`; only in the last iteration',
     ),
   expectations: z
     .array(expectationResultSchema)
     .default([])
-    .describe('as in `answers`; only in the last run of a repeated stage'),
+    .describe(
+      'each limit of `expect`, and the value that was reached. A repeated stage has them only in its last iteration',
+    ),
   verified: z.object({ reads: number, bytes: number }).optional().describe('the reads and bytes that `verify` checked'),
   ...pauseFields,
   ...commandFields,

@@ -53,7 +53,9 @@ export const absenceSchema = z.object({
   isResumed: z.literal(true).optional().describe('true if the agent came back because the run was [resumed](#resumed)'),
   from: number.describe("the agent's last sign of life, as Unix time in ms on the leader's clock"),
   until: number.nullable().describe('when the agent took part again; null if it never did'),
-  lacking: z.array(number).describe("`sequence` of each iteration that lacks some or all of the agent's work"),
+  lacking: z
+    .array(number)
+    .describe("the iterations, by `sequence` number, from which some or all of the agent's work is missing"),
 })
 
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
@@ -102,7 +104,7 @@ export const summarySchema = z.object({
     .array(storageSchema)
     .default([])
     .describe(
-      'file system, device and mount point of each target. Since format 8, `settings` adds `mountOptions`, `scheduler`, `readAhead` and `writeCache`',
+      'file system, device and mount point of each target. `settings` has `mountOptions`, `scheduler`, `readAhead` and `writeCache`',
     ),
   outline: outlineSchema.default({ name: '', stages: [] }).describe('as in `outline.json`'),
   damaged: z

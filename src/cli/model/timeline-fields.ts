@@ -15,11 +15,7 @@ const disturbanceSchema = z.object({
   fromMs: number.describe("its start, in ms after the iteration's load began"),
   ms: number.describe('its length'),
   isOpen: z.boolean().describe('true if it was still going on when the iteration ended, so `ms` is a lower bound'),
-  failed: number
-    .optional()
-    .describe(
-      'number of failed operations, if `kind` is `errors`. A failed read that a write waited for counts as two',
-    ),
+  failed: number.optional().describe('number of failed operations, if `kind` is `errors`'),
   hasHung: z.boolean().optional().describe('true if an operation got no response during an outage'),
   hasTimedOut: z
     .boolean()
@@ -59,23 +55,18 @@ const unseenSchema = z.object({
 
 /** Fields of an entry in `stages`. They are missing if they would be empty. */
 export const timelineFields = {
-  disturbances: z
-    .array(disturbanceSchema)
-    .optional()
-    .describe(
-      "the iteration's [disturbances](#disturbances). `pauses`, `partialOutages` and `recoveries` are extracts of this list",
-    ),
+  disturbances: z.array(disturbanceSchema).optional().describe("the iteration's [disturbances](#disturbances)"),
   windows: z
     .array(windowSchema)
     .optional()
     .describe(
-      "the [periods in which errors are expected](pauses.md#the-rules), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered. `lateMs` is the delay between a command's end and its effect",
+      "the [periods in which errors are expected](pauses.md#the-rules), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered. `lateMs` is the time from a command's end until the load was first disturbed",
     ),
   unseen: z
     .array(unseenSchema)
     .optional()
     .describe(
-      '[work that an agent may have done but never reported](policies.md#what-nobody-saw); only if the barrier was released. It is empty if all limits can still be judged',
+      '[work that an agent may have done but never reported](policies.md#what-nobody-saw); absent if the plan was aborted in this iteration',
     ),
   atWorst: z
     .array(
@@ -83,7 +74,7 @@ export const timelineFields = {
     )
     .optional()
     .describe(
-      'the `values` that the metrics would have if all unreported operations failed or hung; only with [a fixed rate or count](policies.md#a-fixed-rate-or-count). Each item is for the stage, a workload `entry` or an `agent`',
+      "a list of worst-case metrics (`values`) for the stage, a workload `entry` or an `agent`. They assume that a lost agent's unreported operations all failed or hung. Only loads with [a fixed rate or count](policies.md#a-fixed-rate-or-count) have this list",
     ),
   replaced: z
     .object({
@@ -92,7 +83,7 @@ export const timelineFields = {
     })
     .optional()
     .describe(
-      "only present if an agent's process was lost during the load. `mayHideMs` is the longest pause that could have gone unnoticed, or null if unknown. `ops` has the lost processes' operations in format 5; later formats count them in the totals",
+      "only present if an agent's process was lost during the load. `mayHideMs` is the longest pause that could have gone unnoticed, or null if unknown",
     ),
 }
 

@@ -59,7 +59,7 @@ export const accelerators = {
   metrics: {
     accelerators: {
       title: 'accelerators fed',
-      description: 'number of accelerators, or 0 if they were less busy than `pace` requires',
+      description: 'number of simulated accelerators, or 0 if their utilization was below `pace.needed`',
       unit: 'count',
       better: 'higher',
       isRate: true,
@@ -69,7 +69,7 @@ export const accelerators = {
     },
     busy: {
       title: 'accelerators busy',
-      description: 'share of the time that accelerators computed',
+      description: 'utilization of the simulated accelerators',
       unit: '%',
       better: 'higher',
       isRate: true,

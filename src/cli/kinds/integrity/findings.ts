@@ -167,18 +167,18 @@ const causes = {
   WRITER_RETURNED: {
     severity: 'note',
     explainedBy: ['no_loss'],
-    when: '{agents} came back, and its writes up to {until} were audited. Writes in its last 10 ms are unknown',
+    when: '{agents} was lost and rejoined. Its writes were audited up to the time {until}, but not those in the 10 ms before the loss',
     text: '{agents} came back, and its writes up to {until} were audited. Nobody heard of writes in its last 10 ms',
   },
   OWN_STORAGE: {
     severity: 'note',
-    when: 'No other agent can access the objects that {agents} wrote, so it reads them back itself',
+    when: '{agents} reads back its own objects, because no other agent can access them',
     text: 'No other agent reaches the objects of {agents}, so only their writer reads them',
     advice: 'If the storage should be shared, check the mounts',
   },
   WRITER_BEHIND: {
     ...unsure,
-    when: "{agents} didn't finish, and may have written much more after {until} that wasn't audited",
+    when: "{agents} didn't finish. Its writes were audited up to the time {until}, but many more may have followed",
     text: '{agents} did not finish, and may have written much more after {until}: those writes were not audited',
     advice: 'Run "paceline verify" on several result folders of the run, best with that of this agent',
   },

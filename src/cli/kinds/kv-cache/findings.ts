@@ -20,7 +20,7 @@ const fields = {
     })
     .optional()
     .describe(
-      'the hit ratios of a [KV cache](ai.md#kv-caches), as shares of all blocks, and the times to load a prefix from the storage',
+      'the hit ratios of a [KV cache](ai.md#kv-caches), as fractions of all blocks, and the times to load a prefix from the storage',
     ),
 }
 
@@ -43,7 +43,7 @@ export const kvCache = {
     },
     hits: {
       title: 'cache hits',
-      description: 'share of the blocks that a KV cache found in memory or on the storage',
+      description: 'percentage of blocks that a KV cache found in memory or on the storage',
       unit: '%',
       better: 'higher',
       ofStage: whole(({ kvCache }) => kvCache && 100 * kvCache.hitShare),

@@ -27,6 +27,7 @@ function ofThreads(what: string) {
 export const CLIENT_CAUSES = {
   NO_OPERATION_WAITED: {
     ...client.held,
+    when: 'The client reached its fixed rate, and no operation started more than {ms} ms late',
     text: 'The client reached its fixed rate, and no operation waited more than {ms} ms',
   },
   CPU_TO_SPARE: { ...client.held, text: 'The client had CPU time to spare: its CPUs were {percent} % busy' },

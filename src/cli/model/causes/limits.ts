@@ -181,11 +181,15 @@ function bestStep(
 export const LIMIT_CAUSES = {
   LIMIT_MET: { ...expected.held, ...judged, when: 'The value is within the limit' },
   LIMIT_MISSED: { ...expected.broken, ...judged, when: 'The value is beyond the limit' },
-  RECORDED_MET: { ...expected.held, ...recorded, when: 'A result folder of format 1 or 2 recorded it as met' },
-  RECORDED_MISSED: { ...expected.broken, ...recorded, when: 'A result folder of format 1 or 2 recorded it as missed' },
+  RECORDED_MET: { ...expected.held, ...recorded, when: 'An older release recorded the limit as met' },
+  RECORDED_MISSED: {
+    ...expected.broken,
+    ...recorded,
+    when: 'An older release recorded the limit as missed',
+  },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the stage didn't measure the metric, or `why` has another reason:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `lease`: an agent waited for a [lease](cut-off-agents.md#leases)",
+    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `lease`: an agent waited for a [lease](cut-off-agents.md#leases)",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
@@ -208,15 +212,15 @@ export const LIMIT_CAUSES = {
     ...open(
       'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
     ),
-    when: 'separate failures may really be one outage of {missed}, because too few operations succeeded between them',
+    when: 'too few operations succeeded between the failures to rule out one long outage (its length is {missed})',
   },
   LIMIT_ROUNDED: {
     ...open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
-    when: 'latencies were rounded up by up to {percent} %, which could change the result',
+    when: 'latencies were rounded up (by at most {percent} %), and the true value may be on either side of the limit',
   },
   LIMIT_STILL_OPEN: {
     ...open('{iteration} ended before it was known. See the warnings, and repeat the test'),
-    when: "the metric couldn't be determined by the end of {iteration}",
+    when: '{iteration} ended without a final value for a metric such as `pause`',
   },
   LIMIT_STILL_FAILING: open('operations still failed or hung when {iteration} ended'),
   LIMIT_NOT_BACK: {
@@ -233,15 +237,15 @@ export const LIMIT_CAUSES = {
   LIMIT_CUT_SHORT: open('{iteration} did not run to its end'),
   LIMIT_WORKED_ON: {
     ...open('{missing} may have worked on unseen after second {from} of {iteration}'),
-    when: 'the agent {missing} may have done unreported work after second {from} of {iteration}',
+    when: 'an agent ({missing}) stopped reporting {from} s into {iteration}, but may have kept working',
   },
   LIMIT_GAP: {
     ...open('more than 2 s of the work of {missing} are missing after second {from} of {iteration}'),
-    when: 'over 2 s of the work of agent {missing} are missing after second {from} of {iteration}',
+    when: 'an agent ({missing}) never reported over 2 s of its results, starting {from} s into {iteration}',
   },
   LIMIT_ONLY_AT_END: {
     ...open('{missing} had not reported this figure yet when it was lost in {iteration}'),
-    when: 'the agent {missing} was lost in {iteration} before it reported this metric',
+    when: 'an agent ({missing}) was lost in {iteration} before it reported this metric',
   },
   LIMIT_LACKS_SAMPLES: {
     ...open('some samples of {missing} in {iteration} did not reach its witnesses'),
@@ -251,24 +255,24 @@ export const LIMIT_CAUSES = {
     ...open(
       'operations of {missing} waited or failed from second {from} of {iteration}, and nobody saw that end within the limit',
     ),
-    when: 'operations of agent {missing} hung or failed from second {from} of {iteration}, possibly for longer than the limit',
+    when: 'an agent ({missing}) was lost during a pause or outage that began {from} s into {iteration}, and nobody saw when it ended',
   },
   // The next three are only in folders of format 5.
   LIMIT_LACKS_BEGINNING: {
     ...open(
       'all agents were restarted, so the results lack the beginning of {iteration}. Add an agent that keeps running',
     ),
-    when: 'all agents were restarted, so the beginning of {iteration} is missing (only in result format 5)',
+    when: "an agent's restart left a gap in the measurements of {iteration} (only in older releases)",
   },
   LIMIT_UNWATCHED: {
     ...open(
       'restarts have left a part of {iteration} unwatched. Let all agents work for a few seconds before and after each restart',
     ),
-    when: 'restarts left part of {iteration} unobserved (only in result format 5)',
+    when: "an agent's restart left a gap in the measurements of {iteration} (only in older releases)",
   },
   LIMIT_MAY_HIDE: {
     ...open('an agent that was restarted may have waited or failed for up to {missed} in {iteration}'),
-    when: 'a restart may hide a pause of up to {missed} in {iteration} (only in result format 5)',
+    when: "an agent's restart left a gap in the measurements of {iteration} (only in older releases)",
   },
   LIMIT_LACKS_AGENTS: {
     ...open('the work of {missing} is missing. Repeat the test with all agents'),

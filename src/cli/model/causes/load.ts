@@ -61,7 +61,7 @@ export const LOAD_CAUSES = {
   NO_WHOLE_PAUSE_SEEN: {
     checks: ['no_pause'],
     result: 'held',
-    when: "The agents saw no pause in {seconds} s, but didn't look for partial outages",
+    when: "Operations never stopped completely in {seconds} s. Paceline didn't look for outages of only some operations",
     text: 'The agents saw no pause in {seconds} s, without looking for outages',
   },
   RATE_KEPT: { checks: ['rate_reached'], result: 'held', text: 'The agents kept up with the planned rate' },
@@ -145,7 +145,7 @@ export const LOAD_CAUSES = {
     severity: 'warning',
     checks: ['commands_ran'],
     result: 'unchecked',
-    when: 'Only the submitting process recorded whether the command {name} ran (up to result format 4)',
+    when: "These results don't show whether the command {name} ran (only in older releases)",
     text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
   },
   PAUSED: {
@@ -202,7 +202,7 @@ export const LOAD_CAUSES = {
     shown: 'as_answer',
     severity: 'warning',
     merge: 'never',
-    when: '`op_timeout` ended the wait that began at second {from}, so the storage may have recovered earlier',
+    when: 'The pause or outage at second {from} lasted until an operation hit `op_timeout`, so the storage may have recovered earlier',
     text: "Paceline's own op_timeout ended the wait that began at second {from}, so the storage may have been back earlier",
     advice: 'Lower op_timeout to measure the storage',
   },
@@ -233,17 +233,18 @@ export const LOAD_CAUSES = {
     shown: 'as_answer',
     severity: 'note',
     merge: 'never',
-    when: 'The command {name} first affected the load {seconds} s after it had ended',
+    when: 'The load was first affected {seconds} s after the command {name} had ended',
     text: '"{name}" acted late: the first disturbance came {seconds} s after it had ended',
   },
   COMMANDS_UNNOTICED: {
     severity: 'note',
+    when: "The `during` commands didn't disturb the load",
     text: "The commands didn't disturb the load",
     advice: 'Make sure that they took effect before the stage ended',
   },
   MISSED_BY_SOME_RUNS: {
     severity: 'note',
-    when: '{missed} of {runs} runs missed {limit}, but their median met it',
+    when: '{missed} of {runs} repeats missed {limit}, but the median of all repeats met it',
     text: '{missed} of {runs} runs missed "{limit}". The row has their median',
   },
   LIMIT_HAS_FEW_OPERATIONS: {
@@ -267,7 +268,7 @@ export const LOAD_CAUSES = {
   NOT_RECOVERED: {
     severity: 'warning',
     merge: 'never',
-    when: "The load hadn't recovered from the command {name} when the stage ended. Recovery takes at least {seconds} s",
+    when: 'When the stage ended, the load had spent {seconds} s without recovering from the command {name}',
     text: 'The stage ended before the rate and the p99 were steady at their level before "{name}": that takes at least {seconds} s',
   },
 

@@ -151,7 +151,7 @@ export const STORAGE_CAUSES = {
   NAME_REQUESTS_UNCLEAR: {
     ...storage.unchecked,
     direction: 'none',
-    when: "Paceline can't tell whether {op} reached the file server: the operations were too few, or others sent the same requests",
+    when: "Paceline can't tell whether {op} reached the file server: there were too few operations, or other operation types send the same requests",
     text: 'It is unknown whether the {op} operations reached the file server, because they were too few, or other operations sent the same requests',
     advice: 'Measure them in a longer stage of their own',
   },

@@ -76,7 +76,7 @@ export const WORK_CAUSES = {
   NOT_RUN: { ...complete.unchecked, text: 'There are no results of {iteration}' },
   FOLDER_DAMAGED: {
     ...complete.unchecked,
-    when: 'Result files are missing or damaged. `values` has the problem of each file',
+    when: 'Result files are missing or damaged. The field `values` says what is wrong with each file',
     text: (files: Record<string, string>) =>
       `The result folder is incomplete: ${describeDamage(Object.entries(files).map(([file, problem]) => ({ file, problem })))}`,
     advice: 'Copy the folder again, or use the folder of another agent',
@@ -87,7 +87,7 @@ export const WORK_CAUSES = {
   UNSEEN_AGENTS: { ...unseen, text: 'The work of {count:agent} is missing', advice: 'Repeat the test with all agents' },
   UNSEEN_BEFORE_LOSS: {
     ...unseen,
-    when: '{agents} never reported its work, although other agents finished that work',
+    when: '{agents} never reported its part of a prepare or cleanup stage, which other agents then took over',
     text: 'Some checks are open for what {agents} did before the others took over',
   },
   UNSEEN_REST: {
@@ -214,7 +214,7 @@ export const WORK_CAUSES = {
   OTHER_NOTE: {
     result: 'broken',
     severity: 'warning',
-    when: 'An old result folder (format 1 or 2) has a note without a code: {text}',
+    when: 'An older release recorded a note without a code: {text}',
     text: '{text}',
   },
 } as const satisfies CauseRows

@@ -78,6 +78,7 @@ export const fioCauses = {
   },
   FIO_FILES_LEFT: {
     severity: 'note',
+    when: 'The cleanup may have missed files that fio created on an agent ({owner}) before that agent was lost',
     text: 'The cleanup may have missed files that fio created for a lost process of {owner}',
   },
   FIO_SHARED_FILE: {

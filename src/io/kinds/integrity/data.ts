@@ -256,7 +256,7 @@ export const integrityCauses = {
     effect: 'degraded',
     checks: ['complete'],
     result: 'broken',
-    when: 'A failover test stopped writing early, because {count} objects had failed writes or wrong reads. All acknowledged writes are still audited',
+    when: 'A failover test stopped writing early, because too many objects ({count}) were in an unknown state or held wrong data. All acknowledged writes are still audited',
     text: 'Writing stopped early, because {count} objects had failed writes or read wrong. All acknowledged writes are audited',
   },
   ENDPOINT_SILENT: {
@@ -284,7 +284,7 @@ export const integrityCauses = {
   },
   FEWER_OBJECTS: {
     severity: 'note',
-    when: "An agent's part of the device only fits {count} of {wanted} objects. The [cold objects](failover.md#the-integrity-stage) are reduced likewise",
+    when: "An agent's part of the device only fits {count} of {wanted} objects. The number of [cold objects](failover.md#the-integrity-stage), which are written only once, also drops to {count}",
     text: "An agent's region of the device only has room for {count} of {wanted} objects, and as many cold ones",
     advice: 'Use more of the device, or lower objects',
   },

@@ -59,7 +59,7 @@ export const IO_CAUSES = {
     result: 'broken',
     verdict: 'failed',
     tells: 'errors',
-    when: 'More than {percent} % of the operations failed, which exceeds `max_error_share`. That is only allowed during a planned fault, or in the overloaded step that ends a search',
+    when: 'More than {percent} % of the operations failed, which exceeds `max_error_share`. Errors during a fault that you inject are exempt',
     text: 'More than {percent} % of the operations failed. max_error_share allows that only within the window of a fault, or for the overload at the end of a search',
   },
   LANES_ABANDONED: {
@@ -170,12 +170,12 @@ export const IO_CAUSES = {
   },
   WRITTEN_BLOCKS_UNKNOWN: {
     ...missing,
-    when: 'The workload entry {entry} may have skipped blocks, because the list of blocks that {writers} wrote is incomplete',
+    when: '{entry} should read all blocks written earlier, but may have missed some: the record of what {writers} wrote is incomplete',
     text: '{entry} may have left out blocks that {writers} wrote, because not all of them are known, as after a lost process or many errors',
   },
   WRITTEN_BLOCKS_SCATTERED: {
     ...missing,
-    when: 'The workload entry {entry} skipped some written blocks, because they form over a million separate ranges',
+    when: '{entry} should read all blocks written earlier, but skipped some: Paceline tracks at most a million separate ranges',
     text: '{entry} left out some blocks of interleaved writes, because they form more than a million ranges',
     advice: 'Use one block_size for these writes and reads, and one concurrency for the writes',
   },
@@ -303,7 +303,7 @@ export const IO_CAUSES = {
   SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
   LINKS_SKIPPED: {
     severity: 'warning',
-    when: '{count} symbolic links in {uri} were skipped, such as {example}. Only gets and stats follow links, and only to allowed files',
+    when: '{count} symbolic links in {uri} were skipped, such as {example}. Only `get` and `stat` operations follow links, and only into folders that the run may access',
     text: 'Symbolic links in {uri} were left out ({count}, such as {example}): only gets and stats follow links, and only to files in allowed places',
     advice: 'Add --allow for the place that they point to',
   },
@@ -320,6 +320,7 @@ export const IO_CAUSES = {
   },
   DIRECT_NOT_USED: {
     severity: 'warning',
+    when: 'Direct I/O was not used in {path}, because {reason}. Instead, Paceline synced writes, and dropped the page cache before reading',
     text: 'Direct I/O was not used in {path}, because {reason}. Workloads synced their writes, and dropped the cache before they read',
   },
   SOFT_DELETE: {
@@ -329,7 +330,7 @@ export const IO_CAUSES = {
   },
   PROBE_LEFT: {
     severity: 'warning',
-    when: "Objects in {folder} can't be permanently deleted ({reason}). The plan's objects and `.paceline-probe-*` stay there. The run uses no lock file",
+    when: "Objects in {folder} can't be permanently deleted ({reason}). The plan's objects and `.paceline-probe-*` stay there. Paceline therefore writes no lock file to keep other runs out",
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
   OBJECTS_RESTORED: {
@@ -346,7 +347,7 @@ export const IO_CAUSES = {
   SETS_NOT_COMPARED: {
     severity: 'warning',
     shown: 'for_run',
-    when: "Objects in {folders} have equal names. Paceline couldn't tell whether they are the same objects, so they may count twice: {reason}",
+    when: 'Objects in {folders} have equal names, and may be the same objects. The data set may then be smaller than Paceline assumes: {reason}',
     text: "The sets in {folders} have equal names, and a marker couldn't tell whether they are the same objects: {reason}",
     advice: 'On one storage they count twice, so give each set its own folder',
   },
@@ -356,6 +357,7 @@ export const IO_CAUSES = {
   },
   PROXY_NOT_USED: {
     severity: 'warning',
+    when: 'Requests to {server} bypassed the proxy in {variable}',
     text: 'Requests to {server} were direct, although {variable} names a proxy',
     advice: 'Add --proxy to measure the way through it, or list the server in NO_PROXY',
   },
@@ -371,7 +373,7 @@ export const IO_CAUSES = {
   },
   ONLY_ONE_ENDPOINT: {
     severity: 'warning',
-    when: '`least_connections` fell back to round robin, because no other host serves the bucket of {uri}',
+    when: '`least_connections` had no effect on {uri}, because only one endpoint serves its bucket',
     text: 'least_connections: {uri} has no other host with the same bucket; using round robin',
   },
   OBJECTS_ASSUMED: {
@@ -400,7 +402,7 @@ export const IO_CAUSES = {
     result: 'unchecked',
     direction: 'worse',
     verdict: 'doubtful',
-    when: 'The agent ran out of threads, so {count} operations blocked other lanes and raised their latencies',
+    when: 'The agent ran out of threads, so {count} operations blocked a shared thread. This delayed other lanes and inflated the measured latency',
     text: 'The agent could start no more threads, so {count:operation} held up other lanes, whose latencies include this',
     advice: 'Allow one thread for each lane (ulimit -u, TasksMax, or the PID limit of the pod)',
   },

@@ -30,7 +30,7 @@ export const causes = {
   PROMISE_BROKEN: { ...broken, when: 'At least one test round broke the promise', text: describeBroken },
   PROMISE_UNCHECKED: {
     ...open,
-    when: "The storage doesn't offer the feature, or the competing calls never overlapped in time",
+    when: "The storage doesn't support the tested call, such as `flock`, or the competing calls never overlapped in time",
   },
   PROMISE_LACKS_ROUNDS: {
     ...open,
