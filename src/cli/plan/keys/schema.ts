@@ -86,7 +86,7 @@ const distributed = z.strictObject({
       'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, Paceline follows tree_creation_mode, and tests whether the agents see the same files; see "One storage or several" in objects.md.',
     ),
   path_template: ignored(
-    'in isolated mode each agent uses a folder with its name; use agents[].target_override for another one',
+    "in isolated mode, each agent's folder is named after the agent; agents[].target_override chooses another folder",
   ),
   start_delay: ignored('all agents start together, at the start barrier'),
   ssh: ssh.optional().describe('How paceline run --ssh connects to the agents.'),
@@ -104,7 +104,7 @@ const perfLog = z.strictObject({
     ),
   path: ignored('perf_log.tsv is always in the result folder'),
   enabled: ignored('perf_log.tsv is always written', true),
-  interval_seconds: ignored('use interval; until then there is one row per second'),
+  interval_seconds: ignored('use perf_log.interval; without it, the log has one row per second'),
 })
 
 const retryDelayMsMax = 3_600_000
