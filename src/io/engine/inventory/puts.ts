@@ -27,10 +27,14 @@ export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
   if (does !== 'create' || !isSameKind) return false
 
   const paths = pathsOf(op)
+  const hasSubfolders = (maker.prefixShards ?? 1) > 1 || maker.hasLaneFolders === true
+  const flatFolders = patternsOf(op).flatMap(({ folder, isFlat }) => (isFlat ? placeOf(folder) : []))
+
   return patternsOf(maker).some(({ folder, prefix }) => {
     const inFolder = stateIn(paths, [folder])
-    const inSubfolders = (maker.prefixShards ?? 1) > 1 || maker.hasLaneFolders === true
-    return (inSubfolders ? inFolder : paths.after(inFolder, `${prefix}obj_`)).active.length > 0
+    // A path such as `new/log-*` enters no subfolder of `new`, so only the names of the objects decide.
+    const mayEnter = hasSubfolders && !flatFolders.includes(placeOf(folder))
+    return (mayEnter ? inFolder : paths.after(inFolder, `${prefix}obj_`)).active.length > 0
   })
 }
 

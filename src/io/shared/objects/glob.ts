@@ -1,7 +1,7 @@
 /**
- * Patterns for object names. As in object stores, `*` matches any characters including slashes, so `data/*` is everything
- * below `data/`. `?` matches one character, and two stars with a slash match any number of folders, also none. The time for a
- * match grows with the lengths of pattern and name and never explodes, whatever the plan contains. Pure.
+ * Patterns for object names. `data/*` stays in `data`. If a pattern has two stars in a row, or a wildcard in the name of a folder, its
+ * stars also match slashes. `?` matches one character, and two stars with a slash match any number of folders, also none. The time for
+ * a match grows with the lengths of pattern and name and never explodes, whatever the plan contains. Pure.
  */
 
 import { IoError } from '../errors.ts'
@@ -22,6 +22,8 @@ export interface Pattern {
   readonly steps: readonly Step[]
   /** True if it names one object: there is no wildcard and no slash at the end. */
   readonly single: boolean
+  /** True if it only matches names directly in `folder`. */
+  readonly isFlat: boolean
 }
 
 /**
@@ -35,8 +37,9 @@ export function parsePattern(uri: string, pattern = uri): Pattern {
   const isFolder = uri === folder
   const wildcards = isFolder ? '*' : uri.slice(folder.length + prefix.length)
   // As in sai3-bench, `a/*` means the objects in `a`. Only wildcards in a folder's name, or `**`, reach into subfolders.
-  const steps = [...literalSteps(prefix), ...stepsOf(wildcards, !/\/|\*\*/.test(wildcards))]
-  return { folder, prefix, steps, rest: new Automaton([steps]), single: wild === -1 && !isFolder }
+  const isFlat = !/\/|\*\*/.test(wildcards)
+  const steps = [...literalSteps(prefix), ...stepsOf(wildcards, isFlat)]
+  return { folder, prefix, steps, rest: new Automaton([steps]), single: wild === -1 && !isFolder, isFlat }
 }
 
 /** Matches the whole URIs of an op's objects, on any of its endpoints. */
