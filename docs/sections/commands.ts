@@ -63,20 +63,21 @@ function sharedFlags(): string {
   const distinct = new Map(COMMANDS.flatMap(orderedFlags).map((flag) => [rowOf(flag).join(), flag]))
   const shared = [...distinct.values()].filter((flag) => usersOf(flag).length > 1)
   const rows = shared.map((flag) => ({
-    title: `${titleOf(usersOf(flag))}${flag.help.startsWith(FOR_PODS) ? ', with `--kubernetes`' : ''}`,
+    title: `${flag.help.startsWith(FOR_PODS) ? 'With `--kubernetes`, for' : 'For'} ${titleOf(usersOf(flag))}`,
     cells: rowOf(flag).map((cell) => cell.replace(FOR_PODS, '')),
   }))
   return titledLists(rows)
 }
 
 function titleOf(users: readonly string[]): string {
-  if (!LAUNCHING.every((name) => users.includes(name))) return `For ${listOf(users)}`
+  if (!LAUNCHING.every((name) => users.includes(name))) return listOf(users)
   const others = users.filter((user) => !LAUNCHING.some((name) => name === user))
-  return `For commands that start a run${others.length === 0 ? '' : `, and for ${listOf(others)}`}`
+  return listOf(others, 'commands that start a run')
 }
 
-function listOf(names: readonly string[]): string {
-  return names.map((name) => `\`${name}\``).join(', ')
+function listOf(names: readonly string[], ...phrases: string[]): string {
+  const all = [...names.map((name) => `\`${name}\``), ...phrases]
+  return all.length > 1 ? `${all.slice(0, -1).join(', ')} and ${all.at(-1)}` : all.join('')
 }
 
 /** The commands in which this flag has the same meaning. */

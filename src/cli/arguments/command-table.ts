@@ -142,7 +142,7 @@ const replay = command({
     target: optional(
       'URI',
       uriPrefix.transform((uri) => uri.replace(/^(?=\/)/, 'file://')),
-      'the folder or bucket to replay on (default: the location in the log, where writes need --allow)',
+      'the folder or bucket to replay on (default: the paths recorded in the log). Writing to the recorded paths needs --allow',
     ),
     from: optional(
       'URI',
@@ -153,12 +153,12 @@ const replay = command({
     cacheBlocks: optional(
       'N',
       z.string().regex(/^[0-9]{1,9}$/, 'must be a whole number'),
-      'number of KV cache blocks that stay in memory (default: none)',
+      'for LLM KV cache traces: number of blocks that count as cached in memory, and so need no read (default: 0, or as a CSV trace records)',
     ),
     blockSize: optional(
       'SIZE',
       z.string().regex(/^[0-9.]{1,16} ?[A-Za-z]{0,3}$/, 'must be a size such as 1MiB'),
-      'size of a block of a KV cache (default: 64KiB)',
+      'for LLM KV cache traces: size of each block (default: 64KiB)',
     ),
     ...hosts,
     port,
@@ -204,7 +204,9 @@ export const node = command({
       z.string().regex(/^[0-9a-f]{64}$/, 'must be the SHA-256 of a plan, in hex'),
       'let the plan with this checksum use the targets and run the commands that it specifies. If you give --allow, the targets must also match --allow',
     ),
-    workHere: toggle('run fio in the current folder; needs --allow-plan. A folder in --allow takes precedence'),
+    workHere: toggle(
+      'run fio in the current folder; needs --allow-plan. If --allow specifies a folder, fio runs there instead',
+    ),
     endpoint,
     // This command's --insecure is about the mesh, and neither flag may imply the other.
     insecureTls: toggle(
@@ -341,7 +343,7 @@ const abort = command({
   ],
   notes: [
     'If no plan is running, abort cancels a plan that is waiting for agents.',
-    'If this machine started the run with --hosts, --slurm or --kubernetes, abort only needs --run-id. On another machine, also give the flag that the run was started with. If no run has the given ID, abort lists the runs that it found.',
+    "If this machine started the run with --hosts, --slurm or --kubernetes, abort only needs --run-id. On another machine, also repeat the run's --hosts, --slurm or --kubernetes. If no run has the given ID, abort lists the runs that it found.",
     'Exit codes: 0 if the plan was stopped, or nothing was running; 1 if the agents could not agree to abort, so only reachable agents have stopped; 4 if no agent was found.',
   ],
 })
@@ -372,7 +374,7 @@ const meet = command({
     ),
   },
   notes: [
-    'A barrier for shell scripts. It prints one JSON object with the DATA of each process by name. DATA is text. If DATA is "-", it is read ' +
+    'A barrier for shell scripts. It prints one JSON object that maps each process\'s --name to its DATA. DATA is text. If DATA is "-", it is read ' +
       'from standard input. The same GROUP works again for the next barrier. Processes on different hosts need the same --secret-file.',
     'Exit codes: 0 all have met; 2 bad usage, DATA too large, or name taken; 3 a process was lost; 4 too few came within ' +
       '--timeout; 5 the others continued without this process; 130 interrupted.',
@@ -398,11 +400,11 @@ export const verify = command({
     insecure,
     proxy,
     envFile,
-    wait: flag('SECONDS', seconds.prefault('10'), 'how long to wait for storage that does not answer (default: 10)'),
+    wait: flag('SECONDS', seconds.prefault('10'), 'how long to wait for unresponsive storage (default: 10)'),
     json,
   },
   notes: [
-    "This command only reads, and needs no agents. Any agent's result folder works, even if all hosts lost power. If you give several result folders, verify uses their newest lists of acknowledged writes.",
+    "This command only reads, and needs no agents. Any agent's result folder works, even if all hosts lost power. If you give several result folders, verify combines their records of acknowledged writes.",
     'Exit codes: 0 all data is intact; 1 not everything could be checked, or the folder is incomplete; 8 objects are lost or corrupt.',
   ],
 })

@@ -72,7 +72,9 @@ export const client = {
   wait: flag('SECONDS', seconds.prefault('5'), 'how long to look for a running agent (default: 5)'),
 }
 export const allow = (help: string) => repeatable('URI-PREFIX', uriPrefix, help, Number.POSITIVE_INFINITY)
-export const allowOnly = allow('only use storage with this prefix; may be repeated (default: all that the plan names)')
+export const allowOnly = allow(
+  'only use storage with this prefix; may be repeated (default: every location in the plan)',
+)
 export const endpoint = optional(
   'URL',
   url,
@@ -171,7 +173,7 @@ export const hosts = {
   mount: optional(
     'PATH',
     path.startsWith('/', 'must be a full path'),
-    "where the pods mount the volume (default: the plan's target, or /mnt/bench if the plan's paths are below /mnt/bench)",
+    "with --kubernetes: where the pods mount the volume (default: /mnt/bench if it contains all the plan's folders, otherwise their common parent)",
   ),
   namespace: optional(
     'NAME',

@@ -44,7 +44,7 @@ export const load = command({
     count: optional(
       'N',
       objectCount,
-      "total number of objects or files (default: 1000 times the number of agents, with the exceptions below). Without --once, a put phase doesn't stop at this number",
+      'total number of objects or files (default: 1000 times the number of agents, with the exceptions below). A put phase keeps creating objects until --duration ends; with --once, it stops after N',
     ),
     blockSize: optional(
       'SIZE,...',
@@ -59,7 +59,7 @@ export const load = command({
     jobs: optional(
       'N,...',
       depths,
-      "jobs per agent for block I/O, like fio's numjobs (default with direct I/O: the number of files). If you give --jobs without --count, Paceline creates a file for each job, of 1GiB by default",
+      "jobs per agent for block I/O, like fio's numjobs (default: one per file with direct I/O; buffered I/O isn't divided into jobs). With --jobs but no --count, each job gets its own file, of 1GiB by default",
     ),
     depth: optional(
       'N,...',
@@ -95,7 +95,7 @@ export const load = command({
       peerName,
       'keep prepared data in this folder below the target, and reuse data that earlier runs kept there',
     ),
-    deleteData: toggle('delete the data set that --data names, and measure nothing'),
+    deleteData: toggle('delete the data set that --data specifies, and measure nothing'),
     existing: toggle(
       'use the existing objects of the target and its subfolders. Block writes need --allow, and can only overwrite a device or files that Paceline created earlier',
     ),
@@ -113,7 +113,7 @@ export const load = command({
     agents: optional(
       'N,...',
       agentCounts,
-      'number of local agents (default: 1), pods (default: 3) or Slurm nodes; with --hosts, only the first N hosts run the load (default: all)',
+      'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes; for Slurm, see --nodes). With --hosts, the first N hosts run the load (default: all)',
     ),
     secretFile,
     envFile,
@@ -136,7 +136,7 @@ export const load = command({
     'A phase uses the data that an earlier phase wrote. Missing data is written first, unmeasured. 4k, 1m and 1g are 4KiB, 1MiB and 1GiB; 4KB is 4,000 bytes. For a sweep, give one or two flags a list of values: each combination is measured.',
   ],
   notes: [
-    'If all phases are read, write, randread or randwrite, the default is one 1GiB file or object per agent. If all phases are metadata operations, such as stat, the default --size is 4KiB. Paceline lowers the defaults of --size and --count to fit 2GiB per agent, except when --jobs creates a file for each job.',
+    'If all phases are read, write, randread or randwrite, the default is one 1GiB file or object per agent. If all phases are metadata operations, such as stat, the default --size is 4KiB. Paceline lowers the default --size and --count to keep the data within 2GiB per agent. This cap does not apply to files if you give --jobs without --count.',
     'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. Several targets must be of one kind, and flags such as --count apply to each. The load works in a new subfolder, and removes it, also after Ctrl-C.',
     'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile in ~/.aws, or --vm-identity. Other hosts do not get your environment: give them these variables with --env-file.',
     'On a raw device, a load with only read phases never writes. By default, a read-only or write-only load uses the whole device. A load that both reads and writes uses the first 1GiB, unless you give --size or --existing.',

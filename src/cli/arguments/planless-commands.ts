@@ -81,7 +81,7 @@ export const profile = command({
   rules: [lingerAlone, ...hostRules([])],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. The profile works in a new subfolder, and removes it, also after Ctrl-C.',
-    'TARGET may also be a raw device such as /dev/sdb. Without --allow, the profile only reads it. With --size, only the start of the device is used.',
+    'TARGET may also be a raw device such as /dev/sdb. Without --allow, this command only reads the device. With --size, only the start of the device is used.',
     'A profile is an ordinary plan, saved as plan.yaml in the results. "paceline report --compare" compares two profiles.',
     exitCodes,
   ],

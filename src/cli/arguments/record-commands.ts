@@ -40,7 +40,7 @@ export const accept = command({
     set: setForRequests,
     ...hosts,
     port,
-    agents: agents('number of local agents or pods (default: as in each plan, else 3)'),
+    agents: agents("number of local agents or pods (default: the number in each requirement's plan, or 3)"),
     ...{ secretFile, envFile, endpoint, ...launching },
   },
   rules: [

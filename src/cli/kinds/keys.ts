@@ -51,7 +51,9 @@ export const turns = {
         .max(stepsMax),
     )
     .optional()
-    .describe('Run the stage once for each value of env.NAME, a variable for the commands in during; see pauses.md.'),
+    .describe(
+      'Run the stage once for each value of an environment variable, such as env.HOST, which its "during" commands receive; see pauses.md.',
+    ),
 }
 
 /** Keys of a load curve. */

@@ -80,7 +80,7 @@ const objects = z.strictObject({
     ),
   credentials: profiles
     .optional()
-    .describe('Profiles in ~/.aws with which this folder is prepared and cleaned up; see tenants.md.'),
+    .describe("AWS profiles (from ~/.aws) used to create and delete this item's objects; see tenants.md."),
   use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
 })
 
@@ -140,12 +140,8 @@ export const prepareKeys = {
 
 export const prepareSection = z.strictObject({
   ...prepareKeys,
-  file_size: fileSize
-    .optional()
-    .describe('Size of the files of a directory_structure. Newer plans set it in ensure_objects.'),
-  fill: fill
-    .optional()
-    .describe('Content of the files of a directory_structure. Newer plans set it in ensure_objects.'),
+  file_size: fileSize.optional().describe('Size of the files of a directory_structure. Prefer size in ensure_objects.'),
+  fill: fill.optional().describe('Content of the files of a directory_structure. Prefer fill in ensure_objects.'),
   dedup_factor: factor.optional().describe('dedup_factor of those files.'),
   compress_factor: factor.optional().describe('compress_factor of those files.'),
 })
@@ -229,7 +225,7 @@ const skew = z
     hot: percentage()
       .refine((hot) => hot > 0 && hot < 1, 'must be above 0% and below 100%')
       .optional()
-      .describe('Percentage of the objects or blocks that are hot. Needs the key "share", and replaces "zipf".'),
+      .describe('Percentage of the objects or blocks that are hot. Set "hot" and "share" together, and omit "zipf".'),
     share: percentage()
       .refine((share) => share <= 1, 'must be at most 100%')
       .optional()
@@ -279,7 +275,7 @@ export const workload = z
       block_size: blockSize
         .prefault('4 KiB')
         .describe(
-          'Size of each read or write. For a put or get of a file, it is the size of each system call, by default up to 1 MiB.',
+          "Size of each read or write. For a put or get of a file, it is the size of each system call instead, and defaults to the file's size or 1 MiB, whichever is smaller.",
         ),
       offset: size()
         .optional()
@@ -328,7 +324,7 @@ export const workload = z
       credentials: profiles
         .optional()
         .describe(
-          "Profiles in ~/.aws for this entry (default: the plan's). An entry with its own credentials is a tenant, with separate lanes and results; see tenants.md.",
+          "AWS profiles that this entry's lanes use round robin (default: the plan's). An entry with its own credentials is a tenant, with separate lanes and results; see tenants.md.",
         ),
       ...requestKeys,
       page_size: count(1, 5000)
@@ -336,7 +332,7 @@ export const workload = z
         .describe('Object storage: number of names that each list request asks for (max-keys). Default: 1,000.'),
       batch_size: count(1, 1000).prefault(100).describe('Number of objects that one multi_delete deletes.'),
       versions: count(1, factorMax).prefault(1).describe('Object storage: put each object this many times.'),
-      recursive: flag().prefault(false).describe('Has no effect: rmdir removes empty folders.'),
+      recursive: flag().prefault(false).describe('Accepted but ignored: rmdir only removes empty folders.'),
       use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
     }),
   )

@@ -21,11 +21,13 @@ export const paceKeys = {
       compute: duration({ min: 0.001 }).describe('How long an accelerator computes on one batch.'),
       accelerators: count(1, acceleratorsMax)
         .prefault(1)
-        .describe('Number of accelerators per agent. The key "distributed.agents" can override it.'),
+        .describe(
+          'Number of simulated GPUs per agent. To vary it by agent, set accelerators under distributed.agents.',
+        ),
       prefetch: count(1, 10_000)
         .optional()
         .describe(
-          'Number of batches that each accelerator reads ahead. Default: enough for all lanes, and at least 2.',
+          'Number of batches that each accelerator reads ahead. Default: enough to keep all lanes reading, and at least 2.',
         ),
       needed: percentage()
         .refine((share) => share <= 1, 'must be at most 100%')

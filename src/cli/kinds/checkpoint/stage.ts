@@ -38,7 +38,9 @@ export const checkpoint = stageKind({
       ),
     count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
     every: duration().prefault(0).describe('Minimum time between the starts of two checkpoints.'),
-    path: path().prefault('checkpoints/').describe('Folder of the parts: below the target, or a URI.'),
+    path: path()
+      .prefault('checkpoints/')
+      .describe('Folder for the checkpoint files: a path relative to the target, or a URI.'),
     cache: oneOf(['keep', 'drop'])
       .refine(
         (cache) => cache === 'drop',

@@ -50,7 +50,7 @@ export const cleanup = stageKind({
       .array(path())
       .max(FOLDERS_MAX)
       .prefault([])
-      .describe('Also delete the data sets in these folders; see objects.md.'),
+      .describe('Also delete the objects that prepare stages with "keep: true" left in these folders; see objects.md.'),
     expected_objects: uncounted,
   },
   completion: 'tasks_done',

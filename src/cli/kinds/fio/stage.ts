@@ -41,7 +41,7 @@ const keys = {
     .describe('Text of a fio job file. At each stonewall, all agents wait for each other before they continue.'),
   job_file: text('the name of a job file').optional().describe('A job file, relative to the plan, instead of job.'),
   env: environment.describe(
-    'Variables for the job file. The key "distributed.agents" can override them for each agent.',
+    'Variables for the job file. To override them for one agent, set env under distributed.agents.',
   ),
   cache,
   ...steppedProgram,

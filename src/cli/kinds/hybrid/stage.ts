@@ -25,7 +25,9 @@ export const hybrid = stageKind({
   keys: {
     max_duration: length
       .optional()
-      .describe('Time limit of a hybrid stage. Default: no limit if expected_tasks is set.'),
+      .describe(
+        'Time limit of a [hybrid stage](#hybrid-stages), which can also end after expected_tasks operations. Default: duration, or no limit if expected_tasks is set.',
+      ),
     duration: length.optional().describe('The same as max_duration.'),
     expected_tasks: count(1, objectsMax)
       .optional()
@@ -35,7 +37,7 @@ export const hybrid = stageKind({
     versioned_tasks: count(1, objectsMax)
       .optional()
       .describe(
-        'Maximum number of operations per agent in a stage that puts into a versioned bucket. Google buckets, and buckets that no validation or cleanup stage checks, count as versioned.',
+        'Maximum number of operations per agent in a stage that puts into a versioned bucket. Paceline assumes versioning on Google, and if no validation or cleanup stage has tested the bucket for it.',
       ),
     ...workloadKeys,
   },

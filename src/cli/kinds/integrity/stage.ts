@@ -39,7 +39,7 @@ const keys = {
   objects: count(1, objectsMax)
     .prefault(1000)
     .describe(
-      'Number of objects that each agent keeps overwriting. Before the load, it also writes this many cold objects, which are never overwritten.',
+      'Number of objects that each agent keeps overwriting. Before the load, each agent also writes an equal number of objects that it never overwrites.',
     ),
   size: size(SECTOR_BYTES)
     .refine((bytes) => bytes % SECTOR_BYTES === 0 && bytes <= sizeMax, 'must be a multiple of 512 bytes, up to 64MiB')

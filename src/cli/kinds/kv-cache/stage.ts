@@ -16,12 +16,12 @@ export const replayWithTraces = stageKind({
   keys: {
     ...replayKeys,
     log: replayKeys.log.describe(
-      'A log of Paceline, sai3-bench or warp, a result folder with the logs of all agents, or a trace of a KV cache. It must have the same path on every host.',
+      "Path of an operation log (Paceline, sai3-bench, warp), a result folder with all agents' logs, or a KV cache trace. It must be the same on every host.",
     ),
     cache_blocks: count(0, cacheBlocksMax)
       .optional()
       .describe(
-        'For LLM KV cache traces: number of blocks that stay in memory. A hit on any other block causes a read from the storage; see ai.md.',
+        'For LLM KV cache traces: number of blocks that stay in memory. Reusing a block that has left memory reads it from the storage; see ai.md.',
       ),
     block_size: size(1).prefault('64KiB').describe('Block size to use if an LLM KV cache trace records none.'),
     expect,

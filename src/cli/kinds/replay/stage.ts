@@ -18,7 +18,7 @@ export const replay = stageKind({
       .describe(
         'Speed factor: 2 is twice the logged speed, and max or 0 is as fast as possible. Except at max speed, latency is measured from the time when an operation was due.',
       ),
-    target: place().optional().describe('The URI or full path to replay on. Default: the location in the log.'),
+    target: place().optional().describe('The URI or full path to replay on. Default: the paths recorded in the log.'),
     from: text()
       .optional()
       .describe('The prefix in the log that target replaces. Default: the common folder of all logged objects.'),

@@ -36,13 +36,13 @@ const settings = {
   }),
   agent_barrier_timeout: duration({ min: 1 }).optional().meta({
     description:
-      'How long to wait for the other agents after the first has finished the stage. Unless you set this key, agents that are still working usually get more time; see policies.md.',
+      'How long to wait for the other agents after the first has finished the stage. An explicit value is a hard limit; the default [can be extended](policies.md) for working agents.',
     default: builtIn.agent_barrier_timeout,
   }),
   timeout_seconds: duration({ min: 1 }).optional().describe('Older name of agent_barrier_timeout.'),
   straggler_grace: duration().optional().meta({
     description:
-      'With type majority: how long to wait for late agents after a majority has finished. Unless you set this key, agents that are still working usually get more time; see policies.md.',
+      'With type majority: how long to wait for late agents after a majority has finished. An explicit value is a hard limit; the default [can be extended](policies.md) for working agents.',
     default: builtIn.straggler_grace,
   }),
   rejoin: duration({ min: 1 })
@@ -89,7 +89,7 @@ const listedKeys = {
   sweep: name()
     .optional()
     .describe(
-      'A name that groups several stages into one [sweep](comparisons.md#rows) in reports. Stages of a sweep with identical loads count as repeats.',
+      '[Reports](comparisons.md#rows) show stages with the same sweep name as one series, such as over queue depths. Identical loads in a series count as repeats.',
     ),
   order: count(0, 1_000_000_000)
     .optional()

@@ -27,10 +27,10 @@ const agent = z.strictObject({
   id: peerName().optional().describe('The --name of the agent that this item applies to. Default: any agent.'),
   target_override: target().optional().describe('Target for this agent: a URI or a full path.'),
   concurrency_override: count(1, lanesMax).optional().describe('Queue depth of this agent, in every stage.'),
-  threads: threads.describe('Object storage: threads on this agent, in every stage.'),
+  threads: threads.describe("Number of threads that send this agent's object storage requests, in every stage."),
   accelerators: count(1, acceleratorsMax)
     .optional()
-    .describe('Number of accelerators of this agent, in every stage and step with a pace.'),
+    .describe('Number of GPUs that this agent simulates, in every stage and step that sets "pace".'),
   multi_endpoint: multiEndpoint.optional().describe('Endpoints for this agent.'),
   address: text('a host').optional().describe('Host of this agent, for paceline run --ssh.'),
   listen_port: ignored('use --listen when you start the node'),
@@ -73,7 +73,7 @@ const distributed = z.strictObject({
   path_selection: oneOf(['random', 'partitioned', 'exclusive', 'weighted'])
     .prefault('random')
     .describe(
-      'With random, each agent uses all objects. With exclusive, the objects are divided among the agents. partitioned and weighted both work like exclusive, except for the fraction of operations in partition_overlap.',
+      'With random, each agent uses all objects. With exclusive, the objects are divided among the agents. partitioned and weighted are identical: like exclusive, but some operations (partition_overlap) may use any object.',
     ),
   partition_overlap: amount(0, 1)
     .prefault(0.3)
@@ -83,7 +83,7 @@ const distributed = z.strictObject({
   shared_filesystem: flag()
     .optional()
     .describe(
-      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, Paceline follows tree_creation_mode, and tests whether the agents see the same files; see "One storage or several" in objects.md.',
+      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, agents share objects unless tree_creation_mode is isolated. Agents with different targets first test whether they see the same files; see "One storage or several" in objects.md.',
     ),
   path_template: ignored(
     "in isolated mode, each agent's folder is named after the agent; agents[].target_override chooses another folder",
@@ -116,12 +116,12 @@ const errorHandling = z.strictObject({
   max_error_share: amount(0, 1)
     .prefault(0.1)
     .describe(
-      "Fail an execute or hybrid stage if more than this share (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. When a search for the highest load overloads the storage, the resulting errors only fail the stage if you set this key yourself.",
+      "Fail an execute or hybrid stage if more than this fraction (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. In a search for the highest load, overload errors are exempt from the default limit, but not from one that you set.",
     ),
   measure_throttling: flag()
     .prefault(false)
     .describe(
-      'Show the share of requests that object storage throttles. Throttling errors then count toward max_error_share only if you set max_error_share yourself.',
+      'Show the percentage of requests that object storage throttles. Throttled requests become exempt from the default max_error_share, but not from one that you set.',
     ),
   error_rate_threshold: amount(0.001, 1_000_000)
     .optional()
@@ -205,7 +205,9 @@ export const planSchema = z.strictObject({
     .describe('Use huge pages for the buffers of direct I/O. Set false to use normal pages, as fio does.'),
   dynamic_put_pool: flag()
     .prefault(false)
-    .describe('Let each lane also get and stat the objects that it has put, if they match the path.'),
+    .describe(
+      'Let gets and stats use not only prepared objects, but also new ones that match their path. Each lane only sees its own puts.',
+    ),
   op_timeout: duration({ min: 1 })
     .optional()
     .describe(
@@ -239,7 +241,7 @@ export const planSchema = z.strictObject({
     .min(1)
     .max(agentsMax)
     .optional()
-    .describe('Names of the agents, for stages that test one agent at a time. "paceline run" sets this key for you.'),
+    .describe('Names of the agents. "paceline run" sets this key for you.'),
   distributed: distributed.prefault({}).describe('Agents, stages and barriers.'),
   force_overwrite: ignored('use prepare.force_overwrite'),
   backend: ignored('use target'),
