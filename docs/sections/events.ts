@@ -18,12 +18,12 @@ export function eventsTable(): string {
   const parts = events.flatMap(({ title, meaning, fields }) => {
     const names = fields.filter(isShared).map(([name]) => `\`${name}\``)
     const own = fields.filter((field) => !isShared(field)).map(rowOf)
-    const head = `**\`${title}\`**${names.length === 0 ? '' : ` (${names.join(', ')})`}`
+    const head = `**\`${title}\`**${names.length === 0 ? '' : ` (shared ${names.length === 1 ? 'field' : 'fields'} ${names.join(', ')})`}`
     return [wrapped(`${head}: ${meaning}`), ...(own.length === 0 ? [] : [markdownList(joinedRows(own))])]
   })
   const tables = [
     markdownTable(['in every line', 'type', 'meaning'], Object.entries(logLineFields).map(rowOf)),
-    markdownTable(['in several events', 'type', 'meaning'], [...shared.values()]),
+    markdownTable(['shared field', 'type', 'meaning'], [...shared.values()]),
   ]
   return `${[...tables, ...parts].join('\n\n')}\n`
 }

@@ -90,9 +90,9 @@ const FAMILIES: Readonly<Record<string, string>> = { expect: 'A limit of `expect
 
 /** `either` is the default, and has no list. */
 const DIRECTIONS = {
-  better: 'With these causes, the storage may be worse than its figures',
-  worse: 'With these causes, the storage may be better than its figures, so a met limit is accepted',
-  none: 'With these causes, the record still trusts the figures',
+  better: 'The following causes can make the storage look better than it is',
+  worse: 'The following causes can only make the storage look worse, so the record trusts a limit that was met',
+  none: 'The record trusts the figures despite the following causes',
 } as const
 
 /** All causes with their meanings, and then the properties that only scripts and acceptance records need. */
@@ -127,21 +127,30 @@ function claimOf([first]: readonly CauseRow[]): string {
   return `${wrapped(`This check verifies that ${checkRuleOf(name).claim}.`)}\n\n`
 }
 
-/** "The check is". The heading above has its name. */
-function openingOf({ checks = [] }: CauseRow): string {
-  const [name] = checks
-  if (name === undefined) return 'A check is'
+/** The results of checks in everyday words. */
+const STATES = {
+  one: { held: 'passes', broken: 'fails', unchecked: 'is undecided' },
+  both: { held: 'pass', broken: 'fail', unchecked: 'are undecided' },
+  expect: { held: 'is met', broken: 'is missed', unchecked: 'is undecided' },
+  promise: { held: 'is kept', broken: 'is violated', unchecked: 'is undecided' },
+} as const
 
-  return checks.length > 1 ? 'Both checks are' : `${FAMILIES[name] ?? 'The check'} is`
+/** "The check fails". The heading above has its name. */
+function stateOf({ checks = [], result = 'unchecked' }: CauseRow): string {
+  const [name] = checks
+  if (checks.length > 1) return `Both checks ${STATES.both[result]}`
+  if (name === 'expect' || name === 'promise') return `${FAMILIES[name]} ${STATES[name][result]}`
+
+  return `${name === undefined ? 'A' : 'The'} check ${STATES.one[result]}`
 }
 
-/** "The check is broken and the verdict is DOUBTFUL if". */
+/** "The check fails (`broken`) and the verdict is DOUBTFUL if". */
 function consequenceOf(row: CodedRow): string {
-  const state = `${openingOf(row)} ${row.result === 'unchecked' ? 'undecided (`unchecked`)' : row.result}`
+  const state = `${stateOf(row)} (\`${row.result}\`)`
   if (row.result === 'held') return `${state} if`
 
   const verdict = verdictOf(row)
-  return `${state}${verdict === 'passed' ? ', without lowering the verdict,' : ` and the verdict is ${inCapitals(verdict)}`} if`
+  return `${state}${verdict === 'passed' ? ', without changing the verdict,' : ` and the verdict is ${inCapitals(verdict)}`} if`
 }
 
 function verdictOf({ code, checks = [] }: CodedRow): Verdict {

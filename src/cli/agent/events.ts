@@ -5,10 +5,10 @@ import { z } from 'zod'
 const text = z.string()
 const number = z.number()
 const names = z.array(text).readonly()
-const plan = number.describe('number of the plan in its run: 1, 2, ...')
+const plan = number.describe('1 for the first plan submitted under this run ID, and so on')
 const sequence = number.describe('number of the barrier: 0 before the first stage, 1 after the first stage, and so on')
 const stage = text.describe("the stage's name")
-const term = number.describe('number of the election that the leader won')
+const term = number.describe('sequence number of the election that chose the leader')
 const leader = text.describe('name of the leader')
 const status = z.enum(['ok', 'failed'])
 
@@ -63,11 +63,11 @@ export const logEventSchema = z.discriminatedUnion('event', [
       returning: z
         .boolean()
         .describe(
-          'true if this peer asks to replace the lost agent of the same name; false if it waits for the next plan',
+          'true if this agent asks to replace the lost agent of the same name; false if it waits for the next plan',
         ),
       message: text.describe('a readable explanation'),
     })
-    .describe('a plan is running without this peer, for example after a restart'),
+    .describe('other agents are running a plan without this agent, which may have just restarted'),
   z
     .strictObject({
       event: z.literal('stage.started'),
@@ -110,9 +110,9 @@ export const logEventSchema = z.discriminatedUnion('event', [
       ...{ plan, sequence, ready: names, waiting: names, failed: names },
       awaited: names
         .optional()
-        .describe('lost agents that the barrier waits for, with `rejoin`; absent if there are none'),
+        .describe('if `rejoin` is set, the lost agents that the barrier waits for; absent if there are none'),
     })
-    .describe('the leader has reported a change in which peers are ready'),
+    .describe('the leader reported that the set of ready agents changed'),
   z
     .strictObject({
       event: z.literal('barrier.released'),
@@ -126,7 +126,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
         .array(z.strictObject({ name: text, reason: text }).readonly())
         .readonly()
         .describe(
-          'the excluded agents. The reason is `dead`, `failed`, `straggler`, `left`, or `unreachable` if this agent continues without the others',
+          'the excluded agents. The reason is `dead`, `failed`, `straggler`, `left` or `unreachable`. Only an agent that continues alone logs `unreachable`',
         ),
       startAt: number.describe(
         "planned start of the next stage, in ms since 1970 on the leader's clock. The real start is later if agents need longer to get ready, or if the leader is lost",
@@ -135,7 +135,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
       unilateral: z.boolean().describe('true if this peer released the barrier alone, without a quorum'),
     })
     .describe(
-      'the agents agreed to continue. Under `best_effort`, it can also mean that this peer continues alone, without a quorum',
+      'the agents agreed to continue. Under `best_effort`, the agent that logs this event may instead be continuing alone, without a quorum',
     ),
   z
     .strictObject({
@@ -146,7 +146,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
       peerId: text.describe('libp2p peer ID of the new process'),
     })
     .describe(
-      'a new process has replaced a lost agent during this stage. The new process first logs the events of all earlier barriers',
+      "a new process has replaced a lost agent during this stage. The new process's log first repeats the events of all earlier barriers",
     ),
   z
     .strictObject({ event: z.literal('barrier.aborted'), plan, sequence, term, leader, reason: text })
@@ -182,5 +182,5 @@ export const logLineFields = {
   level: z.union([z.literal(30), z.literal(40)]).describe('30 for information, 40 for a warning'),
   time: number.describe("this peer's clock, ms since 1970, fractional"),
   run: text.describe('the run ID'),
-  peer: text.describe('name of this peer'),
+  peer: text.describe('name of the agent that wrote the line'),
 }

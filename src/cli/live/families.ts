@@ -36,7 +36,7 @@ export const families = {
     "The leader's clock minus this node's; absent until it is measured",
   ),
   roundTrip: gauge('paceline_round_trip_seconds', 'Network round trip to the leader, as used for the clock offset'),
-  plan: gauge('paceline_plan', 'Position of the latest plan in its run: 1 for the first plan, and so on'),
+  plan: gauge('paceline_plan', 'Number of the latest plan submitted under this run ID, starting at 1'),
   planRunning: gauge('paceline_plan_running', '1 while this node takes part in a plan'),
   planSequence: gauge('paceline_plan_sequence', 'Number of the running stage, starting at 1; 0 before the first'),
   planStages: gauge('paceline_plan_stages', 'Number of stages in the plan'),

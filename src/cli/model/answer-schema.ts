@@ -118,13 +118,11 @@ export const answerSchema = z.object({
     .array(pointSchema)
     .describe(
       [
-        'one result for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields are:',
-        "`counted`: the `sequence` numbers of the iterations behind this step's metrics",
-        "`isChosen`: true if this step gives the stage's overall result. If a sweep tests one host per step (`steps[].isTurn`), it is true for every step",
-        '`provesRate`: true if this step meets a minimum rate, such as `ops_above`, which the step with `isChosen` misses',
+        'one item for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields of a step are:',
+        "`counted`: the `sequence` numbers of the iterations that the step's metrics come from",
+        "`isChosen`: true if the stage's overall result is taken from the step",
         '`limitedBy`: the bottleneck in a search for the [peak rate](peaks.md)',
-        '`wasBusy`: true if this step of a peak search had errors, and all were overload responses such as HTTP 503',
-        '`outside`: why this step of a sweep missed the latency limit or counts as overloaded',
+        '`outside`: why a step of a sweep was rejected: it missed the latency limit, or overloaded the storage',
         '`scaling`: `speedUp` and `efficiency`, relative to the step with the fewest agents',
         '`slow`: agents that were slow',
       ].join('\n  - '),

@@ -36,10 +36,12 @@ export const attemptSchema = z.object({
   machines: z
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .optional()
-    .describe("the hosts of this attempt. The run's own `machines` describes the last attempt"),
+    .describe('the hosts of this attempt. The top-level `machines` lists those of the last attempt'),
   causes: z
     .array(standingSchema)
-    .describe("the attempt's causes that still affect the verdict, each with its `check` and `sequence`"),
+    .describe(
+      'problems in this attempt that still affect the verdict, each with its `check` and iteration number (`sequence`)',
+    ),
 })
 
 export type EndedAttempt = z.infer<typeof attemptSchema>

@@ -28,12 +28,12 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
     .optional()
     .describe(
       [
-        'why checks ignore this cause:',
-        '`fault`: the cause resulted from a fault that you injected, such as a `during` command',
-        '`kill`: the cause resulted from `--kill`',
-        '`return`: an agent was away, but came back within `rejoin`',
+        'why checks ignore this cause. Its value is one of:',
+        '`fault`: the problem is due to a fault that you injected, such as a `during` command',
+        '`kill`: the problem is due to `--kill`',
+        '`return`: the problem is a lost agent that rejoined within the `rejoin` time',
         '`overload`: a step overloaded the storage on purpose',
-        "`no_answer`: the cause arose in an iteration that isn't part of the stage's result, such as one that only prepares data or exceeds the latency limit",
+        "`no_answer`: the problem only affects figures that the overall result doesn't use, such as those of an overloaded step",
       ].join('\n  - '),
     ),
 })
@@ -49,7 +49,7 @@ export const checkSchema = z.object({
       'the reasons for the result, the decisive one first. Unless `result` is `held`, only the problems are listed',
     ),
   text: text.describe(
-    'the messages of up to three decisive items of `causes`. Their wording may change between releases',
+    'the messages of up to three `causes` that determined `result`. Their wording may change between releases',
   ),
   verdict: verdictSchema.describe(
     "the verdict that this check implies; `passed` if it doesn't lower the run's verdict",

@@ -37,7 +37,8 @@ export const CHECKS = {
   },
   rate_reached: { ...condition, claim: 'the agents reached the fixed rate of the plan' },
   within_limit: {
-    claim: 'a step of the load curve reached its rate with a p99 within `stop_when.p99_above`',
+    claim:
+      'at least one step of the load curve reached its target rate without exceeding the latency limit `stop_when.p99_above`',
     broken: 'not_met',
     unchecked: 'unfinished',
   },

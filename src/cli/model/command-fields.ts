@@ -28,7 +28,7 @@ export const commandFields = {
     )
     .default([])
     .describe(
-      'the commands of `during`: where and when each ran, for how long, and why it failed. `before` has the rate and the highest sampled p99 between the previous command and this one. `after` covers the time from this command to the next',
+      "the commands of `during`: where and when each ran, for how long, and why it failed. `before` and `after` have the load's rate and p99 on either side of the command",
     ),
   recoveries: z
     .array(
@@ -36,6 +36,6 @@ export const commandFields = {
     )
     .optional()
     .describe(
-      'the time that the load needed to [recover](pauses.md#thresholds) after each command; null if too little load ran before or after it. `isOpen` is true if the stage ended first. `sampleMs` gives the resolution, if that is 2 s or coarser',
+      'the time that the load needed to [recover](pauses.md#thresholds) after each command; null if too little load ran before or after it. `isOpen` is true if the stage ended first',
     ),
 }

@@ -110,7 +110,7 @@ const PAUSE_METRICS = {
   pause: {
     title: 'longest pause',
     description:
-      'longest time during which operations hung or failed, either all of one type or all on some objects. It has no value if the stage ends in such a pause, or if a longer pause may have gone unnoticed',
+      'longest period in which all operations of one type, or all operations on certain objects, hung or failed. It has no value if the stage ends during a pause, or if a longer pause may have gone unnoticed',
     unit: 's',
     better: 'lower',
     takesWorst: true,
@@ -142,7 +142,7 @@ const PAUSE_METRICS = {
   recovery: {
     title: 'recovery',
     description:
-      'longest time that the rate and the p99 needed to settle at their earlier level after a `during` command',
+      'time from a fault (a command in `during`) until the rate and the p99 are back to normal. With several faults, the longest time is used',
     unit: 's',
     better: 'lower',
     takesWorst: true,

@@ -22,7 +22,9 @@ export const pauseFields = {
   partialOutages: z
     .array(span.extend({ hasHung: z.boolean() }))
     .optional()
-    .describe('periods in which only some operations failed or hung. They have the fields of `pauses`, and `hasHung`'),
+    .describe(
+      'periods in which only some operations failed or hung. Each has the fields of `pauses`, plus `hasHung` (true if operations hung)',
+    ),
   longestOutageMs: number
     .optional()
     .describe("length of the longest outage, or 0; missing if the stage doesn't look for outages"),

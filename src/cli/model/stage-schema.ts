@@ -94,7 +94,7 @@ const measured = {
   hungMs: number
     .optional()
     .describe(
-      "how long all lanes had been stuck at once; present only if they were still stuck 1 s or more after the stage's planned end",
+      "how long all lanes were stuck simultaneously; present only if they overran the stage's planned end by 1 s or more",
     ),
   stalledMs: number.optional().describe('time for which the agent was suspended or got no CPU'),
   firstDone: done
@@ -124,12 +124,12 @@ export const agentSchema = z.object({
     .optional()
     .describe("true if the agent's clock wasn't compared with the leader's, so `offsetMs` is a guess"),
   seconds: number.describe(
-    "the agent's measured time, without warm-up, waiting and absences. Its rates are based on this time",
+    "the agent's measured time, without warm-up, waiting and downtime. Its rates are based on this time",
   ),
   parts: z
     .array(z.object({ name: text, afterMs: number, ms: number }))
     .optional()
-    .describe('the start (relative to `startedAt`) and length of the measured time of each fio section'),
+    .describe('for each fio section, when its measurement began (relative to `startedAt`) and how long it lasted'),
   waitedMs: number
     .nullable()
     .default(null)
@@ -154,7 +154,7 @@ export const agentSchema = z.object({
     )
     .optional()
     .describe(
-      "when each process of a lost, stopped or restarted agent worked, relative to `startedAt`\n  - `isFinal`: false if the process only left [partial results](policies.md#the-work-of-a-lost-process)\n  - `roundedShare`: the largest fraction by which rounding may have raised the process's latency percentiles\n  - `mayHaveReadHoles`: true if the agent's process was lost before it checked whether it had read sparse files",
+      'the periods in which a lost, stopped or restarted agent was working, relative to `startedAt`. Each restart adds an item\n  - `isFinal`: false if the period only has [partial results](policies.md#the-work-of-a-lost-process)',
     ),
   kept: z
     .array(number)
@@ -196,7 +196,7 @@ export const agentSchema = z.object({
     .array(endpoint.extend({ address: text.optional(), request: text.optional() }))
     .optional()
     .describe(
-      'figures by IP `address` and type of `request`, if a server name has several addresses. They include warm-up and retries. Items whose `request` is `connect` show how often an unreachable address was skipped',
+      'request statistics for each IP address, if a server name resolves to several. They include warm-up and retries',
     ),
   limits: z.array(text).default([]).describe('messages about bottlenecks other than the storage'),
   ...measured,
@@ -246,8 +246,8 @@ export const firstFields = {
       "the rate per agent that `io_rate: auto` chose for this step, in ops/s or in the unit of the plan's `io_rate`",
     ),
   unilateral: z.boolean().describe('true if this peer passed the barrier alone, without a quorum'),
-  leader: text.describe('the leader that released the barrier'),
-  term: number.describe('number of the election that `leader` won'),
+  leader: text.describe('name of the coordinating agent that released the barrier after this iteration'),
+  term: number.describe('sequence number of the election that chose `leader`'),
   members: names.describe('agents that took part'),
   counted: names.describe('agents whose whole work is in the results'),
   partial: names
@@ -257,16 +257,16 @@ export const firstFields = {
     ),
   missing: names.describe('agents that took part, but whose work is not in the results'),
   absent: names.default([]).describe('agents that were lost or excluded in an earlier stage'),
-  killed: names.optional().describe('agents that `--kill` ended at this barrier'),
+  killed: names.optional().describe('agents killed by `--kill` at the end of this iteration'),
   excluded: z
     .array(z.object({ name: text, reason: text, isBackInTime: z.boolean().optional() }))
     .describe(
-      'agents that were excluded at this barrier, with the reason `dead`, `failed`, `straggler` or `left`. For a restarted agent, `isBackInTime` says whether it returned within `rejoin`',
+      'agents excluded at the end of this iteration, with the reason `dead`, `failed`, `straggler` or `left`. For a restarted agent, `isBackInTime` says whether it returned within `rejoin`',
     ),
   madeUp: names.optional().describe('excluded agents whose prepare or cleanup work the other agents finished'),
   returned: names.optional().describe('lost agents that rejoined during the iteration'),
   seconds: number.describe(
-    'measured time of the slowest agent, including its absences. All total rates are based on this time',
+    'measured time of the slowest agent, including any downtime before it rejoined. All total rates are based on this time',
   ),
   waitedMs: number.describe('how long the first agent waited at the barrier; not included in other results'),
   startSpreadMs: number
@@ -297,7 +297,7 @@ export const firstFields = {
   toDeviceMax: number
     .optional()
     .describe(
-      "an upper bound that replaces `toDevice` if Paceline's own result files add writes to the device under test",
+      'if Paceline writes its result files to the tested device, `toDevice` may be null. `toDeviceMax` then gives an upper bound for that fraction',
     ),
   fromServer: z
     .record(z.string().max(20), number)
@@ -328,7 +328,7 @@ export const firstFields = {
     .nullable()
     .default(null)
     .describe(
-      'the number of rounds, how many were compared, and whether their rate was steady; only in the last round of `until_steady`',
+      'in the last round of `until_steady`, how many rounds ran, how many of the latest were examined (`window`), and whether the rate was steady',
     ),
   repeated: z
     .object({
@@ -338,7 +338,7 @@ export const firstFields = {
     .nullable()
     .default(null)
     .describe(
-      'median and range over all repeats, or over the last `window` rounds of `until_steady`; only in the last iteration',
+      "median and range of the rate and p99 over all repeats, or over the final rounds (`window`) of `until_steady`. Only a stage's last iteration has this field",
     ),
   expectations: z
     .array(expectationResultSchema)
@@ -363,7 +363,9 @@ export const lastFields = {
     .array(diagnosticSchema)
     .default([])
     .describe('the `causes` with their messages, limited to five pauses and five outages'),
-  notes: z.array(text).describe('the messages of `diagnostics` about failures, missing work and bottlenecks'),
+  notes: z
+    .array(text)
+    .describe('the messages in the field `diagnostics` that concern failures, missing work or bottlenecks'),
   ...timelineFields,
 }
 

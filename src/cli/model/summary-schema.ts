@@ -65,7 +65,7 @@ export const summarySchema = z.object({
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
   line: text.optional().describe('the `paceline load` command as it was typed, without secrets'),
-  plan: number.describe('number of the plan, as one run can have several'),
+  plan: number.describe('1 for the first plan submitted under this run ID, and so on'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z
     .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
@@ -99,7 +99,7 @@ export const summarySchema = z.object({
   machines: z
     .array(z.object({ name: text, ...aboutSchema.shape }))
     .default([])
-    .describe('program, host and hardware of each agent'),
+    .describe("each agent's Paceline version, runtime, host and hardware"),
   storage: z
     .array(storageSchema)
     .default([])

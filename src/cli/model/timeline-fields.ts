@@ -20,8 +20,12 @@ const disturbanceSchema = z.object({
   hasTimedOut: z
     .boolean()
     .optional()
-    .describe('true if the period only ended with an `op_timeout`, so the storage may have recovered earlier'),
-  fault: text.optional().describe('name of the fault in whose [window](pauses.md#windows) it happened, if any'),
+    .describe(
+      'true if the period lasted until a stuck operation hit `op_timeout`. The storage itself may have recovered earlier',
+    ),
+  fault: text
+    .optional()
+    .describe('name of the injected fault that this period is [attributed to](pauses.md#windows), if any'),
 })
 
 export const runDisturbanceSchema = z.object({
@@ -60,7 +64,7 @@ export const timelineFields = {
     .array(windowSchema)
     .optional()
     .describe(
-      "the [periods in which errors are expected](pauses.md#the-rules), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered. `lateMs` is the time from a command's end until the load was first disturbed",
+      'the [periods in which errors are expected](pauses.md#the-rules), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered',
     ),
   unseen: z
     .array(unseenSchema)
@@ -74,7 +78,7 @@ export const timelineFields = {
     )
     .optional()
     .describe(
-      "a list of worst-case metrics (`values`) for the stage, a workload `entry` or an `agent`. They assume that a lost agent's unreported operations all failed or hung. Only loads with [a fixed rate or count](policies.md#a-fixed-rate-or-count) have this list",
+      "worst-case metrics, which assume that a lost agent's unreported operations all failed or hung; only for loads with [a fixed rate or count](policies.md#a-fixed-rate-or-count)",
     ),
   replaced: z
     .object({
@@ -82,9 +86,7 @@ export const timelineFields = {
       ops: z.array(z.object({ op: text, count: number, errors: number, unanswered: number, maxUs: number })),
     })
     .optional()
-    .describe(
-      "only present if an agent's process was lost during the load. `mayHideMs` is the longest pause that could have gone unnoticed, or null if unknown",
-    ),
+    .describe("describes the gap in the measurements if an agent's process was lost during the load"),
 }
 
 export type Disturbance = z.infer<typeof disturbanceSchema>

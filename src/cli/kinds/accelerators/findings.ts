@@ -80,7 +80,7 @@ export const accelerators = {
   },
   checks: {
     accelerators_fed: {
-      claim: 'the accelerators were as busy as `pace` requires',
+      claim: 'the storage was fast enough for the simulated GPUs to reach the utilization in `pace.needed`',
       broken: 'doubtful',
       unchecked: 'doubtful',
     },

@@ -11,7 +11,7 @@ const causes = {
   FIO_COMPLETION_LATENCY: {
     severity: 'note',
     shown: 'in_comparisons',
-    when: "These older results have fio's completion latency (clat). Later releases show its total latency (lat)",
+    when: "An older Paceline version wrote these results, with fio's completion latency (clat) instead of total latency (lat)",
     text: "The latencies of fio are completion latencies (clat) here. Later releases show fio's total latency (lat), which includes the time to submit an operation",
   },
 } as const

@@ -89,11 +89,13 @@ const seenSchema = integritySchema
   .extend({ lost: number.exactOptional(), diverged: number.exactOptional() })
 
 const fields = {
-  integrity: integritySchema.optional().describe('the findings of the audit of a [failover test](failover.md)'),
+  integrity: integritySchema
+    .optional()
+    .describe('the findings of the audit (the final read-back) of a [failover test](failover.md)'),
   seenInLoad: seenSchema
     .optional()
     .describe(
-      'problems that a failover test saw during its load: corrupt reads, stale reads, and objects missing for longer than `settle`. The audit includes them',
+      'problems that a failover test saw during its load: corrupt reads, stale reads, and objects missing for longer than `settle`. They are also counted in `integrity`',
     ),
 }
 
@@ -167,7 +169,7 @@ const causes = {
   WRITER_RETURNED: {
     severity: 'note',
     explainedBy: ['no_loss'],
-    when: '{agents} was lost and rejoined. Its writes were audited up to the time {until}, but not those in the 10 ms before the loss',
+    when: 'An agent ({agents}) went down and rejoined. The audit covers its writes up to {until}, and misses its last 10 ms before it went down',
     text: '{agents} came back, and its writes up to {until} were audited. Nobody heard of writes in its last 10 ms',
   },
   OWN_STORAGE: {
@@ -191,6 +193,7 @@ const causes = {
   STALE_READS: {
     severity: 'warning',
     merge: 'never',
+    when: '{count:read} returned old data, up to {seconds} s after the reading agent knew that a newer write was acknowledged',
     text: '{count:read} returned old data, up to {seconds} s after the reader had heard of a newer version',
   },
 

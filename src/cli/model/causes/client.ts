@@ -68,7 +68,7 @@ export const CLIENT_CAUSES = {
       'these results come from a command or an older release, and lack its CPU limits',
       'Measure again with a workload',
     ),
-    when: 'The results come from a custom command or an older release, which record no CPU limits',
+    when: "Results of custom commands and of older Paceline versions don't show whether the client was saturated",
   },
   TOO_SHORT_FOR_CPU: {
     ...roomUnknown('the stage took less than {seconds} s', 'Make it longer'),

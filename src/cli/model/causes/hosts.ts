@@ -66,6 +66,7 @@ export const HOST_CAUSES = {
   },
   ENDPOINT_FAILED: {
     severity: 'warning',
+    when: '{percent} % of the I/O attempts at {endpoint} failed, while those at other endpoints succeeded',
     text: '{percent} % of the attempts at {endpoint} failed while other endpoints worked',
     shown: 'as_answer',
   },
@@ -77,17 +78,19 @@ export const HOST_CAUSES = {
   },
   PATH_FAILED: {
     severity: 'warning',
+    when: '{endpoint} failed only for {agents}, in {percent} % of their I/O attempts',
     text: '{percent} % of the attempts of {agents} at {endpoint} failed while other agents and endpoints worked',
     shown: 'as_answer',
   },
   HOST_FAILED: {
     severity: 'warning',
+    when: '{percent} % of the I/O attempts of {agents} failed, while those of other agents succeeded',
     text: '{percent} % of the attempts of {agents} failed while other agents worked',
     shown: 'as_answer',
   },
   LINK_FULL: {
     severity: 'warning',
-    when: 'The network link of {agents} was saturated: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
+    when: 'Reads or writes ({load}) saturated the network link of {agents}: {interface} ({gbps} Gb/s) carried {mib} MiB/s',
     text: 'The link of {agents} was full: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
     shown: 'as_answer',
   },

@@ -181,15 +181,19 @@ function bestStep(
 export const LIMIT_CAUSES = {
   LIMIT_MET: { ...expected.held, ...judged, when: 'The value is within the limit' },
   LIMIT_MISSED: { ...expected.broken, ...judged, when: 'The value is beyond the limit' },
-  RECORDED_MET: { ...expected.held, ...recorded, when: 'An older release recorded the limit as met' },
+  RECORDED_MET: {
+    ...expected.held,
+    ...recorded,
+    when: 'An older Paceline version wrote these results, and judged the limit as met',
+  },
   RECORDED_MISSED: {
     ...expected.broken,
     ...recorded,
-    when: 'An older release recorded the limit as missed',
+    when: 'An older Paceline version wrote these results, and judged the limit as missed',
   },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `lease`: an agent waited for a [lease](cut-off-agents.md#leases)",
+    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `lease`: the figures are distorted, because a [cut-off agent](cut-off-agents.md#leases) paused its I/O",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
@@ -212,7 +216,7 @@ export const LIMIT_CAUSES = {
     ...open(
       'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
     ),
-    when: 'too few operations succeeded between the failures to rule out one long outage (its length is {missed})',
+    when: 'so few operations succeeded between failures that there may have been one continuous outage of {missed} s',
   },
   LIMIT_ROUNDED: {
     ...open('latencies were rounded up by up to {percent} %, and the value is that close to the limit'),
@@ -220,7 +224,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_STILL_OPEN: {
     ...open('{iteration} ended before it was known. See the warnings, and repeat the test'),
-    when: '{iteration} ended without a final value for a metric such as `pause`',
+    when: "a metric such as `pause` or `lost` couldn't be determined for {iteration}",
   },
   LIMIT_STILL_FAILING: open('operations still failed or hung when {iteration} ended'),
   LIMIT_NOT_BACK: {
@@ -231,25 +235,25 @@ export const LIMIT_CAUSES = {
     ...open(
       '{iteration} has no load to compare before and after "{command}". Leave a few seconds on both sides of each command',
     ),
-    when: '{iteration} has too little load before or after {command} to measure a recovery',
+    when: "the load of {iteration} didn't run long enough before or after {command} to measure the recovery time",
   },
   LIMIT_NOT_RUN: open('there are no results of {iteration}'),
   LIMIT_CUT_SHORT: open('{iteration} did not run to its end'),
   LIMIT_WORKED_ON: {
     ...open('{missing} may have worked on unseen after second {from} of {iteration}'),
-    when: 'an agent ({missing}) stopped reporting {from} s into {iteration}, but may have kept working',
+    when: 'an agent ({missing}) may have kept working after its last report, at second {from} of {iteration}',
   },
   LIMIT_GAP: {
     ...open('more than 2 s of the work of {missing} are missing after second {from} of {iteration}'),
-    when: 'an agent ({missing}) never reported over 2 s of its results, starting {from} s into {iteration}',
+    when: "more than 2 s of an agent's results ({missing}) are missing, from second {from} of {iteration}",
   },
   LIMIT_ONLY_AT_END: {
     ...open('{missing} had not reported this figure yet when it was lost in {iteration}'),
-    when: 'an agent ({missing}) was lost in {iteration} before it reported this metric',
+    when: "an agent ({missing}) was lost during {iteration}, and the limit's metric is only reported at the end",
   },
   LIMIT_LACKS_SAMPLES: {
     ...open('some samples of {missing} in {iteration} did not reach its witnesses'),
-    when: 'some chart samples of agent {missing} in {iteration} were lost',
+    when: 'the recovery time in {iteration} is unknown, because some rate measurements of agent {missing} were lost',
   },
   LIMIT_LEFT_OPEN: {
     ...open(
@@ -262,17 +266,17 @@ export const LIMIT_CAUSES = {
     ...open(
       'all agents were restarted, so the results lack the beginning of {iteration}. Add an agent that keeps running',
     ),
-    when: "an agent's restart left a gap in the measurements of {iteration} (only in older releases)",
+    when: 'an older Paceline version wrote these results, and lost measurements when an agent restarted',
   },
   LIMIT_UNWATCHED: {
     ...open(
       'restarts have left a part of {iteration} unwatched. Let all agents work for a few seconds before and after each restart',
     ),
-    when: "an agent's restart left a gap in the measurements of {iteration} (only in older releases)",
+    when: 'an older Paceline version wrote these results, and lost measurements when an agent restarted',
   },
   LIMIT_MAY_HIDE: {
     ...open('an agent that was restarted may have waited or failed for up to {missed} in {iteration}'),
-    when: "an agent's restart left a gap in the measurements of {iteration} (only in older releases)",
+    when: 'an older Paceline version wrote these results, and lost measurements when an agent restarted',
   },
   LIMIT_LACKS_AGENTS: {
     ...open('the work of {missing} is missing. Repeat the test with all agents'),
@@ -280,7 +284,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_IDLE: {
     ...open('{idle} has no value for it in {iteration}'),
-    when: 'the agent or workload entry {idle} has no value for the metric in {iteration}',
+    when: 'the limit applies to an agent or workload entry ({idle}) that measured nothing relevant in {iteration}',
   },
   LIMIT_NO_SCALING: {
     ...open('the step with {agents} agents has no efficiency. All steps must run, with all their agents'),
@@ -289,13 +293,13 @@ export const LIMIT_CAUSES = {
 
   BEST_STEP: {
     ...curve.held,
-    when: 'A step of the load curve met the latency limit. `values` describes the best such step',
+    when: 'At least one step of the load curve met the latency limit',
     text: bestStep,
   },
   NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none met the latency limit', text: noStep },
   NO_STEP_YET: {
     ...curve.unchecked,
-    when: 'No step met the latency limit, but some steps have no results, or were delayed by a [lease](cut-off-agents.md#leases)',
+    when: 'No step met the latency limit, but the test is inconclusive: steps are missing, or a [cut-off agent](cut-off-agents.md#leases) paused its I/O',
     text: noStep,
   },
 } as const

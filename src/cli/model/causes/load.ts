@@ -145,7 +145,7 @@ export const LOAD_CAUSES = {
     severity: 'warning',
     checks: ['commands_ran'],
     result: 'unchecked',
-    when: "These results don't show whether the command {name} ran (only in older releases)",
+    when: 'An older Paceline version wrote these results, without recording whether the command {name} ran',
     text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
   },
   PAUSED: {
@@ -268,7 +268,7 @@ export const LOAD_CAUSES = {
   NOT_RECOVERED: {
     severity: 'warning',
     merge: 'never',
-    when: 'When the stage ended, the load had spent {seconds} s without recovering from the command {name}',
+    when: 'The stage ended before the load was back to normal. Recovery from the fault {name} took at least {seconds} s',
     text: 'The stage ended before the rate and the p99 were steady at their level before "{name}": that takes at least {seconds} s',
   },
 

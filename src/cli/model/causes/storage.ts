@@ -67,7 +67,11 @@ export const STORAGE_CAUSES = {
     when: 'The storage received the data that was written',
     text: (values: Parameters<typeof received>[0]) => `The storage received ${received(values)}`,
   },
-  NAMES_ANSWERED: { ...storage.held, text: 'The file server got a request for {percent} % of the {op} operations' },
+  NAMES_ANSWERED: {
+    ...storage.held,
+    when: '{percent} % of the {op} operations reached the file server',
+    text: 'The file server got a request for {percent} % of the {op} operations',
+  },
   NOT_MOUNTED: {
     ...storage.broken,
     direction: 'better',
@@ -104,7 +108,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     direction: 'better',
     verdict: 'passed',
-    when: 'The files that were read have holes, but the plan allows cached reads',
+    when: 'The stage read sparse files. This is tolerated if it uses neither direct I/O nor `cache: drop`',
     text: holes,
   },
   COMPRESSED_CACHED: {
@@ -124,7 +128,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     direction: 'better',
     verdict: 'passed',
-    when: 'Reads came from the page cache, as the plan asks',
+    when: 'Reads came from the page cache, as expected without direct I/O or `cache: drop`',
     text: fromPageCache,
     advice: 'To measure the storage, use direct I/O or "cache: drop"',
   },
@@ -145,7 +149,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     direction: 'better',
     verdict: 'passed',
-    when: 'The client answered stat, list or setattr from its cache, as the plan asks',
+    when: "The client's cache served stat, list or setattr, as expected without direct I/O or `cache: drop`",
     text: fromClient,
   },
   NAME_REQUESTS_UNCLEAR: {
@@ -164,7 +168,7 @@ export const STORAGE_CAUSES = {
   BUFFER_HITS_COUNTED: {
     ...storage.unchecked,
     direction: 'none',
-    when: "The counters of {fileSystem} can't distinguish small buffered reads from reads of the storage",
+    when: "The counters of {fileSystem} also include small reads that the client's buffer served",
     text: 'It is unknown whether small reads came from the storage, because {fileSystem} also counts those from its buffer of an open file',
     advice: 'Use direct://, or direct=1 in a fio job',
   },
@@ -203,6 +207,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     verdict: 'passed',
     direction: 'better',
+    when: 'Writes went into the page cache, and the stage never synced them',
     text: 'Writes went into the page cache, and no sync waited for the storage',
     advice: 'Use "sync: true" or direct I/O; in a fio job, fsync=1 or direct=1',
   },
@@ -225,7 +230,7 @@ export const STORAGE_CAUSES = {
     ...storage.broken,
     verdict: 'passed',
     direction: 'better',
-    when: 'A consistency promise was only tested within one mount',
+    when: "All agents tested a guarantee, such as locking, through the same mount, so the client's cache may have served the operations",
     text: "It wasn't tested between different hosts or mounts",
   },
   HIDDEN_BY_FUSE: {
@@ -253,7 +258,7 @@ export const STORAGE_CAUSES = {
   REACH_NOT_REPORTED: {
     ...storage.unchecked,
     direction: 'none',
-    when: 'The results lack I/O counters, because they come from a prepare stage, a custom command or an older release',
+    when: 'Results of prepare stages, custom commands and older Paceline versions have no I/O counters',
     text: ({ isSetUp }: { isSetUp?: number | undefined }) =>
       isSetUp
         ? "It is unknown whether the load reached the storage, because a stage that only sets up doesn't check that"

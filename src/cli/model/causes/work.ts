@@ -27,14 +27,14 @@ type WorkValues = { count: number; killed: string; back: string; resumed?: strin
 export const WORK_CAUSES = {
   WORK_COUNTED: {
     ...complete.held,
-    when: 'The results have the work of all agents. Gaps from `--kill` or a restart within `rejoin` are allowed',
+    when: 'No work is missing, except that of agents that `--kill` stopped, or that restarted and rejoined in time',
     text: ({ count, killed, back, resumed = '', away = '' }: WorkValues) =>
       `The results have the work of ${plural(count, 'agent')}${killed && `, without ${killed}, which --kill ended`}${back && `, without ${back}, which came back within rejoin`}${resumed && `; that of ${resumed} only since the return`}${away && `; ${away} worked for a part of the time`}`,
   },
   LOAD_MISSING: {
     ...complete.broken,
     direction: 'better',
-    when: 'Agents were away for so long that the storage had less load than planned',
+    when: 'Agents were down or disconnected for so long that the storage had less load than planned',
     text: ({ away, percent }: { away: string; percent?: number }) =>
       percent === undefined
         ? 'The end of the load is missing: every agent was lost before it, and no new process continued the work'
@@ -43,7 +43,7 @@ export const WORK_CAUSES = {
   },
   LOAD_WITHOUT_LEASE: {
     ...complete.broken,
-    when: 'The figures include time in which an agent waited for its [lease](cut-off-agents.md#leases)',
+    when: 'The figures include time in which a [cut-off agent](cut-off-agents.md#leases) paused its I/O',
     text: "The figures include the wait for a lease, which isn't the storage's doing",
     advice: 'Check the network between the agents, and repeat the stage',
   },
@@ -133,7 +133,11 @@ export const WORK_CAUSES = {
   AGENT_LEFT: { ...absence, text: '{agents} left the run' },
   AGENT_UNREACHABLE: { ...absence, text: '{agents} {was} not reachable' },
   EXCLUDED_FAILED: { ...afterEnd, text: '{agents} {was} excluded because its stage failed' },
-  EXCLUDED_LATE: { ...absence, text: '{agents} {was} excluded because it was too late' },
+  EXCLUDED_LATE: {
+    ...absence,
+    when: "{agents} was excluded because it didn't reach the barrier in time",
+    text: '{agents} {was} excluded because it was too late',
+  },
   RESULTS_LACKING: { ...afterLoss, text: "Results don't include {agents}" },
   RESULTS_TOO_LATE: {
     ...absence,
@@ -153,7 +157,7 @@ export const WORK_CAUSES = {
   },
   AGENT_CAME_BACK: {
     ...afterLoss,
-    when: 'The work of {agents} is only included from its return at second {seconds}',
+    when: '{agents} was lost, and rejoined at second {seconds}. The results lack its earlier work',
     text: 'The results have the work of {agents} only from {seconds} s on, after it came back',
   },
   START_MISSED: {
@@ -164,12 +168,12 @@ export const WORK_CAUSES = {
   },
   MAY_HAVE_GONE_ON: {
     severity: 'warning',
-    when: '{agents} stopped responding. Its pending operations, fio or commands may have continued after this stage',
+    when: 'An agent ({agents}) stopped responding. Its I/O, fio jobs or commands may have outlasted this stage',
     text: '{agents} fell silent. Operations in flight, fio and commands may have gone on there after this stage',
   },
   MAY_HAVE_WORKED_ON: {
     severity: 'warning',
-    when: '{agents} stopped responding. Under `best_effort`, it may have kept working after this stage',
+    when: 'An agent ({agents}) stopped responding. Under `best_effort`, that agent may have kept generating load after this stage',
     text: '{agents} fell silent, and may have gone on working after this stage: best_effort holds nobody back',
   },
   AGENT_WAS_AWAY: {
@@ -191,13 +195,13 @@ export const WORK_CAUSES = {
   },
   AGENT_STOPPED_APART: {
     ...absence,
-    when: '{agents} was stopped early, and its work is listed outside the totals',
+    when: "{agents} was stopped early. Its work is shown separately, and isn't included in the totals",
     text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
   },
   AGENT_LATE: { ...failure, text: '{agents} finished after the barrier was released' },
   AGENT_LATE_APART: {
     ...failure,
-    when: '{agents} finished after the barrier was released, and its work is listed outside the totals',
+    when: "{agents} finished after the barrier was released. Its work is shown separately, and isn't included in the totals",
     text: '{agents} finished after the barrier was released; its work is listed separately and not included in the totals',
   },
   REPORT_UNREADABLE: {
@@ -214,7 +218,7 @@ export const WORK_CAUSES = {
   OTHER_NOTE: {
     result: 'broken',
     severity: 'warning',
-    when: 'An older release recorded a note without a code: {text}',
+    when: 'An older Paceline version wrote these results, and reported a problem: {text}',
     text: '{text}',
   },
 } as const satisfies CauseRows

@@ -284,7 +284,7 @@ export const integrityCauses = {
   },
   FEWER_OBJECTS: {
     severity: 'note',
-    when: "An agent's part of the device only fits {count} of {wanted} objects. The number of [cold objects](failover.md#the-integrity-stage), which are written only once, also drops to {count}",
+    when: "An agent's region of the device is too small for {wanted} objects. The agent uses {count} objects for overwrites, plus {count} [write-once objects](failover.md#the-integrity-stage)",
     text: "An agent's region of the device only has room for {count} of {wanted} objects, and as many cold ones",
     advice: 'Use more of the device, or lower objects',
   },

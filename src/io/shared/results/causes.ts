@@ -27,7 +27,7 @@ export const IO_CAUSES = {
   WAITED_FOR_LEASE: {
     severity: 'warning',
     shown: 'for_run',
-    when: "An agent waited {seconds} s for its [lease](cut-off-agents.md#leases), because it couldn't reach a majority",
+    when: "An agent [paused its I/O](cut-off-agents.md#leases) for {seconds} s, because it couldn't reach a majority of the agents",
     text: 'The work waited for {seconds} s, because no majority of the agents was in reach to renew its lease',
   },
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
@@ -80,7 +80,7 @@ export const IO_CAUSES = {
     severity: 'warning',
     checks: ['complete'],
     result: 'unchecked',
-    when: 'The run was resumed, and the earlier results were too large to send to this agent',
+    when: 'This folder lacks the results from before the run was resumed, because they were too large to transfer',
     text: 'This folder lacks the figures from before the run was resumed, because they were too large to be sent',
     advice: 'Use the folder of the command that resumed it, or the one that it was resumed from',
   },
@@ -120,7 +120,7 @@ export const IO_CAUSES = {
   },
   DEPTH_INTO_CACHE: {
     ...belowRow,
-    when: 'Without direct I/O, the queue depth only applied to the page cache',
+    when: 'Operations went through the page cache, so the storage may have seen a different queue depth',
     text: 'the depth only reached the page cache; the storage gets it with direct I/O',
   },
   WORK_ENDS_LOAD: {
@@ -181,7 +181,7 @@ export const IO_CAUSES = {
   },
   WRITTEN_BYTES_LEFT_OUT: {
     severity: 'note',
-    when: 'The workload entry {entry} skipped {bytes} bytes in partly written blocks',
+    when: "The workload entry {entry} didn't read {bytes} bytes, because earlier stages wrote only part of those blocks",
     text: '{entry} left out {bytes:written byte} in blocks that are only partly written',
     advice: 'Choose a block_size that divides that of the writes',
   },
@@ -330,13 +330,13 @@ export const IO_CAUSES = {
   },
   PROBE_LEFT: {
     severity: 'warning',
-    when: "Objects in {folder} can't be permanently deleted ({reason}). The plan's objects and `.paceline-probe-*` stay there. Paceline therefore writes no lock file to keep other runs out",
+    when: "Objects in {folder} can't be permanently deleted ({reason}), so the plan's objects and `.paceline-probe-*` stay there. Paceline writes no lock file there, so other runs aren't kept out",
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
   OBJECTS_RESTORED: {
     severity: 'note',
     merge: { same: [], total: (all) => ({ deleted: sumOf(all, 'deleted'), prepared: sumOf(all, 'prepared') }) },
-    when: "Before resuming, Paceline deleted {deleted} objects and prepared {prepared} again. This isn't measured",
+    when: "To [undo the interrupted iteration](resume.md#objects), a resumed run deleted {deleted} new objects and recreated {prepared} prepared ones. This work isn't measured",
     text: 'The resume first deleted {deleted:object} and prepared {prepared} again, which is in no figure',
   },
   PUTS_STAY: {
@@ -368,6 +368,7 @@ export const IO_CAUSES = {
   },
   PROXY_NOT_SET: {
     severity: 'warning',
+    when: "Despite --proxy, requests to {server} used no proxy, because the agent's environment specifies none for that server",
     text: 'Requests to {server} were direct despite --proxy, because the agent has no proxy for that server',
     advice: 'Check HTTPS_PROXY, HTTP_PROXY and NO_PROXY on its host; --env-file sets them there',
   },

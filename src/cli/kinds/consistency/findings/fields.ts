@@ -75,7 +75,7 @@ export const fields = {
   consistency: consistencySchema
     .optional()
     .describe(
-      'for each promise that a [consistency stage](consistency.md#results) tested, the round counts and examples',
+      'for each promise of a [consistency stage](consistency.md#results), how often it was tested and broken, with examples of violations',
     ),
 }
 
