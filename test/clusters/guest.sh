@@ -42,7 +42,7 @@ unpack() {
 
 up() {
   [ ! -e "$dir" ] || fail "$dir exists: run down first"
-  need kmod e2fsprogs iproute2 netbase perl-base "${installed[@]}"
+  need gcc libc6-dev kmod e2fsprogs iproute2 netbase perl-base "${installed[@]}"
   (flock 9; [ -e "$programs/complete" ] || unpack 9<&-) 9<"$self"
 
   mkdir -m 755 "$dir"
@@ -52,17 +52,21 @@ up() {
   declare -p dir programs "${settings[@]}" >"$dir/settings"
   printf '#!/bin/bash\nPATH=%q LAB_DIR=%q exec %q boot\n' "$PATH" "$dir" "$self" >"$dir/init"
   chmod +x "$dir/init"
+  gcc -O2 -Wall -Wextra -Werror -shared -fPIC -o "$dir/whole-xsave.so" "${self%/*}/whole-xsave.c"
 
   # On one CPU, the guest's kernel and its processes take turns much faster.
   local cpu
   cpu=$(taskset -cp $$ | grep -o '[0-9]*$')
   setsid -f taskset -c "$cpu" bash -c 'echo $$ >"$0/pid"; exec "$@" <>"$0/console" &> >(cat >"$0/boot.log")' "$dir" \
-    unshare --net "$programs/usr/bin/linux.uml" mem="${MEMORY:-3G}" rootfstype=hostfs rw ubd0="$dir/disk" root=/dev/root \
-    init="$dir/init" uml_dir="$dir" con=null con0=fd:0,fd:1 ssl=null &>/dev/null
+    unshare --net env LD_PRELOAD="$dir/whole-xsave.so" "$programs/usr/bin/linux.uml" mem="${MEMORY:-3G}" \
+    rootfstype=hostfs rw ubd0="$dir/disk" root=/dev/root init="$dir/init" uml_dir="$dir" con=null con0=fd:0,fd:1 ssl=null &>/dev/null
 
-  await test -e "$dir/ready"
+  await boot_is_over
+  [ -e "$dir/ready" ] || fail "the guest didn't boot: $(grep -a -m 1 'Kernel panic' "$dir/boot.log")"
   run_in_guest "$self" mount "$1"
 }
+
+boot_is_over() { [ -e "$dir/ready" ] || grep -qa 'Kernel panic' "$dir/boot.log"; }
 
 # A job is a folder with its command, output and exit code. `serve_jobs` is the other end of the console.
 run_in_guest() {
