@@ -63,7 +63,7 @@ function sharedFlags(): string {
   const distinct = new Map(COMMANDS.flatMap(orderedFlags).map((flag) => [rowOf(flag).join(), flag]))
   const shared = [...distinct.values()].filter((flag) => usersOf(flag).length > 1)
   const rows = shared.map((flag) => ({
-    title: `${flag.help.startsWith(FOR_PODS) ? 'With `--kubernetes`, for' : 'For'} ${titleOf(usersOf(flag))}`,
+    title: `${flag.help.startsWith(FOR_PODS) ? 'These flags need `--kubernetes`. They are for' : 'For'} ${titleOf(usersOf(flag))}`,
     cells: rowOf(flag).map((cell) => cell.replace(FOR_PODS, '')),
   }))
   return titledLists(rows)

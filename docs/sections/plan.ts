@@ -106,7 +106,7 @@ const chapters: readonly Chapter[] = [
     title: '### barrier_sync',
     steps: ['distributed', 'barrier_sync'],
     only: new Set(['enabled', ...barrierKeys]),
-    text: "A stage's own `barrier` overrides `barrier_sync.<type>`, which overrides the keys below.",
+    text: "These keys set the barrier of all stages. A section such as `barrier_sync.prepare` overrides them for one type of stage. A stage's own `barrier` overrides both.",
   },
 ]
 

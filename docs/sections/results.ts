@@ -80,7 +80,7 @@ export function checksTable(): string {
       ? 'the storage keeps this [promise](consistency.md#the-promises)'
       : claim,
   ])
-  return `${markdownList([['a key of `expect`, such as `get.p99_below`', EXPECTATION.claim], ...joinedRows(rules)])}\n`
+  return `${markdownList([['`get.p99_below`, and a check like it for every other limit in `expect`', EXPECTATION.claim], ...joinedRows(rules)])}\n`
 }
 
 type CodedRow = CauseRow & { readonly code: string }
@@ -173,8 +173,7 @@ function severities(rows: readonly CodedRow[]): string {
     const outcome = row.effect === undefined ? '' : ` that set the iteration's \`outcome\` to \`${row.effect}\``
     return `As ${severityOf(row)}s${outcome}`
   })
-  const intro =
-    'Most causes that affect a check only appear in `checks`. The following causes also appear in `diagnostics`:'
+  const intro = 'The field `diagnostics` in summary.json leaves out most causes that affect a check. It includes these:'
   return `${intro}\n\n${codeLists([...groups])}\n`
 }
 

@@ -76,7 +76,7 @@ const objects = z.strictObject({
     .transform((kind) => (kind === 'prand' ? 'random' : kind))
     .prefault('random')
     .describe(
-      'Content of the objects. random and prand both write incompressible bytes, and zero writes zeros. With none, files get their size without being written.',
+      'Content of the objects. random writes incompressible bytes, prand is the same, and zero writes zeros. With none, files get their size without being written.',
     ),
   credentials: profiles
     .optional()

@@ -119,7 +119,7 @@ export const answerSchema = z.object({
     .describe(
       [
         'one item for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields of a step are:',
-        "`counted`: the `sequence` numbers of the iterations that the step's metrics come from",
+        "`counted`: the repeats from which the step's metrics were calculated, as values of `stages[].sequence`",
         "`isChosen`: true if the stage's overall result is taken from the step",
         '`limitedBy`: the bottleneck in a search for the [peak rate](peaks.md)',
         '`outside`: why a step of a sweep was rejected: it missed the latency limit, or overloaded the storage',

@@ -39,7 +39,9 @@ const keys = {
   job: argument()
     .optional()
     .describe('Text of a fio job file. At each stonewall, all agents wait for each other before they continue.'),
-  job_file: text('the name of a job file').optional().describe('A job file, relative to the plan, instead of job.'),
+  job_file: text('the name of a job file')
+    .optional()
+    .describe('Path of a fio job file, relative to the plan. Use either this key or the key job.'),
   env: environment.describe(
     'Variables for the job file. To override them for one agent, set env under distributed.agents.',
   ),

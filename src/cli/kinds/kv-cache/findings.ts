@@ -20,7 +20,7 @@ const fields = {
     })
     .optional()
     .describe(
-      'the hit ratios of a [KV cache](ai.md#kv-caches), as fractions of all blocks, and the times to load a prefix from the storage',
+      'for a [KV cache](ai.md#kv-caches): the fractions of its blocks that were found in memory and on the storage, and how long the cached part of a prompt took to load',
     ),
 }
 
