@@ -121,7 +121,10 @@ function judgeTasks(scene: Scene): Finding[] {
     const rows = scene.iteration.reported.find((one) => one.agent === agent)?.ops ?? []
     const done = sum(rows.map(({ count }) => count))
 
-    const least = entries.some((entry) => hasEnough(scene, entry, agent, tasks)) ? tasks : 0
+    // Each lane group has its own part of the tasks, so no group makes up for one that runs out of objects.
+    const groups = [...Map.groupBy(entries, ({ lane_group: group }) => group).values()]
+    const canDoAll = groups.every((group) => group.some((entry) => hasEnough(scene, entry, agent, tasks)))
+    const least = groups.length > 0 && canDoAll ? tasks : 0
     const most = tasks * Math.max(0, ...entries.map(({ batch_size: batch = 1 }) => batch))
     return done >= least && done <= most ? [] : [`${agent} did ${done} of ${tasks}`]
   })
