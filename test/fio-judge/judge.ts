@@ -125,8 +125,8 @@ async function measureFio(
   storages: readonly Storage[],
   words: readonly string[],
 ): Promise<{ fio: Measured[]; facts: JobFacts }> {
-  // This keeps the writes that lay out its files from the log.
-  await run(['fio', ...words, '--create_only=1'])
+  // This keeps the writes that lay out its files from the log. Before the first --name, the option counts for all jobs.
+  await run(['fio', '--create_only=1', ...words])
   const { result, logs } = await watchAll(storages, () => run(['fio', '--output-format=json', ...words]))
 
   // Notes may come before the document.

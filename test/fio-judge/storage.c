@@ -2,6 +2,7 @@
 // Answers wait in a queue, so one thread serves any depth. Files have no page cache, so the log also shows buffered calls.
 //
 // Usage: storage FOLDER. Each line of input sets the delay in microseconds, and prints the log so far, followed by "end".
+// With a delay of 0, nothing is logged.
 // A line of the log is: call, file, offset, bytes, size of the file, O_DIRECT, arrival and answer (microseconds of the monotonic clock).
 // The end of the input unmounts.
 #define _GNU_SOURCE
@@ -196,6 +197,9 @@ static int64_t answer_due(void) {
     if (left_us > 0) return left_us;
 
     const char *call = answer_delayed(request);
+    // Without a delay, nobody reads the log. A fast client would fill the buffer, and the storage would block.
+    if (delay_us == 0) continue;
+
     printf("%s %lu %lu %u %lu %d %ld %ld\n", call, request->node, request->offset, request->bytes, nodes[request->node].size,
            !!(request->flags & O_DIRECT), request->arrived_us, now);
   }
