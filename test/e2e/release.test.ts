@@ -65,7 +65,8 @@ it('the package', () => {
   const place = path.join(folder, 'global')
   const [tarball = ''] = globSync(path.join(artifacts, '*.tgz'))
   const install = ['install', '--no-audit', '--no-fund', '--global', '--prefix', place, tarball]
-  expect(run('sh', ['-c', 'npm "$@" 2>&1', 'sh', ...install])).not.toContain('warn')
+  // npm also warns about settings of this machine, which say nothing about the package.
+  expect(run('sh', ['-c', 'npm "$@" 2>&1', 'sh', ...install])).not.toMatch(/warn(?! Unknown \w+ config)/)
   runsQuickstart(path.join(place, 'bin/paceline'), {})
 }, 600_000)
 
