@@ -1,4 +1,9 @@
-/** The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage. */
+/**
+ * The engine runs the stages of one plan, one at a time, and keeps its lanes from stage to stage.
+ *
+ * Start reading at `#arm`. A stage goes through `#reachTargets`, `#checkStorage` and `#armRunner`, and after the barrier through
+ * `#finishArming`, `#run` and `#completeResult`. `recall` and `checkResumed` only serve restarted agents and resumed runs.
+ */
 
 import { idle, untilCommonEnd } from './engine/arming/missed-start.ts'
 import { checkServers } from './engine/arming/needed-objects.ts'
@@ -400,6 +405,7 @@ function onClockOf({ lateByMs }: StageContext, stage: ArmedStage): ArmedStage {
   return lateByMs === undefined ? stage : onStageClock(stage, lateByMs)
 }
 
+/** A kind says with null that its stage runs without the mounts. Without the hook, a stage waits for the default time. */
 function needsMounts({ whole, context }: Stage): boolean {
   return runnerOf(whole).mountWaitMs?.(whole, context.lateByMs) !== null
 }

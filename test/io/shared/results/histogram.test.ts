@@ -1,7 +1,7 @@
 import hdr from 'hdr-histogram-js'
 import { describe, expect, it } from 'vitest'
-import { IoError } from '../../../src/io/shared/errors.ts'
-import { Random } from '../../../src/io/shared/random.ts'
+import { IoError } from '../../../../src/io/shared/errors.ts'
+import { Random } from '../../../../src/io/shared/random.ts'
 import {
   addHistogram,
   COARSE_LENGTH,
@@ -15,7 +15,7 @@ import {
   readPercentiles,
   totalOf,
   valueAtPercentile,
-} from '../../../src/io/shared/results/histogram.ts'
+} from '../../../../src/io/shared/results/histogram.ts'
 
 /** The reference implementation, with the same range and precision. */
 function reference(): hdr.Histogram {
