@@ -38,10 +38,13 @@ export function titledLists(rows: readonly { title: string; cells: readonly stri
   return lists.join('\n')
 }
 
-/** Breaks long lines at spaces, but never before a word that would start a list, a heading or a quote. */
+/**
+ * Breaks long lines at spaces, but never before a word that would start a list, a heading or a quote. It never breaks the text of a link,
+ * because the formatter would indent the rest differently.
+ */
 export function wrapped(text: string, indent = ''): string {
   return text.replace(/^.+$/gm, (line) => {
-    const [first = '', ...words] = line.split(/ (?![-+*#>]|\d+[.)])/)
+    const [first = '', ...words] = line.split(/ (?![-+*#>]|\d+[.)]|[^[\]]*\]\()/)
     const lines = [first]
     for (const word of words) {
       const longer = `${lines.at(-1)} ${word}`
