@@ -65,8 +65,12 @@ it('the package', () => {
   const place = path.join(folder, 'global')
   const [tarball = ''] = globSync(path.join(artifacts, '*.tgz'))
   const install = ['install', '--no-audit', '--no-fund', '--global', '--prefix', place, tarball]
-  // npm also warns about settings of this machine, which say nothing about the package.
-  expect(run('sh', ['-c', 'npm "$@" 2>&1', 'sh', ...install])).not.toMatch(/warn(?! Unknown \w+ config)/)
+
+  // npm warns about settings that it doesn't know. So it gets none from this machine, except for the registry.
+  const registry = run('npm', ['config', 'get', 'registry']).trim()
+  const unset = Object.keys(process.env).flatMap((name) => (/^npm_/i.test(name) ? ['-u', name] : []))
+  const npm = ['npm', '--userconfig', path.join(folder, 'no-npmrc'), '--registry', registry]
+  expect(run('sh', ['-c', 'env "$@" 2>&1', 'sh', ...unset, ...npm, ...install])).not.toContain('warn')
   runsQuickstart(path.join(place, 'bin/paceline'), {})
 }, 600_000)
 

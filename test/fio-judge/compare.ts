@@ -79,8 +79,6 @@ export function differencesOf(fio: Measured, ours: Measured, facts: JobFacts, la
     check('amount', 'different blocks', (side) => side.blocks, foreignShare * fio.blocks)
   }
   check('rate', 'rate at the storage', rateOf, TENTH * rateOf(fio))
-  // On NFS, a write takes two of the storage's requests, and a read one. So the side that has drawn more reads does more operations.
-  const ofMix = layer === 'nfs' ? Math.abs(ours.readShare - fio.readShare) : 0
-  check('rate', 'reported rate', (side) => side.figure, (TENTH + ofMix) * fio.figure)
+  check('rate', 'reported rate', (side) => side.figure, TENTH * fio.figure)
   return differences
 }

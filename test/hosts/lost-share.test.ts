@@ -69,18 +69,13 @@ async function expectFinishedJob(cluster: Cluster, { submitter, log, keys }: Run
   const said = submitter.stdout + submitter.stderr
   expect(code, said).toBe(0)
 
-  // Each object is put before the load, and deleted once.
+  // Each object is put once, before the load, and deleted once.
   const loadAt = log().findIndex(({ op, key }) => op === 'get' || key.startsWith('new/'))
   expect(log().findLastIndex(({ op, key }) => op === 'put' && key.startsWith('data/'))).toBeLessThan(loadAt)
   expect(new Set(keys('put', 'data/')).size).toBe(OBJECTS)
-  expect(keys('delete')).toEqual([...new Set(keys('put'))])
+  expect(keys('delete')).toEqual(keys('put'))
   expect(keys('miss')).toEqual([])
   expect(said).not.toContain('--cleanup-run')
-
-  // A lease only limits when a put begins. So h3's last put may arrive after the others have found that object missing.
-  const lastOfH3 = log().findLast(({ agent, op }) => agent === 'h3' && op === 'put')?.key
-  const repeated = keys('put').filter((key, at, all) => key === all[at - 1])
-  expect([[], [lastOfH3]]).toContainEqual(repeated)
 
   const { stages, verdict } = (await cluster.summary()) as unknown as RunSummary
   expect(verdict).toBe('doubtful')

@@ -45,11 +45,12 @@ createServer({ keepAliveTimeout: 300_000 }, async (request, response) => {
   if (key === '') return end(200, listing(stored, query))
 
   if (request.method === 'PUT') {
-    if (slowOp === 'put') await sleep(agent === 'h3' ? 800 : 80)
     if (request.socket.destroyed) return
 
+    // Only the answer is slow. A lease limits when a put begins, so the others would repeat a put that is stored after it has expired.
     stored.set(key, body)
     log('put', key)
+    if (slowOp === 'put') await sleep(agent === 'h3' ? 800 : 80)
     return end(200)
   }
 

@@ -84,3 +84,12 @@ describe.each(RUNTIMES)('the engine on %s', (_name, command) => {
     expect(await keysBelow(place)).toEqual([])
   })
 })
+
+it("a sync that Node's permission model forbids is reported as denied, not as an error of the device", async () => {
+  const folder = tempFolder()
+  const permissions = ['--permission', '--allow-worker', '--allow-fs-read=*', `--allow-fs-write=${folder}`]
+  const program = fileURLToPath(new URL('synced-put.ts', import.meta.url))
+
+  const { stdout } = await promisify(execFile)(process.execPath, [...permissions, program, `file://${folder}/`])
+  expect(JSON.parse(stdout)).toEqual([expect.stringContaining('EACCES')])
+})

@@ -121,14 +121,21 @@ function judgeTasks(scene: Scene): Finding[] {
     const rows = scene.iteration.reported.find((one) => one.agent === agent)?.ops ?? []
     const done = sum(rows.map(({ count }) => count))
 
-    // Each lane group has its own part of the tasks, so no group makes up for one that runs out of objects.
-    const groups = [...Map.groupBy(entries, ({ lane_group: group }) => group).values()]
-    const canDoAll = groups.every((group) => group.some((entry) => hasEnough(scene, entry, agent, tasks)))
-    const least = groups.length > 0 && canDoAll ? tasks : 0
+    const least = leastTasks(scene, entries, agent, tasks)
     const most = tasks * Math.max(0, ...entries.map(({ batch_size: batch = 1 }) => batch))
     return done >= least && done <= most ? [] : [`${agent} did ${done} of ${tasks}`]
   })
   return findingFor('expected_tasks were not kept', wrong)
+}
+
+/** The lane groups divide the tasks by weight. A group that runs out of objects leaves its own part undone, and no more. */
+function leastTasks(scene: Scene, entries: readonly Entry[], agent: string, tasks: number): number {
+  if (entries.length === 0) return 0
+
+  const weightOf = (some: readonly Entry[]): number => sum(some.map(({ weight = 1 }) => weight))
+  const groups = [...Map.groupBy(entries, ({ lane_group: group }) => group).values()]
+  const short = groups.filter((group) => !group.some((entry) => hasEnough(scene, entry, agent, tasks)))
+  return tasks - sum(short.map((group) => Math.ceil((tasks * weightOf(group)) / weightOf(entries))))
 }
 
 /** Whether an entry may rightly have had too few objects. */

@@ -207,15 +207,13 @@ function withMade(
     )
   }
 
-  // A set on all endpoints may find a name twice: cleaned up through one endpoint, and prepared again through another. That is one object.
   const uncleaned = lots.filter(({ state }) => state !== 'cleaned')
-  const absent = unknownIn(set, uncleaned)
-
   const known = lots.flatMap((lot) => {
     const numbers = alsoIn(set, lot)
     if (numbers.count === 0) return [lot]
 
-    const replaced = lot.state === 'cleaned' ? intersection(numbers, absent) : numbers
+    // A set on all endpoints may find a name twice: cleaned up through one endpoint, and prepared again through another. That is one object.
+    const replaced = lot.state === 'cleaned' ? intersection(numbers, unknownIn(set, uncleaned)) : numbers
     return [...replace(lot, replaced), { ...lot, numbers: without(lot.numbers, numbers) }]
   })
   return [...known, ...replace(null, unknownIn(set, lots))]
