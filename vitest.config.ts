@@ -24,7 +24,7 @@ const alone = [
 const compute = [
   'test/{barrier,fuzz,sim}/**/*.long.test.ts',
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
-  'test/cli/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth,rate-change}.long.test.ts',
+  'test/{agent,report,results}/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth,rate-change}.long.test.ts',
   'test/lines/studies.long.test.ts',
   'test/e2e/{installs,documented-scripts}.test.ts',
 ]
@@ -60,9 +60,10 @@ const group = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequenc
 
 /** Suites that replace nothing global share their processes: loading the sources would take longer than most of them run. */
 const root = new URL('.', import.meta.url)
-const shared = globSync('test/{barrier,chaos,cli,docs,io,plans,sim}/**/*.test.ts', { cwd: root }).filter(
-  (file) => !/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/.test(readFileSync(new URL(file, root), 'utf8')),
-)
+const shared = globSync(
+  'test/{agent,barrier,chaos,cli,docs,generated-plans,io,model,plan,report,results,shared,sim}/**/*.test.ts',
+  { cwd: root },
+).filter((file) => !/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/.test(readFileSync(new URL(file, root), 'utf8')))
 
 export default defineConfig({
   test: {

@@ -9,12 +9,12 @@ export interface AllowedSkip {
 
 export const ALLOWED_SKIPS: readonly AllowedSkip[] = [
   {
-    file: 'test/cli/plan/field-plans.test.ts',
+    file: 'test/plan/field-plans.test.ts',
     test: 'plans of sai3-bench',
     reason: "They are another project's files. PACELINE_TEST_FILES names their folder.",
   },
   {
-    file: 'test/cli/kinds/kv-cache.long.test.ts',
+    file: 'test/plan/kinds/kv-cache.long.test.ts',
     test: 'trace has the known hits',
     reason: "The traces are another project's files. PACELINE_TEST_FILES names their folder.",
   },

@@ -109,7 +109,7 @@ async function makeProgram(bundler, project, dir, places) {
 
 /** Joins the script of the report page now, which would take each run 0.15 s. It needs a Node that can run the sources. */
 export function withPageScript(project = root) {
-  const [node, joiner] = [findNode(), path.join(project, 'src/cli/report/bundle.ts')]
+  const [node, joiner] = [findNode(), path.join(project, 'src/report/bundle.ts')]
   if (node === undefined || !existsSync(joiner)) return {}
   const code = `import(process.argv[1]).then(({ bundle }) => process.stdout.write(bundle('main')))`
   const { status, stdout } = spawnSync(node, ['-e', code, pathToFileURL(joiner).href], { encoding: 'utf8' })
@@ -120,9 +120,9 @@ export function withPageScript(project = root) {
 const groups = [
   { name: 'yaml', test: /node_modules.yaml/ },
   { name: 'zod', test: /node_modules.zod/ },
-  { name: 'plan', test: /src.cli.plan/ },
-  { name: 'results', test: /src.cli.results/ },
-  { name: 'report', test: /src.cli.report/ },
+  { name: 'plan', test: /src.plan.(?!kinds.|language.)/ },
+  { name: 'results', test: /src.results/ },
+  { name: 'report', test: /src.report/ },
 ].map((group) => ({ ...group, includeDependenciesRecursively: false }))
 
 /** The entry points of the engine's threads, below src/io. `starter`: the module that finds the entry point by its own URL. */

@@ -17,7 +17,7 @@ export function installedMain(folder) {
 export async function makeDist() {
   rmSync(dist, { recursive: true, force: true })
   const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc')
-  const page = path.join('cli', 'report', 'page')
+  const page = path.join('report', 'page')
   const emit = ['--noEmit', 'false', '--rewriteRelativeImportExtensions', '--rootDir', 'src', '--outDir', 'dist']
   // `npm run types` checks the types. Users who install from Git needn't wait for that again.
   run(process.execPath, [tsc, '--noCheck', '-p', path.join('src', page), ...emit])

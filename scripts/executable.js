@@ -30,7 +30,7 @@ const NODE_VERSION = manifest.config.localNode
 /** Files of packages that the program reads at run time. */
 const PACKAGE_FILES = ['uplot/package.json', 'uplot/LICENSE', 'uplot/dist']
 /** The report page is assembled from these at run time. */
-const PAGE_SOURCES = ['cli/report/page', 'cli/shared/format.ts', 'cli/shared/numbers.ts']
+const PAGE_SOURCES = ['report/page', 'shared/format.ts', 'shared/numbers.ts']
 
 export const artifacts = path.join(root, 'artifacts')
 

@@ -3,8 +3,8 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { stageTypes } from '../src/cli/kinds/mod.ts'
-import { CAUSES } from '../src/cli/model/mod.ts'
+import { CAUSES } from '../src/model/mod.ts'
+import { stageTypes } from '../src/plan/kinds/mod.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test', '..')
 
@@ -34,61 +34,75 @@ function importsOf(file: SourceFile): string[] {
   return found.map((match) => match[1] ?? '')
 }
 
-/** The folder of `src` that an import leads to, or undefined for packages and the own folder. */
-function foreignFolder(file: SourceFile, target: string): string | undefined {
-  if (!target.startsWith('.')) return undefined
-  const resolved = path.posix.join(path.posix.dirname(file.name), target).split('/')
-  const own = file.name.split('/')[1]
-  return resolved[1] === own ? undefined : resolved[1]
-}
-
-/** What each folder may import; nothing else of ours. */
-const allowed: Record<string, readonly string[]> = {
-  barrier: [],
-  io: [],
-  mesh: ['barrier'],
-  cli: ['mesh', 'io', 'barrier'],
-}
-
-/** Small files that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
-const sideDoors = /\/mesh\/(host-port|version)\.ts$/
-
 const source = filesBelow('src')
 
-const BELOW_COMMANDS = ['agent', 'control', 'report', 'results', 'plan', 'kinds', 'model', 'shared']
+/** From the bottom up. */
+const PARTS = ['barrier', 'io', 'mesh', 'shared', 'model', 'plan', 'results', 'report', 'agent', 'cli']
 
-/** The folders of src/cli and src/io, from the bottom up: each may import only the folders listed for it. */
-const subfolders: Record<string, Record<string, readonly string[]>> = {
-  cli: {
-    shared: [],
-    model: ['shared'],
-    language: ['model', 'shared'],
-    kinds: ['language', 'model', 'shared'],
-    plan: ['kinds', 'language', 'model', 'shared'],
-    results: ['plan', 'model', 'shared'],
-    report: ['results', 'model', 'shared'],
-    control: ['results', 'plan', 'model', 'shared'],
-    live: ['control', 'report', 'results', 'model', 'shared'],
-    agent: ['control', 'report', 'results', 'plan', 'model', 'shared'],
-    arguments: ['language', 'shared'],
-    terminal: ['control', 'report', 'plan', 'model', 'shared'],
-    session: ['terminal', 'arguments', ...BELOW_COMMANDS],
-    launch: ['session', 'terminal', 'arguments', ...BELOW_COMMANDS],
-    commands: ['launch', 'session', 'terminal', 'arguments', 'live', 'language', ...BELOW_COMMANDS],
-  },
-  io: {
-    shared: [],
-    system: ['shared'],
-    stores: ['system', 'shared'],
-    lanes: ['stores', 'system', 'shared'],
-    engine: ['lanes', 'stores', 'system', 'shared'],
-    kinds: ['engine', 'lanes', 'stores', 'system', 'shared'],
-  },
+/** The parts that users can import by themselves. Other parts enter them through their mod.ts. */
+const LIBRARIES = ['barrier', 'io', 'mesh']
+
+/** Small files that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
+const WITHOUT_LIBP2P = ['src/mesh/host-port.ts', 'src/mesh/version.ts']
+
+const BASE = [...LIBRARIES, 'shared', 'model']
+const BELOW_SESSION = [...BASE, 'plan/kinds', 'plan', 'results', 'report', 'agent/control', 'agent']
+const BELOW_LAUNCH = [...BELOW_SESSION, 'cli/arguments', 'cli/terminal', 'cli/session']
+const BELOW_COMMANDS = [...BELOW_LAUNCH, 'plan/language', 'agent/live', 'cli/launch']
+
+/**
+ * The layers of src, from the bottom up. Each may import only those that are listed for it. A file belongs to the innermost layer
+ * that contains it: plan/keys/schema.ts to `plan`, and plan/kinds/table.ts to `plan/kinds`.
+ */
+const LAYERS: Record<string, readonly string[]> = {
+  barrier: [],
+  'io/shared': [],
+  'io/system': ['io/shared'],
+  'io/stores': ['io/shared', 'io/system'],
+  'io/lanes': ['io/shared', 'io/system', 'io/stores'],
+  'io/engine': ['io/shared', 'io/system', 'io/stores', 'io/lanes'],
+  'io/kinds': ['io/shared', 'io/system', 'io/stores', 'io/lanes', 'io/engine'],
+  io: ['io/shared', 'io/system', 'io/stores', 'io/lanes', 'io/engine', 'io/kinds'],
+  mesh: ['barrier'],
+  shared: LIBRARIES,
+  model: [...LIBRARIES, 'shared'],
+  'plan/language': BASE,
+  'plan/kinds': [...BASE, 'plan/language'],
+  plan: [...BASE, 'plan/language', 'plan/kinds'],
+  results: [...BASE, 'plan'],
+  report: [...BASE, 'results'],
+  'agent/control': [...BASE, 'plan', 'results'],
+  'agent/live': [...BASE, 'results', 'report', 'agent/control'],
+  agent: [...BASE, 'plan', 'results', 'report', 'agent/control'],
+  'cli/arguments': [...LIBRARIES, 'shared', 'plan/language'],
+  'cli/terminal': [...BASE, 'plan', 'report', 'agent/control'],
+  'cli/session': [...BELOW_SESSION, 'cli/arguments', 'cli/terminal'],
+  'cli/launch': BELOW_LAUNCH,
+  'cli/commands': BELOW_COMMANDS,
+  cli: [...BELOW_COMMANDS, 'cli/commands'],
+}
+
+const partOf = (name: string): string => name.split('/')[1] ?? ''
+
+function layerOf(name: string): string {
+  const subfolder = name.split('/').slice(1, 3).join('/')
+  return subfolder in LAYERS ? subfolder : partOf(name)
+}
+
+/** The imports of all files that `isWrong` finds wrong, each as a sentence. src/mod.ts is above all parts. */
+function wrongImports(isWrong: (file: string, target: string) => boolean): string[] {
+  return source
+    .filter(({ name }) => name !== 'src/mod.ts')
+    .flatMap((file) =>
+      ownImports(file)
+        .filter((target) => isWrong(file.name, target))
+        .map((target) => `${file.name} imports ${target}`),
+    )
 }
 
 /** From the bottom up. These folders have nothing else. */
-const ORDERED_PARTS = {
-  'src/cli/results': [
+const ORDERED_FOLDERS = {
+  'src/results': [
     'reports',
     'figures',
     'timeline',
@@ -118,42 +132,30 @@ const ORDERED_PARTS = {
 }
 
 describe('imports go down only', () => {
-  for (const [folder, below] of Object.entries(allowed)) {
-    it(`src/${folder} imports ${below.length === 0 ? 'nothing of ours' : below.join(', ')}`, () => {
-      const files = source.filter((file) => file.name.startsWith(`src/${folder}/`))
-      expect(files.length).toBeGreaterThan(0)
-      const wrong: string[] = []
-      for (const file of files) {
-        for (const target of importsOf(file)) {
-          const foreign = foreignFolder(file, target)
-          if (foreign === undefined) continue
-          if (!below.includes(foreign)) wrong.push(`${file.name} imports ${target}`)
-          else if (!target.endsWith(`/${foreign}/mod.ts`) && !sideDoors.test(target))
-            wrong.push(`${file.name} enters ${foreign} by ${target}`)
-        }
-      }
-      expect(wrong).toEqual([])
-    })
-  }
+  it('src has the listed parts and layers, and no others', () => {
+    expect(foldersOf('src')).toEqual(PARTS.toSorted())
+    expect(new Set(source.map(({ name }) => layerOf(name)))).toEqual(new Set([...Object.keys(LAYERS), 'mod.ts']))
+    expect(foldersOf('src/cli').filter((folder) => !(`cli/${folder}` in LAYERS))).toEqual([])
+    expect(foldersOf('src/io').filter((folder) => !(`io/${folder}` in LAYERS))).toEqual(['native'])
+  })
 
-  for (const [folder, below] of Object.entries(subfolders)) {
-    it(`folders of src/${folder} import only folders below them`, () => {
-      const inside = source.filter(({ name }) => name.startsWith(`src/${folder}/`) && name.split('/').length > 3)
-      expect([...new Set(inside.map(subfolderOf))].sort()).toEqual(Object.keys(below).sort())
-      const wrong = inside.flatMap((file) =>
-        ownImports(file)
-          .filter((target) => target.startsWith(`src/${folder}/`))
-          .filter(
-            (target) =>
-              ![subfolderOf(file), ...(below[subfolderOf(file)] ?? [])].includes(subfolderOf({ name: target })),
-          )
-          .map((target) => `${file.name} imports ${target}`),
-      )
-      expect(wrong).toEqual([])
-    })
-  }
+  it('a part imports only parts below it', () => {
+    expect(wrongImports((file, target) => PARTS.indexOf(partOf(target)) > PARTS.indexOf(partOf(file)))).toEqual([])
+  })
 
-  it.each(Object.entries(ORDERED_PARTS))('each part of %s imports only earlier parts', (folder, steps) => {
+  it('a layer imports only the layers that are listed for it', () => {
+    const allowedFor = (file: string) => [layerOf(file), ...(LAYERS[layerOf(file)] ?? [])]
+    expect(wrongImports((file, target) => !allowedFor(file).includes(layerOf(target)))).toEqual([])
+  })
+
+  it('other parts enter barrier, io and mesh through their mod.ts', () => {
+    const entrances = [...LIBRARIES.map((part) => `src/${part}/mod.ts`), ...WITHOUT_LIBP2P]
+    const entersLibrary = (file: string, target: string) =>
+      partOf(file) !== partOf(target) && LIBRARIES.includes(partOf(target))
+    expect(wrongImports((file, target) => entersLibrary(file, target) && !entrances.includes(target))).toEqual([])
+  })
+
+  it.each(Object.entries(ORDERED_FOLDERS))('each folder of %s imports only earlier ones', (folder, steps) => {
     const stepOf = (name: string): string | undefined => new RegExp(`^${folder}/([^/]+)`).exec(name)?.[1]
     const placeOf = (name: string): number => steps.indexOf(stepOf(name) ?? '')
 
@@ -196,11 +198,8 @@ it('there are no import cycles, not even of types', () => {
   expect(circles).toEqual([])
 })
 
-/** `plan` for src/cli/plan/yaml.ts. The findings and data of kinds count as the layer that they extend. */
-function subfolderOf({ name }: { readonly name: string }): string {
-  if (/^src\/cli\/kinds\/([\w-]+\/)?(findings(\/[\w-]+)?|known-limits)\.ts$/.test(name)) return 'model'
-  if (/^src\/io\/kinds\/([\w-]+\/)?data\.ts$/.test(name)) return 'shared'
-  return name.split('/')[2] ?? ''
+function foldersOf(folder: string): string[] {
+  return readdirSync(path.join(root, folder)).filter((name) => !name.includes('.'))
 }
 
 function ownImports(file: SourceFile): string[] {
@@ -231,6 +230,7 @@ function wayTo(file: string, cameFrom: ReadonlyMap<string, string>): string[] {
 }
 
 describe('each thing has one mechanism', () => {
+  const ABOVE_LIBRARIES = new RegExp(`^src/(?!(${LIBRARIES.join('|')})/)`)
   const filesWith = (pattern: RegExp, below: RegExp): string[] =>
     source
       .filter(({ name, code }) => below.test(name) && pattern.test(code))
@@ -240,52 +240,52 @@ describe('each thing has one mechanism', () => {
   it('the code asks the table of kinds instead of comparing the type of a stage', () => {
     const comparison = new RegExp(`\\btype(Of\\(\\w+\\))? [!=]== '(${stageTypes.join('|')})'`)
     // `skip` and its flags name types by definition.
-    expect(filesWith(comparison, /^src\/(io|cli)\/(?!kinds\/)/)).toEqual(['src/cli/plan/stages/skip.ts'])
+    expect(filesWith(comparison, /^src\/(?!barrier\/|mesh\/|\w+\/kinds\/)/)).toEqual(['src/plan/stages/skip.ts'])
   })
 
   it('results, reports and live views read the outline instead of parsing a plan', () => {
     // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
-    const parses = /^import (?!type)[^']* from '(yaml|[./]+\/(plan|language|kinds)\/(?!findings\.ts)[^']*)'|\bimport\(/m
-    const below = /^src\/cli\/(model|results|report|live)\//
-    expect(filesWith(parses, below)).toEqual(['src/cli/results/folder/old-formats.ts'])
+    const parses = /^import (?!type)[^']* from '(yaml|[./]+\/plan\/[^']*)'|\bimport\(/m
+    const below = /^src\/(model|results|report|agent\/live)\//
+    expect(filesWith(parses, below)).toEqual(['src/results/folder/old-formats.ts'])
     expect(filesWith(/\boutlineIn\(/, below)).toEqual([
-      'src/cli/results/folder/old-formats.ts',
-      'src/cli/results/folder/reader.ts',
+      'src/results/folder/old-formats.ts',
+      'src/results/folder/reader.ts',
     ])
   })
 
   it('only the readers of old folders read the view `diagnostics`', () => {
     // In the result of one agent, that field has the causes themselves.
     const reads = /(?<!\bresult)\.diagnostics\b|[{,]\s*diagnostics\s*[,}=]/
-    expect(filesWith(reads, /^src\/cli\//)).toEqual([
-      'src/cli/results/folder/old-causes.ts',
-      'src/cli/results/folder/old-formats.ts',
+    expect(filesWith(reads, ABOVE_LIBRARIES)).toEqual([
+      'src/results/folder/old-causes.ts',
+      'src/results/folder/old-formats.ts',
     ])
   })
 
   it('reports ask the table of causes instead of naming codes', () => {
     const codes = new RegExp(`'(${Object.keys(CAUSES).join('|')})'`)
     // The page marks the bars of slow agents.
-    expect(filesWith(codes, /^src\/cli\/(report|live)\//)).toEqual(['src/cli/report/page/hosts.ts'])
+    expect(filesWith(codes, /^src\/(report|agent\/live)\//)).toEqual(['src/report/page/hosts.ts'])
   })
 
   it('results, reports and live views know stages and iterations, not load curves', () => {
     expect(
-      filesWith(/\b(LoadCurve|CurveStep)\b|\bstep\??\.curve\b/, /^src\/cli\/(model|results|report|live)\//),
+      filesWith(/\b(LoadCurve|CurveStep)\b|\bstep\??\.curve\b/, /^src\/(model|results|report|agent\/live)\//),
     ).toEqual([])
   })
 
   it('no regular expression reads the message of an error or a diagnostic', () => {
-    expect(filesWith(/\.(test|exec)\([\w.]+\.message\)|\.message\.match(All)?\(/, /^src\/cli\//)).toEqual([])
+    expect(filesWith(/\.(test|exec)\([\w.]+\.message\)|\.message\.match(All)?\(/, ABOVE_LIBRARIES)).toEqual([])
   })
 
   it('number formats are defined in one file', () => {
-    expect(filesWith(/\bfunction format[A-Z]/, /^src\/cli\//)).toEqual(['src/cli/shared/format.ts'])
+    expect(filesWith(/\bfunction format[A-Z]/, ABOVE_LIBRARIES)).toEqual(['src/shared/format.ts'])
   })
 })
 
-describe('a kind of stage lives in two folders', () => {
-  const tables = /^src\/(cli|io)\/kinds\/(table|findings|data|topics|traces|mod)\.ts$|\/command-table\.ts$/
+describe('a kind of stage lives in its own folders', () => {
+  const tables = /\/kinds\/(table|topics|traces|mod)\.ts$|\/command-table\.ts$/
   const released = /\/(public|deprecated)\.ts$|^src\/(cli\/|io\/)?mod\.ts$/
   /** Keys of sai3-bench that mean something else, and that plans ignore. */
   const foreignKeys = /kv_cache_dir|cache_checkpoint_interval_secs/g
@@ -297,7 +297,7 @@ describe('a kind of stage lives in two folders', () => {
     ['kv-cache', /kv.?cache/i],
   ])('only its folders, the tables and the released exports name %s', (kind, words) => {
     const naming = source.filter(({ text }) => words.test(text.replace(foreignKeys, ''))).map(({ name }) => name)
-    const own = naming.filter((name) => name.includes(`/kinds/${kind}/`))
+    const own = naming.filter((name) => name.includes(`/kinds/${kind}/`) || name.endsWith(`/kinds/${kind}.ts`))
     expect(own.length).toBeGreaterThan(1)
     expect(naming.filter((name) => !own.includes(name) && !tables.test(name) && !released.test(name))).toEqual([])
   })
@@ -325,11 +325,12 @@ it('the barrier core is sans-IO', () => {
 })
 
 describe('test mirrors src', () => {
-  const foldersOf = (folder: string) => readdirSync(path.join(root, folder)).filter((name) => !name.includes('.'))
+  it('test has a folder for each part', () => {
+    expect(foldersOf('test')).toEqual(expect.arrayContaining(PARTS))
+  })
 
   it.each(['cli', 'io'])('test/%s has a folder for each folder of the sources', (part) => {
-    // `formats` has samples of result folders.
-    expect(foldersOf(`test/${part}`).filter((name) => name !== 'formats')).toEqual(foldersOf(`src/${part}`))
+    expect(foldersOf(`test/${part}`)).toEqual(foldersOf(`src/${part}`))
   })
 })
 
@@ -351,8 +352,8 @@ it('sources run without a build step: the compiler refuses what is not erasable,
   expect(source.filter(({ code }) => /^export default/m.test(code)).map(({ name }) => name)).toEqual([])
 })
 
-it('every folder of src has a mod.ts, and both configurations export the same entry points', () => {
-  const folders = Object.keys(allowed)
+it('every exported part has a mod.ts, and both configurations export the same entry points', () => {
+  const folders = [...LIBRARIES, 'cli']
   const exportsOf = (name: string) => JSON.parse(readFileSync(path.join(root, name), 'utf8')).exports
   const each = (target: (folder: string) => unknown) =>
     Object.fromEntries(['.', ...folders.map((folder) => `./${folder}`)].map((place) => [place, target(place.slice(1))]))

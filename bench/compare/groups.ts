@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { openResults, parsePlan } from '../../src/cli/mod.ts'
-import { normal, TEN_STAGES } from '../../test/cli/report/compare/generated.ts'
+import { normal, TEN_STAGES } from '../../test/report/compare/generated.ts'
 import {
   alarmsOfSingleRuns,
   failedHistories,
@@ -22,8 +22,8 @@ import {
   HIDDEN_DIFFERENCES,
   NOISES,
   namedLosses,
-} from '../../test/cli/report/compare/known-truth.ts'
-import { MS, sketchOf } from '../../test/cli/results/runs.ts'
+} from '../../test/report/compare/known-truth.ts'
+import { MS, sketchOf } from '../../test/results/runs.ts'
 import { Prng } from '../../test/sim/prng.ts'
 
 const { values } = parseArgs({

@@ -16,8 +16,8 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
-import { compareRuns, judge } from '../../src/cli/report/mod.ts'
-import { type PerfRow, type RunSummary, readPerf, readSummary } from '../../src/cli/results/mod.ts'
+import { compareRuns, judge } from '../../src/report/mod.ts'
+import { type PerfRow, type RunSummary, readPerf, readSummary } from '../../src/results/mod.ts'
 
 const { values } = parseArgs({
   options: {

@@ -15,12 +15,12 @@ import process from 'node:process'
 import { parseArgs } from 'node:util'
 import type { Decision, Member, StartDecision } from '../../src/barrier/mod.ts'
 import { openResults } from '../../src/cli/mod.ts'
-import { parsePlan, toPlanSpec } from '../../src/cli/plan/mod.ts'
-import { encodeReport } from '../../src/cli/results/reports/stage-report.ts'
 import { samplesMax } from '../../src/io/engine/meters/samples.ts'
 import { encodeHistogram, type OpStats, type PerfSample, plainResult } from '../../src/io/mod.ts'
 import { Random } from '../../src/io/shared/random.ts'
 import { HISTOGRAM_LENGTH } from '../../src/io/shared/results/histogram.ts'
+import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
+import { encodeReport } from '../../src/results/reports/stage-report.ts'
 
 const { values } = parseArgs({
   options: {

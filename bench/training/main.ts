@@ -12,8 +12,8 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { readSummary } from '../../src/cli/results/mod.ts'
-import { formatShare, renderColumns } from '../../src/cli/shared/format.ts'
+import { readSummary } from '../../src/results/mod.ts'
+import { formatShare, renderColumns } from '../../src/shared/format.ts'
 
 const [SLOTS, SERVICE_MS, BATCH, COMPUTE_MS] = [4, 20, 7, 162]
 const PROGRAM = path.join(import.meta.dirname, '../../src/cli/main.ts')

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
+import { logEventSchema, logLineFields } from '../../src/agent/events.ts'
 import { joinedRows, markdownList, markdownTable, wrapped } from './table.ts'
 
 type Field = [name: string, schema: z.ZodType]

@@ -1,4 +1,4 @@
-import { families } from '../../src/cli/live/mod.ts'
+import { families } from '../../src/agent/live/mod.ts'
 import { titledLists } from './table.ts'
 
 const PLURALS = { gauge: 'Gauges', counter: 'Counters', histogram: 'Histograms', summary: 'Summaries' } as const

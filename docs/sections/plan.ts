@@ -1,9 +1,9 @@
 /** The plan reference and the JSON Schema for editors, both from the schema that plans are read with. */
 
 import { z } from 'zod'
-import { stageTypes } from '../../src/cli/kinds/mod.ts'
-import { METRICS } from '../../src/cli/model/mod.ts'
-import { planSchema } from '../../src/cli/plan/mod.ts'
+import { METRICS } from '../../src/model/mod.ts'
+import { stageTypes } from '../../src/plan/kinds/mod.ts'
+import { planSchema } from '../../src/plan/mod.ts'
 import { joinedRows, markdownList, markdownTable, wrapped } from './table.ts'
 
 type JsonSchema = z.core.JSONSchema.JSONSchema

@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { type CauseRow, PROMISES } from '../../src/io/mod.ts'
 import {
   absenceSchema,
   agentSchema,
@@ -24,8 +25,7 @@ import {
   type Verdict,
   verdictSchema,
   weightOf,
-} from '../../src/cli/model/mod.ts'
-import { type CauseRow, PROMISES } from '../../src/io/mod.ts'
+} from '../../src/model/mod.ts'
 import { joinedRows, markdownList, titledLists, wrapped } from './table.ts'
 
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>, intro?: string])[] = [

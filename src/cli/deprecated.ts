@@ -2,13 +2,13 @@
 
 import type { StartDecision } from '../barrier/mod.ts'
 import { type Ledger, ledgerTopic } from '../io/mod.ts'
-import type { Outline } from './model/mod.ts'
-import { comparedKeysOf } from './plan/compared-keys.ts'
-import * as plan from './plan/mod.ts'
-import * as report from './report/mod.ts'
-import * as results from './results/mod.ts'
+import type { Outline } from '../model/mod.ts'
+import { comparedKeysOf } from '../plan/compared-keys.ts'
+import * as plan from '../plan/mod.ts'
+import * as report from '../report/mod.ts'
+import * as results from '../results/mod.ts'
 
-export * from './report/deprecated.ts'
+export * from '../report/deprecated.ts'
 
 /** @deprecated Use `PerfRow`. */
 export type PerfPoint = Pick<

@@ -2,8 +2,8 @@
 
 import { randomBytes } from 'node:crypto'
 import { printFailure, runCommand } from './commands/dispatch.ts'
-import { exit, exitAtOnce } from './shared/exit.ts'
-import { followStarter } from './shared/starter.ts'
+import { exit, exitAtOnce } from './exit.ts'
+import { followStarter } from './starter.ts'
 import { watchStandardStreams } from './terminal/standard-streams.ts'
 
 const NUDGE_MS = 5000

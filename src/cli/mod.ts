@@ -8,7 +8,6 @@
  * ```
  */
 
-export * from './deprecated.ts'
 export {
   type AgentOverride,
   agentsNotice,
@@ -34,7 +33,7 @@ export {
   type SteadyRule,
   type StopRule,
   toPlanSpec,
-} from './plan/mod.ts'
+} from '../plan/mod.ts'
 export {
   type AgentFigures,
   type AgentSeries,
@@ -69,8 +68,8 @@ export {
   type TargetStorage,
   writeComparison,
   writeReport,
-} from './report/mod.ts'
-export { CURVE_STEPS } from './report/types.ts'
+} from '../report/mod.ts'
+export { CURVE_STEPS } from '../report/types.ts'
 export {
   agentFolder,
   checkWritable,
@@ -109,4 +108,5 @@ export {
   summarySchema,
   type TargetOnStorage,
   writeWhole,
-} from './results/mod.ts'
+} from '../results/mod.ts'
+export * from './deprecated.ts'

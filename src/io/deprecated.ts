@@ -3,8 +3,8 @@
 import { createEngine as create } from './create-engine.ts'
 import { Channel } from './engine/channel/channel.ts'
 import type { EngineOptions as Options } from './engine/plan/runtime.ts'
-import type { Ledger } from './kinds/integrity/data.ts'
 import { ledgerTopic } from './kinds/integrity/topic.ts'
+import type { Ledger } from './shared/kinds/integrity.ts'
 import type { Containment, Engine, ExecuteWork, StageResult } from './shared/types.ts'
 
 /** @deprecated Use `ExecuteWork`, which has these fields. */

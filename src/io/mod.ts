@@ -40,16 +40,6 @@ export { onStageClock } from './engine/running/late-start.ts'
 export { type DescribedAgent, haveStorageOf } from './engine/same-storage/descriptions.ts'
 export { deviceTopic } from './engine/targets/plan-devices.ts'
 export {
-  type ConsistencyWork,
-  PROMISES,
-  type PromiseName,
-  promisesOn,
-  ROUND_KINDS,
-  type RoundKind,
-  type Tally,
-  type Way,
-} from './kinds/consistency/data.ts'
-export {
   addKindCounts,
   countedRounds,
   countedRoundsAfter,
@@ -58,7 +48,6 @@ export {
   waysApart,
 } from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
-export { type LeftBehind, leftBehindSchema } from './kinds/data.ts'
 export { skewFault } from './kinds/execute/skew-fault.ts'
 export { newFilesTopic } from './kinds/fio/cleaning/new-files.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
@@ -77,7 +66,6 @@ export { JobLineError } from './kinds/fio/job-file.ts'
 export { withoutDeviceSlash } from './kinds/integrity/access.ts'
 export { auditTopic } from './kinds/integrity/audit-notes.ts'
 export { judgeLoad } from './kinds/integrity/audited.ts'
-export * from './kinds/integrity/data.ts'
 export { isApart, isOnOwnStorage } from './kinds/integrity/reach.ts'
 export { integrityFolder } from './kinds/integrity/runner.ts'
 export { checkedTopic, ledgerTopic } from './kinds/integrity/topic.ts'
@@ -94,6 +82,18 @@ export { dedupRatio } from './shared/contents/repeats.ts'
 export { userEnvironment } from './shared/environment.ts'
 export { ERROR_CLASSES, type ErrorClass, isFull, isOverload, isUnsupported, orElse } from './shared/errors.ts'
 export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
+export {
+  type ConsistencyWork,
+  PROMISES,
+  type PromiseName,
+  promisesOn,
+  ROUND_KINDS,
+  type RoundKind,
+  type Tally,
+  type Way,
+} from './shared/kinds/consistency.ts'
+export * from './shared/kinds/integrity.ts'
+export { type LeftBehind, leftBehindSchema } from './shared/kinds/table.ts'
 export {
   DEPTH_MAX,
   KEPT_LISTINGS_BYTES,

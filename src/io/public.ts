@@ -1,14 +1,14 @@
 /** What `paceline/io` exports: the released names, and those that docs/reference/library.md describes. */
 
 export { type AiResults, type AiWork, createEngine, type EngineOptions } from './deprecated.ts'
-export type { PaceSpec } from './kinds/accelerators/data.ts'
-export type { CheckpointSpec } from './kinds/checkpoint/data.ts'
 export { describeJobs, jobGroups, jobNames, jobWrites } from './kinds/fio/groups.ts'
 export { isJobFile, jobVariables } from './kinds/fio/job-file.ts'
-export type { KvCacheSpec } from './kinds/kv-cache/data.ts'
 export { isKvTrace } from './kinds/kv-cache/trace.ts'
 export { allowPlan, resolveContainment } from './shared/containment.ts'
 export { IO_ERROR_CODES, IoError, type IoErrorCode } from './shared/errors.ts'
+export type { PaceSpec } from './shared/kinds/accelerators.ts'
+export type { CheckpointSpec } from './shared/kinds/checkpoint.ts'
+export type { KvCacheSpec } from './shared/kinds/kv-cache.ts'
 export { QUIET_AFTER_START_MS } from './shared/limits.ts'
 export { cacheNote, meanBytes, treeFiles } from './shared/objects/amounts.ts'
 export { patternsOf } from './shared/objects/glob.ts'

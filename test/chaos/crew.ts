@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { parsePlan } from '../../src/cli/plan/mod.ts'
+import { parsePlan } from '../../src/plan/mod.ts'
 import { Cluster, type Ended, type LoggedEvent, type Program, type Runtime } from '../e2e/cluster.ts'
 import { type Host, HostNetwork } from '../hosts/netns.ts'
 import { type Client, type Cut, type Evidence, isFinal, type Peer, readFolders, type Trouble } from './evidence.ts'

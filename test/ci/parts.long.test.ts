@@ -46,7 +46,7 @@ describe('suites', () => {
 
   it('are in the gate if its list names them, or if they guard released interfaces', () => {
     const named = Object.values(GATE_SUITES).flatMap((names) => names.map((name) => `test/${name}.test.ts`))
-    const guards = filesLike('test/{released,cli/results/folder}/**/*.test.ts')
+    const guards = filesLike('test/{released,results/folder}/**/*.test.ts')
     const inGate = filesOf(gate)
     expect([...named, ...guards].filter((file) => !inGate.includes(file))).toEqual([])
   })

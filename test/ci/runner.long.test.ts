@@ -113,11 +113,11 @@ it('a suite also fails at its import, in a hook, by a crash, and by any kind of 
 
 it('a test may be left out by the list, by a filter, or outside CI', async () => {
   const tests = {
-    'cli/plan/field-plans': `${GOOD}\nit.skipIf(true)('plans of sai3-bench', () => {})\nit('slow', { tags: ['soak'] }, () => {})`,
+    'plan/field-plans': `${GOOD}\nit.skipIf(true)('plans of sai3-bench', () => {})\nit('slow', { tags: ['soak'] }, () => {})`,
     other: `${GOOD}\nit.skipIf(true)('unlisted', () => {})`,
   }
   const folder = projectWith(tests, [
-    job('listed', suites("test/cli --tags-filter '!soak'")),
+    job('listed', suites("test/plan --tags-filter '!soak'")),
     job('by tag', suites('--tags-filter soak')),
     job('by name', suites('test/other -t good')),
     job('outside CI', { command: 'CI= npm run test:all -- test/other', hasSuites: true }),

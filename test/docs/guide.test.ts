@@ -1,7 +1,7 @@
 /** The plans of the README and the guide are valid, and readers find things by their own words. */
 
 import { expect, it } from 'vitest'
-import { parsePlan } from '../../src/cli/plan/mod.ts'
+import { parsePlan } from '../../src/plan/mod.ts'
 import { guide, read } from './pages.ts'
 
 it.each(['README.md', ...guide])('the plans of %s are valid', (page) => {

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { parsePlan } from '../../src/cli/plan/mod.ts'
+import { parsePlan } from '../../src/plan/mod.ts'
 import { root } from './pages.ts'
 import { savedPlan } from './readme.ts'
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { openResults } from '../../src/cli/mod.ts'
-import { madeUpRun } from '../cli/samples.ts'
+import { madeUpRun } from '../results/samples.ts'
 
 const page = await readFile(path.resolve(import.meta.dirname ?? 'test/docs', '../../docs/reference/results.md'), 'utf8')
 

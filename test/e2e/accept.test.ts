@@ -13,8 +13,8 @@ import {
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { REQUIREMENTS } from '../../src/cli/arguments/record-commands.ts'
-import { planInFolder } from '../../src/cli/plan/mod.ts'
-import { type AcceptanceRecord, hasRows } from '../../src/cli/report/mod.ts'
+import { planInFolder } from '../../src/plan/mod.ts'
+import { type AcceptanceRecord, hasRows } from '../../src/report/mod.ts'
 import { Cluster, type Program } from './cluster.ts'
 
 const textOf = (file: string): string => readFileSync(path.join(REQUIREMENTS, file), 'utf8')

@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { expect, it } from 'vitest'
-import { readSummary } from '../../src/cli/results/mod.ts'
-import { planOf } from '../cli/agents.ts'
+import { readSummary } from '../../src/results/mod.ts'
 import { startScript } from '../io/stores/s3-servers.ts'
+import { planOf } from '../plan/agents.ts'
 import { Cluster } from './cluster.ts'
 
 const NAMES = ['a', 'b', 'c']

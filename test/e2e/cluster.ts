@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { type LogEvent, logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
+import { type LogEvent, logEventSchema, logLineFields } from '../../src/agent/events.ts'
 import { running } from './running.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))

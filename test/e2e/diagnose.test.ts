@@ -4,8 +4,8 @@ import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { causeOf } from '../../src/cli/model/mod.ts'
-import { overviewOf } from '../../src/cli/report/mod.ts'
+import { causeOf } from '../../src/model/mod.ts'
+import { overviewOf } from '../../src/report/mod.ts'
 import { Cluster } from './cluster.ts'
 
 const SMALL = '--agents 2 --time 1s --block-size 64KiB --concurrency 1'.split(' ')

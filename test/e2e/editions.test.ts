@@ -6,7 +6,7 @@ import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
 import { now, Service } from '../../bench/calibration/storage/service.ts'
-import { type RunSummary, readResults, readSummary } from '../../src/cli/results/mod.ts'
+import { type RunSummary, readResults, readSummary } from '../../src/results/mod.ts'
 import { Cluster, hasDeno, type Program, type Runtime } from './cluster.ts'
 
 const WAIT = { timeout: 170_000, interval: 50 }

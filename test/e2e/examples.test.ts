@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { parsePlan } from '../../src/cli/plan/mod.ts'
-import { type RunSummary, readSummary } from '../../src/cli/results/mod.ts'
+import { parsePlan } from '../../src/plan/mod.ts'
+import { type RunSummary, readSummary } from '../../src/results/mod.ts'
 import { Cluster } from './cluster.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')

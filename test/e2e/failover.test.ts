@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { RunSummary } from '../../src/cli/results/mod.ts'
+import type { RunSummary } from '../../src/results/mod.ts'
 import { Cluster, type Program } from './cluster.ts'
 import { folderInMemory, untilCaughtUp, untilHeard } from './integrity.ts'
 import { type Lies, LyingS3 } from './lying-s3.ts'

@@ -7,7 +7,7 @@ import { request } from 'node:http'
 import { connect } from 'node:net'
 import path from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
-import { families } from '../../src/cli/live/mod.ts'
+import { families } from '../../src/agent/live/mod.ts'
 import { Cluster, hasDeno, type Runtime } from './cluster.ts'
 import { HELD, heldPlan, hold, letGo, untilWaiting } from './plans.ts'
 

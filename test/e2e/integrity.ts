@@ -5,11 +5,11 @@ import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readHeard } from '../../src/cli/results/mod.ts'
-import type { Ledger } from '../../src/io/kinds/integrity/data.ts'
 import { folderOf } from '../../src/io/kinds/integrity/ledger.ts'
 import { isOvertaken } from '../../src/io/kinds/integrity/overtaken.ts'
 import { ledgerTopic } from '../../src/io/mod.ts'
+import type { Ledger } from '../../src/io/shared/kinds/integrity.ts'
+import { readHeard } from '../../src/results/mod.ts'
 import type { Cluster } from './cluster.ts'
 
 /** On a disk that other suites write to, one fsync may take seconds. An agent rightly calls that a pause. */

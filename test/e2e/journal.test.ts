@@ -3,7 +3,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { rebuildResults } from '../../src/cli/results/mod.ts'
+import { rebuildResults } from '../../src/results/mod.ts'
 import { Cluster } from './cluster.ts'
 
 const PLAN = `target: null:///x/

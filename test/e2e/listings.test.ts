@@ -22,7 +22,7 @@ it('shows and judges the names, warns of empty listings, and calls those of an o
     spawnSync(process.execPath, [launcher, ...args], { cwd: folder, encoding: 'utf8' }).stdout
   mkdirSync(`${folder}/data/empty`, { recursive: true })
   writeFileSync(`${folder}/plan.yaml`, planIn(folder))
-  cpSync(new URL('../cli/formats/1/quickstart', import.meta.url), `${folder}/old`, { recursive: true })
+  cpSync(new URL('../released/formats/1/quickstart', import.meta.url), `${folder}/old`, { recursive: true })
 
   const output = paceline('run', 'plan.yaml', '--agents', '1')
   expect(output).toContain('names/s, 30 per listing')

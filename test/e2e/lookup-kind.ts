@@ -1,7 +1,7 @@
 /** The sources of a made-up kind of stage. `lookup` measures how long it takes to look up a path, and counts the misses. */
 
 export const files: Readonly<Record<string, string>> = {
-  'src/cli/kinds/lookup/stage.ts': `
+  'src/plan/kinds/lookup/stage.ts': `
 import type { Works } from '../../../io/mod.ts'
 import { count, text } from '../../language/schema-values.ts'
 import { expectOf, repeat } from '../keys.ts'
@@ -16,10 +16,10 @@ export const lookup = stageKind({
   effects: () => ({}),
 })`,
 
-  'src/cli/kinds/lookup/findings.ts': `
+  'src/model/kinds/lookup/findings.ts': `
 import { z } from 'zod'
-import { causeMakerOf, type Findings, type ValuesIn, whole } from '../../model/findings.ts'
-import { sum } from '../../shared/numbers.ts'
+import { causeMakerOf, type Findings, type ValuesIn, whole } from '../../findings.ts'
+import { sum } from '../../../shared/numbers.ts'
 
 const fields = { lookup: z.object({ misses: z.number() }).optional().describe('lookups that found nothing') }
 const causes = { LOOKUPS_MISSED: { severity: 'warning', text: '{count:lookup} found nothing' } } as const
@@ -45,8 +45,8 @@ export const lookup = {
   causesOfIteration: ({ lookup }) => (lookup?.misses ? [causeOf('LOOKUPS_MISSED', { count: lookup.misses })] : []),
 } as const satisfies Findings<ValuesIn<typeof fields>>`,
 
-  'src/io/kinds/lookup/data.ts': `
-import { count } from '../../shared/results/result-values.ts'
+  'src/io/shared/kinds/lookup.ts': `
+import { count } from '../results/result-values.ts'
 
 export interface LookupWork {
   readonly type: 'lookup'
@@ -64,7 +64,7 @@ import type { Runner } from '../../engine/plan/runtime.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
-import type { LookupWork } from './data.ts'
+import type { LookupWork } from '../../shared/kinds/lookup.ts'
 
 export const lookup: Runner<LookupWork> = {
   losses: () => [],
@@ -93,16 +93,16 @@ interface TableEdit {
 }
 
 export const tables: Readonly<Record<string, TableEdit>> = {
-  'src/cli/kinds/table.ts': {
+  'src/plan/kinds/table.ts': {
     imports: "import { lookup } from './lookup/stage.ts'",
     rows: [[/^const table = \{/m, 'lookup,']],
   },
-  'src/cli/kinds/findings.ts': {
+  'src/model/kinds/table.ts': {
     imports: "import { lookup } from './lookup/findings.ts'",
     rows: [[/^const table = \[/m, 'lookup,']],
   },
-  'src/io/kinds/data.ts': {
-    imports: "import { type LookupWork, lookupCauses, lookupResult } from './lookup/data.ts'",
+  'src/io/shared/kinds/table.ts': {
+    imports: "import { type LookupWork, lookupCauses, lookupResult } from './lookup.ts'",
     rows: [
       [/interface KindWorks \{/, 'lookup: LookupWork;'],
       [/KIND_RESULTS = \{/, '...lookupResult,'],

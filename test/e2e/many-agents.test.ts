@@ -2,16 +2,16 @@
 
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type AgentView, newPlanView, type PlanView } from '../../src/cli/control/progress.ts'
-import { planNow } from '../../src/cli/live/live-report.ts'
-import { StageSamples } from '../../src/cli/live/live-samples.ts'
+import { type AgentView, newPlanView, type PlanView } from '../../src/agent/control/progress.ts'
+import { planNow } from '../../src/agent/live/live-report.ts'
+import { StageSamples } from '../../src/agent/live/live-samples.ts'
 import { ResultsSoFar } from '../../src/cli/mod.ts'
-import { type RunNow, renderPage, renderTable, reportOf, reportPage } from '../../src/cli/report/mod.ts'
-import type { ResultFolder } from '../../src/cli/results/mod.ts'
 import { renderBlock } from '../../src/cli/terminal/live-lines.ts'
 import { plainChanges, plainStart, plainStatus } from '../../src/cli/terminal/plain-lines.ts'
-import { resultOfLoads } from '../cli/loads.ts'
-import { madeUpRun, type StageSketch } from '../cli/samples.ts'
+import { type RunNow, renderPage, renderTable, reportOf, reportPage } from '../../src/report/mod.ts'
+import type { ResultFolder } from '../../src/results/mod.ts'
+import { resultOfLoads } from '../results/loads.ts'
+import { madeUpRun, type StageSketch } from '../results/samples.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 const NAMES = Array.from({ length: 200 }, (_, at) => `host-${at + 1}`)

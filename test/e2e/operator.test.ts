@@ -6,7 +6,7 @@ import { realpath, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { readSummary } from '../../src/cli/results/mod.ts'
+import { readSummary } from '../../src/results/mod.ts'
 import { Cluster, type Program } from './cluster.ts'
 import { HELD, heldPlan, hold, letGo, untilWaiting } from './plans.ts'
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { readSummary, type StageSummary } from '../../src/cli/results/mod.ts'
+import { readSummary, type StageSummary } from '../../src/results/mod.ts'
 import { Cluster, hasDeno } from './cluster.ts'
 
 const PLAN =

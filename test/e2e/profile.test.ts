@@ -16,7 +16,7 @@ import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage
 import { Service } from '../../bench/calibration/storage/service.ts'
 import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { describePlan, parsePlan } from '../../src/cli/plan/mod.ts'
+import { describePlan, parsePlan } from '../../src/plan/mod.ts'
 import { hasProgram, hideClouds, startLog, startMinio } from '../io/stores/store-servers.ts'
 import { Cluster, hasDeno, type PeerOptions } from './cluster.ts'
 

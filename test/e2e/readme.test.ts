@@ -3,7 +3,7 @@
 import { globSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { readSummary } from '../../src/cli/results/mod.ts'
+import { readSummary } from '../../src/results/mod.ts'
 import { root } from '../docs/pages.ts'
 import { readmeDemoLines, readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
 import { Cluster, Program } from './cluster.ts'

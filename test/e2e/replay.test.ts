@@ -3,7 +3,7 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { type RunSummary, readSummary } from '../../src/cli/results/mod.ts'
+import { type RunSummary, readSummary } from '../../src/results/mod.ts'
 import { Cluster, hasDeno } from './cluster.ts'
 
 const countsOf = ({ stages }: RunSummary) => {

@@ -7,7 +7,7 @@ import path from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
 import { startFauxqs } from 'fauxqs'
 import { afterAll, describe, expect, it } from 'vitest'
-import { renderTable } from '../../src/cli/report/mod.ts'
+import { renderTable } from '../../src/report/mod.ts'
 import { hasDeno, launcher } from './cluster.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')

@@ -1,7 +1,7 @@
 /** Rounds of a stage on several peers: all end them together, although the leader dies in the first one. */
 
 import { expect, it } from 'vitest'
-import { readSummary } from '../../src/cli/results/mod.ts'
+import { readSummary } from '../../src/results/mod.ts'
 import { Cluster } from './cluster.ts'
 
 /** Any three rounds are steady, and no storage does as many operations as it expects. */

@@ -6,9 +6,9 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { compareMany, type MeasuredRun, reportPage, writeComparison } from '../../src/cli/report/mod.ts'
-import { stagedRun } from '../cli/made-up-reports.ts'
-import { generatedRun, loggedRun, SWEEP } from '../cli/report/compare/generated.ts'
+import { compareMany, type MeasuredRun, reportPage, writeComparison } from '../../src/report/mod.ts'
+import { generatedRun, loggedRun, SWEEP } from '../report/compare/generated.ts'
+import { stagedRun } from '../report/made-up-reports.ts'
 import { expectFitAndAccessible, expectPictures, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 const HOSTILE = ['</script><script>alert(1)</script>', `"a" 'b' &amp;`, 'x'.repeat(200), 'שרת חדש \u202e1']

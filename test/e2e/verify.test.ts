@@ -6,8 +6,8 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { readHeard } from '../../src/cli/results/mod.ts'
 import { type Ledger, ledgerTopic } from '../../src/io/mod.ts'
+import { readHeard } from '../../src/results/mod.ts'
 import { tempFolder } from '../io/helpers.ts'
 import { Cluster } from './cluster.ts'
 import { LyingS3 } from './lying-s3.ts'
@@ -115,7 +115,7 @@ describe('the folder and the objects of release fee0bd6', () => {
   })
 
   it('are not mixed with a folder of another run', async () => {
-    const other = fileURLToPath(new URL('../cli/formats/4/checks', import.meta.url))
+    const other = fileURLToPath(new URL('../released/formats/4/checks', import.meta.url))
     expect(await verify(path.join(sample, 'run'), other)).toMatchObject({ code: 2, error: { code: 'USAGE' } })
   })
 

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import type { RunSummary } from '../../src/cli/results/mod.ts'
+import type { RunSummary } from '../../src/results/mod.ts'
 import { isRoot, mountSmall, startDisk, tempFolder } from '../io/helpers.ts'
 import { launcher } from './cluster.ts'
 

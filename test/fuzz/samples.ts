@@ -5,8 +5,8 @@ import path from 'node:path'
 import { deflateSync } from 'node:zlib'
 import { encodeResult, type StageResult } from '../../src/io/mod.ts'
 import { generateSecret } from '../../src/mesh/mod.ts'
-import { statsOf } from '../cli/samples.ts'
 import { hello, messages } from '../mesh/samples.ts'
+import { statsOf } from '../results/samples.ts'
 
 export { messages }
 

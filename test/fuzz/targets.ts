@@ -1,15 +1,15 @@
 /** Every decoder of outside data. It must refuse bad input with its own error, and write accepted input back unchanged. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { parseNodeDocument, parseRequest } from '../../src/cli/control/client-protocol.ts'
-import { agentProgressSchema } from '../../src/cli/control/feed.ts'
-import { PlanError, parsePlan } from '../../src/cli/plan/mod.ts'
+import { parseNodeDocument, parseRequest } from '../../src/agent/control/client-protocol.ts'
+import { agentProgressSchema } from '../../src/agent/control/feed.ts'
 import { decodeResult, encodeResult, IoError } from '../../src/io/mod.ts'
 import { parseEntry } from '../../src/mesh/discovery/rendezvous.ts'
 import { decodeBody, encodeFrame, FrameReader, headerBytes } from '../../src/mesh/messages/frames.ts'
 import { type Checked, checkGossip, checkHello, checkIntroduction, checkMessage } from '../../src/mesh/messages/wire.ts'
 import { MeshError } from '../../src/mesh/mod.ts'
 import { normalizeSecret } from '../../src/mesh/transport/secret.ts'
+import { PlanError, parsePlan } from '../../src/plan/mod.ts'
 import { cut, parse, randomAnswer } from '../io/stores/http/answers.ts'
 import type { Prng } from '../sim/prng.ts'
 import { mutateBytes, mutateDocument, mutateText } from './mutate.ts'

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { sum } from '../../src/cli/shared/numbers.ts'
+import { sum } from '../../src/shared/numbers.ts'
 import { launcher } from '../e2e/cluster.ts'
 import { linesOnOneSet } from '../lines/data-set.ts'
 import { expectScaling, SCALING_WORDS } from '../lines/scaling.ts'

@@ -1,7 +1,7 @@
 /** Different lines that share one data set. */
 
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { sum } from '../../src/cli/shared/numbers.ts'
+import { sum } from '../../src/shared/numbers.ts'
 
 const TIMED = '--duration 300ms --io-rate 100'
 

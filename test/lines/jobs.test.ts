@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { type Plan, parsePlan, withAgents } from '../../src/cli/plan/mod.ts'
+import { type Plan, parsePlan, withAgents } from '../../src/plan/mod.ts'
 import { planOf, workingLine } from './translate.ts'
 
 /** "4/32" for each workload with 4 jobs and 32 lanes. */

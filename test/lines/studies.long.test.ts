@@ -1,7 +1,7 @@
 /** A shell loop under one label, a list, and any split between the two are the same study. */
 
 import { expect, it } from 'vitest'
-import { compareMany, judge, measurementsInCsv, verdictOfJudgement } from '../../src/cli/report/mod.ts'
+import { compareMany, judge, measurementsInCsv, verdictOfJudgement } from '../../src/report/mod.ts'
 import { Prng } from '../sim/prng.ts'
 import { BY_DEPTH, runOfLine, type Speed } from './studies.ts'
 

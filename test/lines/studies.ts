@@ -1,13 +1,13 @@
 /** Made-up runs of real lines. Each figure follows from the load, so equal loads have equal figures however they were run. */
 
-import type { Load, RunSummary } from '../../src/cli/model/mod.ts'
-import { comparedKeysOf } from '../../src/cli/plan/compared-keys.ts'
-import { describedOutline } from '../../src/cli/plan/mod.ts'
-import { type MeasuredRun, measuredRun } from '../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../src/cli/results/mod.ts'
-import { parseSize } from '../../src/cli/shared/quantities.ts'
 import { plainResult } from '../../src/io/mod.ts'
-import { madeUpRun, statsOf, type Work } from '../cli/samples.ts'
+import type { Load, RunSummary } from '../../src/model/mod.ts'
+import { comparedKeysOf } from '../../src/plan/compared-keys.ts'
+import { describedOutline } from '../../src/plan/mod.ts'
+import { type MeasuredRun, measuredRun } from '../../src/report/mod.ts'
+import { ResultsSoFar } from '../../src/results/mod.ts'
+import { parseSize } from '../../src/shared/quantities.ts'
+import { madeUpRun, statsOf, type Work } from '../results/samples.ts'
 import { planOf } from './translate.ts'
 
 /** Operations per second of one agent. */

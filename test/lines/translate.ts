@@ -6,7 +6,7 @@ import type { Line } from '../../src/cli/commands/load/line.ts'
 import { checkLine, type Room } from '../../src/cli/commands/load/refusals.ts'
 import { chooseTargets, siteOf } from '../../src/cli/commands/load/site.ts'
 import { stagesOfLine } from '../../src/cli/commands/load/translate.ts'
-import { localPeerNames, type Plan, withAgents } from '../../src/cli/plan/mod.ts'
+import { localPeerNames, type Plan, withAgents } from '../../src/plan/mod.ts'
 import { pacelineArguments } from '../docs/pages.ts'
 
 /** `text`: all after "paceline load". */

@@ -6,9 +6,9 @@ import { expect, it } from 'vitest'
 import { openResults, parsePlan } from '../../src/cli/mod.ts'
 import type { Ledger } from '../../src/io/mod.ts'
 import { createEngine, now } from '../../src/io/public.ts'
-import { madeUpRun } from '../cli/samples.ts'
 import { allowing, context, tempFolder } from '../io/helpers.ts'
 import { ledgerOf } from '../io/kinds/integrity/sample-ledger.ts'
+import { madeUpRun } from '../results/samples.ts'
 
 it('an engine sends and hears ledgers through the option', async () => {
   const folder = tempFolder()

@@ -8,7 +8,7 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { PlanRecord, parsePlan, ResultsSoFar, toPlanSpec } from '../../src/cli/mod.ts'
 import { meshLimits } from '../../src/mesh/public.ts'
-import { madeUpRun } from '../cli/samples.ts'
+import { madeUpRun } from '../results/samples.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/released', '../..')
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8')

@@ -1,10 +1,10 @@
 /** Everything that worked with the released version still works. */
 
 import { describe, expect, it } from 'vitest'
-import { logEventSchema, logLineFields } from '../../src/cli/agent/events.ts'
+import { logEventSchema, logLineFields } from '../../src/agent/events.ts'
 import { COMMANDS, type FlagSpec } from '../../src/cli/arguments/command-table.ts'
-import { planSchema } from '../../src/cli/plan/mod.ts'
-import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../src/cli/shared/exit-codes.ts'
+import { planSchema } from '../../src/plan/mod.ts'
+import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../src/shared/exit-codes.ts'
 import { commands, events, exitCodes, flagVariables, lineFields, planKeys } from './interface.ts'
 
 it('exit codes are unchanged', () => {

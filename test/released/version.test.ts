@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { ownVersion } from '../../src/cli/shared/version.ts'
 import { statsOf } from '../../src/io/kinds/fio/figures.ts'
 import { summarize } from '../../src/io/mod.ts'
 import { wireVersion } from '../../src/mesh/messages/wire.ts'
+import { ownVersion } from '../../src/shared/version.ts'
 
 const FIGURES = { opsPerSecond: 50, mibPerSecond: 50, meanUs: 1990, p50Us: 1000, p99Us: 1000, maxUs: 100_000 }
 

@@ -28,7 +28,7 @@ if (chosen.length === 0) throw new Error(`--only: no bug has "${values.only}" in
 
 let found = 0
 for (const mutation of chosen) {
-  const parts = ['src', 'test/sim', 'test/verdicts', 'test/cli/samples.ts', 'test/barrier/plans.ts']
+  const parts = ['src', 'test/sim', 'test/verdicts', 'test/results/samples.ts', 'test/barrier/plans.ts']
   const line = await inCopy(parts, mutated(mutation, 'src'), (folder) => hunt(mutation, folder))
   if (line !== null) found++
   process.stdout.write(line === null ? `NOT FOUND  ${mutation.name}\n` : `found      ${mutation.name}\n  ${line}\n`)

@@ -3,8 +3,8 @@
  * Where the rules leave room, or too few requests met a fault, it allows a range.
  */
 
-import type { RunSummary } from '../../src/cli/model/mod.ts'
-import type { AcceptanceRecord } from '../../src/cli/report/mod.ts'
+import type { RunSummary } from '../../src/model/mod.ts'
+import type { AcceptanceRecord } from '../../src/report/mod.ts'
 import { type Fault, type History, isMeasured, type Run } from './history.ts'
 import { truthAfterKills } from './kills.ts'
 import { lengthOf } from './lengths.ts'

@@ -2,7 +2,7 @@
 
 import { parseEnv } from 'node:util'
 import { readText } from '../../io/mod.ts'
-import { inputError } from '../shared/errors.ts'
+import { inputError } from '../../shared/errors.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>
 

@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import { kindOf, localPath, SCHEMES, shortUri } from '../../io/mod.ts'
 import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
-import { plainName } from '../shared/names.ts'
-import { parseDuration, parseSize } from '../shared/quantities.ts'
+import { plainName } from '../../shared/names.ts'
+import { parseDuration, parseSize } from '../../shared/quantities.ts'
 
 export interface About {
   /** Placeholder of the value, which also says what shells complete; null for a switch. */

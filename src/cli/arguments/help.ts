@@ -1,6 +1,6 @@
 /** Help texts, made from the table of commands. Pure. */
 
-import { wrap } from '../shared/wrap.ts'
+import { wrap } from '../../shared/wrap.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec } from './command-table.ts'
 import { flagGroupsOf } from './flag-groups.ts'
 import { type Example, GUIDES } from './guides.ts'

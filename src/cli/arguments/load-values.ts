@@ -2,10 +2,10 @@
 
 import { z } from 'zod'
 import { DEPTH_MAX, OPS, type OpName } from '../../io/mod.ts'
-import { expandEndpoints } from '../language/endpoints.ts'
-import { wordsOfList } from '../language/ranges.ts'
-import { nearestWord } from '../shared/nearest.ts'
-import { binarySpelling, parseByteRate, parseCount, parseSize, within } from '../shared/quantities.ts'
+import { expandEndpoints } from '../../plan/language/endpoints.ts'
+import { wordsOfList } from '../../plan/language/ranges.ts'
+import { nearestWord } from '../../shared/nearest.ts'
+import { binarySpelling, parseByteRate, parseCount, parseSize, within } from '../../shared/quantities.ts'
 import { AGENTS_MAX } from './common-flags.ts'
 import { path, url } from './flags.ts'
 

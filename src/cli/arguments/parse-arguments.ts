@@ -1,10 +1,10 @@
 /** argv -> command. Pure: reads no file, looks at no network. */
 
 import { parseArgs } from 'node:util'
-import { type PacelineError, usageError } from '../shared/errors.ts'
-import { formatCount } from '../shared/format.ts'
-import { nearestWord } from '../shared/nearest.ts'
-import { binarySpelling, parseSize } from '../shared/quantities.ts'
+import { type PacelineError, usageError } from '../../shared/errors.ts'
+import { formatCount } from '../../shared/format.ts'
+import { nearestWord } from '../../shared/nearest.ts'
+import { binarySpelling, parseSize } from '../../shared/quantities.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
 import { flagName } from './flags.ts'
 import { adviceOnOtherFlag } from './load-command.ts'

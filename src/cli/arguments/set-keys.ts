@@ -1,7 +1,7 @@
 /** The keys of `--set` that the command line knows without loading the schema of plans. A test compares them with it. Pure. */
 
-import { setFlag } from '../language/set-flag.ts'
-import { nearestWord } from '../shared/nearest.ts'
+import { setFlag } from '../../plan/language/set-flag.ts'
+import { nearestWord } from '../../shared/nearest.ts'
 import type { CommandSpec } from './command-table.ts'
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/)

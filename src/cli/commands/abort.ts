@@ -3,20 +3,20 @@
  * one that is waiting for agents.
  */
 
+import { type AskedMesh, askPeers, type PeerRow } from '../../agent/control/ask-peers.ts'
+import type { NodeDocument } from '../../agent/control/client-protocol.ts'
+import { isDecided } from '../../agent/control/follow.ts'
+import { FollowedPeers } from '../../agent/control/followed-peers.ts'
+import { AgentStopper, describeStop, hasStoppedAlone } from '../../agent/control/stop-agents.ts'
 import type { Mesh } from '../../mesh/mod.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { PacelineError, withLines } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { printable } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { type AskedMesh, askPeers, type PeerRow } from '../control/ask-peers.ts'
-import type { NodeDocument } from '../control/client-protocol.ts'
-import { isDecided } from '../control/follow.ts'
-import { FollowedPeers } from '../control/followed-peers.ts'
-import { AgentStopper, describeStop, hasStoppedAlone } from '../control/stop-agents.ts'
 import type { PeerFolder } from '../launch/remote/remote-peer.ts'
 import { loadRun, openRuns } from '../launch/remote/run-state.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
-import { atMost } from '../shared/at-most.ts'
-import { PacelineError, withLines } from '../shared/errors.ts'
-import { describeFailure } from '../shared/failure.ts'
-import { printable } from '../shared/width.ts'
 import { printJson } from '../terminal/json.ts'
 
 /** The members agree on an abort, or stop by themselves, in far less than this. */

@@ -1,10 +1,10 @@
 /** `paceline check`: tests the promises of a folder or a bucket with a generated plan, in a new subfolder that it always removes. */
 
 import { isRemote } from '../../io/mod.ts'
+import { planOfCheck, promiseFault, timeOfCheck } from '../../plan/kinds/mod.ts'
+import { usageError } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { planOfCheck, promiseFault, timeOfCheck } from '../kinds/mod.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { usageError } from '../shared/errors.ts'
 import { waysOf } from './own-target.ts'
 
 export async function checkTarget(given: Options<'check'>): Promise<number> {

@@ -2,8 +2,8 @@
 
 import { stringify } from 'yaml'
 import { isRemote } from '../../io/mod.ts'
-import { DIAGNOSIS, LOADS, type LoadName, type Pass, stageOfPass } from '../model/mod.ts'
-import { durationText, sizeText } from '../shared/quantities.ts'
+import { DIAGNOSIS, LOADS, type LoadName, type Pass, stageOfPass } from '../../model/mod.ts'
+import { durationText, sizeText } from '../../shared/quantities.ts'
 
 export interface DiagnosisSettings {
   /** The new folder, through each endpoint. */

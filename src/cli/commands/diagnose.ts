@@ -1,10 +1,10 @@
 /** `paceline diagnose`: finds what limits a storage with a generated plan, in a new subfolder that it always removes. */
 
 import { isRemote } from '../../io/mod.ts'
+import { formatBytes, formatSeconds, withoutZeros } from '../../shared/format.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import type { SessionEnd } from '../session/session.ts'
-import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
 import { LARGE, ONE_STORAGE, PUT_BYTES_MAX, planOfDiagnosis } from './diagnose-plan.ts'
 import { badTarget, waysOf } from './own-target.ts'
 

@@ -1,10 +1,10 @@
 /** argv -> command -> exit code. Prints expected errors without a stack. */
 
+import { PlanError, type PlanProblem } from '../../plan/language/errors.ts'
+import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
+import { describeFailure } from '../../shared/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, noteOnBlockSize, parseCommandLine } from '../arguments/parse-arguments.ts'
-import { PlanError, type PlanProblem } from '../language/errors.ts'
-import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
-import { describeFailure } from '../shared/failure.ts'
 import { printJson } from '../terminal/json.ts'
 import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 
@@ -53,7 +53,7 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
       return 0
     }
     case 'version': {
-      const { describeVersion } = await import('../shared/version.ts')
+      const { describeVersion } = await import('../../shared/version.ts')
       process.stdout.write(`${describeVersion()}\n`)
       return 0
     }

@@ -2,8 +2,8 @@
 
 import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
-import { inputError } from '../shared/errors.ts'
-import { describeFailure } from '../shared/failure.ts'
+import { inputError } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
 
 const KEY_BYTES = 32
 

@@ -1,31 +1,31 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
 import { hostname } from 'node:os'
+import { type Agent, startAgent, warn } from '../../agent/agent.ts'
+import { PlanFeed } from '../../agent/control/feed.ts'
+import { isDecided } from '../../agent/control/follow.ts'
+import { peerStatus, serveClients } from '../../agent/control/serve-clients.ts'
+import { CutOffMark } from '../../agent/editions/cut-off-mark.ts'
+import type { HttpServer, openPages } from '../../agent/live/mod.ts'
+import { createLog } from '../../agent/log.ts'
+import { meshLog } from '../../agent/mesh-log.ts'
+import { Observers } from '../../agent/observer.ts'
+import { spareMemory } from '../../agent/spare-memory.ts'
+import { startTracing } from '../../agent/tracing/mod.ts'
 import { type CommandNews, type Containment, resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
-import { type Agent, startAgent, warn } from '../agent/agent.ts'
-import { CutOffMark } from '../agent/editions/cut-off-mark.ts'
-import { createLog } from '../agent/log.ts'
-import { meshLog } from '../agent/mesh-log.ts'
-import { Observers } from '../agent/observer.ts'
-import { spareMemory } from '../agent/spare-memory.ts'
-import { startTracing } from '../agent/tracing/mod.ts'
+import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../shared/exit-codes.ts'
+import { wantsColor } from '../../shared/paint.ts'
+import { listenToParent, NO_PARENT, type Parent } from '../../shared/parent.ts'
+import { ownVersion } from '../../shared/version.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../arguments/env-file.ts'
-import { PlanFeed } from '../control/feed.ts'
-import { isDecided } from '../control/follow.ts'
-import { peerStatus, serveClients } from '../control/serve-clients.ts'
-import type { HttpServer, openPages } from '../live/mod.ts'
 import { killAtBarrier } from '../session/kill.ts'
 import { readSecret, rendezvousDir } from '../session/mesh-options.ts'
 import { checkAllowed, checkOut } from '../session/mounts.ts'
 import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
 import { type StopSignals, watchSignals } from '../session/signals.ts'
-import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../shared/exit-codes.ts'
-import { wantsColor } from '../shared/paint.ts'
-import { listenToParent, NO_PARENT, type Parent } from '../shared/parent.ts'
-import { ownVersion } from '../shared/version.ts'
 
 /** With --once: time for clients to receive the end of the plan and the last results before the node exits. */
 const DRAIN_MS = 2000
@@ -100,7 +100,7 @@ interface Look {
 async function startLook({ http, httpTokenFile }: Options<'node'>): Promise<Look | null> {
   const at = splitHostPort(http ?? '')
   if (at === null) return null
-  const { startHttp, openPages } = await import('../live/mod.ts')
+  const { startHttp, openPages } = await import('../../agent/live/mod.ts')
   const server = await startHttp({ ...at, tokenFile: httpTokenFile })
   const { url, madeUpToken } = server
   if (madeUpToken !== null) process.stderr.write(`the live view is at ${url}/?token=${madeUpToken}\n`)

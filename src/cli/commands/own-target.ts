@@ -14,6 +14,8 @@ import {
   resolveContainment,
   uriFault,
 } from '../../io/mod.ts'
+import { inputError, type PacelineError } from '../../shared/errors.ts'
+import { sizeText } from '../../shared/quantities.ts'
 import { type Options, run } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
@@ -21,8 +23,6 @@ import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { newRunId } from '../launch/own-folder.ts'
 import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
-import { inputError, type PacelineError } from '../shared/errors.ts'
-import { sizeText } from '../shared/quantities.ts'
 
 export interface Ways {
   /** The run that works in them. */

@@ -2,14 +2,14 @@
 
 import path from 'node:path'
 import { isFull } from '../../io/mod.ts'
+import { formatBytes, withoutZeros } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import { sizeText } from '../../shared/quantities.ts'
+import { shellWord } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { placeFlags } from '../session/leftovers.ts'
 import type { SessionEnd } from '../session/session.ts'
-import { formatBytes, withoutZeros } from '../shared/format.ts'
-import { sum } from '../shared/numbers.ts'
-import { sizeText } from '../shared/quantities.ts'
-import { shellWord } from '../shared/width.ts'
 
 const MIB = 2 ** 20
 /** The smallest `--size`. */

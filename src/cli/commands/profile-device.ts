@@ -1,9 +1,9 @@
 /** `paceline profile` on a raw device. It only reads, unless `--allow` names that device. */
 
+import { formatBytes, formatSeconds, withoutZeros } from '../../shared/format.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launch } from '../launch/launch.ts'
 import { tellEnd } from '../session/ending.ts'
-import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
 import { say } from '../terminal/say.ts'
 import { adviceOnFill, badTarget, deviceUri, type Target, usableDevice } from './own-target.ts'
 import { loadOf } from './profile-load.ts'

@@ -1,7 +1,7 @@
 /** Which stages a profile has, with their depths and their times. Pure. */
 
+import { sum } from '../../shared/numbers.ts'
 import { PROFILE_STAGES } from '../arguments/planless-commands.ts'
-import { sum } from '../shared/numbers.ts'
 
 export type StageName = (typeof PROFILE_STAGES)[number]
 

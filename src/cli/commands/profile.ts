@@ -1,9 +1,9 @@
 /** `paceline profile`: measures a folder or a bucket with a generated plan, in a new subfolder that it always removes. */
 
+import { formatBytes, formatSeconds, withoutZeros } from '../../shared/format.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { Disk } from '../launch/disk.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { formatBytes, formatSeconds, withoutZeros } from '../shared/format.ts'
 import { say } from '../terminal/say.ts'
 import { badTarget, chooseTarget, writableDisk } from './own-target.ts'
 import { adviceOnProfile, BYTES_MIN, noteOnData, noteOnEarlyEnds } from './profile-advice.ts'

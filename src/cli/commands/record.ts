@@ -3,12 +3,19 @@
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
+import { NO_OUTLINE } from '../../model/mod.ts'
+import {
+  type RecordedRun,
+  recordInJunit,
+  recordInTerminal,
+  recordOf,
+  recordPage,
+  shownRecord,
+} from '../../report/mod.ts'
+import { readInspected, writeWhole } from '../../results/mod.ts'
+import { describeFailure } from '../../shared/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { NO_OUTLINE } from '../model/mod.ts'
-import { type RecordedRun, recordInJunit, recordInTerminal, recordOf, recordPage, shownRecord } from '../report/mod.ts'
-import { readInspected, writeWhole } from '../results/mod.ts'
 import { shortPath } from '../session/ending.ts'
-import { describeFailure } from '../shared/failure.ts'
 import { printableJson, printJson } from '../terminal/json.ts'
 import { lookOf, sayVerdict } from '../terminal/say.ts'
 

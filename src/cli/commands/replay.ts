@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { isKvTrace } from '../../io/mod.ts'
+import { isNamedLikeTrace, planOfLog } from '../../plan/mod.ts'
 import { type Options, run } from '../arguments/command-table.ts'
 import { launch } from '../launch/launch.ts'
-import { isNamedLikeTrace, planOfLog } from '../plan/mod.ts'
 import { checkAnswering } from '../session/mounts.ts'
 
 export async function replayLog(command: Options<'replay'>): Promise<number> {

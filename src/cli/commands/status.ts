@@ -1,15 +1,12 @@
 /** `paceline status`: asks one peer for the list of peers, then each peer for its status. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { askPeers, type PeerRow } from '../../agent/control/ask-peers.ts'
+import type { PeerStatus } from '../../agent/control/client-protocol.ts'
+import { describeLeaderless } from '../../agent/control/leaderless.ts'
+import { describeAwaited } from '../../agent/control/progress.ts'
+import { secondsLeftOf } from '../../agent/control/time-left.ts'
 import { someOf } from '../../barrier/mod.ts'
-import type { Options } from '../arguments/command-table.ts'
-import { askPeers, type PeerRow } from '../control/ask-peers.ts'
-import type { PeerStatus } from '../control/client-protocol.ts'
-import { describeLeaderless } from '../control/leaderless.ts'
-import { describeAwaited } from '../control/progress.ts'
-import { secondsLeftOf } from '../control/time-left.ts'
-import { describeConnections } from '../session/connection-problems.ts'
-import { joinAsClient } from '../session/mesh-options.ts'
 import {
   formatBytes,
   formatCount,
@@ -18,8 +15,11 @@ import {
   plural,
   renderColumns,
   withoutZeros,
-} from '../shared/format.ts'
-import { clip, printableLines } from '../shared/width.ts'
+} from '../../shared/format.ts'
+import { clip, printableLines } from '../../shared/width.ts'
+import type { Options } from '../arguments/command-table.ts'
+import { describeConnections } from '../session/connection-problems.ts'
+import { joinAsClient } from '../session/mesh-options.ts'
 import { printJson } from '../terminal/json.ts'
 import { say } from '../terminal/say.ts'
 

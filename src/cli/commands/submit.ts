@@ -1,9 +1,11 @@
 /** `paceline submit`: submits a plan and follows it to its end, or follows one that was submitted before. */
 
+import { hasOwnCommands } from '../../agent/control/timed-commands.ts'
 import type { Mesh } from '../../mesh/mod.ts'
+import { localPeerNames, type Plan, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../../plan/mod.ts'
+import { usageError } from '../../shared/errors.ts'
+import { ownVersion } from '../../shared/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
-import { hasOwnCommands } from '../control/timed-commands.ts'
-import { localPeerNames, type Plan, readPlanFile, skippedTypes, withAgents, withAnyAgents } from '../plan/mod.ts'
 import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
@@ -13,8 +15,6 @@ import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/f
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
-import { usageError } from '../shared/errors.ts'
-import { ownVersion } from '../shared/version.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
 

@@ -1,8 +1,7 @@
 /** `paceline validate`: checks a plan and shows what it would do. Touches nothing. */
 
+import { ownAbout } from '../../agent/own-about.ts'
 import { native } from '../../io/mod.ts'
-import { ownAbout } from '../agent/own-about.ts'
-import type { Options } from '../arguments/command-table.ts'
 import {
   describePlan,
   localPeerNames,
@@ -10,7 +9,8 @@ import {
   renderPlanDescription,
   skippedTypes,
   withAgents,
-} from '../plan/mod.ts'
+} from '../../plan/mod.ts'
+import type { Options } from '../arguments/command-table.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted } from '../terminal/say.ts'

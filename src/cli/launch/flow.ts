@@ -1,11 +1,11 @@
 /** The one way in which every launcher runs a plan: it starts peers, follows the plan, tells its end and leaves. */
 
 import type { Mesh } from '../../mesh/mod.ts'
+import { exitOf } from '../../model/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
+import { writeReport } from '../../report/mod.ts'
+import { rebuildWithoutKill } from '../../results/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { exitOf } from '../model/mod.ts'
-import type { Plan } from '../plan/mod.ts'
-import { writeReport } from '../report/mod.ts'
-import { rebuildWithoutKill } from '../results/mod.ts'
 import { killedIn } from '../session/kill.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import type { StopSignals } from '../session/signals.ts'

@@ -1,17 +1,17 @@
 /** Starts a plan in the place that the command line and the environment choose. */
 
 import { stat } from 'node:fs/promises'
+import { kinds } from '../../plan/kinds/mod.ts'
+import { type Plan, PlanError, planOfText, readPlanFile, requestSettingsOf, skippedTypes } from '../../plan/mod.ts'
+import type { Origin } from '../../results/mod.ts'
+import { usageError } from '../../shared/errors.ts'
+import { ownVersion } from '../../shared/version.ts'
+import { shellWord } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import { kinds } from '../kinds/mod.ts'
-import { type Plan, PlanError, planOfText, readPlanFile, requestSettingsOf, skippedTypes } from '../plan/mod.ts'
-import type { Origin } from '../results/mod.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
-import { usageError } from '../shared/errors.ts'
-import { ownVersion } from '../shared/version.ts'
-import { shellWord } from '../shared/width.ts'
 import { runWithLauncher } from './launchers.ts'
 import { fittedExample } from './quickstart.ts'
 

@@ -1,12 +1,12 @@
 /** The table of launchers: all ways in which `paceline run` gets peers. */
 
 import { randomBytes } from 'node:crypto'
+import { PacelineError, withLines } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
-import { PacelineError, withLines } from '../shared/errors.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
 import { openRuns, type RunState } from './remote/run-state.ts'

@@ -1,8 +1,8 @@
 /** The end of a run with any launcher: stops its peers, fetches their files, and removes only what has arrived. */
 
+import { atMost } from '../../shared/at-most.ts'
+import { describeFailure } from '../../shared/failure.ts'
 import type { SessionEnd } from '../session/session.ts'
-import { atMost } from '../shared/at-most.ts'
-import { describeFailure } from '../shared/failure.ts'
 import { say } from '../terminal/say.ts'
 import type { Answer } from './remote/launcher.ts'
 

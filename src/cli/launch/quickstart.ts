@@ -2,9 +2,9 @@
 
 import { access, constants, readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { readPlanText } from '../../plan/read.ts'
 import { type Options, QUICKSTART } from '../arguments/command-table.ts'
 import { runsHere } from '../arguments/where.ts'
-import { readPlanText } from '../plan/read.ts'
 import { lookAtDisk } from './disk.ts'
 
 const USUAL_FOLDER = '/tmp/paceline/'

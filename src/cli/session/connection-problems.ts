@@ -2,7 +2,7 @@
 
 import { shortAddress } from '../../mesh/host-port.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
-import { compareNames } from '../shared/names.ts'
+import { compareNames } from '../../shared/names.ts'
 
 /** A peer that answered, and what it says of the others. */
 export interface Witness {

@@ -2,10 +2,10 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { exitOf } from '../model/mod.ts'
-import { readablePlan } from '../plan/mod.ts'
-import { writeReport } from '../report/mod.ts'
-import { describeDamage, readDecisions, rebuildResults } from '../results/mod.ts'
+import { exitOf } from '../../model/mod.ts'
+import { readablePlan } from '../../plan/mod.ts'
+import { writeReport } from '../../report/mod.ts'
+import { describeDamage, readDecisions, rebuildResults } from '../../results/mod.ts'
 import type { SessionEnd } from './session.ts'
 
 /** Completes the tables and the page of a folder, and says how its plan ended. */

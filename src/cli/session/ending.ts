@@ -3,10 +3,17 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { besideVerdict, VERDICTS, type Verdict } from '../model/mod.ts'
-import type { Plan } from '../plan/mod.ts'
-import { checkLines, describeEnd, overviewOf, renderOverview, renderPhases, type TableOptions } from '../report/mod.ts'
-import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
+import { besideVerdict, VERDICTS, type Verdict } from '../../model/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
+import {
+  checkLines,
+  describeEnd,
+  overviewOf,
+  renderOverview,
+  renderPhases,
+  type TableOptions,
+} from '../../report/mod.ts'
+import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted, lookOf, say, sayVerdict } from '../terminal/say.ts'
 import { describeKilled } from './kill.ts'

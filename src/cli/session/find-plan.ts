@@ -1,9 +1,9 @@
 /** Finds the plan that a run is working on, or its last one, so that its results can be fetched later. */
 
-import { type AskedMesh, askPeer, askPeers } from '../control/ask-peers.ts'
-import type { NodeDocument } from '../control/client-protocol.ts'
-import { type Plan, parsePlan } from '../plan/mod.ts'
-import { PacelineError } from '../shared/errors.ts'
+import { type AskedMesh, askPeer, askPeers } from '../../agent/control/ask-peers.ts'
+import type { NodeDocument } from '../../agent/control/client-protocol.ts'
+import { type Plan, parsePlan } from '../../plan/mod.ts'
+import { PacelineError } from '../../shared/errors.ts'
 
 const ANSWER_TIMEOUT_MS = 5000
 

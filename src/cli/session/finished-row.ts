@@ -1,8 +1,8 @@
 /** Says the row of a line's iteration as soon as it has ended, so that a long sweep shows its figures on the way. */
 
-import type { Outline } from '../model/mod.ts'
-import { finishedRowLines } from '../report/mod.ts'
-import { type Decided, noteOf, ResultsSoFar } from '../results/mod.ts'
+import type { Outline } from '../../model/mod.ts'
+import { finishedRowLines } from '../../report/mod.ts'
+import { type Decided, noteOf, ResultsSoFar } from '../../results/mod.ts'
 
 /**
  * `decisions`: all so far. No lines unless the last one has released one of several measurements of `paceline load`. The next

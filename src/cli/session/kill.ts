@@ -5,14 +5,14 @@
 
 import { readFile } from 'node:fs/promises'
 import { z } from 'zod'
+import type { Log } from '../../agent/log.ts'
+import type { BeforeReady } from '../../agent/observer.ts'
 import { someOf } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
-import type { Log } from '../agent/log.ts'
-import type { BeforeReady } from '../agent/observer.ts'
-import { curveName, type Plan } from '../plan/mod.ts'
-import { usageError } from '../shared/errors.ts'
-import { formatMilliseconds } from '../shared/format.ts'
-import { printable } from '../shared/width.ts'
+import { curveName, type Plan } from '../../plan/mod.ts'
+import { usageError } from '../../shared/errors.ts'
+import { formatMilliseconds } from '../../shared/format.ts'
+import { printable } from '../../shared/width.ts'
 
 const LEADER = 'leader'
 

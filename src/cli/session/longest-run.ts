@@ -1,6 +1,6 @@
 /** How long a submitter looks for agents that it can't reach. Pure. */
 
-import type { Plan } from '../plan/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
 
 /** A stage whose duration nobody knows is given this long. */
 const UNTIMED_STAGE_MS = 60 * 60 * 1000

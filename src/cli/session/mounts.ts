@@ -3,11 +3,11 @@
 import { once } from 'node:events'
 import { statfs } from 'node:fs/promises'
 import { localPath } from '../../io/mod.ts'
-import { checkWritable } from '../results/mod.ts'
-import { atMost } from '../shared/at-most.ts'
-import { PacelineError } from '../shared/errors.ts'
-import { EXIT_INTERRUPTED } from '../shared/exit-codes.ts'
-import { printable } from '../shared/width.ts'
+import { checkWritable } from '../../results/mod.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
+import { printable } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 
 /** The user hears about a call that takes longer, ms. */

@@ -3,8 +3,8 @@
 import { someOf } from '../../barrier/mod.ts'
 import { shortAddress } from '../../mesh/host-port.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
+import { PacelineError } from '../../shared/errors.ts'
 import type { ClientFlags } from '../arguments/command-table.ts'
-import { PacelineError } from '../shared/errors.ts'
 
 type Refused = Extract<MeshEvent, { type: 'refused' }>
 type Problem = NonNullable<Refused['problem']>

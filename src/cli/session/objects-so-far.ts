@@ -14,9 +14,9 @@ import {
   type StageEffects,
   setsIn,
 } from '../../io/mod.ts'
-import { isStored } from '../kinds/mod.ts'
-import type { Plan, PlanStage } from '../plan/mod.ts'
-import type { StageSummary } from '../results/mod.ts'
+import { isStored } from '../../plan/kinds/mod.ts'
+import type { Plan, PlanStage } from '../../plan/mod.ts'
+import type { StageSummary } from '../../results/mod.ts'
 
 /** An agent, whose inventory it is, and all agents of the run. */
 export interface Viewer {

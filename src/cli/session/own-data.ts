@@ -2,9 +2,9 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import { localPath } from '../../io/mod.ts'
-import { kinds, type StageKind } from '../kinds/mod.ts'
-import { type Plan, type PlanStage, withLeftBehind } from '../plan/mod.ts'
-import type { RunSummary } from '../results/mod.ts'
+import { kinds, type StageKind } from '../../plan/kinds/mod.ts'
+import { type Plan, type PlanStage, withLeftBehind } from '../../plan/mod.ts'
+import type { RunSummary } from '../../results/mod.ts'
 import type { SessionEnd } from './session.ts'
 import { hasCleaned, unreachedAgents } from './unreached.ts'
 

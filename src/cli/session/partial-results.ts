@@ -2,9 +2,9 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { readDecisions, rebuildResults } from '../results/mod.ts'
-import { EXIT_DATA_LOST } from '../shared/exit-codes.ts'
-import { describeFailure } from '../shared/failure.ts'
+import { readDecisions, rebuildResults } from '../../results/mod.ts'
+import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
+import { describeFailure } from '../../shared/failure.ts'
 import { say } from '../terminal/say.ts'
 import { foldersOfSamePlan } from './earlier-results.ts'
 import type { SessionEnd } from './session.ts'

@@ -1,14 +1,11 @@
 /** Submits one plan for a person: shows its progress, writes the results, reports how it ended. */
 
-import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
-import { orElse } from '../../io/mod.ts'
-import type { Mesh } from '../../mesh/mod.ts'
-import type { NodeDocument } from '../control/client-protocol.ts'
-import { Contact } from '../control/contact.ts'
-import { type FollowEnd, followPlan } from '../control/follow.ts'
-import { FollowedPeers } from '../control/followed-peers.ts'
-import { describeGathering, type Gathering } from '../control/gathering.ts'
-import { untilWritten } from '../control/members-written.ts'
+import type { NodeDocument } from '../../agent/control/client-protocol.ts'
+import { Contact } from '../../agent/control/contact.ts'
+import { type FollowEnd, followPlan } from '../../agent/control/follow.ts'
+import { FollowedPeers } from '../../agent/control/followed-peers.ts'
+import { describeGathering, type Gathering } from '../../agent/control/gathering.ts'
+import { untilWritten } from '../../agent/control/members-written.ts'
 import {
   newPlanView,
   type PlanView,
@@ -20,12 +17,15 @@ import {
   withLeaderless,
   withMembers,
   withProgress,
-} from '../control/progress.ts'
-import { TimedCommands } from '../control/timed-commands.ts'
-import { newSubmission } from '../control/trace-parent.ts'
-import { exitAfterSignal, exitOf, type Outline } from '../model/mod.ts'
-import { describedOutline, type Plan } from '../plan/mod.ts'
-import { writeReport } from '../report/mod.ts'
+} from '../../agent/control/progress.ts'
+import { TimedCommands } from '../../agent/control/timed-commands.ts'
+import { newSubmission } from '../../agent/control/trace-parent.ts'
+import { barrierLimits, type PeerId, type PlanStatus, type StageReport } from '../../barrier/mod.ts'
+import { orElse } from '../../io/mod.ts'
+import type { Mesh } from '../../mesh/mod.ts'
+import { exitAfterSignal, exitOf, type Outline } from '../../model/mod.ts'
+import { describedOutline, type Plan } from '../../plan/mod.ts'
+import { writeReport } from '../../report/mod.ts'
 import {
   type Decided,
   DeferredFolder,
@@ -47,14 +47,14 @@ import {
   type ToldEdition,
   untilDiskIsQuiet,
   withUnwritten,
-} from '../results/mod.ts'
-import { atMost } from '../shared/at-most.ts'
-import { PacelineError } from '../shared/errors.ts'
-import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../shared/exit-codes.ts'
-import { describeFailure } from '../shared/failure.ts'
-import { wantsColor } from '../shared/paint.ts'
-import { ownVersion } from '../shared/version.ts'
-import { printable } from '../shared/width.ts'
+} from '../../results/mod.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { wantsColor } from '../../shared/paint.ts'
+import { ownVersion } from '../../shared/version.ts'
+import { printable } from '../../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
 import { isWatched, say } from '../terminal/say.ts'

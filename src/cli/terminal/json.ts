@@ -1,7 +1,7 @@
 /** What commands print with --json: docs/reference/json.md. */
 
-import { jsonParts } from '../shared/json-parts.ts'
-import { withHiddenEscaped } from '../shared/width.ts'
+import { jsonParts } from '../../shared/json-parts.ts'
+import { withHiddenEscaped } from '../../shared/width.ts'
 
 const WRITE_CHARS_MIN = 1024 * 1024
 

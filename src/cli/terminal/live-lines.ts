@@ -1,12 +1,12 @@
 /** The live block as lines of text. Pure. */
 
+import { describeLeaderless } from '../../agent/control/leaderless.ts'
+import { describeAwaited, namesIn, type PlanView, type Totals, totalsOf } from '../../agent/control/progress.ts'
 import { someOf } from '../../barrier/mod.ts'
-import { describeLeaderless } from '../control/leaderless.ts'
-import { describeAwaited, namesIn, type PlanView, type Totals, totalsOf } from '../control/progress.ts'
-import { textLines } from '../report/mod.ts'
-import { formatCount, formatNanoseconds, formatSeconds } from '../shared/format.ts'
-import { type Color, paint } from '../shared/paint.ts'
-import { clip, columnsOf, printable } from '../shared/width.ts'
+import { textLines } from '../../report/mod.ts'
+import { formatCount, formatNanoseconds, formatSeconds } from '../../shared/format.ts'
+import { type Color, paint } from '../../shared/paint.ts'
+import { clip, columnsOf, printable } from '../../shared/width.ts'
 import { AFTER_THE_LAST, beforeStart, ratesOf, slowIn } from './plain-lines.ts'
 import { spinnerAt } from './spinner.ts'
 

@@ -8,7 +8,7 @@
  * ```
  */
 
-import type { PlanView } from '../control/progress.ts'
+import type { PlanView } from '../../agent/control/progress.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 import { renderBlock } from './live-lines.ts'
 import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStart, plainStatus } from './plain-lines.ts'

@@ -12,8 +12,8 @@ import {
   resolveContainment,
   workingFolder,
 } from '../../io/mod.ts'
-import { describePlan, type Plan, tenantsOf } from '../plan/mod.ts'
-import { printable } from '../shared/width.ts'
+import { describePlan, type Plan, tenantsOf } from '../../plan/mod.ts'
+import { printable } from '../../shared/width.ts'
 import { say } from './say.ts'
 
 /** The plans that people were told about, each with the sentences on devices and folders of this host. */

@@ -1,11 +1,18 @@
 /** Progress as plain lines: when a stage starts or ends, and every few seconds in between. Pure. */
 
+import { describeLeaderless } from '../../agent/control/leaderless.ts'
+import {
+  type AgentView,
+  describeAwaited,
+  namesIn,
+  type PlanView,
+  type Totals,
+  totalsOf,
+} from '../../agent/control/progress.ts'
 import { someOf } from '../../barrier/mod.ts'
-import { describeLeaderless } from '../control/leaderless.ts'
-import { type AgentView, describeAwaited, namesIn, type PlanView, type Totals, totalsOf } from '../control/progress.ts'
-import { slowAgentsNow } from '../report/mod.ts'
-import { formatBytes, formatCount, formatRate, formatSeconds } from '../shared/format.ts'
-import { printable } from '../shared/width.ts'
+import { slowAgentsNow } from '../../report/mod.ts'
+import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
+import { printable } from '../../shared/width.ts'
 
 /** Shown between the end of the last stage and the end of the plan. */
 export const AFTER_THE_LAST = 'All stages done. Writing results…'

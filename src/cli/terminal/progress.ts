@@ -1,6 +1,6 @@
 /** One line on a terminal that says how far some work is. Unlike a live block it never hides the cursor, so Ctrl-C needs no handler. */
 
-import type { Progress } from '../shared/progress.ts'
+import type { Progress } from '../../shared/progress.ts'
 import { isWatched, lookOf } from './say.ts'
 
 /** Quicker work shows nothing. */

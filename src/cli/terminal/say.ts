@@ -1,10 +1,10 @@
 /** Sentences for the user, and the last line with the verdict. */
 
 import { fstatSync } from 'node:fs'
-import { inCapitals, VERDICTS, type Verdict } from '../model/mod.ts'
-import { paint, wantsColor } from '../shared/paint.ts'
-import { printable } from '../shared/width.ts'
-import { wrap } from '../shared/wrap.ts'
+import { inCapitals, VERDICTS, type Verdict } from '../../model/mod.ts'
+import { paint, wantsColor } from '../../shared/paint.ts'
+import { printable } from '../../shared/width.ts'
+import { wrap } from '../../shared/wrap.ts'
 
 /** The parts of standard output and error that say how text must look. */
 interface Stream {

@@ -1,6 +1,6 @@
 /** A line that moves while something takes its time, such as starting peers. */
 
-import { clip } from '../shared/width.ts'
+import { clip } from '../../shared/width.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏']

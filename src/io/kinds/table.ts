@@ -1,4 +1,4 @@
-/** How each type of work runs. The kinds of stages that ask for this work are in src/cli/kinds. */
+/** How each type of work runs. The kinds of stages that ask for this work are in src/plan/kinds. */
 
 import type { Effects } from '../engine/inventory/effects.ts'
 import type { Runner } from '../engine/plan/runtime.ts'

@@ -1,7 +1,7 @@
 /** Data of the storage engine: the work of a stage, and its results. */
 
-import type { FioWork, KindWork, KindWorks, LeftBehind } from '../kinds/data.ts'
 import type { Attempt } from './attempts.ts'
+import type { FioWork, KindWork, KindWorks, LeftBehind } from './kinds/table.ts'
 import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
@@ -15,7 +15,7 @@ import type { Pause } from './results/spans.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
-export type { FioWork } from '../kinds/data.ts'
+export type { FioWork } from './kinds/table.ts'
 export type { MeasuredOp, OpName } from './operations.ts'
 export type { ByteRate, RateSpec } from './rates.ts'
 export type { CpuRoom, MissingMount, Reach } from './results/evidence.ts'

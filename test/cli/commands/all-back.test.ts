@@ -1,9 +1,9 @@
 /** `paceline status --until-all-back`. */
 
 import { expect, it } from 'vitest'
+import type { PeerStatus } from '../../../src/agent/control/client-protocol.ts'
 import type { CoreStatus } from '../../../src/barrier/mod.ts'
 import { whyNotAllBack } from '../../../src/cli/commands/status.ts'
-import type { PeerStatus } from '../../../src/cli/control/client-protocol.ts'
 
 const memberOf = (name: string) => ({ peer: name, name, incarnation: '1' })
 

@@ -4,8 +4,8 @@ import { expect, it } from 'vitest'
 import { PROFILE_STAGES } from '../../../src/cli/arguments/planless-commands.ts'
 import { type ProfileSettings, planOfDevice, planOfProfile } from '../../../src/cli/commands/profile-plan.ts'
 import { depthsOf } from '../../../src/cli/commands/profile-stages.ts'
-import { describePlan, type Plan, parsePlan } from '../../../src/cli/plan/mod.ts'
-import { sum } from '../../../src/cli/shared/numbers.ts'
+import { describePlan, type Plan, parsePlan } from '../../../src/plan/mod.ts'
+import { sum } from '../../../src/shared/numbers.ts'
 
 const MIB = 2 ** 20
 const FOLDER = 'direct:///mnt/x/'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { workCells } from '../../../src/cli/commands/status.ts'
-import { renderColumns } from '../../../src/cli/shared/format.ts'
+import { renderColumns } from '../../../src/shared/format.ts'
 
 const self = { peer: 'id-a', name: 'a', incarnation: '1' }
 const core = {

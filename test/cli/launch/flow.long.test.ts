@@ -23,15 +23,15 @@ import { programFor } from '../../../src/cli/launch/remote/program.ts'
 import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
 import { HostPeers } from '../../../src/cli/launch/remote/run-hosts.ts'
 import { loadRun } from '../../../src/cli/launch/remote/run-state.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { readSummary } from '../../../src/cli/results/folder/reader.ts'
-import { rebuildResults } from '../../../src/cli/results/folder/rebuild.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { readSummary } from '../../../src/results/folder/reader.ts'
+import { rebuildResults } from '../../../src/results/folder/rebuild.ts'
 import { FakeHost, FakeLauncher, type Fault, TARGETS } from './fake-launcher.ts'
 
 vi.mock('../../../src/mesh/mod.ts', () => ({ generateSecret: () => 'a\nb\nc\n', normalizeSecret: () => null }))
 vi.mock('../../../src/cli/launch/remote/try-network.ts', () => ({ tryNetwork: async () => {} }))
-vi.mock('../../../src/cli/report/write.ts', () => ({ writeReport: async () => {} }))
+vi.mock('../../../src/report/write.ts', () => ({ writeReport: async () => {} }))
 vi.mock('../../../src/cli/session/mesh-options.ts', () => ({ joinAsClient: async () => ({ close: async () => {} }) }))
 vi.mock('../../../src/cli/session/session.ts', async (real) => ({ ...(await real<object>()), followSession: vi.fn() }))
 vi.mock('../../../src/cli/launch/remote/program.ts', async (real) => ({
@@ -40,12 +40,12 @@ vi.mock('../../../src/cli/launch/remote/program.ts', async (real) => ({
 }))
 
 // The folders of these peers have a summary, but not the reports behind it.
-vi.mock('../../../src/cli/results/folder/rebuild.ts', async (real) => ({
+vi.mock('../../../src/results/folder/rebuild.ts', async (real) => ({
   ...(await real<object>()),
   rebuildResults: vi.fn(async (dir: string) => await readSummary(dir)),
 }))
 
-const SAMPLE = path.resolve(import.meta.dirname ?? 'test/cli/launch', '../formats/3/answers')
+const SAMPLE = path.resolve(import.meta.dirname ?? 'test/cli/launch', '../../released/formats/3/answers')
 const SUMMARY = JSON.parse(readFileSync(`${SAMPLE}/summary.json`, 'utf8'))
 const RESULTS = 'sample-plan1-20260101T000000Z'
 const PEER =
@@ -218,7 +218,7 @@ it.each([
 
 it('--attach leaves everything on the hosts if the folder that it has fetched is not whole', async () => {
   const real = await vi.importActual<{ rebuildResults: typeof rebuildResults }>(
-    '../../../src/cli/results/folder/rebuild.ts',
+    '../../../src/results/folder/rebuild.ts',
   )
   await abandon()
   await vi.mocked(rebuildResults).withImplementation(real.rebuildResults, async () => {

@@ -3,7 +3,7 @@
 import { expect, it, vi } from 'vitest'
 import { checkHosts } from '../../../src/cli/launch/remote/check-hosts.ts'
 import { programFor } from '../../../src/cli/launch/remote/program.ts'
-import { PacelineError } from '../../../src/cli/shared/errors.ts'
+import { PacelineError } from '../../../src/shared/errors.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { FakeLauncher, TARGETS } from './fake-launcher.ts'
 

@@ -19,5 +19,5 @@ it('another example moves with its commands, and a plan of the user stays as it 
   const text = await fitted('examples/failover.yaml')
   expect(text).toContain(`args: [/tmp/paceline-of-${process.getuid?.()}/failover,`)
   expect(text).not.toContain('/tmp/paceline/')
-  expect(await fitted('test/cli/formats/1/quickstart/plan.yaml')).toBeNull()
+  expect(await fitted('test/released/formats/1/quickstart/plan.yaml')).toBeNull()
 })

@@ -10,9 +10,9 @@ import { leaveHosts } from '../../../src/cli/launch/remote/leave-hosts.ts'
 import { installProgram, programFor } from '../../../src/cli/launch/remote/program.ts'
 import { Restarts } from '../../../src/cli/launch/remote/restarts.ts'
 import { needsOf, startPeer } from '../../../src/cli/launch/remote/start-peer.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
 import type { PeerInfo } from '../../../src/mesh/mod.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
 import { FakeHost, FakeLauncher, TARGETS } from './fake-launcher.ts'
 
 vi.mock('../../../src/cli/launch/remote/program.ts', async (real) => ({

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { cpusOn, type Job, minutesToAsk, readJob, timeNotice, whyEnded } from '../../../src/cli/launch/slurm/job.ts'
 import { SlurmLauncher } from '../../../src/cli/launch/slurm/slurm.ts'
-import { parsePlan, timeNeeded } from '../../../src/cli/plan/mod.ts'
+import { parsePlan, timeNeeded } from '../../../src/plan/mod.ts'
 
 const jobOf = (text: string, id = '7') => readJob(text, id) as Job
 

@@ -4,11 +4,11 @@ import { readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { tellEnd, whyOf } from '../../../src/cli/session/ending.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
-import { gets, planOf, summaryOf } from '../results/runs.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { gets, planOf, summaryOf } from '../../results/runs.ts'
 
 afterEach(() => void vi.restoreAllMocks().unstubAllEnvs())
 

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
-import type { RunSummary } from '../../../src/cli/model/mod.ts'
-import { parsePlan, withLeftBehind } from '../../../src/cli/plan/mod.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
 import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
 import { integrityFolder } from '../../../src/io/mod.ts'
 import { type AgentCause, causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import { summaryOf } from '../results/runs.ts'
+import type { RunSummary } from '../../../src/model/mod.ts'
+import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'
+import { summaryOf } from '../../results/runs.ts'
 
 /** The last lines of a run that was aborted in the last of these stages. */
 function linesAfter(...stages: readonly string[]): string[] {

@@ -2,13 +2,13 @@
 
 import { existsSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { openResults } from '../../../src/cli/results/mod.ts'
-import { decodeReport, encodeReport } from '../../../src/cli/results/reports/stage-report.ts'
 import { endOfFolder } from '../../../src/cli/session/earlier-results.ts'
 import { removePartialFolders, withLossInPartial } from '../../../src/cli/session/partial-results.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { openResults } from '../../../src/results/mod.ts'
+import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
 import { tempFolder } from '../../io/helpers.ts'
-import { finalOf, runOf } from '../made-up-editions.ts'
+import { finalOf, runOf } from '../../results/made-up-editions.ts'
 
 const HOW = { unilateral: false, waitedMs: 0 }
 const WRONG = { op: 'get', reason: 'wrong', class: 'wrong_data', origin: 'written', count: 1 } as const

@@ -1,7 +1,7 @@
 /** What the terminal and a log file say about work that takes long. */
 
 import { expect, it } from 'vitest'
-import { newPlanView, type PlanView, totalsOf, withProgress } from '../../../src/cli/control/progress.ts'
+import { newPlanView, type PlanView, totalsOf, withProgress } from '../../../src/agent/control/progress.ts'
 import { renderBlock } from '../../../src/cli/terminal/live-lines.ts'
 import { plainStatus } from '../../../src/cli/terminal/plain-lines.ts'
 import { NOT_BEGUN, type StageProgress } from '../../../src/io/mod.ts'

@@ -7,13 +7,13 @@ import {
   withDecision,
   withDigest,
   withProgress,
-} from '../../../src/cli/control/progress.ts'
-import { wantsColor } from '../../../src/cli/shared/paint.ts'
-import { columnsOf, printableLines } from '../../../src/cli/shared/width.ts'
+} from '../../../src/agent/control/progress.ts'
 import { renderBlock } from '../../../src/cli/terminal/live-lines.ts'
 import { showProgress, showSpinner } from '../../../src/cli/terminal/mod.ts'
 import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStatus } from '../../../src/cli/terminal/plain-lines.ts'
-import { madeUpRun } from '../samples.ts'
+import { wantsColor } from '../../../src/shared/paint.ts'
+import { columnsOf, printableLines } from '../../../src/shared/width.ts'
+import { madeUpRun } from '../../results/samples.ts'
 import { Screen } from './screen.ts'
 
 const WIDTHS = [1, 2, 5, 12, 20, 40, 41, 60, 80, 120, 200, 400]

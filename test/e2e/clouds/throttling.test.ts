@@ -1,7 +1,7 @@
 /** In `paceline load`, throttling is a result on all three clouds. */
 
 import { expect, it } from 'vitest'
-import { formatShare } from '../../../src/cli/shared/format.ts'
+import { formatShare } from '../../../src/shared/format.ts'
 import { BASES, type Bucket, SERVICES } from '../../io/stores/bucket.ts'
 import { MockClouds } from './mock-clouds.ts'
 

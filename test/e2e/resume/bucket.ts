@@ -3,8 +3,8 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { S3 } from '../../plans/nodes/s3.ts'
-import { keyOf, type LoggedRequest, MemoryStorage } from '../../plans/storage.ts'
+import { S3 } from '../../generated-plans/nodes/s3.ts'
+import { keyOf, type LoggedRequest, MemoryStorage } from '../../generated-plans/storage.ts'
 
 export const TARGET = 's3://bucket/bench/'
 export const KEYS = {

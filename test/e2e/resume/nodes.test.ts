@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { readSummary } from '../../../src/cli/results/mod.ts'
+import { readSummary } from '../../../src/results/mod.ts'
 import { Cluster } from '../cluster.ts'
 import { CLEAN, FILL, filesIn, objections, offeredIn, planOf } from './runs.ts'
 

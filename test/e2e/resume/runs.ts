@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, vi } from 'vitest'
-import { type ReadAttempt, type RunSummary, readAttempt, readSummary } from '../../../src/cli/results/mod.ts'
+import { type ReadAttempt, type RunSummary, readAttempt, readSummary } from '../../../src/results/mod.ts'
 import { Cluster, type PeerOptions, type Program } from '../cluster.ts'
 import { Bucket, KEYS, type Served, TARGET } from './bucket.ts'
 

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { readSummary } from '../../../src/cli/results/mod.ts'
+import { readSummary } from '../../../src/results/mod.ts'
 import { hasDeno } from '../cluster.ts'
 import { CLEAN, expectRefusal, FILL, filesIn, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
 

@@ -3,10 +3,10 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { toPlanSpec } from '../../../src/cli/plan/mod.ts'
-import { startOf } from '../../../src/cli/results/folder/restored.ts'
-import { inWholeRun, packPast, ResultsSoFar, withNote, withoutFigures } from '../../../src/cli/results/mod.ts'
 import { nextAttempt, readUnfinished, withNewsOf } from '../../../src/cli/session/resume/resumed-run.ts'
+import { toPlanSpec } from '../../../src/plan/mod.ts'
+import { startOf } from '../../../src/results/folder/restored.ts'
+import { inWholeRun, packPast, ResultsSoFar, withNote, withoutFigures } from '../../../src/results/mod.ts'
 import type { Fault } from './bucket.ts'
 import { CLEAN, FILL, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
 

@@ -43,7 +43,7 @@ const VERDICT = /PASSED|DOUBTFUL/
 
 export const USES: readonly Use[] = [
   { script: 'paceline --help', prints: /accept/, loads: ['cli/arguments/help.ts'] },
-  { script: 'paceline --version', prints: /^\d+\.\d+/, loads: ['cli/shared/version.ts'] },
+  { script: 'paceline --version', prints: /^\d+\.\d+/, loads: ['shared/version.ts'] },
   { script: 'paceline completion bash', prints: /complete /, loads: ['cli/arguments/completion/mod.ts'] },
   { script: 'paceline validate null.yaml', prints: /hybrid/, loads: commands('validate') },
   { script: 'paceline meet group hello --size 1', prints: /"hello"/, loads: commands('meet') },
@@ -114,8 +114,8 @@ export const USES: readonly Use[] = [
     loads: [
       ...commands('keygen', 'node', 'status', 'abort', 'submit'),
       'mesh/mod.ts',
-      'cli/live/mod.ts',
-      'cli/agent/tracing/otlp.ts',
+      'agent/live/mod.ts',
+      'agent/tracing/otlp.ts',
       '@libp2p/mdns',
     ],
   },

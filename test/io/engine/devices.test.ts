@@ -5,11 +5,11 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { deviceShares } from '../../../src/cli/results/figures/device-shares.ts'
 import { devicesOf, diskCalled } from '../../../src/io/engine/meters/devices.ts'
 import { bytesByDisk, countersByMount, movedByDisk } from '../../../src/io/engine/meters/traffic.ts'
 import { type ExecuteWork, now, type StageResult } from '../../../src/io/mod.ts'
 import { native } from '../../../src/io/system/native.ts'
+import { deviceShares } from '../../../src/results/figures/device-shares.ts'
 import {
   allowing,
   context,

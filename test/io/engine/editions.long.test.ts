@@ -6,8 +6,6 @@ import { expect, it, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../../bench/calibration/storage/service.ts'
 import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
-import { integrityOf } from '../../../src/cli/kinds/integrity/findings.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import {
   createAgentEngine,
   decodeHistogram,
@@ -25,6 +23,8 @@ import {
   withCommands,
   withSamples,
 } from '../../../src/io/mod.ts'
+import { integrityOf } from '../../../src/model/kinds/integrity/findings.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
 import { context, countOf, onCleanup, tempFolder } from '../helpers.ts'
 import { hasFio } from '../kinds/fio/fio-program.ts'
 

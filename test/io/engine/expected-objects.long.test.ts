@@ -2,10 +2,10 @@
 
 import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
-import { planOf, startAgents } from '../../cli/agents.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { planOf, startAgents } from '../../plan/agents.ts'
 import { context, countOf, execute, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 
 const PREPARE = 'type: prepare, ensure_objects: [{ base_uri: data/, count: 60, size: 4KiB }]'

@@ -15,7 +15,7 @@ import {
   type StageResult,
   type StageWork,
 } from '../../../src/io/mod.ts'
-import { planOf, startAgents } from '../../cli/agents.ts'
+import { planOf, startAgents } from '../../plan/agents.ts'
 import {
   agentOf,
   execute,

@@ -1,7 +1,6 @@
 /** The ranges of written blocks, compared with models that know each byte and each write. */
 
 import { describe, expect, it } from 'vitest'
-import { parsePlan, withAgents } from '../../../src/cli/plan/mod.ts'
 import { coverOf, type Stripe } from '../../../src/io/engine/inventory/blocks/cover.ts'
 import { withReached } from '../../../src/io/engine/inventory/blocks/receipt.ts'
 import { afterCrash } from '../../../src/io/engine/inventory/blocks/trails.ts'
@@ -18,6 +17,7 @@ import {
 import { type ExecuteWork, plainResult } from '../../../src/io/mod.ts'
 import { allBelow } from '../../../src/io/shared/objects/selection.ts'
 import { stretchOf } from '../../../src/io/shared/objects/shares.ts'
+import { parsePlan, withAgents } from '../../../src/plan/mod.ts'
 import { Prng } from '../../sim/prng.ts'
 import { context, execute, objectSet, op, tempFolder, validation } from '../helpers.ts'
 

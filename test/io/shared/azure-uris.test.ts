@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { resolveContainment, uriFault } from '../../../src/io/mod.ts'
 import { isAllowed } from '../../../src/io/shared/containment.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
 
 const SHORT = 'az://account/container/'
 const LONG = 'az://account.blob.core.windows.net/container/'

@@ -1,11 +1,11 @@
 /** Log-uniform and weighted sizes, as prepares and puts draw them. */
 
 import { describe, expect, it } from 'vitest'
-import { objectSize } from '../../../src/cli/language/schema-sizes.ts'
-import { sum } from '../../../src/cli/shared/numbers.ts'
 import { meanBytes } from '../../../src/io/mod.ts'
 import { putSizeOf } from '../../../src/io/shared/objects/put-sizes.ts'
 import { isWithin, sizeOf } from '../../../src/io/shared/objects/sizes.ts'
+import { objectSize } from '../../../src/plan/language/schema-sizes.ts'
+import { sum } from '../../../src/shared/numbers.ts'
 
 const COUNT = 100_000
 const LOG_UNIFORM = objectSize.parse({ type: 'log_uniform', min: '4KiB', max: '1MiB' })

@@ -9,7 +9,6 @@ import { buffer } from 'node:stream/consumers'
 import type { TLSSocket } from 'node:tls'
 import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
-import { describePlan, parsePlan } from '../../../src/cli/plan/mod.ts'
 import { AddressCounts } from '../../../src/io/lanes/counters/details.ts'
 import {
   allowPlan,
@@ -21,6 +20,7 @@ import {
 } from '../../../src/io/mod.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
+import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
 import { countOf, objectSet, onCleanup, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 import { SERVICES, startBucket } from './bucket.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'

@@ -3,8 +3,8 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { createServer, request as forward, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
 import { createEngine, decodeResult, encodeResult, resolveContainment, type StageResult } from '../../../src/io/mod.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
 import { context, onCleanup, runStage, tempFolder } from '../helpers.ts'
 import { CREDENTIALS, setEnvironment } from './s3-servers.ts'
 

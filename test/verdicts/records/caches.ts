@@ -1,11 +1,11 @@
 /** Contracts about reads and calls on names. The truth comes from caches that are played file by file, not from the product's estimate. */
 
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { type AcceptanceRecord, recordOf } from '../../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
 import { skipsCache } from '../../../src/io/engine/meters/touches/places.ts'
 import type { Reach, StageResult, Touch } from '../../../src/io/mod.ts'
-import { madeUpRun, statsOf, type Work } from '../../cli/samples.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { type AcceptanceRecord, recordOf } from '../../../src/report/mod.ts'
+import { ResultsSoFar } from '../../../src/results/mod.ts'
+import { madeUpRun, statsOf, type Work } from '../../results/samples.ts'
 import { Prng } from '../../sim/prng.ts'
 
 const AGENTS = ['a', 'b']

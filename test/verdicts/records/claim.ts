@@ -1,7 +1,7 @@
 /** A made-up run that tests one rule about limits, with the results that it deserves by the manual. */
 
-import type { Check, Verdict } from '../../../src/cli/model/mod.ts'
-import type { Work } from '../../cli/samples.ts'
+import type { Check, Verdict } from '../../../src/model/mod.ts'
+import type { Work } from '../../results/samples.ts'
 
 export type Results = Readonly<Record<string, Check['result']>>
 

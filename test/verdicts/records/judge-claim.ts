@@ -1,9 +1,9 @@
 /** Makes a claim from a seed, lets the product judge it, and compares the run and its record with the truth. */
 
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { recordOf } from '../../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
-import { madeUpRun, type Work } from '../../cli/samples.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { recordOf } from '../../../src/report/mod.ts'
+import { ResultsSoFar } from '../../../src/results/mod.ts'
+import { madeUpRun, type Work } from '../../results/samples.ts'
 import { Prng } from '../../sim/prng.ts'
 import type { Claim } from './claim.ts'
 import { ofLongLatencies, ofMissedRate, ofRounds } from './evidence.ts'

@@ -1,7 +1,7 @@
 /** npm run verdicts:records: makes contracts, and compares each acceptance record with the truth. Exit code 1: one is wrong. */
 
 import { parseArgs } from 'node:util'
-import { recordInTerminal, shownRecord } from '../../../src/cli/report/mod.ts'
+import { recordInTerminal, shownRecord } from '../../../src/report/mod.ts'
 import { mistakeAboutCaches } from './caches.ts'
 import { contractOf } from './contract.ts'
 import { mistakeInClaim } from './judge-claim.ts'

@@ -1,11 +1,11 @@
 /** Makes the reports that agents would give about a contract, and lets the product judge them. */
 
-import { parsePlan } from '../../../src/cli/plan/mod.ts'
-import { type AcceptanceRecord, recordOf } from '../../../src/cli/report/mod.ts'
-import { ResultsSoFar } from '../../../src/cli/results/mod.ts'
 import { type CpuRoom, plainResult, type Reach, type StageResult } from '../../../src/io/mod.ts'
 import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import { madeUpRun, type StageSketch, statsOf, type Work } from '../../cli/samples.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { type AcceptanceRecord, recordOf } from '../../../src/report/mod.ts'
+import { ResultsSoFar } from '../../../src/results/mod.ts'
+import { madeUpRun, type StageSketch, statsOf, type Work } from '../../results/samples.ts'
 import { type Contract, type Event, type Pass, planOf, type Step } from './contract.ts'
 
 const OPERATIONS = 200

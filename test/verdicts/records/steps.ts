@@ -1,7 +1,7 @@
 /** Claims about turns, searches and lists, by "Turns, searches and lists" in docs/reference/plan.md. */
 
 import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import type { Work } from '../../cli/samples.ts'
+import type { Work } from '../../results/samples.ts'
 import type { Prng } from '../../sim/prng.ts'
 import { type Claim, faultAt, heldIf, verdictOf } from './claim.ts'
 

@@ -1,6 +1,6 @@
 /** The record that a contract deserves, by docs/reference/acceptance.md. It knows what happened, and no check or cause of the product. */
 
-import type { AcceptanceRecord } from '../../../src/cli/report/mod.ts'
+import type { AcceptanceRecord } from '../../../src/report/mod.ts'
 import { type Contract, type Event, type Limit, type Pass, pathOf, type Step } from './contract.ts'
 
 const BUSY: readonly Event[] = ['a busy client', 'a CPU quota']

@@ -1,8 +1,8 @@
 /** All agents of a history share one parsed plan, which saves a tenth of its time. */
 
-import * as real from '../../../src/cli/plan/parse.ts'
+import * as real from '../../../src/plan/parse.ts'
 
-export * from '../../../src/cli/plan/parse.ts'
+export * from '../../../src/plan/parse.ts'
 
 let last: ReturnType<typeof real.parsePlan> | null = null
 

@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto'
 import { type DataSpec, KEPT_START, PER_AGENT_END } from '../../../io/mod.ts'
+import { parseCount, shortSizeText } from '../../../shared/quantities.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
-import { parseCount, shortSizeText } from '../../shared/quantities.ts'
 import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, usualLine, valueSet } from './line.ts'
 
 /** A wrong value counts as the default, because the check of the plan refuses it. */

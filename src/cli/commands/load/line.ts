@@ -1,16 +1,16 @@
 /** A line of `paceline load`: what its phases do, its combinations, and how it is typed. Pure. */
 
 import { OPERATIONS, type OpName, type SizeSpec } from '../../../io/mod.ts'
+import { valueAt } from '../../../plan/language/plain-values.ts'
+import { objectSize } from '../../../plan/language/schema-sizes.ts'
+import { settingText } from '../../../plan/language/set-flag.ts'
+import { YamlText } from '../../../plan/language/yaml.ts'
+import { durationText, shortSizeText } from '../../../shared/quantities.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
-import { valueAt } from '../../language/plain-values.ts'
-import { objectSize } from '../../language/schema-sizes.ts'
-import { settingText } from '../../language/set-flag.ts'
-import { YamlText } from '../../language/yaml.ts'
 import { commandLine, srunWords } from '../../session/leftovers.ts'
-import { durationText, shortSizeText } from '../../shared/quantities.ts'
 import type { Target } from '../own-target.ts'
 
 export type Line = Options<'load'>

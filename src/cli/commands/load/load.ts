@@ -1,10 +1,10 @@
 /** `paceline load`: runs the plan that one line stands for, or refuses the line before anything is written. */
 
+import type { Plan } from '../../../plan/mod.ts'
+import { plural } from '../../../shared/format.ts'
 import { launch, type MadePlan } from '../../launch/launch.ts'
 import { adviceOnDenial, launchInOwnFolder } from '../../launch/own-folder.ts'
-import type { Plan } from '../../plan/mod.ts'
 import { tellEnd } from '../../session/ending.ts'
-import { plural } from '../../shared/format.ts'
 import { printJson } from '../../terminal/json.ts'
 import { say } from '../../terminal/say.ts'
 import { checkedPlan } from './checked-plan.ts'

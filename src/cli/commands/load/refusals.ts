@@ -2,13 +2,13 @@
 
 import { barrierLimits } from '../../../barrier/mod.ts'
 import { fileLanesLimit, isRemote, listsNames, localPath, type OpName, supports } from '../../../io/mod.ts'
+import { storageOfOp } from '../../../plan/language/schema-storage.ts'
+import { usageError } from '../../../shared/errors.ts'
+import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { shortSizeText } from '../../../shared/quantities.ts'
 import { flagName } from '../../arguments/flags.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
-import { storageOfOp } from '../../language/schema-storage.ts'
-import { usageError } from '../../shared/errors.ts'
-import { formatBytes, formatCount, plural } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
-import { shortSizeText } from '../../shared/quantities.ts'
 import { deletingData, LOAD_FLAGS } from './data-set.ts'
 import {
   changesNothing,

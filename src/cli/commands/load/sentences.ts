@@ -1,12 +1,12 @@
 /** What `paceline load` says before and after its run. Pure. */
 
 import { CHANGES_OF_FILES, isFull, isUnsupported } from '../../../io/mod.ts'
+import type { RunSummary } from '../../../model/mod.ts'
+import { formatBytes, plural, withoutZeros } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
-import type { RunSummary } from '../../model/mod.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
-import { formatBytes, plural, withoutZeros } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
 import { adviceOnFill } from '../own-target.ts'
 import { deletingData } from './data-set.ts'
 import {

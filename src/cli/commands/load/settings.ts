@@ -1,11 +1,11 @@
 /** The `--set` of `paceline load`. Its user hasn't seen the plan, so a key of a stage or an entry goes to all that take it. Pure. */
 
 import { listsNames } from '../../../io/mod.ts'
+import { opsOfKey } from '../../../plan/language/schema-storage.ts'
+import { noteOnSecret } from '../../../plan/set/check-effects.ts'
+import { usageError } from '../../../shared/errors.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
 import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
-import { opsOfKey } from '../../language/schema-storage.ts'
-import { noteOnSecret } from '../../plan/set/check-effects.ts'
-import { usageError } from '../../shared/errors.ts'
 import type { Keys } from '../own-plan.ts'
 import { type Line, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
 import type { Stage } from './stages.ts'

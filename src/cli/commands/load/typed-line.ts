@@ -1,6 +1,6 @@
 /** The line as results keep it. They are passed on, so it has no secrets. Pure. */
 
-import { looksSecret } from '../../language/set-flag.ts'
+import { looksSecret } from '../../../plan/language/set-flag.ts'
 import { commandLine } from '../../session/leftovers.ts'
 
 const CHARS_MAX = 4000

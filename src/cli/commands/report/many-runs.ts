@@ -1,8 +1,7 @@
 /** What `paceline report` does with many runs: it compares them, lists them, and writes their measurements as CSV. */
 
 import path from 'node:path'
-import type { Options } from '../../arguments/command-table.ts'
-import { VERDICTS } from '../../model/mod.ts'
+import { VERDICTS } from '../../../model/mod.ts'
 import {
   compareMany,
   comparisonInMarkdown,
@@ -14,9 +13,10 @@ import {
   verdictOfJudgement,
   withJudgement,
   writeComparison,
-} from '../../report/mod.ts'
-import { writeWhole } from '../../results/mod.ts'
-import { printable, shellWord } from '../../shared/width.ts'
+} from '../../../report/mod.ts'
+import { writeWhole } from '../../../results/mod.ts'
+import { printable, shellWord } from '../../../shared/width.ts'
+import type { Options } from '../../arguments/command-table.ts'
 import { printJson } from '../../terminal/json.ts'
 import { lookOf } from '../../terminal/say.ts'
 import { readRuns } from './read-runs.ts'

@@ -2,7 +2,7 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { comparedKeysOf } from '../../plan/compared-keys.ts'
+import { comparedKeysOf } from '../../../plan/compared-keys.ts'
 import {
   answersOfRun,
   identityOf,
@@ -11,11 +11,11 @@ import {
   measuredRun,
   onePerRun,
   type RunIdentity,
-} from '../../report/mod.ts'
-import { damageError, hasResultFiles, readDecisions, readInspected, readPerf, withLoads } from '../../results/mod.ts'
-import { describeFailure } from '../../shared/failure.ts'
-import { plural } from '../../shared/format.ts'
-import { printable } from '../../shared/width.ts'
+} from '../../../report/mod.ts'
+import { damageError, hasResultFiles, readDecisions, readInspected, readPerf, withLoads } from '../../../results/mod.ts'
+import { describeFailure } from '../../../shared/failure.ts'
+import { plural } from '../../../shared/format.ts'
+import { printable } from '../../../shared/width.ts'
 import { withProgress } from '../../terminal/progress.ts'
 
 export interface ReadRun extends MeasuredRun, Pick<ListedRun, 'answers'> {

@@ -2,9 +2,9 @@
 
 import path from 'node:path'
 import { localPath } from '../../../io/mod.ts'
+import { hasRejoin, localPeerNames, type Plan } from '../../../plan/mod.ts'
+import { usageError } from '../../../shared/errors.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import { hasRejoin, localPeerNames, type Plan } from '../../plan/mod.ts'
-import { usageError } from '../../shared/errors.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { KubernetesLauncher } from './kubernetes.ts'
 import { peerOf, readPodTemplate } from './pod-template.ts'

@@ -3,8 +3,8 @@
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { readText } from '../../../io/mod.ts'
-import { inputError } from '../../shared/errors.ts'
-import { printable } from '../../shared/width.ts'
+import { inputError } from '../../../shared/errors.ts'
+import { printable } from '../../../shared/width.ts'
 
 export const RUN_LABEL = 'paceline/run'
 export const CONTAINER = 'peer'

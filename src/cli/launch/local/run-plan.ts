@@ -1,17 +1,17 @@
 /** `paceline run` for programs: docs/reference/library.md. It prints no results, handles no signals and doesn't end the process. */
 
 import { z } from 'zod'
+import { type AgentState, type PlanView, totalsOf } from '../../../agent/control/progress.ts'
+import { type RunSummary, verdictWords } from '../../../model/mod.ts'
+import { readPlanFile } from '../../../plan/mod.ts'
+import { checkWritable } from '../../../results/mod.ts'
+import { PacelineError } from '../../../shared/errors.ts'
+import { EXIT_EXPECTATION_NOT_MET } from '../../../shared/exit-codes.ts'
+import { ownVersion } from '../../../shared/version.ts'
 import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
-import { type AgentState, type PlanView, totalsOf } from '../../control/progress.ts'
-import { type RunSummary, verdictWords } from '../../model/mod.ts'
-import { readPlanFile } from '../../plan/mod.ts'
-import { checkWritable } from '../../results/mod.ts'
 import { whyOf } from '../../session/ending.ts'
 import type { StopSignal } from '../../session/signals.ts'
-import { PacelineError } from '../../shared/errors.ts'
-import { EXIT_EXPECTATION_NOT_MET } from '../../shared/exit-codes.ts'
-import { ownVersion } from '../../shared/version.ts'
 import { runOnLocalPeers } from './run-local.ts'
 
 export interface RunPlanOptions {

@@ -1,8 +1,8 @@
 /** Finds everything that keeps a run from starting on its hosts, on all of them at the same time. */
 
-import { PacelineError, withLines } from '../../shared/errors.ts'
-import { describeFailure } from '../../shared/failure.ts'
-import { renderColumns } from '../../shared/format.ts'
+import { PacelineError, withLines } from '../../../shared/errors.ts'
+import { describeFailure } from '../../../shared/failure.ts'
+import { renderColumns } from '../../../shared/format.ts'
 import { say } from '../../terminal/say.ts'
 import { chooseHome, type Home } from './home.ts'
 import type { Host, Problem } from './host.ts'

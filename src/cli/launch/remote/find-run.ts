@@ -1,7 +1,7 @@
 /** Finds the peers that an earlier command has started on hosts. */
 
-import { PacelineError } from '../../shared/errors.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { PacelineError } from '../../../shared/errors.ts'
+import { describeFailure } from '../../../shared/failure.ts'
 import { say } from '../../terminal/say.ts'
 import type { Host } from './host.ts'
 import { HostedPeer } from './hosted-peer.ts'

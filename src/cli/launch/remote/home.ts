@@ -1,7 +1,7 @@
 /** Paceline's folder on a host, for the program and for runs: the first of a few fixed places in which a program can be stored and run. */
 
 import { randomUUID } from 'node:crypto'
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError } from '../../../shared/errors.ts'
 import type { Host } from './host.ts'
 import { askHost } from './survey.ts'
 

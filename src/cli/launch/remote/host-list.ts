@@ -1,8 +1,8 @@
 /** Which hosts a run uses, and the names of their agents. Pure. */
 
-import { expandRanges, wordsOfList } from '../../plan/mod.ts'
-import { inputError, type PacelineError } from '../../shared/errors.ts'
-import { plainName } from '../../shared/names.ts'
+import { expandRanges, wordsOfList } from '../../../plan/mod.ts'
+import { inputError, type PacelineError } from '../../../shared/errors.ts'
+import { plainName } from '../../../shared/names.ts'
 
 export interface PlannedHost {
   /** Its name for the launcher. */

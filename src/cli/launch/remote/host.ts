@@ -4,7 +4,7 @@ import { type EventEmitter, once } from 'node:events'
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from 'node:net'
 import { Readable, type Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import type { PacelineError } from '../../shared/errors.ts'
+import type { PacelineError } from '../../../shared/errors.ts'
 
 /** Every script prints this first, because a login shell may print before it. The escapes keep it out of command lines. */
 const OUTPUT_BEGINS = '\u0002paceline\u0003'

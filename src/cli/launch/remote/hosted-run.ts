@@ -3,16 +3,16 @@
  * is the same for the command that has started them and for `--attach`.
  */
 
+import { EndedPeers } from '../../../agent/control/ended-peers.ts'
+import { isDecided } from '../../../agent/control/follow.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
-import { EndedPeers } from '../../control/ended-peers.ts'
-import { isDecided } from '../../control/follow.ts'
-import { exitAfterSignal } from '../../model/mod.ts'
+import { exitAfterSignal } from '../../../model/mod.ts'
+import { atMost } from '../../../shared/at-most.ts'
+import { PacelineError } from '../../../shared/errors.ts'
+import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../../shared/exit-codes.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
 import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
-import { atMost } from '../../shared/at-most.ts'
-import { PacelineError } from '../../shared/errors.ts'
-import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'

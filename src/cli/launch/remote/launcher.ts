@@ -2,11 +2,11 @@
 
 import { spawn } from 'node:child_process'
 import { z } from 'zod'
+import type { Plan } from '../../../plan/mod.ts'
+import { inputError } from '../../../shared/errors.ts'
+import { shellWord } from '../../../shared/width.ts'
 import { type Options, OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
-import type { Plan } from '../../plan/mod.ts'
-import { inputError } from '../../shared/errors.ts'
-import { shellWord } from '../../shared/width.ts'
 import type { PodOptions } from '../kubernetes/pods.ts'
 import { type Host, type Output, outputOf } from './host.ts'
 

@@ -2,9 +2,9 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { isDecided } from '../../control/follow.ts'
-import { agentFolder } from '../../results/mod.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { isDecided } from '../../../agent/control/follow.ts'
+import { agentFolder } from '../../../results/mod.ts'
+import { describeFailure } from '../../../shared/failure.ts'
 import { say } from '../../terminal/say.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'

@@ -1,10 +1,10 @@
 /** For a plan with `rejoin`: starts the peer of a host again when that host is back. The barrier core decides whether it is admitted. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { agentsOf } from '../../../agent/control/ask-peers.ts'
+import type { PlanView } from '../../../agent/control/progress.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
-import { agentsOf } from '../../control/ask-peers.ts'
-import type { PlanView } from '../../control/progress.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../../shared/failure.ts'
 import { say } from '../../terminal/say.ts'
 import { checkHost, type Needs, type ReadyHost } from './check-hosts.ts'
 import type { Host } from './host.ts'

@@ -1,13 +1,13 @@
 /** The peers of a run on the hosts of a launcher: checks the hosts, installs the program, and starts and leaves the peers. */
 
+import { hasRejoin, type Plan, withAgents } from '../../../plan/mod.ts'
+import { describeFailure } from '../../../shared/failure.ts'
+import { plural } from '../../../shared/format.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../arguments/env-file.ts'
-import { hasRejoin, type Plan, withAgents } from '../../plan/mod.ts'
 import { backAfterNotice, killOfPeers } from '../../session/kill.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
-import { describeFailure } from '../../shared/failure.ts'
-import { plural } from '../../shared/format.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
 import type { PeerSet, StartedPeers } from '../flow.ts'

@@ -1,11 +1,11 @@
 /** The command line of a peer on a host, and what that host must have. The same for the first peer and for those that replace it. */
 
 import { localPath } from '../../../io/mod.ts'
+import { kinds } from '../../../plan/kinds/mod.ts'
+import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { REPEATS_MAX } from '../../arguments/flags.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
-import { kinds } from '../../kinds/mod.ts'
-import { hasRejoin, type Plan } from '../../plan/mod.ts'
 import type { Needs, ReadyHost } from './check-hosts.ts'
 import { multiaddrOf } from './host.ts'
 import { agentWords } from './install.ts'

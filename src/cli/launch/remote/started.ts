@@ -1,11 +1,11 @@
 /** How a run was started. Each peer's folder has this, so that `--attach` knows it on any machine. Pure. */
 
 import { z } from 'zod'
+import { shellWord } from '../../../shared/width.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords, parseCommandLine } from '../../arguments/parse-arguments.ts'
 import { placeFlags } from '../../session/leftovers.ts'
 import { isOwnFolder } from '../../session/own-folders.ts'
-import { shellWord } from '../../shared/width.ts'
 
 export interface HowStarted {
   /** Only the flags that choose hosts and storage are set. */

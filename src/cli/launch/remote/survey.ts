@@ -1,7 +1,7 @@
 /** Examines a host with one script before anything is started there. */
 
-import { atMost } from '../../shared/at-most.ts'
-import { PacelineError } from '../../shared/errors.ts'
+import { atMost } from '../../../shared/at-most.ts'
+import { PacelineError } from '../../../shared/errors.ts'
 import { type Host, type Output, outputOf, printedBy, whyFailed } from './host.ts'
 
 export interface HostFacts {

@@ -1,11 +1,11 @@
 /** Before a plan is submitted, each agent tries the port of each other one with a large message. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { agentsOf, askPeer } from '../../../agent/control/ask-peers.ts'
+import type { NodeDocument } from '../../../agent/control/client-protocol.ts'
 import { someOf } from '../../../barrier/mod.ts'
 import { shortAddress } from '../../../mesh/host-port.ts'
 import type { Mesh, PathTrial, PeerInfo } from '../../../mesh/mod.ts'
-import { agentsOf, askPeer } from '../../control/ask-peers.ts'
-import type { NodeDocument } from '../../control/client-protocol.ts'
 import { say } from '../../terminal/say.ts'
 import { hostsNotReady } from './check-hosts.ts'
 import type { PlannedHost } from './host-list.ts'

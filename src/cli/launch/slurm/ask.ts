@@ -1,7 +1,7 @@
 /** Asks Slurm's commands. A controller that doesn't answer is an error here, never an empty answer. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError } from '../../../shared/errors.ts'
 import { whyFailed } from '../remote/host.ts'
 import { runClient } from '../remote/launcher.ts'
 import { JOB_FORMAT, type Job, readJob, whyEnded } from './job.ts'

@@ -1,7 +1,7 @@
 /** What Slurm says about a job, and how much time to ask for. Pure. */
 
-import type { TimeNeeded } from '../../plan/mod.ts'
-import { formatSeconds, listed } from '../../shared/format.ts'
+import type { TimeNeeded } from '../../../plan/mod.ts'
+import { formatSeconds, listed } from '../../../shared/format.ts'
 import { readHostList } from '../remote/host-list.ts'
 
 /** The format of `squeue` that `readJob` reads. The reason is last, because it is free text. */

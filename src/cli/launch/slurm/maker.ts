@@ -1,6 +1,6 @@
 /** Turns the flags of a command into the launcher for its Slurm job. */
 
-import { hasRejoin, localPeerNames, type TimeNeeded, timeNeeded, withAgents } from '../../plan/mod.ts'
+import { hasRejoin, localPeerNames, type TimeNeeded, timeNeeded, withAgents } from '../../../plan/mod.ts'
 import { say } from '../../terminal/say.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { SlurmLauncher } from './slurm.ts'

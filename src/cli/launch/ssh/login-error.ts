@@ -1,6 +1,6 @@
 /** Why a login failed and what to do about it, from the messages of ssh. Pure. */
 
-import { PacelineError } from '../../shared/errors.ts'
+import { PacelineError } from '../../../shared/errors.ts'
 import type { Route } from './route.ts'
 import { NO_HELPERS } from './unattended.ts'
 

@@ -1,8 +1,8 @@
 /** Turns the flags of a command into the launcher for its SSH hosts. */
 
 import { readText } from '../../../io/mod.ts'
+import { inputError } from '../../../shared/errors.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import { inputError } from '../../shared/errors.ts'
 import { readHostList, readHostsFile } from '../remote/host-list.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { sshLauncher, USUAL_SSH } from './ssh.ts'

@@ -1,7 +1,7 @@
 /** Holds back the decisions of a resumed plan until its agents have checked the storage, so that a refusal leaves no folder. Pure. */
 
 import type { StartDecision } from '../../../barrier/mod.ts'
-import { codesIn, type Decided, firstSequenceOf, inWholeRun, type Past } from '../../results/mod.ts'
+import { codesIn, type Decided, firstSequenceOf, inWholeRun, type Past } from '../../../results/mod.ts'
 import { REFUSALS } from './refusals.ts'
 
 export class ResumeCheck {

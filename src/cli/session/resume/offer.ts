@@ -1,12 +1,12 @@
 /** The last lines of a run that can be resumed. Pure. */
 
 import path from 'node:path'
+import { inCapitals, type StageSummary, VERDICTS } from '../../../model/mod.ts'
+import { bestVerdictOf } from '../../../results/mod.ts'
+import { printable, shellWord } from '../../../shared/width.ts'
 import { OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { isSlurmTask } from '../../arguments/where.ts'
-import { inCapitals, type StageSummary, VERDICTS } from '../../model/mod.ts'
-import { bestVerdictOf } from '../../results/mod.ts'
-import { printable, shellWord } from '../../shared/width.ts'
 import { placeFlags, type Started } from '../leftovers.ts'
 import type { SessionEnd } from '../session.ts'
 import { REFUSALS, whyNotResumable } from './refusals.ts'

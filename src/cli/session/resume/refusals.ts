@@ -1,11 +1,11 @@
 /** Says why a run can't be resumed, and what to do instead. Pure. */
 
 import type { IoErrorCode } from '../../../io/mod.ts'
-import { kinds } from '../../kinds/mod.ts'
-import type { RunSummary } from '../../model/mod.ts'
-import type { Plan } from '../../plan/mod.ts'
-import { inputError, PacelineError } from '../../shared/errors.ts'
-import { shellWord } from '../../shared/width.ts'
+import type { RunSummary } from '../../../model/mod.ts'
+import { kinds } from '../../../plan/kinds/mod.ts'
+import type { Plan } from '../../../plan/mod.ts'
+import { inputError, PacelineError } from '../../../shared/errors.ts'
+import { shellWord } from '../../../shared/width.ts'
 import { damagesOf, interruptedIn } from './restoring.ts'
 
 export function cannotResume(dir: string, why: string): PacelineError {

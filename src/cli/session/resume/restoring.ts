@@ -1,10 +1,10 @@
 /** Says ahead what the agents of a resumed plan will restore, and what they can't. They know more, and have the last word. Pure. */
 
 import { type Damage, damageOf, type Lot } from '../../../io/mod.ts'
-import { isStored, placesText } from '../../kinds/mod.ts'
-import type { EndedAttempt, RunSummary } from '../../model/mod.ts'
-import type { Plan } from '../../plan/mod.ts'
-import { firstUnreleased, hasEndedCleanly, removalsSeen } from '../../results/mod.ts'
+import type { EndedAttempt, RunSummary } from '../../../model/mod.ts'
+import { isStored, placesText } from '../../../plan/kinds/mod.ts'
+import type { Plan } from '../../../plan/mod.ts'
+import { firstUnreleased, hasEndedCleanly, removalsSeen } from '../../../results/mod.ts'
 import { effectsIn, inventoryAfter, type Viewer } from '../objects-so-far.ts'
 
 /** Agents with other places have inventories of their own. This many of them are played. */

@@ -5,9 +5,9 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { barrierLimits } from '../../../barrier/mod.ts'
 import { effectsOf } from '../../../io/mod.ts'
-import { kinds } from '../../kinds/mod.ts'
-import { type EndedAttempt, inCapitals, type RunSummary, sentenceOf } from '../../model/mod.ts'
-import { type Plan, type PlanStage, parsePlan } from '../../plan/mod.ts'
+import { type EndedAttempt, inCapitals, type RunSummary, sentenceOf } from '../../../model/mod.ts'
+import { kinds } from '../../../plan/kinds/mod.ts'
+import { type Plan, type PlanStage, parsePlan } from '../../../plan/mod.ts'
 import {
   agentFolder,
   bestVerdictOf,
@@ -25,11 +25,11 @@ import {
   safeName,
   standingCauses,
   withoutFigures,
-} from '../../results/mod.ts'
-import { plural } from '../../shared/format.ts'
-import { sum } from '../../shared/numbers.ts'
-import { ownVersion } from '../../shared/version.ts'
-import { shellWord } from '../../shared/width.ts'
+} from '../../../results/mod.ts'
+import { plural } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { ownVersion } from '../../../shared/version.ts'
+import { shellWord } from '../../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { checkAnswering } from '../mounts.ts'
 import { cannotResume, whyNotResumable } from './refusals.ts'

@@ -5,6 +5,7 @@ import type { Attendance } from '../../engine/plan/attendance.ts'
 import { ReplayRows } from '../../engine/scripts/log-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import type { Scripted } from '../../engine/scripts/scripts.ts'
+import type { CheckpointSpec } from '../../shared/kinds/checkpoint.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { patternsOf } from '../../shared/objects/glob.ts'
 import { OPS } from '../../shared/operations.ts'
@@ -13,7 +14,6 @@ import { isUnderWay, withSoFar } from '../../shared/results/editions.ts'
 import { kindOf, supports } from '../../shared/schemes.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
 import { parseUri } from '../../shared/uri.ts'
-import type { CheckpointSpec } from './data.ts'
 
 interface Part {
   readonly rank: number

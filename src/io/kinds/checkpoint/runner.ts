@@ -3,10 +3,10 @@
 import { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { wantedFolder } from '../../engine/targets/locks.ts'
+import type { CheckpointSpec } from '../../shared/kinds/checkpoint.ts'
 import type { ExecuteWork, StageContext, StageWork } from '../../shared/types.ts'
 import { claimsOfWorkload } from '../execute/effects.ts'
 import { armWorkload, workload } from '../execute/runner.ts'
-import type { CheckpointSpec } from './data.ts'
 import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
 
 type Work = ExecuteWork & { readonly checkpoint: CheckpointSpec }

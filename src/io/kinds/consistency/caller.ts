@@ -1,7 +1,7 @@
 /** Makes the calls that the leaders of rounds ask of this agent. */
 
+import { TEXT_CHARS_MAX } from '../../shared/kinds/consistency.ts'
 import type { Access, Lock, Outcome } from './access/access.ts'
-import { TEXT_CHARS_MAX } from './data.ts'
 import { type Answer, type Ask, CONTENTS_CHARS_MAX, NAMES_MAX } from './topic.ts'
 
 export interface Clock {

@@ -1,6 +1,13 @@
 /** When the rounds of all agents together are enough for a promise to hold. Agents and results use the same rule. Pure. */
 
-import { type KindCount, keyOfWay, type PromiseName, type Report, type RoundKind, type Way } from './data.ts'
+import {
+  type KindCount,
+  keyOfWay,
+  type PromiseName,
+  type Report,
+  type RoundKind,
+  type Way,
+} from '../../shared/kinds/consistency.ts'
 
 /** Of each kind. A fault that strikes in 1 of 7 such rounds then shows with a probability of 95 %. */
 export const ROUNDS_NEEDED = 20

@@ -1,10 +1,10 @@
 /** Leads this agent's rounds: one after another for each promise, and all promises side by side. */
 
 import { PING_MS } from '../../engine/channel/asking.ts'
+import type { ConsistencyWork, PromiseName, Report, RoundKind } from '../../shared/kinds/consistency.ts'
 import { hashText, Random } from '../../shared/random.ts'
 import type { Access } from './access/access.ts'
 import type { Caller, Clock } from './caller.ts'
-import type { ConsistencyWork, PromiseName, Report, RoundKind } from './data.ts'
 import { roundKindsOf, roundsWanted } from './enough-rounds.ts'
 import type { Peers } from './peers.ts'
 import { append } from './promises/append.ts'

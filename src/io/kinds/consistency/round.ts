@@ -1,7 +1,7 @@
 /** One round of one promise, as its leader plays it: a fresh name, a few seats, and calls in the order that the promise needs. */
 
+import type { RoundKind } from '../../shared/kinds/consistency.ts'
 import type { Clock } from './caller.ts'
-import type { RoundKind } from './data.ts'
 import type { Peers } from './peers.ts'
 import type { Ask } from './topic.ts'
 import {

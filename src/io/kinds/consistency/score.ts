@@ -1,6 +1,5 @@
 /** Adds up the verdicts of one promise. Pure. */
 
-import { HISTOGRAM_LENGTH, highestAt, histogramIndex } from '../../shared/results/histogram.ts'
 import {
   type Call,
   EXAMPLES_MAX,
@@ -9,7 +8,8 @@ import {
   type Tally,
   TEXT_CHARS_MAX,
   type Violation,
-} from './data.ts'
+} from '../../shared/kinds/consistency.ts'
+import { HISTOGRAM_LENGTH, highestAt, histogramIndex } from '../../shared/results/histogram.ts'
 import { lastOf } from './enough-rounds.ts'
 import type { Pair, Reply, Verdict } from './verdict.ts'
 

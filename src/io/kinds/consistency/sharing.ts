@@ -1,6 +1,6 @@
 /** Finds out whether the ways of the agents lead to one storage. Different storages would break promises that nobody has made. */
 
-import { keyOfWay, type Report, type Way } from './data.ts'
+import { keyOfWay, type Report, type Way } from '../../shared/kinds/consistency.ts'
 import { LATE_MS, Round, type Table } from './round.ts'
 import { isDone, type Reply, type Seat } from './verdict.ts'
 

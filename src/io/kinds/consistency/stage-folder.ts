@@ -3,12 +3,12 @@
 import type { PlanRuntime, RemoveLeft } from '../../engine/plan/runtime.ts'
 import { type Permit, permitOf } from '../../engine/targets/permit.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
+import type { ConsistencyWork } from '../../shared/kinds/consistency.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import type { Removed } from '../../shared/results/result.ts'
 import { now, within } from '../../system/clock.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { openAccess } from './access/open.ts'
-import type { ConsistencyWork } from './data.ts'
 
 interface StageFolder extends Pick<ConsistencyWork, 'bases' | 'opTimeoutMs' | 'store'> {
   /** Below each base. Ends with a slash. */

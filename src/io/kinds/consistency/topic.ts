@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import { askingTopic } from '../../engine/channel/asking.ts'
 import type { Topic } from '../../engine/channel/channel.ts'
+import { PROMISES, type Report, reportSchema, TEXT_CHARS_MAX, waySchema } from '../../shared/kinds/consistency.ts'
 import { amount, count, type Data, text } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
-import { PROMISES, type Report, reportSchema, TEXT_CHARS_MAX, waySchema } from './data.ts'
 
 /** More than any round writes to one name. */
 export const CONTENTS_CHARS_MAX = 16_384

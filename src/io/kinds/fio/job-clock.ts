@@ -4,7 +4,7 @@
  */
 
 import { LEFT_MS_MIN } from '../../engine/running/late-start.ts'
-import type { FioWork } from './data.ts'
+import type { FioWork } from '../../shared/kinds/fio.ts'
 import { datalessEngine } from './engines.ts'
 import { optionsWith } from './groups.ts'
 import { isOn, type JobSection, jobWithLines, readJobFile } from './job-file.ts'

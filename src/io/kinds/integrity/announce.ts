@@ -9,8 +9,8 @@
 import { ASKED_MAX, nextAgents } from '../../engine/channel/handover.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { IoError } from '../../shared/errors.ts'
+import type { Ledger } from '../../shared/kinds/integrity.ts'
 import type { StageContext } from '../../shared/types.ts'
-import type { Ledger } from './data.ts'
 import { PROMPT } from './tell.ts'
 import { ledgerTopic } from './topic.ts'
 

@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import type { Channel, Topic } from '../../engine/channel/channel.ts'
+import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, ledgerSchema } from '../../shared/kinds/integrity.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
-import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, ledgerSchema } from './data.ts'
 import type { Clock } from './load.ts'
 
 /** Findings that come within this time travel together, ms. */

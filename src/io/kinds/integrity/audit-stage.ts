@@ -1,13 +1,13 @@
 /** One agent's part in the audit of an integrity stage: which writers and runs it reads, and what it reports. */
 
 import type { Channel } from '../../engine/channel/channel.ts'
+import type { Audited, IntegrityWork, Ledger } from '../../shared/kinds/integrity.ts'
 import type { StageContext } from '../../shared/types.ts'
 import { agentOfWriter, writerName, writerNumber } from '../../shared/writers.ts'
 import type { Place } from './access.ts'
 import { Audit, type AuditOptions } from './audit.ts'
 import { AuditNotes, auditTopic } from './audit-notes.ts'
 import { CLEANED, unaudited, unheard, unshared } from './audited.ts'
-import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import { timesIn } from './lane-times.ts'
 import { writerOf } from './ledger.ts'
 import type { Load } from './load.ts'

@@ -1,9 +1,9 @@
 /** Reads every object that a ledger names through every endpoint. audited.ts says what the reads amount to. */
 
 import { describeReason } from '../../shared/errors.ts'
+import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from '../../shared/kinds/integrity.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, type Item, type Path, resultOf, unread, verdictOf } from './audited.ts'
-import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from './data.ts'
 import { judge } from './judge.ts'
 import { type Acknowledged, folderOf, recordsOf } from './ledger.ts'
 import { type Clock, type Measure, RETRY_MS } from './load.ts'

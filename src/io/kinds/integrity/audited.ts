@@ -1,7 +1,7 @@
 /** Says which objects of a writer are lost, corrupt, diverged or unchecked, from the reads of the audit and of the load. Pure. */
 
+import { type Audited, EXAMPLES_MAX, type Finding, type Ledger, type LostWrites } from '../../shared/kinds/integrity.ts'
 import type { AuditNote } from './audit-notes.ts'
-import { type Audited, EXAMPLES_MAX, type Finding, type Ledger, type LostWrites } from './data.ts'
 import { onDevice } from './device/regions.ts'
 import type { Wrong } from './judge.ts'
 import type { LaneTimes } from './lane-times.ts'

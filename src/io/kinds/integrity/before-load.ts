@@ -1,10 +1,10 @@
 /** Decides when the load begins: when all agents have written their cold objects, or when the storage stands still before that. */
 
 import type { CallMeter } from '../../engine/meters/call-meter.ts'
+import type { Ledger } from '../../shared/kinds/integrity.ts'
 import { STOOD_STILL_MS } from '../../shared/results/pauses.ts'
 import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import { now, sleep } from '../../system/clock.ts'
-import type { Ledger } from './data.ts'
 import type { Load } from './load.ts'
 
 /** Agents begin their loads within about this time of each other. */

@@ -5,10 +5,10 @@ import os from 'node:os'
 import { resolvePath } from '../../shared/containment.ts'
 import { orElse } from '../../shared/errors.ts'
 import { isOfOneHost } from '../../shared/file-systems.ts'
+import type { Disk, Home } from '../../shared/kinds/integrity.ts'
 import { type Device, marksOf } from '../../stores/device/device.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { textOf } from '../../system/cpu.ts'
-import type { Disk, Home } from './data.ts'
 
 export function hostName(): string {
   return orElse(() => os.hostname(), '')

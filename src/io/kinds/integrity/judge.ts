@@ -1,6 +1,6 @@
 /** The rules that judge one read. If an honest store can explain what was read, it is right. Pure. */
 
-import { SECTOR_BYTES } from './data.ts'
+import { SECTOR_BYTES } from '../../shared/kinds/integrity.ts'
 import { claimedVersion, contentsOf, type Identity, type Label, labelOf, wholeVersion } from './sectors.ts'
 
 /** What the reader knew before the read began. */

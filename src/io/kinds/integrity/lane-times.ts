@@ -1,6 +1,6 @@
 /** When this agent heard of the steps of one lane, and which steps left their object alone. Pure. */
 
-import type { Ledger } from './data.ts'
+import type { Ledger } from '../../shared/kinds/integrity.ts'
 import type { Acknowledged } from './ledger.ts'
 
 /** Entries of each list. With more, times are thinned out, which can only make a stale read look younger. */

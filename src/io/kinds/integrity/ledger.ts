@@ -1,6 +1,6 @@
 /** What one lane of a writer has had acknowledged: a counter and a few exceptions. Pure. */
 
-import type { LaneLedger, Ledger } from './data.ts'
+import type { LaneLedger, Ledger } from '../../shared/kinds/integrity.ts'
 
 /** An object, and its last acknowledged write. */
 export interface Acknowledged {

@@ -1,8 +1,5 @@
 /** The load of an integrity stage on one agent: lanes that overwrite its objects, and lanes that read those of all agents. */
 
-import { hashText, Random } from '../../shared/random.ts'
-import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
-import type { Access, Place } from './access.ts'
 import {
   EXCEPTIONS_MAX,
   type Home,
@@ -11,7 +8,10 @@ import {
   MARKS_MAX,
   type Region,
   TIMES_MAX,
-} from './data.ts'
+} from '../../shared/kinds/integrity.ts'
+import { hashText, Random } from '../../shared/random.ts'
+import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
+import type { Access, Place } from './access.ts'
 import { judge, type Known } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
 import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf, type Write } from './ledger.ts'

@@ -1,6 +1,6 @@
 /** What one agent's reads have shown during the load. Pure. */
 
-import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, type Ledger } from './data.ts'
+import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, type Ledger } from '../../shared/kinds/integrity.ts'
 import type { Wrong } from './judge.ts'
 import type { Acknowledged } from './ledger.ts'
 

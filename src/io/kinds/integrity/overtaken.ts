@@ -1,6 +1,6 @@
 /** Asks the storage whether a writer went on long after its last known ledger, as it does if only its listener died or was cut off. */
 
-import type { Ledger } from './data.ts'
+import type { Ledger } from '../../shared/kinds/integrity.ts'
 import { judge } from './judge.ts'
 import { recordsOf } from './ledger.ts'
 

@@ -9,6 +9,15 @@ import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/running/edit
 import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
 import { attemptOf } from '../../shared/attempts.ts'
 import { describeReason, IoError } from '../../shared/errors.ts'
+import {
+  type Disk,
+  EXCEPTIONS_MAX,
+  type Home,
+  type IntegrityWork,
+  type Ledger,
+  type Region,
+  timesMax,
+} from '../../shared/kinds/integrity.ts'
 import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
@@ -27,7 +36,6 @@ import { untilLoad } from './before-load.ts'
 import { Removal } from './cleaning/removal.ts'
 import { heardLoadAfterMs, missedMsOf } from './cut-off/common-end.ts'
 import { leasedReads } from './cut-off/leased-reads.ts'
-import { type Disk, EXCEPTIONS_MAX, type Home, type IntegrityWork, type Ledger, type Region, timesMax } from './data.ts'
 import { regionOf, regionOfWriter } from './device/regions.ts'
 import { folderOf } from './ledger.ts'
 import { Load } from './load.ts'

@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import { Asking, askingTopic } from '../../engine/channel/asking.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
+import { type Ledger, ledgerSchema } from '../../shared/kinds/integrity.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { type Ledger, ledgerSchema } from './data.ts'
 import type { Clock } from './load.ts'
 
 /** Characters of all bitmaps in one list: a message must stay small. It is enough for 1.2 million objects. */

@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Channel } from '../../engine/channel/channel.ts'
+import type { Ledger } from '../../shared/kinds/integrity.ts'
 import type { StageContext } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
-import type { Ledger } from './data.ts'
 import { ledgerTopic } from './topic.ts'
 
 /** Time between two ledgers that differ. It leaves 2 of the promised 10 ms for the way. */

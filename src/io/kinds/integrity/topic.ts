@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import type { Topic } from '../../engine/channel/channel.ts'
+import { type Ledger, ledgerSchema } from '../../shared/kinds/integrity.ts'
 import type { Data } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
-import { type Ledger, ledgerSchema } from './data.ts'
 
 export const ledgerTopic: Topic<Ledger> = {
   name: 'ledger',

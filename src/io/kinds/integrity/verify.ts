@@ -1,13 +1,13 @@
 /** Repeats the audit of one run of an integrity stage, from its ledgers alone. It only reads. */
 
 import { resolveContainment } from '../../shared/containment.ts'
+import type { Audited, IntegrityWork, Ledger } from '../../shared/kinds/integrity.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { openPlace, withoutDeviceSlash } from './access.ts'
 import { Audit } from './audit.ts'
 import type { AuditNote } from './audit-notes.ts'
 import { CLEANED, resultOf, unread, unshared, withUnlisted } from './audited.ts'
-import type { Audited, IntegrityWork, Ledger } from './data.ts'
 import { hostName } from './disk.ts'
 import { timesIn } from './lane-times.ts'
 import { folderOf, recordsOf } from './ledger.ts'

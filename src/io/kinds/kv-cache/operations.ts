@@ -10,11 +10,11 @@ import { type Scripted, type TraceFormat, workOfLog } from '../../engine/scripts
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { checkAllowed } from '../../shared/containment.ts'
 import { IoError } from '../../shared/errors.ts'
+import type { KvCacheSpec } from '../../shared/kinds/kv-cache.ts'
 import { laneTag } from '../../shared/objects/collections.ts'
 import { OPS } from '../../shared/operations.ts'
 import { editionBits, isUnderWay } from '../../shared/results/editions.ts'
 import type { ExecuteWork, StageContext } from '../../shared/types.ts'
-import type { KvCacheSpec } from './data.ts'
 import { type Prefix, PrefixLoads } from './loads.ts'
 import { isKvTrace, type KvRequest, type KvTrace, readKvTrace } from './trace.ts'
 

@@ -1,6 +1,6 @@
-/** The causes that one agent can notice by itself. Their rows are a part of the table in src/cli/model/causes. Pure. */
+/** The causes that one agent can notice by itself. Their rows are a part of the table in src/model/causes. Pure. */
 
-import { KIND_CAUSES } from '../../kinds/data.ts'
+import { KIND_CAUSES } from '../kinds/table.ts'
 import { type CauseRow, type CauseRows, type CauseValues, fillIn, type ValuesOf } from './cause-row.ts'
 
 const missing = { severity: 'warning', effect: 'degraded', checks: ['complete'], result: 'broken' } as const

@@ -1,6 +1,6 @@
 /**
  * Notes when operations failed, and how many succeeded in between. These counts tell rare failures that go on from failures that
- * have stopped; src/cli/results/timeline judges that. Pure.
+ * have stopped; src/results/timeline judges that. Pure.
  */
 
 import { z } from 'zod'

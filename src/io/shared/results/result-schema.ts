@@ -1,8 +1,8 @@
 /** The result of a stage on one agent. The schema checks results that arrive from other agents, and gives the types. */
 
 import { z } from 'zod'
-import { KIND_RESULTS } from '../../kinds/data.ts'
 import { ERROR_CLASSES } from '../errors.ts'
+import { KIND_RESULTS } from '../kinds/table.ts'
 import { OUTPUT_BYTES_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { MEASURED_OPS } from '../operations.ts'
 import { TOUCHES_MAX, touchSchema } from '../touches.ts'
@@ -302,7 +302,7 @@ export const resultSchema = z.object({
     .array(diagnostic)
     .max(WARNINGS_MAX + LIMITS_MAX)
     .exactOptional(),
-  /** The agent's values of metrics that have no field of their own, by the names in src/cli/model/metrics.ts. */
+  /** The agent's values of metrics that have no field of their own, by the names in src/model/metrics.ts. */
   metrics: z.record(text(64), z.number()).exactOptional(),
   /** The sentences of the diagnostics that aren't limits. They and `limits` are made from the codes, and aren't sent. */
   warnings: z.array(text(NOTE_CHARS_MAX)).max(WARNINGS_MAX),

@@ -4,6 +4,9 @@ import { setImmediate } from 'node:timers/promises'
 import { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import type { Access } from '../../../../src/io/kinds/consistency/access/access.ts'
 import { Caller, type Clock } from '../../../../src/io/kinds/consistency/caller.ts'
+import { Leader } from '../../../../src/io/kinds/consistency/leader.ts'
+import { Peers } from '../../../../src/io/kinds/consistency/peers.ts'
+import { roundsTopic } from '../../../../src/io/kinds/consistency/topic.ts'
 import {
   PROMISES,
   type PromiseName,
@@ -11,10 +14,7 @@ import {
   type Report,
   reportSchema,
   type Tally,
-} from '../../../../src/io/kinds/consistency/data.ts'
-import { Leader } from '../../../../src/io/kinds/consistency/leader.ts'
-import { Peers } from '../../../../src/io/kinds/consistency/peers.ts'
-import { roundsTopic } from '../../../../src/io/kinds/consistency/topic.ts'
+} from '../../../../src/io/shared/kinds/consistency.ts'
 import { Random } from '../../../../src/io/shared/random.ts'
 import { type Faults, Storage } from './storage.ts'
 

@@ -2,9 +2,9 @@
 
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { sum } from '../../../../src/cli/shared/numbers.ts'
 import type { StageResult } from '../../../../src/io/mod.ts'
-import { planOf, startAgents } from '../../../cli/agents.ts'
+import { sum } from '../../../../src/shared/numbers.ts'
+import { planOf, startAgents } from '../../../plan/agents.ts'
 import { tempFolder } from '../../helpers.ts'
 import { startLoggedBucket } from '../../stores/logged-bucket.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { parsePlan } from '../../../../src/cli/plan/mod.ts'
 import { createAgentEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { parsePlan } from '../../../../src/plan/mod.ts'
 import { context, onCleanup, runStage, tempFolder } from '../../helpers.ts'
 
 it('only random blocks of more files than a lane keeps open are said to include the opens', async () => {

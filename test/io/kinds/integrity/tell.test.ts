@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
-import type { Ledger } from '../../../../src/io/kinds/integrity/data.ts'
 import { isPrompt, keepTelling } from '../../../../src/io/kinds/integrity/tell.ts'
+import type { Ledger } from '../../../../src/io/shared/kinds/integrity.ts'
 import { now } from '../../../../src/io/system/clock.ts'
 import { ledgerOf } from './sample-ledger.ts'
 

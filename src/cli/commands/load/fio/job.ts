@@ -1,7 +1,7 @@
 /** The values of a fio job, read as fio reads them. Pure. */
 
-import { type PacelineError, usageError } from '../../../shared/errors.ts'
-import { printable } from '../../../shared/width.ts'
+import { type PacelineError, usageError } from '../../../../shared/errors.ts'
+import { printable } from '../../../../shared/width.ts'
 import { OFF_VALUES } from './options.ts'
 import type { FioOption } from './words.ts'
 

@@ -1,6 +1,6 @@
 /** Our flags for the files of a fio job, or for its part of a device. fio's sizes are for each job, and ours for each file. Pure. */
 
-import { shortSizeText } from '../../../shared/quantities.ts'
+import { shortSizeText } from '../../../../shared/quantities.ts'
 import { type FioJob, noLineFor } from './job.ts'
 import type { FioPlace } from './place.ts'
 import type { Requests, Translated } from './requests.ts'

@@ -1,9 +1,9 @@
 /** `paceline load` with fio's flags: runs nothing, and offers our line for that job. */
 
+import { usageError } from '../../../../shared/errors.ts'
+import { printable } from '../../../../shared/width.ts'
 import { parseCommandLine } from '../../../arguments/parse-arguments.ts'
 import { commandLine } from '../../../session/leftovers.ts'
-import { usageError } from '../../../shared/errors.ts'
-import { printable } from '../../../shared/width.ts'
 import { FioJob } from './job.ts'
 import { placeOf } from './place.ts'
 import { requestsOf } from './requests.ts'

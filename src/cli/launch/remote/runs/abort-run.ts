@@ -1,10 +1,10 @@
 /** Aborts a run through the logins to its hosts, for a machine that doesn't have its key. */
 
 import { z } from 'zod'
-import { withLines } from '../../../shared/errors.ts'
-import { describeFailure } from '../../../shared/failure.ts'
-import { jsonIn } from '../../../shared/json-in.ts'
-import { ABORT_MAX_MS, KILLED_SIGNAL, REASON_FILE } from '../../../shared/parent.ts'
+import { withLines } from '../../../../shared/errors.ts'
+import { describeFailure } from '../../../../shared/failure.ts'
+import { jsonIn } from '../../../../shared/json-in.ts'
+import { ABORT_MAX_MS, KILLED_SIGNAL, REASON_FILE } from '../../../../shared/parent.ts'
 import { say } from '../../../terminal/say.ts'
 import { nothingFound } from '../collect-results.ts'
 import { abortCommand, type Launcher } from '../launcher.ts'

@@ -1,6 +1,6 @@
 /** Asks hosts which runs they have. It needs no run ID, no key and nothing that the machine of the start has saved. */
 
-import { plainName } from '../../../shared/names.ts'
+import { plainName } from '../../../../shared/names.ts'
 import { HOMES } from '../home.ts'
 import type { Host } from '../host.ts'
 import type { Launcher } from '../launcher.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { Permit } from '../../../engine/targets/permit.ts'
+import type { Way } from '../../../shared/kinds/consistency.ts'
 import type { Containment, OnStores } from '../../../shared/types.ts'
-import type { Way } from '../data.ts'
 
 /**
  * `lost`: the name exists, the version has changed, or another has the lock; the call had no effect. `missing`: there is no such name.

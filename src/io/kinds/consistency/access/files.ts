@@ -2,11 +2,11 @@
 
 import { readFileSync } from 'node:fs'
 import { codeOf, IoError, messageOf, orElse } from '../../../shared/errors.ts'
+import type { Way } from '../../../shared/kinds/consistency.ts'
 import { parseUri } from '../../../shared/uri.ts'
 import { FileThread } from '../../../stores/file-thread.ts'
 import { mountOf, optionsAboutLimits } from '../../../stores/mounts.ts'
 import { within } from '../../../system/clock.ts'
-import type { Way } from '../data.ts'
 import type { Access, AccessOptions, Lock, LockKind, Outcome } from './access.ts'
 import type { FileCalls } from './file-worker.ts'
 import { Deadlines, hostName } from './outcomes.ts'

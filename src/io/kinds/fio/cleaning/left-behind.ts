@@ -1,8 +1,8 @@
 /** Deletes the files that fio has created in an earlier run. */
 
 import type { RemoveLeft } from '../../../engine/plan/runtime.ts'
+import type { LeftBehind } from '../../../shared/kinds/table.ts'
 import { patienceOf } from '../../../shared/progress.ts'
-import type { LeftBehind } from '../../data.ts'
 import { filesIn } from './new-files.ts'
 import { FileRemoval, foldersBetween } from './removal.ts'
 

@@ -8,12 +8,12 @@ import type { Topic } from '../../../engine/channel/channel.ts'
 import { checkAllowed, checkExecAllowed } from '../../../shared/containment.ts'
 import { orElse } from '../../../shared/errors.ts'
 import { isOfOneHost } from '../../../shared/file-systems.ts'
+import { groupSchema, type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../../../shared/kinds/fio.ts'
 import { resolvePath } from '../../../shared/paths.ts'
 import { type Data, text } from '../../../shared/results/result-values.ts'
 import type { Containment } from '../../../shared/types.ts'
 import { mountOf } from '../../../stores/mounts.ts'
 import { creationTimeOf } from '../../../system/creation-time.ts'
-import { groupSchema, type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../data.ts'
 import { isInside, nearestExisting } from '../folder.ts'
 
 /** The agent sends the note again after a layout, with `newestAt`, and after its cleanup, without groups. */

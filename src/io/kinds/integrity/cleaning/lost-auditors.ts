@@ -1,9 +1,9 @@
 /** A cleanup also removes what an agent had found right before it was lost. */
 
 import type { PlanRuntime } from '../../../engine/plan/runtime.ts'
+import type { IntegrityWork } from '../../../shared/kinds/integrity.ts'
 import type { StageContext } from '../../../shared/types.ts'
 import type { Checked } from '../audit-stage.ts'
-import type { IntegrityWork } from '../data.ts'
 import { reaches } from '../reach.ts'
 import { type CheckedNote, checkedTopic, ledgerTopic } from '../topic.ts'
 

@@ -2,10 +2,10 @@
 
 import { closeSync, constants, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
 import { IoError } from '../../../shared/errors.ts'
+import type { Disk, Home } from '../../../shared/kinds/integrity.ts'
 import type { Containment } from '../../../shared/types.ts'
 import { type Device, describeMarks, isSameDevice, numberOf } from '../../../stores/device/device.ts'
 import { allowedDevice } from '../../../stores/device/hold.ts'
-import type { Disk, Home } from '../data.ts'
 import { homeOfDevice } from '../disk.ts'
 
 const { O_RDONLY, O_RDWR, O_DIRECT, O_NOFOLLOW } = constants

@@ -1,8 +1,8 @@
 /** Cuts a raw device into objects. Each load of a plan has a slice, each agent a region in it, and each object a fixed place. Pure. */
 
 import { IoError } from '../../../shared/errors.ts'
+import type { Finding, IntegrityWork, Region } from '../../../shared/kinds/integrity.ts'
 import { PAGE_BYTES } from '../../../shared/limits.ts'
-import type { Finding, IntegrityWork, Region } from '../data.ts'
 import { hotLanes } from '../ledger.ts'
 
 /** Which of how many equal parts. */

@@ -1,0 +1,373 @@
+/**
+ * One agent's part in a plan. When a plan is proposed, it reads the plan, starts the engine and arms stage 1 before it
+ * accepts. When the plan starts, it opens its journal. It runs each stage that is released, reports ready, and arms the next
+ * one while it waits. When the plan ends, it completes the results. own-stages.ts has the steps of one stage, and the
+ * agreement itself is in src/barrier.
+ */
+
+import {
+  type Output,
+  type PeerId,
+  rankOf,
+  type StageReport,
+  type StartDecision,
+  type WantedEdition,
+} from '../barrier/mod.ts'
+import { type CommandNews, type Containment, now } from '../io/mod.ts'
+import type { Mesh } from '../mesh/mod.ts'
+import { exitOf, NO_OUTLINE } from '../model/mod.ts'
+import {
+  inWholeRun,
+  Journal,
+  markOwner,
+  type Observation,
+  type Owner,
+  observationOf,
+  Recorder,
+  readEditions,
+  removeEditions,
+  takeOverFormer,
+  wasTakenOver,
+  wholeReport,
+} from '../results/mod.ts'
+import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
+import { describeFailure } from '../shared/failure.ts'
+import { jsonIn } from '../shared/json-in.ts'
+import { AgentRuntime } from './agent-runtime.ts'
+import type { Wires } from './channel-end.ts'
+import { completeResults } from './complete-results.ts'
+import { EditionExchange } from './editions/edition-exchange.ts'
+import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
+import { watchLosses } from './editions/lost-members.ts'
+import type { BeforeReady, Observer } from './observer.ts'
+import { OwnStages } from './own-stages.ts'
+
+export interface AgentOptions {
+  readonly mesh: Mesh
+  readonly runId: string
+  readonly containment: Containment
+  /** SHA-256 of the plan for which its user has started this node; null: none. */
+  readonly ownPlan: string | null
+  /** For S3 targets that name no host; null: from the environment. */
+  readonly endpoint: string | null
+  /** Parent of the result folders. */
+  readonly out: string
+  /**
+   * What follows when a plan ends. `all`: the tables, the logs and the page. `verdict`: no files, but the exit code needs the
+   * results. `nothing`: the exit code only says how the plan ended.
+   */
+  readonly atEnd: 'all' | 'verdict' | 'nothing'
+  /** The flag `--kill`. Reports carry it, so that every result folder knows that a loss was asked for. */
+  readonly kill?: string | undefined
+  readonly beforeReady?: BeforeReady | undefined
+  readonly observers: Required<Observer>
+}
+
+type Event<T extends Output['type']> = Extract<Output, { type: T }>
+
+const LEFT = 'this peer left the run'
+
+export interface Agent {
+  /** Call it before the peer leaves a running plan: stops the stage, and gives its report to another member. */
+  handOver(): Promise<void>
+  /**
+   * Ends the plan for this agent, whose peer has left the run: cancels the stage and completes the results. Resolves to the
+   * exit code of the plan: `exit`, unless the plan had ended already; null if there was no plan.
+   */
+  leave(exit: number): Promise<number | null>
+  /** Resolves when no stage runs, and the last one has published its report. */
+  stageEnded(): Promise<void>
+  /** Resolves when the submission's plan has ended here and its results are written; at once if it isn't the latest plan. */
+  untilWritten(submission: string): Promise<void>
+  /** Tells all members of the submission's plan what its submitter says about its commands. */
+  passOn(submission: string, news: CommandNews): void
+}
+
+/** Takes part in every plan whose roster contains this peer, one at a time. */
+export function startAgent(options: AgentOptions): Agent {
+  const { mesh } = options
+  let proposed: AgentRuntime | null = null
+  let work: PlanWork | null = null
+  /** The open barrier of a plan that runs without this peer. */
+  let openSequence = 0
+  const wires: Wires = {
+    send: (peer, text) => mesh.posts?.send(peer, text),
+    spread: (data) => mesh.publishProgress(data, true),
+    isLost: watchLosses(mesh),
+  }
+  mesh.posts?.onPost((from, text) => work?.hear(from, jsonIn(text)))
+  mesh.editions?.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
+  const runtimeFor = (start: StartDecision): AgentRuntime => {
+    const wasMember = work?.planId === start.plan.uid
+    const { runId, containment, ownPlan, endpoint, out } = options
+    const self = { peer: mesh.peerId, name: mesh.name }
+    const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
+    const sharesHost = (peer: PeerId) => mesh.sharesHost?.(peer) === true
+    const peers = { wires, versionOf, sharesHost, offsetMs: () => mesh.status().clock?.offsetMs ?? 0 }
+    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, out, start, wasMember, ...peers })
+  }
+  /** The runtime that was prepared for the proposed plan, if any. */
+  const takeProposed = (): AgentRuntime | null => {
+    const runtime = proposed
+    proposed = null
+    return runtime
+  }
+  const withdraw = async (): Promise<void> => {
+    await takeProposed()
+      ?.close()
+      .catch((error) => warn(options.observers, 'Could not stop the engine', error))
+  }
+  mesh.onProposed(async (start) => {
+    proposed = runtimeFor(start)
+    // If this process was cut off, its former work must have stopped before it is admitted again.
+    const stopped = work?.planId === start.plan.uid && work.stopped()
+    await Promise.all([proposed.ready(openSequence), stopped, proposed.isReturned && notePredecessors(options, start)])
+  })
+  mesh.onEvent((event) => {
+    if (event.type === 'plan_elsewhere') openSequence = event.sequence
+    if (event.type === 'plan_withdrawn') void withdraw()
+    if (event.type === 'plan_withdrawn' || event.type === 'plan_started')
+      work?.settleReturn(event.type === 'plan_started')
+    if (event.type === 'plan_elsewhere' && event.isReturning && event.plan.uid === work?.planId) work.awaitReturn()
+    if (event.type === 'plan_started') work = new PlanWork(options, takeProposed() ?? runtimeFor(event.decision), work)
+    if (work === null) return
+    work.stages.noteOutage(event)
+    work.stages.noteLease(event)
+    if (event.type === 'agent_progress') work.hear(event.from, event.data)
+    if (event.type === 'run_stage') work.stages.run(event)
+    if (event.type === 'cancel_stage') work.stages.cancel(event.reason)
+    if (event.type === 'stop_stage') work.stages.stopForAbort(event.reason)
+    if (event.type === 'progress') work.exchange.noteLost(event.digest.dead)
+    if (event.type === 'decided') work.record(event)
+    if (event.type === 'members_changed') work.change(event)
+    if (event.type === 'plan_finished') void work.finish(event)
+    else work.observe(observationOf(event, work.agent, now()))
+  })
+  return {
+    passOn: (submission, news) => work?.passOn(submission, news),
+    stageEnded: async () => await work?.stages.ended(),
+    untilWritten: async (submission) => await work?.untilWritten(submission),
+    handOver: async () => await work?.stages.handOver(LEFT),
+    leave: async (exit) => {
+      await withdraw()
+      return (await work?.leave(exit)) ?? null
+    },
+  }
+}
+
+interface AgentEnd extends Pick<Event<'plan_finished'>, 'status' | 'reason' | 'unilateral' | 'reports'> {
+  readonly exit: number
+}
+
+/** One plan on one agent. */
+class PlanWork {
+  readonly agent: string
+  readonly planId: string
+  readonly stages: OwnStages
+  readonly exchange: EditionExchange
+  readonly #options: AgentOptions
+  readonly #start: StartDecision
+  readonly #written = Promise.withResolvers<void>()
+  readonly #runtime: AgentRuntime
+  readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
+  readonly #opened: Promise<unknown>
+  /** Set if this process asks to be admitted again. Resolves to whether it was. */
+  #return: PromiseWithResolvers<boolean> | null = null
+  /** Set if a later process may take over the result folder. */
+  #owner: Owner | null = null
+  /** Resolves to the exit code. */
+  #finished: Promise<number> | null = null
+
+  /** `before`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
+  constructor(options: AgentOptions, runtime: AgentRuntime, before: PlanWork | null) {
+    const { mesh, observers, kill, beforeReady } = options
+    this.#options = options
+    this.#runtime = runtime
+    this.#start = runtime.start
+    this.agent = runtime.agent
+    this.planId = runtime.start.plan.uid
+
+    const exchange = new EditionExchange({
+      start: runtime.start,
+      self: { peer: mesh.peerId, name: runtime.agent },
+      send: (peer, text) => mesh.posts?.send(peer, text),
+    })
+    this.exchange = exchange
+    if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)
+    observers.editions(runtime.start.plan, exchange.editions)
+    const keepWhole = (sequence: number, report: string): void =>
+      this.#recorder.write('a result that is too large to send', (results) =>
+        results?.folder.keepWhole(this.agent, sequence, report),
+      )
+    this.stages = new OwnStages({
+      mesh,
+      observers,
+      kill,
+      beforeReady,
+      runtime,
+      exchange,
+      keepWhole,
+      recorder: this.#recorder,
+    })
+
+    this.#opened = this.#recorder.use(() => this.#open()).catch((error) => this.#warn('Cannot write results', error))
+    this.#recorder.write('results', () => this.#opened)
+    runtime.channelEnd.onPost = (post) => {
+      this.#recorder.addPost(post)
+      options.observers.post(runtime.start.plan, post)
+    }
+    runtime.logOperations((name) => this.#logFile(name))
+  }
+
+  /** Null if results aren't written here. */
+  async #logFile(name: string): Promise<string | null> {
+    try {
+      await this.#opened
+      return (await this.#recorder.results?.folder.logFile(this.agent, name)) ?? null
+    } catch (error) {
+      this.#warn('Cannot write logs into the result folder', error)
+      return null
+    }
+  }
+
+  async #open(): Promise<Journal> {
+    const { out, runId, observers } = this.#options
+    const outline = (await this.#runtime.outline(this.#start.members)) ?? NO_OUTLINE
+    observers.outline(this.#start.plan, outline)
+    const journal = await Journal.open({ out, runId, start: this.#start, outline })
+    this.#recorder.keepEditions(journal.folder.dir, this.exchange.editions, this.#start.spec)
+    await this.#takeOver(journal).catch((error) =>
+      this.#warn("Could not take over the former process's results", error),
+    )
+    return journal
+  }
+
+  async #takeOver({ folder }: Journal): Promise<void> {
+    const { plan, spec } = this.#start
+    if (spec.stages.every(({ barrier }) => barrier.rejoinMs === undefined)) return
+    const { mesh } = this.#options
+    const owner = { planId: plan.uid, agent: this.agent, process: { peer: mesh.peerId, incarnation: mesh.incarnation } }
+    await markOwner(folder.dir, owner)
+    this.#owner = owner
+    void watchFolder(mesh, folder.dir, owner, this.#written.promise, (reason) => this.stages.stopForAbort(reason))
+    if (!this.#runtime.isReturned) return
+
+    for (const former of await takeOverFormer(folder, owner)) {
+      for (const report of await readEditions(former, this.#start)) this.exchange.editions.add(report)
+      await removeEditions(former)
+    }
+  }
+
+  passOn(submission: string, news: CommandNews): void {
+    if (this.#finished === null && submission === this.#start.spec.submission) this.stages.commands.passOn(news)
+  }
+
+  /** The newest edition of a process's report that is here, unless the leader has it already. */
+  editionFor(wanted: WantedEdition): StageReport | undefined {
+    const held = this.exchange.editions.get(wanted)
+    return held !== undefined && rankOf(held.report) > wanted.after ? wholeReport(held, this.#start) : undefined
+  }
+
+  record(decided: Event<'decided'>): void {
+    const { decision } = decided
+    if (decision.plan.uid !== this.#start.plan.uid) return
+    this.#runtime.note(decision)
+    this.exchange.note(decision)
+    this.#recorder.writeDecision(decision.sequence, (results) => results?.recordAll(inWholeRun(this.#start, decided)))
+  }
+
+  change({ change }: Event<'members_changed'>): void {
+    if (change.plan.uid !== this.planId) return
+    this.#runtime.noteChange(change)
+    this.exchange.noteChange(change)
+  }
+
+  hear(from: PeerId, document: unknown): void {
+    this.exchange.receive(from, document)
+    if (this.#finished === null) this.#runtime.channelEnd.receive(from, document)
+  }
+
+  /** The plan isn't over for this process before `settleReturn`, although it was excluded. */
+  awaitReturn(): void {
+    this.#return ??= Promise.withResolvers()
+  }
+
+  settleReturn(isBack: boolean): void {
+    this.#return?.resolve(isBack)
+  }
+
+  async untilWritten(submission: string): Promise<void> {
+    if (submission === this.#start.spec.submission) await this.#written.promise
+  }
+
+  async stopped(): Promise<void> {
+    await this.#finished
+  }
+
+  observe(observation: Observation | null): void {
+    if (observation !== null && this.#finished === null) this.#recorder.observe(observation)
+  }
+
+  async leave(exit: number): Promise<number> {
+    this.stages.cancel(LEFT)
+    return await this.#end({ status: 'excluded', reason: LEFT, unilateral: false, reports: [], exit })
+  }
+
+  async finish({ plan, status, reason, unilateral, reports }: Event<'plan_finished'>): Promise<void> {
+    if (plan.uid !== this.#start.plan.uid) return
+    await this.#end({ status, reason, unilateral, reports, exit: EXIT_OF_STATUS[status] })
+  }
+
+  /** Only the first call has an effect. Resolves when the results are written and the engine has stopped. */
+  async #end(end: AgentEnd): Promise<number> {
+    this.#finished ??= this.#close(end)
+    return await this.#finished
+  }
+
+  async #close({ status, reason, unilateral, reports, ...end }: AgentEnd): Promise<number> {
+    const { editions } = this.exchange
+    // The check of a resumed plan is no stage.
+    for (const report of reports) if (report.sequence >= this.#runtime.firstSequence) editions.add(report)
+    await this.stages.ended()
+    const undelivered = editions.reports(this.#start)
+    if (undelivered.length > 0) this.#options.observers.undelivered(this.#start.plan, undelivered)
+    await this.#recorder.written
+    await this.#recorder.closeEditions()
+    const results = await this.#ownResults()
+    const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
+    const ending = {
+      end: { status, reason, unilateral },
+      undelivered,
+      agent: this.agent,
+      atEnd: this.#options.atEnd,
+      onFailure,
+    }
+    const verdict = results === null ? 'unfinished' : await completeResults(results, ending)
+    const exit = end.exit === EXIT_INTERRUPTED && verdict !== 'data_lost' ? end.exit : exitOf(status, verdict)
+    await this.#runtime.close().catch((error) => this.#warn('Could not stop the engine', error))
+    const plan = this.#start.plan.number
+    const { log, planFinished } = this.#options.observers
+    log({ event: 'run.finished', plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' })
+    if (this.#return === null) planFinished(exit)
+    else void this.#return.promise.then((isBack) => isBack || planFinished(exit))
+    // Last, because a client that learns of it may stop this peer.
+    this.#written.resolve()
+    return exit
+  }
+
+  /** Null if there are none, or if the folder now belongs to the process that has replaced this one. */
+  async #ownResults(): Promise<Journal | null> {
+    const { results } = this.#recorder
+    if (results === null || this.#owner === null) return results
+    return (await wasTakenOver(results.folder, this.#owner)) ? null : results
+  }
+
+  #warn(what: string, error: unknown): void {
+    warn(this.#options.observers, what, error)
+  }
+}
+
+export function warn({ log }: Required<Observer>, what: string, error: unknown): void {
+  const { code, message } = describeFailure(error)
+  log({ event: 'node.warning', code, message: `${what}: ${message}` })
+}

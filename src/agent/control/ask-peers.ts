@@ -1,0 +1,105 @@
+/** Asks peers a question as a client, such as for their status. */
+
+import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
+import { compareNames } from '../../shared/names.ts'
+import { type ClientRequest, type NodeDocument, type PeerStatus, parseNodeDocument } from './client-protocol.ts'
+
+const ANSWER_TIMEOUT_MS = 3000
+/** Peers asked at the same time. */
+const ASKED_AT_ONCE = 16
+
+export type AskedMesh = Pick<Mesh, 'peerId' | 'peers' | 'openClient'>
+
+export interface PeerRow {
+  readonly name: string
+  readonly peerId: string
+  readonly address: string
+  readonly version: string
+  readonly runtime: string
+  /** Null if it didn't answer. */
+  readonly status: PeerStatus | null
+  /** It didn't answer, and no peer that did is connected to it: it has ended or is cut off. */
+  readonly gone: boolean
+}
+
+export function agentsOf(mesh: Pick<Mesh, 'peerId' | 'peers'>): PeerInfo[] {
+  return mesh.peers().filter((peer) => peer.role === 'agent' && peer.peerId !== mesh.peerId)
+}
+
+/** Peers that this client has found, and the peers that those know. `onStatus` doesn't wait for silent peers. */
+export async function askPeers(
+  mesh: AskedMesh,
+  onStatus?: (peer: PeerInfo, status: PeerStatus) => void,
+): Promise<PeerRow[]> {
+  const rows = new Map<string, Omit<PeerRow, 'gone'>>()
+  const ask = async (peer: PeerInfo): Promise<PeerStatus | null> => {
+    const status = await askStatus(mesh, peer)
+    if (status !== null) onStatus?.(peer, status)
+    return status
+  }
+
+  let unasked = agentsOf(mesh)
+  while (unasked.length > 0) {
+    const batch = unasked.slice(0, ASKED_AT_ONCE)
+    const answers = await Promise.all(batch.map(ask))
+    const next = unasked.slice(ASKED_AT_ONCE)
+    for (const [index, peer] of batch.entries()) {
+      const status = answers[index] ?? null
+      const { name, peerId, version, runtime } = peer
+      rows.set(peerId, { name, peerId, address: peer.addrs[0] ?? '', version, runtime, status })
+      for (const other of status?.peers ?? []) {
+        const known = rows.has(other.peerId) || [...next, ...batch].some((one) => one.peerId === other.peerId)
+        if (other.role === 'agent' && !known) next.push(other)
+      }
+    }
+    unasked = next
+  }
+  const seen = [agentsOf(mesh), ...[...rows.values()].map(({ status }) => status?.peers ?? [])].flat()
+  const present = new Set(seen.filter(({ connected }) => connected).map(({ peerId }) => peerId))
+  const all = [...rows.values()].map((row) => ({ ...row, gone: row.status === null && !present.has(row.peerId) }))
+  return [...Map.groupBy(all, ({ name }) => name).values()]
+    .flatMap(withoutFormer)
+    .sort((a, b) => compareNames(a.name, b.name))
+}
+
+/** Of peers with one name, leaves out those that a restart has replaced. After a power cut, these still look connected for a while. */
+function withoutFormer(same: readonly PeerRow[]): PeerRow[] {
+  const placeOf = ({ address }: PeerRow): string => address.replace(/\/p2p\/.*/, '')
+  const taken = new Set(same.filter(({ status }) => status !== null).map(placeOf))
+  const current = same.filter((row) => row.status !== null || !(row.gone || taken.has(placeOf(row))))
+  return current.length > 0 ? current : same.slice(-1)
+}
+
+/** The first answer that `read` accepts; null if there is none before `signal`. */
+export async function askPeer<T>(
+  mesh: AskedMesh,
+  { peerId, addrs }: Pick<PeerInfo, 'peerId' | 'addrs'>,
+  request: ClientRequest,
+  signal: AbortSignal,
+  read: (answer: NodeDocument) => T | null,
+): Promise<T | null> {
+  const late = Promise.withResolvers<null>()
+  signal.addEventListener('abort', () => late.resolve(null), { once: true })
+  const channel = await mesh.openClient(peerId, signal, addrs)
+  const ask = async (): Promise<T | null> => {
+    await channel.send(request)
+    for await (const raw of channel.documents) {
+      const document = parseNodeDocument(raw)
+      const answer = document === null ? null : read(document)
+      if (answer !== null) return answer
+    }
+    return null
+  }
+  try {
+    // A paused peer doesn't close its side of the connection.
+    return await Promise.race([ask(), late.promise])
+  } finally {
+    void channel.close().catch(() => {})
+  }
+}
+
+async function askStatus(mesh: AskedMesh, peer: PeerInfo): Promise<PeerStatus | null> {
+  const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
+  // Shown as "no answer".
+  return await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(ANSWER_TIMEOUT_MS), read).catch(() => null)
+}

@@ -1,0 +1,195 @@
+/**
+ * The protocol between clients (submit, status, abort) and nodes: JSON documents on one stream. The client sends one
+ * request; the node answers with documents until it closes the stream.
+ */
+
+import { z } from 'zod'
+import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
+import { commandNewsSchema, postSchema, type StageProgress, stateKeyOf, waitingSchema } from '../../io/mod.ts'
+import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
+import { observationSchema, toldEditionSchema } from '../../results/mod.ts'
+import { gatheringSchema } from './gathering.ts'
+
+/** A node with nothing else to send sends `alive` this often. After SILENCE_MAX_MS without a document the client gives up. */
+export const ALIVE_INTERVAL_MS = 1000
+export const SILENCE_MAX_MS = 4000
+/** During a stage with commands of its own, the submitter repeats what it knows about them this often. */
+export const COMMAND_NEWS_MS = 1000
+/** Length of a queue, on either side, from which on a slow reader misses progress (see `enqueue`). */
+export const BACKLOG_MAX = 64
+
+const sequence = z.number().int().min(-1).max(barrierLimits.stagesMax)
+const name = z.string().max(256)
+
+const requestSchema = z.discriminatedUnion('type', [
+  z.object({
+    type: z.literal('submit'),
+    yaml: z.string().max(barrierLimits.planCharsMax),
+    /** See results/reports/plan-note.ts. */
+    note: z.string().max(barrierLimits.noteCharsMax).optional(),
+    /** Overrides the number of agents that the plan wants. */
+    agents: z.number().int().min(1).max(barrierLimits.membersMax).nullable(),
+    /** Unique. Submitting it again after a lost connection doesn't start a second plan. */
+    submission: z.string().min(8).max(128),
+    /** Last sequence whose decision the client knows; -1 for none. */
+    after: sequence,
+  }),
+  /** Follow the plan of a submission, or the current one (null). */
+  z.object({ type: z.literal('follow'), submission: z.string().max(128).nullable(), after: sequence }),
+  z.object({ type: z.literal('status') }),
+  /** The node tries the port of each of these peers with a large message, and answers with `paths`. */
+  z.object({
+    type: z.literal('try_paths'),
+    peers: z.array(z.object({ peer: name, addrs: z.array(z.string()) })).max(barrierLimits.membersMax),
+  }),
+  /** The peer closes the stream when the submission's plan has ended there, and its own results are written. */
+  z.object({ type: z.literal('written'), submission: z.string().max(128) }),
+  /** The launcher of this agent's process has seen it end. `ranMsAgo`: when it last saw it run. */
+  z.object({ type: z.literal('ended'), peer: name, ranMsAgo: z.number().nonnegative().optional() }),
+  /** On a separate stream, or on the stream that submitted or follows the plan. With `submission`, it concerns no other plan. */
+  z.object({ type: z.literal('abort'), reason: z.string().max(500), submission: z.string().max(128).optional() }),
+  /** Only on the stream that submitted or follows the plan. */
+  z.object({ type: z.literal('commands'), news: commandNewsSchema }),
+])
+
+export type ClientRequest = z.infer<typeof requestSchema>
+
+/** Null if the document isn't a request. */
+export function parseRequest(document: unknown): ClientRequest | null {
+  return requestSchema.safeParse(document).data ?? null
+}
+
+export interface PeerStatus {
+  readonly core: CoreStatus
+  readonly peers: readonly PeerInfo[]
+  readonly version: string
+  readonly runtime: string
+  /** The current plan, or the last one. */
+  readonly plan: {
+    readonly number: number
+    readonly stages: readonly string[]
+    readonly status: string
+    /** For each released stage: time from the first to the last start, ms; null for fewer than two starts. */
+    readonly starts: readonly StageStarts[]
+  } | null
+  /** What this peer does in the running stage; absent while it does nothing, or has not reported yet. */
+  readonly work?: { readonly sequence: number; readonly progress: StageProgress }
+}
+
+export interface StageStarts {
+  readonly sequence: number
+  readonly stage: string
+  readonly spreadMs: number | null
+}
+
+export const progressSchema = z.object({
+  seconds: z.number(),
+  ops: z.number(),
+  bytes: z.number(),
+  errors: z.number(),
+  opsPerSecond: z.number(),
+  bytesPerSecond: z.number(),
+  p99Ns: z.number(),
+  done: z.number().nullable(),
+  listed: z.number().optional(),
+  unfinishedBytes: z.number().optional(),
+  isArmed: z.boolean().optional(),
+  failure: z.string().max(1000).optional(),
+  waiting: waitingSchema.optional(),
+  isOver: z.boolean().optional(),
+})
+
+const peerInfo = z.object({
+  peerId: z.string(),
+  name,
+  incarnation: z.string(),
+  role: z.enum(['agent', 'client']),
+  version: z.string(),
+  runtime: z.string(),
+  addrs: z.array(z.string()),
+  connected: z.boolean(),
+  dropouts: z.number().int().exactOptional(),
+  unreachable: z.array(z.object({ address: z.string(), reason: z.string() })).exactOptional(),
+})
+
+const peerStatus: z.ZodType<PeerStatus> = z.object({
+  core: schemas.status,
+  peers: z.array(peerInfo),
+  version: z.string(),
+  runtime: z.string(),
+  plan: z
+    .object({
+      number: z.number(),
+      stages: z.array(z.string()),
+      status: z.string(),
+      starts: z.array(z.object({ sequence, stage: z.string(), spreadMs: z.number().nullable() })),
+    })
+    .nullable(),
+  work: z.object({ sequence, progress: progressSchema }).exactOptional(),
+})
+
+const pathTrial: z.ZodType<PathTrial> = z.union([
+  z.object({ peer: name, result: z.enum(['passed', 'unknown']) }),
+  z.object({
+    peer: name,
+    result: z.literal('failed'),
+    address: z.string(),
+    problem: z.enum(['refused', 'no_answer', 'no_route', 'large_packets', 'other_peer', 'unknown']).catch('unknown'),
+  }),
+])
+
+const documentSchema = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('outcome'), outcome: schemas.outcome }),
+  z.object({ type: z.literal('decision'), decision: schemas.decision, unilateral: z.boolean(), waitedMs: z.number() }),
+  /** The members of the running stage, after a change has admitted some of them. */
+  z.object({ type: z.literal('members'), sequence, members: schemas.members }),
+  /** A process with the name of an agent can't come back, because it has this version. */
+  z.object({ type: z.literal('other_release'), name, version: name }),
+  z.object({ type: z.literal('digest'), digest: schemas.digest }),
+  z.object({ type: z.literal('progress'), peer: z.string(), sequence, progress: progressSchema }),
+  /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/differences.ts. */
+  z.object({ type: z.literal('post'), post: postSchema }),
+  /** Editions that the node holds, each with the samples that this stream hasn't brought yet. */
+  z.object({ type: z.literal('editions'), editions: z.array(toldEditionSchema) }),
+  z.object({ type: z.literal('leader'), name }),
+  z.object({ type: z.literal('observed'), observation: observationSchema }),
+  z.object({
+    type: z.literal('alive'),
+    /** Null if the node has a leader, or lost it only a moment ago. */
+    leaderless: schemas.leaderless.nullable(),
+    /** While a submitted plan waits for its agents. */
+    gathering: gatheringSchema.exactOptional(),
+  }),
+  z.object({
+    type: z.literal('finished'),
+    plan: schemas.plan,
+    status: schemas.planStatus,
+    reason: z.string(),
+    unilateral: z.boolean(),
+  }),
+  /** The node doesn't know the plan (follow), or runs none (abort). */
+  z.object({ type: z.literal('no_plan') }),
+  z.object({ type: z.literal('aborting'), plan: schemas.plan }),
+  /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
+  z.object({ type: z.literal('withdrawn') }),
+  z.object({ type: z.literal('status'), status: peerStatus }),
+  z.object({ type: z.literal('paths'), trials: z.array(pathTrial) }),
+  /** The request failed; the stream ends. */
+  z.object({ type: z.literal('error'), code: z.string(), message: z.string(), exit: z.number().int() }),
+])
+
+export type NodeDocument = Readonly<z.infer<typeof documentSchema>>
+
+/** Keeps the queue of a slow reader short: it misses progress, and a state takes the place of an older one that still waits. */
+export function enqueue(queue: NodeDocument[], document: NodeDocument): void {
+  const { type } = document
+  if ((type === 'progress' || type === 'alive' || type === 'digest') && queue.length >= BACKLOG_MAX) return
+  const key = type === 'post' ? stateKeyOf(document.post) : null
+  const older = key === null ? -1 : queue.findIndex((one) => one.type === 'post' && stateKeyOf(one.post) === key)
+  queue[older === -1 ? queue.length : older] = document
+}
+
+/** Null for a document that this version doesn't know; clients ignore those. */
+export function parseNodeDocument(document: unknown): NodeDocument | null {
+  return documentSchema.safeParse(document).data ?? null
+}

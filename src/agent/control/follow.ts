@@ -1,0 +1,529 @@
+/**
+ * The client's side: submits a plan, or joins a running one, and follows it to its end. If the peer that it follows dies or
+ * stops answering, it continues with another one from the last decision it knows. What a peer decided alone, without a
+ * quorum, counts only as long as no other peer knows more: then that peer is followed instead, from the last common decision.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Member, SubmitOutcome } from '../../barrier/mod.ts'
+import type { CommandNews } from '../../io/mod.ts'
+import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
+import type { PlanEnd } from '../../results/mod.ts'
+import { agentsOf } from './ask-peers.ts'
+import { Backlog, withSilenceLimit } from './backlog.ts'
+import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
+import { FollowedPeers } from './followed-peers.ts'
+import { AgentStopper, describeStop, hasStoppedAlone } from './stop-agents.ts'
+
+export interface FollowOptions {
+  readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
+  readonly plan: FollowedPlan
+  /** Gets what is learned about each peer, for a caller that asks afterwards. */
+  readonly peers?: FollowedPeers
+  /** How long to look for agents that are out of reach once the plan was accepted, ms: as long as it can run. Default: a minute. */
+  readonly patienceMs?: number
+  /** Once the plan was accepted, waits for agents until `isUnwanted`, even if all seem to have ended. */
+  readonly neverGivesUp?: boolean
+  /** Return once the plan is accepted. */
+  readonly detach: boolean
+  /** Gets each decision once, in order, and other documents as they arrive. Must not throw. */
+  readonly onDocument: (document: NodeDocument, from: PeerInfo) => void
+  /** Discard decisions after `sequence`: one peer made them alone. Those of the group follow. */
+  readonly onOverruled: (sequence: number) => void
+  /** These peers are connected and may know the plan, but haven't answered for a while. */
+  readonly onSilent: (names: readonly string[]) => void
+  /** A peer completed the plan alone, and another one is still running it with the group: wait for that one. */
+  readonly onWaiting: (name: string) => void
+  /** Aborts the plan, with the signal's reason. */
+  readonly abortPlan: AbortSignal
+  /** News of the submitter's commands, for the followed peer. Returns a function that ends the subscription. */
+  readonly watchCommands?: (tell: (news: CommandNews) => void) => () => void
+  /** True once nobody waits for the end, so that no search for peers keeps the process alive. */
+  readonly isUnwanted?: () => boolean
+}
+
+export interface FollowedPlan {
+  readonly yaml: string
+  readonly note?: string
+  readonly agents: number | null
+  readonly submission: string
+  /** It was submitted earlier, and is only followed. */
+  readonly isAccepted?: boolean
+}
+
+export type FollowEnd =
+  | { readonly kind: 'accepted' }
+  | { readonly kind: 'rejected'; readonly outcome: Exclude<SubmitOutcome, { status: 'accepted' }> }
+  | { readonly kind: 'error'; readonly code: string; readonly message: string; readonly exit: number }
+  | Finished
+  /** No peer is left that knows of the plan; `silent`: names of those that may, and can't be reached. */
+  | { readonly kind: 'lost'; readonly silent: readonly string[] }
+
+type Finished = { readonly kind: 'finished' } & Pick<Extract<NodeDocument, { type: 'finished' }>, keyof PlanEnd>
+/** The peer continued without a quorum; the others may know more. */
+type Alone = { readonly kind: 'alone' }
+
+/** A peer that continued alone, and the last common decision, from which the others continue. */
+interface Only {
+  readonly peer: string
+  readonly agreed: { readonly after: number; readonly members: readonly Member[] }
+}
+
+/** How long to wait for a peer after losing all of them. */
+const LOST_AFTER_MS = 10_000
+/** How long connected peers may be silent: they may be overloaded, or stopped for good. */
+const SILENT_MAX_MS = 60_000
+/** By then other peers have been asked as well. Also the longest wait for a single answer. */
+const TELL_SILENCE_AFTER_MS = 8000
+/** Pause before a peer that couldn't be reached is tried again. */
+const RETRY_AFTER_MS = 500
+/** Time for connected peers to answer before one that continued alone is followed. */
+const ALONE_AFTER_MS = 2000
+const OPEN_TIMEOUT_MS = 3000
+/** If an abort isn't decided after this time, all agents are told. They get the second time to stop by themselves. */
+const TELL_ALL_AFTER_MS = 500
+const STOPPED_AFTER_MS = 5000
+
+export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
+  return await new PlanFollower(options).run()
+}
+
+/** One peer's answer to the request. It is read at once, because the peer may end before the answer is needed. */
+interface Source {
+  readonly peer: PeerInfo
+  readonly backlog: Backlog
+  close(): void
+}
+
+class PlanFollower {
+  readonly #options: FollowOptions
+  /** Last sequence whose decision is known. */
+  #after = -1
+  /** Members after that decision. */
+  #members: readonly Member[] = []
+  /** The end of the plan for peers that were cut off, or have stopped alone. Others may have continued. */
+  #quorumLost: Finished | null = null
+  #stages = Number.POSITIVE_INFINITY
+  /** The end that follows from the last decision, in case the peers exit before they report it. */
+  #decidedEnd: Finished | null = null
+  #accepted = false
+  readonly #peers: FollowedPeers
+  /** When a peer last reported about the plan, and when a peer that may know it was last connected. */
+  #heardAt = performance.now()
+  #reachedAt = performance.now()
+  #isSilenceTold = false
+  /** The first member that continued alone, in case no other peer knows more. */
+  #kept: { readonly source: Source; readonly since: number } | null = null
+  /** Set while that member is followed: decisions of others don't fit its own. */
+  #only: Only | null = null
+  /** A peer that knows more than that member; follow it next. */
+  #overruling: Source | null = null
+  /** After an abort: resolves when all agents have answered it, or have had their time. */
+  #allTold: Promise<unknown> | null = null
+
+  constructor(options: FollowOptions) {
+    this.#options = options
+    this.#peers = options.peers ?? new FollowedPeers()
+    this.#accepted = options.plan.isAccepted ?? false
+  }
+
+  async run(): Promise<FollowEnd> {
+    const { abortPlan } = this.#options
+    const over = new AbortController()
+    const onAbort = (): void => {
+      this.#allTold = sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over.signal }).then(
+        () => this.#tellAll(over.signal),
+        () => {},
+      )
+    }
+    abortPlan.addEventListener('abort', onAbort, { signal: over.signal })
+
+    try {
+      return await this.#run()
+    } finally {
+      over.abort()
+      this.#kept?.source.close()
+    }
+  }
+
+  async #run(): Promise<FollowEnd> {
+    while (this.#options.isUnwanted?.() !== true && this.#mayHearMore()) {
+      if (this.#isStoppedEverywhere()) break
+      const overruling = this.#overruling
+      this.#overruling = null
+      const peer = overruling === null ? this.#pickPeer() : null
+      const source = overruling ?? (peer === null ? this.#takeKept() : await this.#open(peer))
+      const asked = source?.peer ?? peer
+      if (asked === null) {
+        // Peers that failed a moment ago may come back. But if the quorum was lost and all others were asked, nothing more
+        // will come.
+        if (this.#quorumLost !== null && this.#candidates().length === 0) return this.#lostFor(this.#quorumLost)
+        await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
+        continue
+      }
+      const known = this.#peers.of(asked.peerId)
+      if (source === null) known.seemsCutOff = true
+      const end = source === null ? null : await this.#listenUnlessOverruled(source)
+      if (end === null && this.#decidedEnd !== null) return this.#decidedEnd
+      if (end === null) known.retryAt = performance.now() + RETRY_AFTER_MS
+      // An excluded peer doesn't know how the plan ended for the others.
+      else if (end.kind === 'alone' || (end.kind === 'finished' && end.status === 'excluded')) known.isDone = true
+      else if (end.kind === 'finished' && (end.status === 'quorum_lost' || hasStoppedAlone(end))) {
+        // A majority may still decide, or go on without this peer.
+        known.isDone = true
+        this.#quorumLost = end
+        if (hasStoppedAlone(end)) await this.#allTold
+      } else return end
+    }
+    return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
+  }
+
+  async #tellAll(over: AbortSignal): Promise<void> {
+    const { mesh, plan, abortPlan } = this.#options
+    const request = { type: 'abort', reason: String(abortPlan.reason), submission: plan.submission } as const
+    const stopper = new AgentStopper(mesh, request, STOPPED_AFTER_MS + this.#crowdedMs())
+    over.addEventListener('abort', () => stopper.close())
+
+    const tell = async (peer: PeerInfo): Promise<void> => {
+      const answer = await stopper.ask(peer, (editions) => this.#passOn(editions, peer))
+      if (answer === null) this.#peers.of(peer.peerId).hasMissedAbort = true
+      if (answer?.type === 'no_plan') this.#peers.of(peer.peerId).isStranger = true
+      if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return
+
+      // Its process may end before it is asked again.
+      this.#peers.of(peer.peerId).isDone = true
+      this.#quorumLost = { kind: 'finished', status: answer.status, reason: answer.reason, unilateral: true }
+      this.#passOn(answer, peer)
+    }
+    await Promise.all(this.#mayBeAlive().map(tell))
+  }
+
+  /** All agents in reach have stopped without a decision. */
+  #isStoppedEverywhere(): boolean {
+    if (this.#quorumLost === null || !hasStoppedAlone(this.#quorumLost)) return false
+    return this.#candidates().every(
+      ({ peerId }) => this.#peers.of(peerId).hasMissedAbort || this.#peers.of(peerId).isStranger,
+    )
+  }
+
+  #mayBeAlive(): PeerInfo[] {
+    return agentsOf(this.#options.mesh).filter(({ connected, isSought }) => connected || isSought)
+  }
+
+  /** Whether a peer may still answer. Reports connected but silent peers once. */
+  #mayHearMore(): boolean {
+    const now = performance.now()
+    const silentMs = now - this.#heardAt
+    const isEndless = this.#options.neverGivesUp === true && this.#accepted && this.#quorumLost === null
+    const silent = isEndless ? this.#members.map(({ name }) => name) : this.#silent()
+    // After a lost quorum there already is an end to report: don't wait as long.
+    if (silent.length > 0 && this.#quorumLost === null) this.#reachedAt = now
+    if (silentMs < TELL_SILENCE_AFTER_MS) this.#isSilenceTold = false
+    else if (silent.length > 0 && !this.#isSilenceTold) {
+      this.#isSilenceTold = true
+      this.#options.onSilent(silent)
+    }
+    if (isEndless) return true
+    const patienceMs = this.#accepted ? (this.#options.patienceMs ?? SILENT_MAX_MS) : SILENT_MAX_MS
+    return silentMs < patienceMs && now - Math.max(this.#heardAt, this.#reachedAt) < LOST_AFTER_MS
+  }
+
+  /** Agents that may know of the plan, and aren't known to have ended. */
+  #silent(): string[] {
+    const silent = this.#candidates().filter(({ peerId }) => !this.#peers.of(peerId).isStranger)
+    return silent.map(({ name }) => name)
+  }
+
+  /**
+   * Overloaded peers answer late: the longer the silence, the longer we wait for each of them. On a crowded host, changing to another
+   * peer makes that worse, because all agents then connect to it to send their progress.
+   */
+  #patienceMs(atLeast: number): number {
+    const silentMs = Math.min(TELL_SILENCE_AFTER_MS, performance.now() - this.#heardAt)
+    // `AbortSignal.timeout` only takes whole numbers.
+    return Math.ceil(Math.max(atLeast, silentMs, this.#crowdedMs()))
+  }
+
+  #crowdedMs(): number {
+    return Math.min(SILENT_MAX_MS / 2, this.#options.mesh.crowdedMs?.() ?? 0)
+  }
+
+  /** Peers that have gone may have completed the plan without those that were cut off. */
+  #lostFor(end: Finished): Finished {
+    if (hasStoppedAlone(end)) return { ...end, reason: `${end.reason}; ${describeStop(this.#peers.mayGoOn())}` }
+
+    const unheard = this.#members.filter(({ peer }) => !this.#peers.of(peer).isDone).map(({ name }) => name)
+    if (unheard.length === 0) return end
+    return { ...end, reason: `${end.reason}; it is unknown how the plan ended for ${unheard.join(', ')}` }
+  }
+
+  #candidates(): PeerInfo[] {
+    const isWanted = (peerId: string) => !this.#peers.of(peerId).isDone && (this.#only?.peer ?? peerId) === peerId
+    const candidates = this.#mayBeAlive().filter(({ peerId }) => isWanted(peerId))
+    // Those that can be asked at once come first, and of these the ones that may have a leader.
+    const place = ({ connected, peerId }: PeerInfo) =>
+      (connected ? 0 : 2) + (this.#peers.of(peerId).seemsCutOff ? 1 : 0)
+    return candidates.sort((a, b) => place(a) - place(b))
+  }
+
+  #pickPeer(): PeerInfo | null {
+    const candidates = this.#candidates()
+    const untried = candidates.find(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
+    if (untried !== undefined) return untried
+    if (this.#kept !== null && performance.now() - this.#kept.since >= ALONE_AFTER_MS) return null
+    const now = performance.now()
+    const retryAt = ({ peerId }: PeerInfo): number => this.#peers.of(peerId).retryAt
+    // The one that has waited longest comes first: two silent peers would otherwise take turns, and hide all others.
+    const due = candidates.filter((peer) => retryAt(peer) <= now)
+    return due.sort((a, b) => Number(b.connected) - Number(a.connected) || retryAt(a) - retryAt(b))[0] ?? null
+  }
+
+  /** The answer of the member that continued alone, once the others have had time to answer. */
+  #takeKept(): Source | null {
+    if (this.#kept === null) return null
+    const { source, since } = this.#kept
+    if (this.#candidates().length > 0 && performance.now() - since < ALONE_AFTER_MS) return null
+    this.#kept = null
+    this.#only = { peer: source.peer.peerId, agreed: { after: this.#after, members: this.#members } }
+    this.#peers.of(this.#only.peer).isDone = false
+    return source
+  }
+
+  /** While a member that continued alone is followed, another peer may return and know more. */
+  async #listenUnlessOverruled(source: Source): Promise<FollowEnd | Alone | null> {
+    const only = this.#only
+    if (only === null) return await this.#listen(source)
+    const over = new AbortController()
+    let hasEnded = false
+    const others = this.#seekOthers(only, over.signal, () => hasEnded)
+    const ended = this.#listen(source)
+    let first = await Promise.race([ended, others])
+    if (first !== null && 'kind' in first && first.kind === 'finished' && first.unilateral) {
+      // The others may still be running the plan as a group, whose results count more than those of one peer.
+      hasEnded = true
+      first = (await others) ?? first
+    }
+    over.abort()
+    if (first === null || 'kind' in first) {
+      void others.then((late) => late?.close())
+      return first
+    }
+    source.backlog.stop()
+    await ended
+    this.#overruling = first
+    this.#peers.of(only.peer).isDone = true
+    this.#only = null
+    this.#after = only.agreed.after
+    this.#members = only.agreed.members
+    this.#decidedEnd = null
+    this.#options.onOverruled(this.#after)
+    return null
+  }
+
+  /**
+   * Resolves to a peer that knows a decision after the last common one. Null once `signal` fires, or if `isLast()` and nobody is
+   * known to be running the plan.
+   */
+  async #seekOthers({ peer: alone, agreed }: Only, signal: AbortSignal, isLast: () => boolean): Promise<Source | null> {
+    const dismissed = new Set([alone])
+    const silent = new Set<string>()
+    let isTold = false
+    for (let turn = 0; !signal.aborted; turn += 1) {
+      const others = agentsOf(this.#options.mesh).filter(
+        ({ connected, peerId }) => connected && !dismissed.has(peerId) && !this.#peers.of(peerId).isDone,
+      )
+      if (isLast() && others.every(({ peerId }) => silent.has(peerId))) return null
+      const next = others[turn % Math.max(1, others.length)]
+      const source = next === undefined ? null : await this.#open(next, agreed.after)
+      const patience = AbortSignal.any([signal, AbortSignal.timeout(ALONE_AFTER_MS)])
+      const word = source === null ? 'nothing' : await firstWord(source, agreed.after, patience)
+      if (word === 'running' && isLast() && !isTold) {
+        isTold = true
+        this.#options.onWaiting(next?.name ?? '')
+      }
+      if (source !== null && word === 'more') return source
+      source?.close()
+      // It continued alone too, or isn't a member any more.
+      if (next !== undefined && word === 'nothing') silent.add(next.peerId)
+      else if (next !== undefined) silent.delete(next.peerId)
+      if (next !== undefined && word === 'never') dismissed.add(next.peerId)
+      else await nextArrival(this.#options.mesh, RETRY_AFTER_MS)
+    }
+    return null
+  }
+
+  /** Drops the member that continued alone if the others have excluded it: its decisions don't fit theirs. */
+  #keepMember(): void {
+    if (this.#kept === null || this.#isMember(this.#kept.source.peer)) return
+    this.#kept.source.close()
+    this.#kept = null
+  }
+
+  #isMember({ peerId }: Pick<PeerInfo, 'peerId'>): boolean {
+    return this.#members.some(({ peer }) => peer === peerId)
+  }
+
+  #request(after: number): ClientRequest {
+    const { plan } = this.#options
+    // An accepted plan must not be submitted again to a peer that doesn't know it.
+    if (this.#accepted) return { type: 'follow', submission: plan.submission, after }
+    return { type: 'submit', ...plan, after }
+  }
+
+  /** Null if the peer can't be reached. */
+  async #open(peer: PeerInfo, after = this.#after): Promise<Source | null> {
+    const { mesh, abortPlan } = this.#options
+    let channel: ClientChannel
+    try {
+      channel = await mesh.openClient(peer.peerId, AbortSignal.timeout(this.#patienceMs(OPEN_TIMEOUT_MS)))
+      await channel.send(this.#request(after))
+    } catch {
+      return null
+    }
+    const send = (request: ClientRequest) => void channel.send(request).catch(() => {})
+    const sendAbort = () => send({ type: 'abort', reason: String(abortPlan.reason) })
+    const unwatch = this.#options.watchCommands?.((news) => send({ type: 'commands', news }))
+    abortPlan.addEventListener('abort', sendAbort)
+    if (abortPlan.aborted) sendAbort()
+    const close = () => {
+      abortPlan.removeEventListener('abort', sendAbort)
+      unwatch?.()
+      void channel.close().catch(() => {})
+    }
+    return { peer, backlog: new Backlog(withSilenceLimit(channel, () => this.#patienceMs(SILENCE_MAX_MS))), close }
+  }
+
+  /** Null if the peer was lost or doesn't know the plan. */
+  async #listen(source: Source): Promise<FollowEnd | Alone | null> {
+    const { peer, backlog } = source
+    for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
+      const end = this.#take(next, peer)
+      // A peer that doesn't know the plan, after a restart for example, can't tell how it ends.
+      this.#peers.of(peer.peerId).isStranger = end === null
+      if (end !== null) this.#heardAt = performance.now()
+      if (end === 'more' && !this.#isOnWrongSide(next, peer)) continue
+      if (end === 'more') break
+      if (end?.kind === 'alone' && this.#kept === null && this.#isMember(peer)) {
+        backlog.putBack(next)
+        this.#kept = { source, since: performance.now() }
+      } else source.close()
+      return end
+    }
+    source.close()
+    return null
+  }
+
+  /** After a split this peer may be on the smaller side: true if it has no leader, and another one may have one. */
+  #isOnWrongSide(document: NodeDocument, { peerId }: PeerInfo): boolean {
+    if (document.type === 'decision') this.#peers.forgetCuts()
+    if (document.type !== 'alive' || this.#only !== null) return false
+    const peer = this.#peers.of(peerId)
+    // On a crowded host an election takes this long without any split.
+    peer.seemsCutOff = document.leaderless !== null && document.leaderless.sinceMs >= this.#crowdedMs()
+    if (!peer.seemsCutOff) return false
+    const mayLead = (other: PeerInfo) =>
+      !this.#peers.of(other.peerId).seemsCutOff && !this.#peers.of(other.peerId).isStranger
+    return this.#candidates().some((other) => other.connected && this.#isMember(other) && mayLead(other))
+  }
+
+  #take(document: NodeDocument, peer: PeerInfo): FollowEnd | Alone | null | 'more' {
+    switch (document.type) {
+      case 'no_plan':
+        return null
+      case 'error':
+        return { kind: 'error', code: document.code, message: document.message, exit: document.exit }
+      case 'outcome':
+        if (document.outcome.status !== 'accepted') return { kind: 'rejected', outcome: document.outcome }
+        if (!this.#accepted) this.#passOn(document, peer)
+        this.#accepted = true
+        return this.#options.detach ? { kind: 'accepted' } : 'more'
+      case 'decision':
+        if (document.decision.sequence <= this.#after) return 'more'
+        if (document.unilateral && peer.peerId !== this.#only?.peer) return { kind: 'alone' }
+        this.#after = document.decision.sequence
+        this.#members = document.decision.members
+        this.#keepMember()
+        this.#noteEnd(document)
+        this.#passOn(document, peer)
+        return 'more'
+      case 'members':
+        if (document.sequence !== this.#after + 1) return 'more'
+        // A peer that was excluded may be back.
+        for (const { peer } of document.members)
+          if (!this.#isMember({ peerId: peer })) this.#peers.of(peer).isDone = false
+        this.#members = document.members
+        this.#passOn(document, peer)
+        return 'more'
+      case 'finished': {
+        const { status, reason, unilateral } = document
+        this.#passOn(document, peer)
+        return { kind: 'finished', status, reason, unilateral }
+      }
+      default:
+        this.#passOn(document, peer)
+        return 'more'
+    }
+  }
+
+  #passOn(document: NodeDocument, from: PeerInfo): void {
+    this.#peers.take(document, from.peerId)
+    this.#options.onDocument(document, from)
+  }
+
+  #noteEnd({ decision, unilateral }: Extract<NodeDocument, { type: 'decision' }>): void {
+    const end = { kind: 'finished', unilateral } as const
+    if (decision.kind === 'start') this.#stages = decision.spec.stages.length
+    else if (decision.kind === 'abort') this.#decidedEnd = { ...end, status: 'aborted', reason: decision.reason }
+    else if (decision.sequence === this.#stages) this.#decidedEnd = { ...end, status: 'completed', reason: '' }
+  }
+}
+
+/** Whether a peer knows a common decision after `after`: 'more', not yet, or 'never'. 'running': it still works on the plan. */
+async function firstWord(
+  { backlog }: Source,
+  after: number,
+  signal: AbortSignal,
+): Promise<'more' | 'running' | 'nothing' | 'never'> {
+  const stop = () => backlog.stop()
+  if (signal.aborted) return 'nothing'
+  signal.addEventListener('abort', stop)
+  let isRunning = false
+  try {
+    for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
+      if (next.type === 'finished') return 'never'
+      if (next.type === 'alive') isRunning = true
+      if (next.type !== 'decision' || next.decision.sequence <= after) continue
+      if (next.unilateral) return 'never'
+      backlog.putBack(next)
+      return 'more'
+    }
+    return isRunning ? 'running' : 'nothing'
+  } finally {
+    signal.removeEventListener('abort', stop)
+  }
+}
+
+/** The group has agreed on this end, so no agent can know of another one. */
+export function isDecided({ status, unilateral }: { readonly status: string; readonly unilateral: boolean }): boolean {
+  return (status === 'completed' || status === 'aborted') && !unilateral
+}
+
+/** True as soon as an agent is connected, false after `timeoutMs` without one. */
+export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: Promise<unknown>): Promise<boolean> {
+  const found = () => agentsOf(mesh).some((peer) => peer.connected)
+  if (!found()) await nextArrival(mesh, timeoutMs, stop)
+  return found()
+}
+
+/** Resolves when the next agent joins, after `timeoutMs`, or when `early` settles. */
+async function nextArrival(mesh: Pick<Mesh, 'onEvent'>, timeoutMs: number, early?: Promise<unknown>): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const timer = setTimeout(resolve, timeoutMs)
+  early?.finally(resolve).catch(() => {})
+  const stop = mesh.onEvent((event) => {
+    if (event.type === 'peer_joined' && event.peer.role === 'agent') resolve()
+  })
+  await promise
+  clearTimeout(timer)
+  stop()
+}

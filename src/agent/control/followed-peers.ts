@@ -1,0 +1,98 @@
+/** What a client knows about each peer of a plan, and who may therefore still go on with it. Pure. */
+
+import { type CoreStatus, type Member, majorityOf, type PeerId } from '../../barrier/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
+import type { NodeDocument } from './client-protocol.ts'
+import { endedMembers } from './leaderless.ts'
+import { hasStoppedAlone } from './stop-agents.ts'
+
+class FollowedPeer {
+  /** It has told all that it knows: it has ended, was excluded, or goes on alone. */
+  isDone = false
+  /** It has lost the quorum, or has stopped without a decision. */
+  hasGivenUp = false
+  /** Its last answer was that it doesn't know the plan. */
+  isStranger = false
+  hasMissedAbort = false
+  /** When to ask it again, by `performance.now()`. 0 if it has never failed. */
+  retryAt = 0
+  /** Since the last decision, it has been out of reach or long without a leader. After a split, the others may continue. */
+  seemsCutOff = false
+  /** `unreported`: it still worked on the running stage after it had lost its leader, so no leader has its report. */
+  lead: 'led' | 'leaderless' | 'unreported' = 'led'
+}
+
+export class FollowedPeers {
+  readonly #peers = new Map<PeerId, FollowedPeer>()
+  /** Of the running stage, as the group has agreed. */
+  #sequence = 0
+  #members: readonly Member[] = []
+  /** Names of the members that a peer without a leader knew to have ended, and of those that have said goodbye, as in a shutdown. */
+  #ended: readonly string[] = []
+  #left: readonly string[] = []
+
+  of(peerId: PeerId): FollowedPeer {
+    const peer = this.#peers.get(peerId) ?? new FollowedPeer()
+    this.#peers.set(peerId, peer)
+    return peer
+  }
+
+  /** Give it each decision only once. */
+  take(document: NodeDocument, from: PeerId): void {
+    const peer = this.of(from)
+    switch (document.type) {
+      case 'decision':
+        if (document.unilateral) return
+        this.#sequence = document.decision.sequence + 1
+        this.#members = document.decision.members
+        for (const one of this.#peers.values()) one.lead = 'led'
+        return
+      case 'members':
+        this.#members = document.members
+        return
+      case 'alive': {
+        const { leaderless } = document
+        this.#left = leaderless?.missing.flatMap(({ name, reason }) => (reason === 'left' ? name : [])) ?? []
+        if (leaderless !== null) this.#ended = endedMembers(leaderless)
+        if (leaderless === null) peer.lead = 'led'
+        else if (peer.lead === 'led') peer.lead = 'leaderless'
+        return
+      }
+      case 'progress': {
+        const isAtWork = document.peer === from && document.sequence === this.#sequence && !document.progress.isOver
+        if (isAtWork && peer.lead === 'leaderless') peer.lead = 'unreported'
+        return
+      }
+      case 'finished':
+        peer.hasGivenUp ||= document.status === 'quorum_lost' || hasStoppedAlone(document)
+    }
+  }
+
+  /** For a client that asks each peer once, instead of following one. The answers add up. */
+  takeStatus({ members, leaderless }: CoreStatus, from: PeerId): void {
+    this.of(from).isDone = true
+    this.#members = [...new Map([...this.#members, ...members].map((one) => [one.peer, one])).values()]
+    if (leaderless !== null) this.#ended = [...this.#ended, ...endedMembers(leaderless)]
+  }
+
+  forgetCuts(): void {
+    for (const one of this.#peers.values()) one.seemsCutOff = false
+  }
+
+  /** The members that aren't known to have stopped or ended. */
+  mayGoOn(): string[] {
+    const open = this.#members.filter(({ peer, name }) => !this.of(peer).isDone && !this.#ended.includes(name))
+    return [...new Set(open.map(({ name }) => name))]
+  }
+
+  /** True if the members that haven't given up are too few for a decision, or can only decide to abort. */
+  isLostForAll({ stages }: Pick<Plan, 'stages'>): boolean {
+    if (this.#members.length === 0) return false
+    const others = this.#members.filter(({ peer, name }) => !this.of(peer).hasGivenUp && !this.#left.includes(name))
+    if (others.length < majorityOf(this.#members.length)) return true
+
+    const barrier = stages[this.#sequence - 1]?.spec.barrier
+    const needsAll = barrier?.policy === 'all_or_nothing' && barrier.rejoinMs === undefined
+    return needsAll && this.#members.some(({ peer }) => this.of(peer).hasGivenUp && this.of(peer).lead === 'unreported')
+  }
+}

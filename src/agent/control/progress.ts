@@ -1,0 +1,413 @@
+/** The state of a running plan, as `run`, `submit` and the live page show it. Pure. */
+
+import { type Decision, type Leaderless, type PlanStatus, type ReadinessDigest, someOf } from '../../barrier/mod.ts'
+import type { StageProgress } from '../../io/mod.ts'
+import type { Outline } from '../../model/mod.ts'
+import { skippedIn } from '../../results/mod.ts'
+import {
+  formatBytes,
+  formatCount,
+  formatSeconds,
+  formatShare,
+  listed,
+  plural,
+  withoutZeros,
+} from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import { printable } from '../../shared/width.ts'
+import { type Readings, secondsLeftOf, withReading } from './time-left.ts'
+
+export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'
+
+type Counts = Pick<StageProgress, 'ops' | 'bytes' | 'errors'>
+
+export interface AgentView {
+  readonly peer: string
+  readonly name: string
+  readonly state: AgentState
+  /** Progress in the running stage; null before its first report. */
+  readonly progress: StageProgress | null
+  /** What the former processes of its name had done in the running stage. */
+  readonly former?: Counts
+  /** From earlier reports, for the time left. */
+  readonly readings?: Readings
+  /** `seconds` of the last report that showed new work. */
+  readonly movedAt?: number
+  /** When that report came, own clock, ms. Forgotten when the agent is lost. */
+  readonly heardAt?: number
+  /** Only while the barrier waits for it to come back: how much longer, ms. */
+  readonly awaitedMs?: number
+}
+
+export interface StageView {
+  readonly name: string
+  readonly type: string
+  /** Null if the plan doesn't say. */
+  readonly expectedSeconds: number | null
+  /** Agents get different amounts of work, so their rates can't be compared. */
+  readonly isUneven?: boolean
+  /** Groups of agents with other work than the rest. */
+  readonly otherWork?: readonly (readonly string[])[]
+}
+
+export function stageViews({ stages }: Outline): StageView[] {
+  return stages.flatMap(({ type, iterations }) =>
+    iterations.map(({ name, expectedSeconds, isUneven, otherWork }) => ({
+      name,
+      type,
+      expectedSeconds,
+      isUneven,
+      ...(otherWork && { otherWork }),
+    })),
+  )
+}
+
+export interface PlanView {
+  readonly runId: string
+  /** 0 until the plan is accepted. */
+  readonly plan: number
+  readonly stages: readonly StageView[]
+  /** Before the start, the agents of a resumed plan check the storage. */
+  readonly isResuming?: boolean
+  /** 0 before the start, k while stage k runs, stages.length + 1 when all are done. */
+  readonly sequence: number
+  /** When this stage began, own clock, ms. */
+  readonly openedAt: number
+  /** Only if the load begins later than its stage, as after a listing: when it began, or null while it hasn't. */
+  readonly loadAt?: number | null | undefined
+  readonly agents: readonly AgentView[]
+  readonly leader: string
+  /** Why the last stage was left out; empty if it ran. */
+  readonly skipped: string
+  readonly unilateral: boolean
+  /** Set while the peer that we follow waits for a leader. */
+  readonly leaderless: Leaderless | null
+  readonly end: { readonly status: PlanStatus; readonly reason: string } | null
+}
+
+export function newPlanView(runId: string, stages: readonly StageView[], now: number): PlanView {
+  return {
+    runId,
+    plan: 0,
+    stages,
+    sequence: 0,
+    openedAt: now,
+    agents: [],
+    leader: '',
+    skipped: '',
+    unilateral: false,
+    leaderless: null,
+    end: null,
+  }
+}
+
+/** A start or a release begins the next stage for the members that it names; an abort begins none. */
+export function withDecision(view: PlanView, decision: Decision, unilateral: boolean, now: number): PlanView {
+  if (decision.kind === 'abort') return withBlame({ ...view, leader: decision.leader }, decision)
+  const excluded = decision.kind === 'start' ? [] : decision.excluded
+  // By name, because an agent that is back has a new peer ID.
+  const members = new Set(decision.members.map((member) => member.name))
+  const known = new Map(view.agents.map(({ awaitedMs: _, former: __, ...agent }) => [agent.name, agent]))
+  const agents: AgentView[] = decision.members.map((member) => ({
+    peer: member.peer,
+    name: member.name,
+    state: 'working',
+    progress: null,
+  }))
+  for (const { peer, name, reason } of excluded) {
+    known.delete(name)
+    if (members.has(name)) continue
+    const isLost = reason === 'dead' || reason === 'left' || reason === 'unreachable'
+    agents.push({ peer, name, state: isLost ? 'dead' : 'excluded', progress: null })
+  }
+  for (const agent of known.values()) {
+    if (!members.has(agent.name)) agents.push({ ...agent, state: agent.state === 'dead' ? 'dead' : 'excluded' })
+  }
+  return {
+    ...view,
+    plan: decision.plan.number,
+    sequence: decision.sequence + 1,
+    openedAt: now,
+    loadAt: undefined,
+    agents,
+    leader: decision.leader,
+    skipped: decision.kind === 'release' ? (skippedIn(decision.reports[0]?.payload ?? '') ?? '') : '',
+    leaderless: null,
+    unilateral: view.unilateral || unilateral,
+  }
+}
+
+/** Processes that were admitted during the running stage take the places of their names. A make-up drops members. */
+export function withMembers(view: PlanView, { sequence, members }: Pick<Decision, 'sequence' | 'members'>): PlanView {
+  if (sequence !== view.sequence) return view
+  const agents = view.agents.map((agent): AgentView => {
+    const member = members.find(({ name }) => name === agent.name)
+    if (member === undefined) {
+      const { awaitedMs: _, ...dropped } = agent
+      return { ...dropped, state: agent.state === 'dead' ? 'dead' : 'excluded' }
+    }
+
+    const { peer, name } = member
+    return peer === agent.peer ? agent : { peer, name, state: 'working', progress: null, former: countsOf([agent]) }
+  })
+  return { ...view, agents }
+}
+
+function countsOf(agents: readonly AgentView[]): Counts {
+  const total = (key: keyof Counts): number =>
+    sum(agents, ({ progress, former }) => (progress?.[key] ?? 0) + (former?.[key] ?? 0))
+  return { ops: total('ops'), bytes: total('bytes'), errors: total('errors') }
+}
+
+/** Marks the agents that caused an abort; stragglers are still running. */
+function withBlame(view: PlanView, { excluded }: Extract<Decision, { kind: 'abort' }>): PlanView {
+  const states = { dead: 'dead', left: 'dead', failed: 'failed', straggler: 'working', unreachable: 'dead' } as const
+  return {
+    ...view,
+    agents: view.agents.map((agent) => {
+      const blamed = excluded.find(({ peer }) => peer === agent.peer)
+      return blamed === undefined ? agent : { ...agent, state: states[blamed.reason] }
+    }),
+  }
+}
+
+/** Ignores digests of other stages: they are old, or too early. */
+export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
+  if (digest.sequence !== view.sequence) return view
+  const states = new Map<string, AgentState>()
+  for (const peer of digest.waiting) states.set(peer, 'working')
+  for (const peer of digest.ready) states.set(peer, 'ready')
+  for (const peer of digest.failed) states.set(peer, 'failed')
+  for (const peer of digest.dead) states.set(peer, 'dead')
+  return {
+    ...view,
+    agents: view.agents.map(({ awaitedMs: _, heardAt, ...agent }) => {
+      const told = states.get(agent.peer) ?? agent.state
+      // A new leader gives a silent agent another chance. The agent is only back once it reports again.
+      const isStillSilent = agent.state === 'dead' && told === 'working' && heardAt === undefined
+      const state = agent.state === 'excluded' || isStillSilent ? agent.state : told
+      const awaitedMs = digest.awaited?.find(({ peer }) => peer === agent.peer)?.forMs
+      const heard = heardAt === undefined || state === 'dead' ? {} : { heardAt }
+      return { ...agent, state, ...heard, ...(awaitedMs === undefined ? {} : { awaitedMs }) }
+    }),
+  }
+}
+
+/** If a load seems this much older than its stage, the start of the stage was heard late, as after `--attach` or a sleep. */
+const HEARD_LATE_MS = 1000
+
+export function withProgress(
+  view: PlanView,
+  peer: string,
+  sequence: number,
+  progress: StageProgress,
+  heardAt = Date.now(),
+): PlanView {
+  if (sequence !== view.sequence) return view
+  const agents = view.agents.map((agent) => (agent.peer === peer ? { ...withReport(agent, progress), heardAt } : agent))
+  const hasBegun = agents.some((agent) => agent.progress?.seconds || agent.progress?.isOver)
+  if (!hasBegun) return { ...view, agents, loadAt: null }
+
+  const loadAt = heardAt - 1000 * progress.seconds
+  if (loadAt < view.openedAt - HEARD_LATE_MS) return { ...view, agents, openedAt: loadAt, loadAt }
+  return { ...view, agents, ...(view.loadAt === null && { loadAt }) }
+}
+
+function withReport(agent: AgentView, progress: StageProgress): AgentView {
+  const signs = ['ops', 'done', 'listed', 'unfinishedBytes'] as const
+  const hasMoved = signs.some((sign) => progress[sign] !== agent.progress?.[sign])
+  const readings = withReading(progress, agent.readings)
+  return { ...agent, progress, readings, ...(hasMoved && { movedAt: progress.seconds }) }
+}
+
+export function withLeader(view: PlanView, leader: string): PlanView {
+  return { ...view, leader, leaderless: null }
+}
+
+export function withLeaderless(view: PlanView, leaderless: Leaderless | null): PlanView {
+  return view.leaderless === null && leaderless === null ? view : { ...view, leaderless }
+}
+
+export function withEnd(view: PlanView, status: PlanStatus, reason: string, unilateral: boolean): PlanView {
+  // An agent that has stopped alone doesn't continue.
+  const hasContinued = view.unilateral || (unilateral && status !== 'aborted')
+  return { ...view, leaderless: null, end: { status, reason }, unilateral: hasContinued }
+}
+
+/** Agents report once a second. A report of this age no longer says how fast they are. */
+const SILENT_MS = 4000
+/** A stage that runs this much longer than its duration waits for its last operations, and nobody knows for how long. */
+const OVERTIME_SECONDS = 3
+/** An agent is named if its reports show no new work for this long. */
+const STILL_SECONDS = 10
+
+/** Totals over the agents in the running stage. */
+export interface Totals extends Pick<StageProgress, 'ops' | 'bytes' | 'errors' | 'opsPerSecond' | 'bytesPerSecond'> {
+  /** Highest p99 of any agent over its last interval, because percentiles can't be added up. */
+  readonly p99NsMax: number
+  /** "1,234 errors (2.1 %): does not exist (ENOENT)"; empty if there are none. */
+  readonly failures: string
+  /** Why the rates are unknown, such as "no news from the agents for 10 s"; else empty. */
+  readonly silence: string
+  /** "no write has succeeded for 8 s: 16 waiting, the oldest for 8 s" while the storage pauses; else empty. */
+  readonly pause: string
+  /** Work that the counts don't show, such as "12,000 names listed". */
+  readonly underWay: readonly string[]
+  /** 0..1; null while unknown. */
+  readonly done: number | null
+  /** Seconds left; null while unknown. */
+  readonly secondsLeft: number | null
+}
+
+export function totalsOf(view: PlanView, now: number): Totals {
+  const { ops, bytes, errors } = countsOf(view.agents)
+  let [opsPerSecond, bytesPerSecond, p99NsMax] = [0, 0, 0]
+  for (const { progress, state, heardAt = now } of view.agents) {
+    if (progress === null) continue
+    if (state === 'working' && now - heardAt < SILENT_MS) {
+      opsPerSecond += progress.opsPerSecond
+      bytesPerSecond += progress.bytesPerSecond
+      p99NsMax = Math.max(p99NsMax, progress.p99Ns)
+    }
+  }
+  const elapsed = loadSeconds(view, now)
+  const expected = view.stages[view.sequence - 1]?.expectedSeconds ?? null
+  const isOpenEnded = view.loadAt === null || (expected !== null && elapsed > expected + OVERTIME_SECONDS)
+  return {
+    ops,
+    bytes,
+    errors,
+    opsPerSecond,
+    bytesPerSecond,
+    p99NsMax,
+    failures: describeErrors(view, ops, errors),
+    silence: describeSilence(view, now),
+    pause: describePause(view, now) || describeStandstill(view),
+    underWay: [...describeListings(view), ...describeArming(view), ...describeUnfinished(view, bytesPerSecond)],
+    done: isOpenEnded ? null : doneOf(view, now),
+    secondsLeft: isOpenEnded ? null : secondsLeft(view, expected, elapsed),
+  }
+}
+
+/** Average over the agents that are running or done; null while unknown. */
+function doneOf(view: PlanView, now: number): number | null {
+  const byTime = timeShare(view, now)
+  const present = view.agents.filter(({ state }) => state === 'working' || state === 'ready')
+  const shares = present.map((agent) => doneShare(agent, byTime))
+  if (shares.every((share) => share === null)) return byTime
+  // An agent that doesn't know how much work it has may have most of it.
+  if (present.some(({ progress }, at) => progress !== null && shares[at] === null)) return null
+  return shares.reduce((sum: number, share) => sum + (share ?? 0), 0) / shares.length
+}
+
+/** Share of the running stage's duration that has passed; null for stages without one. */
+export function timeShare(view: PlanView, now: number): number | null {
+  const expected = view.stages[view.sequence - 1]?.expectedSeconds ?? null
+  return expected === null || expected <= 0 ? null : Math.min(1, loadSeconds(view, now) / expected)
+}
+
+function loadSeconds({ openedAt, loadAt = openedAt }: PlanView, now: number): number {
+  return loadAt === null ? 0 : Math.max(0, now - loadAt) / 1000
+}
+
+/**
+ * Share of the running stage that an agent has done, 0..1; null while unknown. Reports can be more than a second old, so
+ * in a stage with a duration the clock counts, unless the agent is ahead of it.
+ */
+export function doneShare(
+  { state, progress }: Pick<AgentView, 'state' | 'progress'>,
+  byTime: number | null,
+): number | null {
+  if (state === 'ready') return 1
+  const reported = progress?.done ?? null
+  return byTime === null ? reported : Math.max(byTime, reported ?? 0)
+}
+
+/** Until the slowest agent is done, or the stage's duration is over. */
+function secondsLeft({ agents }: PlanView, expected: number | null, elapsed: number): number | null {
+  const working = agents.filter(({ state }) => state === 'working')
+  const estimates = working.flatMap(({ progress, readings }) => (progress && secondsLeftOf(progress, readings)) ?? [])
+  const slowest = estimates.length > 0 && estimates.length === working.length ? Math.max(...estimates) : null
+  if (expected === null) return slowest
+  // The last operations may take any time.
+  return elapsed >= expected ? null : Math.min(expected - elapsed, slowest ?? expected)
+}
+
+function describeListings({ agents }: PlanView): string[] {
+  const counts = agents.flatMap(({ state, progress }) => (state === 'working' && progress?.listed) || [])
+  if (counts.length === 0) return []
+  const names = plural(
+    sum(counts, (count) => count),
+    'name',
+  )
+  return [counts.length === 1 ? `${names} listed` : `${names} listed by ${counts.length} agents`]
+}
+
+function describeArming({ agents, loadAt }: PlanView): string[] {
+  const working = agents.filter(({ state }) => state === 'working')
+  const arming = working.filter(({ progress }) => progress?.isArmed !== true)
+  if (loadAt !== null || arming.length === 0 || arming.length === working.length) return []
+  return [`waiting for ${someOf(arming.map(({ name }) => name))}`]
+}
+
+/** Quick operations soon show in the counts, so less than a second's bytes aren't mentioned. */
+function describeUnfinished({ agents }: PlanView, bytesPerSecond: number): string[] {
+  const bytes = sum(agents, ({ state, progress }) => (state === 'working' ? (progress?.unfinishedBytes ?? 0) : 0))
+  return bytes > bytesPerSecond ? [`${formatBytes(bytes)} in unfinished operations`] : []
+}
+
+export function namesIn(view: PlanView, state: AgentState): string[] {
+  return view.agents.filter((agent) => agent.state === state).map((agent) => agent.name)
+}
+
+/** "waiting up to 10m for b to come back"; empty if the barrier waits for no lost agent. */
+export function describeAwaited(agents: readonly Pick<AgentView, 'name' | 'awaitedMs'>[]): string {
+  const awaited = agents.filter(({ awaitedMs }) => awaitedMs !== undefined)
+  if (awaited.length === 0) return ''
+  const seconds = Math.ceil(Math.max(1, ...awaited.map(({ awaitedMs = 0 }) => awaitedMs)) / 1000)
+  const time = withoutZeros(formatSeconds(seconds)).replace(/ 00[sm]$/, '')
+  return `waiting up to ${time} for ${someOf(awaited.map(({ name }) => name))} to come back`
+}
+
+/** With the reason of the agent that has most errors. */
+function describeErrors({ agents }: PlanView, ops: number, errors: number): string {
+  if (errors === 0) return ''
+  const [worst] = agents.flatMap(({ progress }) => progress ?? []).sort((a, b) => b.errors - a.errors)
+  const why = worst?.failure === undefined || worst.failure === '' ? '' : `: ${printable(worst.failure)}`
+  return `${plural(errors, 'error')} (${formatShare(errors / (ops + errors))})${why}`
+}
+
+function describeSilence({ agents, loadAt }: PlanView, now: number): string {
+  if (loadAt === null) return 'preparing the load'
+  const times = agents.flatMap(({ state, heardAt }) => (state === 'working' ? (heardAt ?? []) : []))
+  const ms = now - Math.max(...times)
+  return times.length === 0 || ms < SILENT_MS
+    ? ''
+    : `no news from the agents for ${withoutZeros(formatSeconds(Math.round(ms / 1000)))}`
+}
+
+/** Prepares and cleanups don't look for pauses. A busy storage, a dead one and a long call all look like this. */
+function describeStandstill({ agents }: PlanView): string {
+  const still = agents.flatMap(({ name, state, progress, movedAt }) => {
+    if (state !== 'working' || progress === null || movedAt === undefined) return []
+    return progress.seconds - movedAt < STILL_SECONDS ? [] : { name, seconds: progress.seconds - movedAt }
+  })
+  if (still.length === 0) return ''
+  const time = withoutZeros(formatSeconds(Math.floor(Math.min(...still.map(({ seconds }) => seconds)))))
+  return `no progress on ${someOf(still.map(({ name }) => name))} for ${time}`
+}
+
+function describePause({ agents }: PlanView, now: number): string {
+  const working = agents.filter(({ state, heardAt = now }) => state === 'working' && now - heardAt < SILENT_MS)
+  const paused = working.flatMap(({ name, progress }) =>
+    progress?.waiting === undefined ? [] : { name, ...progress.waiting },
+  )
+  if (paused.length === 0) return ''
+  const longest = (key: 'pausedMs' | 'oldestMs'): string =>
+    formatSeconds(Math.max(...paused.map((one) => one[key])) / 1000)
+  const kinds = printable([...new Set(paused.flatMap((one) => one.kinds))].join(' or '))
+  const where = paused.length === working.length ? '' : ` on ${listed(paused.map(({ name }) => name))}`
+  const ops = paused.reduce((sum, one) => sum + one.ops, 0)
+  const waiting = ops === 0 ? 'they fail at once' : `${formatCount(ops)} waiting, the oldest for ${longest('oldestMs')}`
+  return `no ${kinds} has succeeded${where} for ${longest('pausedMs')}: ${waiting}`
+}

@@ -1,0 +1,271 @@
+/** The node's side of the client protocol: reads one request from each stream and answers it. */
+
+import type { SubmitOutcome } from '../../barrier/mod.ts'
+import type { CommandNews } from '../../io/mod.ts'
+import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
+import { parsePlan, toPlanSpec } from '../../plan/mod.ts'
+import { startSpreadOf, withNote } from '../../results/mod.ts'
+import { atMost } from '../../shared/at-most.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import {
+  ALIVE_INTERVAL_MS,
+  type ClientRequest,
+  type NodeDocument,
+  type PeerStatus,
+  parseRequest,
+  type StageStarts,
+} from './client-protocol.ts'
+import type { KeptPlan, PlanFeed } from './feed.ts'
+import { gatheringOf } from './gathering.ts'
+
+export interface ServeOptions {
+  readonly mesh: Mesh
+  readonly feed: PlanFeed
+  /** Resolves when this peer has no results of the submission's plan left to write. */
+  readonly untilWritten: (submission: string) => Promise<unknown>
+  readonly version: string
+  readonly runtime: string
+  /** The submitter of a plan has told about its commands. */
+  readonly onCommands: (submission: string, news: CommandNews) => void
+  /** A client sent something that isn't a request. */
+  readonly onRefused: (from: string, got: string) => void
+  /** Serving failed, and the client wasn't the cause. */
+  readonly onDefect: (error: unknown) => void
+}
+
+type SubmitRequest = Extract<ClientRequest, { type: 'submit' }>
+
+/** Clients served at once; more are refused with BUSY. */
+const CLIENTS_MAX = 64
+/** Time for a client to send its request. */
+const REQUEST_TIMEOUT_MS = 10_000
+/** Only members learn that a plan has started. If this peer doesn't within this time, the client has to ask another one. */
+const START_TIMEOUT_MS = 500
+
+export function serveClients(options: ServeOptions): void {
+  let open = 0
+  options.mesh.onClient((channel) => {
+    open += 1
+    const served =
+      open > CLIENTS_MAX ? refuse(channel, 'BUSY', 'this peer is serving too many clients') : serve(channel, options)
+    served
+      .catch((error) => {
+        // The client has disconnected, or the stream itself refused its data.
+        if (!(error instanceof MeshError)) options.onDefect(error)
+        return channel.close()
+      })
+      .catch(() => {})
+      .finally(() => {
+        open -= 1
+      })
+  })
+}
+
+async function serve(channel: ClientChannel, options: ServeOptions): Promise<void> {
+  const documents = channel.documents[Symbol.asyncIterator]()
+  const first = await atMost(REQUEST_TIMEOUT_MS, documents.next())
+  if (first === 'late') {
+    options.onRefused(channel.peer, `no data for ${REQUEST_TIMEOUT_MS} ms`)
+    return await channel.close()
+  }
+  if (first.done === true) return
+  const request = parseRequest(first.value)
+  if (request === null) {
+    options.onRefused(channel.peer, 'another document')
+    return await refuse(channel, 'BAD_REQUEST', 'this peer does not understand the request')
+  }
+  const tell = (news: CommandNews): void => {
+    if ('submission' in request && request.submission != null) options.onCommands(request.submission, news)
+  }
+  switch (request.type) {
+    case 'submit': {
+      // The user may cancel the plan before it starts.
+      const obeyed = obey(channel, documents, tell, (reason) => options.mesh.withdraw(request.submission, reason))
+      // A client that disconnects doesn't stop its plan. Errors of the stream are handled below.
+      obeyed.catch(() => {})
+      if (await submit(channel, request, options)) await obeyed
+      return
+    }
+    case 'follow':
+      if (await follow(channel, request, options.feed))
+        await obey(channel, documents, tell, (reason) => options.mesh.abort(reason))
+      return
+    case 'abort':
+      if (request.submission !== undefined) return await abortOwn(channel, request.submission, request.reason, options)
+      return await abort(channel, request.reason, options)
+    case 'written':
+      // The client may give up first.
+      await Promise.race([options.untilWritten(request.submission), documents.next()])
+      return await channel.close()
+    case 'ended':
+      noteEnded(options.mesh, request.peer, request.ranMsAgo)
+      return await channel.close()
+    case 'commands':
+      return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
+    case 'try_paths':
+      return await sendLast(channel, { type: 'paths', trials: (await options.mesh.tryPaths?.(request.peers)) ?? [] })
+    case 'status':
+      return await sendLast(channel, { type: 'status', status: peerStatus(options) })
+  }
+}
+
+/** Handles the requests that may follow the first. A client that closes its side reads no more: it gets nothing further. */
+async function obey(
+  channel: ClientChannel,
+  documents: AsyncIterator<unknown>,
+  tell: (news: CommandNews) => void,
+  abortPlan: (reason: string) => void,
+): Promise<void> {
+  for (let next = await documents.next(); next.done !== true; next = await documents.next()) {
+    const request = parseRequest(next.value)
+    if (request?.type === 'abort') abortPlan(request.reason)
+    if (request?.type === 'commands') tell(request.news)
+  }
+  await channel.close()
+}
+
+/** True if the client now follows the plan. */
+async function submit(
+  channel: ClientChannel,
+  request: SubmitRequest,
+  { mesh, feed, version }: ServeOptions,
+): Promise<boolean> {
+  const known = feed.bySubmission(request.submission)
+  if (known !== null) {
+    await send(channel, { type: 'outcome', outcome: { status: 'accepted', plan: known.plan } })
+    feed.follow(channel, known, request.after)
+    return true
+  }
+  let outcome: SubmitOutcome
+  let alive: NodeJS.Timeout | undefined
+  try {
+    const plain = toPlanSpec(parsePlan(request.yaml, 'the plan'), request.submission, request.agents)
+    const spec = withNote(plain, request.note, version)
+    alive = setInterval(() => {
+      send(channel, { type: 'alive', leaderless: null, gathering: gatheringOf(spec, mesh) }).catch(() => {})
+    }, ALIVE_INTERVAL_MS)
+    const answer = outcomeOf(mesh, request.submission)
+    mesh.submit(spec)
+    outcome = await answer
+  } catch (error) {
+    const { code, message } = describeFailure(error)
+    await refuse(channel, code, message)
+    return false
+  } finally {
+    clearInterval(alive)
+  }
+  await send(channel, { type: 'outcome', outcome })
+  const record = outcome.status === 'accepted' ? await feed.started(request.submission, START_TIMEOUT_MS) : null
+  if (outcome.status !== 'accepted' || record === null) {
+    await channel.close()
+    return false
+  }
+  feed.follow(channel, record, request.after)
+  return true
+}
+
+async function follow(
+  channel: ClientChannel,
+  request: Extract<ClientRequest, { type: 'follow' }>,
+  feed: PlanFeed,
+): Promise<boolean> {
+  const record = request.submission === null ? feed.latest : feed.bySubmission(request.submission)
+  if (record === null) {
+    await sendLast(channel, { type: 'no_plan' })
+    return false
+  }
+  feed.follow(channel, record, request.after)
+  return true
+}
+
+async function abort(channel: ClientChannel, reason: string, { mesh, feed }: ServeOptions): Promise<void> {
+  const { plan, sequence, submissions } = mesh.status()
+  if (sequence === 0 && submissions.length > 0) {
+    for (const submission of submissions) mesh.withdraw(submission, reason)
+    return await sendLast(channel, { type: 'withdrawn' })
+  }
+  const record = feed.latest
+  if (plan === null) return await sendLast(channel, { type: 'no_plan' })
+  mesh.abort(reason)
+  await send(channel, { type: 'aborting', plan })
+  if (record !== null && record.plan.uid === plan.uid) feed.follow(channel, record, Number.POSITIVE_INFINITY)
+  else await channel.close()
+}
+
+function noteEnded(mesh: Mesh, peer: string, ranMsAgo: number | undefined): void {
+  const member = mesh.status().members.find((one) => one.peer === peer)
+  if (member === undefined) return
+
+  if (ranMsAgo !== undefined) mesh.noteEvidence?.(member, { kind: 'running', msAgo: ranMsAgo })
+  mesh.noteEvidence?.(member, { kind: 'gone' })
+}
+
+/** Also says how the plan has ended, if it is over here. */
+async function abortOwn(
+  channel: ClientChannel,
+  submission: string,
+  reason: string,
+  { mesh, feed }: ServeOptions,
+): Promise<void> {
+  const record = feed.bySubmission(submission)
+  if (record === null) return await sendLast(channel, { type: 'no_plan' })
+
+  if (mesh.status().plan?.uid === record.plan.uid) mesh.abort(reason)
+  feed.follow(channel, record, Number.POSITIVE_INFINITY)
+}
+
+export function peerStatus({ mesh, feed, version, runtime }: ServeOptions): PeerStatus {
+  const record = feed.latest
+  const own = feed.progressOf(mesh.peerId)
+  return {
+    core: mesh.status(),
+    ...(own === null ? {} : { work: { sequence: own.sequence, progress: own.progress } }),
+    peers: mesh.peers(),
+    version,
+    runtime,
+    plan:
+      record === null
+        ? null
+        : {
+            number: record.plan.number,
+            stages: record.start.spec.stages.map((stage) => stage.name),
+            status: record.finished?.status ?? 'running',
+            starts: startsOf(record),
+          },
+  }
+}
+
+function startsOf({ start, decisions }: KeptPlan): StageStarts[] {
+  return decisions
+    .filter(({ decision }) => decision.sequence > 0)
+    .map(({ decision }) => ({
+      sequence: decision.sequence,
+      stage: start.spec.stages[decision.sequence - 1]?.name ?? '',
+      spreadMs: startSpreadOf(decision),
+    }))
+}
+
+async function refuse(channel: ClientChannel, code: string, message: string): Promise<void> {
+  await sendLast(channel, { type: 'error', code, message, exit: code === 'BUSY' ? 4 : 2 })
+}
+
+async function sendLast(channel: ClientChannel, document: NodeDocument): Promise<void> {
+  await send(channel, document)
+  await channel.close()
+}
+
+function send(channel: ClientChannel, document: NodeDocument): Promise<void> {
+  return channel.send(document)
+}
+
+function outcomeOf(mesh: Mesh, submission: string): Promise<SubmitOutcome> {
+  const { promise, resolve } = Promise.withResolvers<SubmitOutcome>()
+  const stopListening = mesh.onEvent((event) => {
+    if (event.type === 'submit_outcome' && event.submission === submission) resolve(event.outcome)
+    // If it was submitted to another peer, the start of the plan is the answer.
+    if (event.type === 'decided' && event.decision.kind === 'start' && event.decision.spec.submission === submission) {
+      resolve({ status: 'accepted', plan: event.decision.plan })
+    }
+  })
+  return promise.finally(stopListening)
+}

@@ -1,0 +1,207 @@
+/** Runs the commands of `during` that name no agent, in the process that submitted the plan, and tells the agents what became of them. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { barrierLimits, type Decision } from '../../barrier/mod.ts'
+import {
+  type CommandNews,
+  LoadStart,
+  now,
+  runAction,
+  type StageProgress,
+  type ToldAction,
+  userEnvironment,
+} from '../../io/mod.ts'
+import { SUBMITTER } from '../../model/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
+import { COMMAND_NEWS_MS } from './client-protocol.ts'
+import type { Contact } from './contact.ts'
+import type { PlanView } from './progress.ts'
+
+/** Whoever submits a plan has allowed its commands on their own host. */
+const OWN_HOST = { allow: [], allowExec: true }
+
+/** Time for the progress of all agents to arrive, which may show that the iteration is over. */
+const CATCH_UP_MS = 2000
+/** A timer with a longer time fires at once. */
+const TIMER_MAX_MS = 2 ** 31 - 1
+
+export function hasOwnCommands({ stages }: Plan): boolean {
+  return stages.some(({ during = [] }) => during.some(({ on }) => on === null))
+}
+
+interface Stage {
+  readonly sequence: number
+  readonly start: LoadStart
+  readonly ended: AbortController
+  /** When its duration is over, ms, by the wall clock, which also counts sleep. Null if that is unknown. */
+  plannedEnd: number | null
+  /** The same, from what agents have said. Late news would put it too late, so the earliest counts. */
+  reportedEnd: number | null
+  /** By name. `begunAt`: by the engine's clock, ms; null if the command never ran. */
+  readonly told: Map<string, { readonly action: ToldAction; readonly begunAt: number | null }>
+}
+
+function newStage(sequence: number, startAt: number): Stage {
+  return {
+    sequence,
+    start: new LoadStart(startAt),
+    ended: new AbortController(),
+    plannedEnd: null,
+    reportedEnd: null,
+    told: new Map(),
+  }
+}
+
+function timeOf({ plannedEnd, reportedEnd }: Stage): 'left' | 'over' | 'unknown' {
+  const end = reportedEnd ?? plannedEnd
+  if (end === null) return 'unknown'
+  return Date.now() < end ? 'left' : 'over'
+}
+
+/** For a command whose wait is over: it starts unless the stage has ended by now. */
+function timingNow({ start, ended }: Stage): { start: LoadStart; ended: AbortSignal } {
+  return { start: new LoadStart(start.at), ended: ended.signal.aborted ? ended.signal : new AbortController().signal }
+}
+
+export class TimedCommands {
+  readonly #plan: Plan
+  readonly #runId: string
+  readonly #contact: Pick<Contact, 'isCurrent' | 'confirm'>
+  readonly #watchers = new Set<(news: CommandNews) => void>()
+  readonly #cancel = new AbortController()
+  readonly #actions: Promise<void>[] = []
+  #stage = newStage(0, 0)
+  /** Only set during a stage with commands. */
+  #repeating: NodeJS.Timeout | undefined
+
+  constructor(plan: Plan, runId: string, contact: Pick<Contact, 'isCurrent' | 'confirm'>) {
+    this.#contact = contact
+    this.#plan = plan
+    this.#runId = runId
+  }
+
+  /** Calls `tell` at once, after each change and once a second, during stages with commands. Returns a function that ends this. */
+  watch(tell: (news: CommandNews) => void): () => void {
+    this.#watchers.add(tell)
+    this.#tell()
+    return () => this.#watchers.delete(tell)
+  }
+
+  #tell(): void {
+    if (this.#repeating === undefined || this.#cancel.signal.aborted) return
+    const { sequence, start, told } = this.#stage
+    // The start of the load gets more exact with each progress report.
+    const actions = [...told.values()].map(({ action, begunAt }) =>
+      begunAt === null ? action : { ...action, atMs: Math.round(Math.max(0, begunAt - start.at)) },
+    )
+    for (const tell of this.#watchers) tell({ sequence, actions })
+  }
+
+  #endStage(): void {
+    this.#stage.ended.abort()
+    clearInterval(this.#repeating)
+    this.#repeating = undefined
+  }
+
+  /** A decision ends one stage, and may begin the next. A stage that was decided twice doesn't run its commands again. */
+  decided(decision: Decision): void {
+    const sequence = decision.sequence + 1
+    if (sequence <= this.#stage.sequence) return
+    this.#endStage()
+    const planned = this.#plan.stages[decision.sequence]
+    if (decision.kind === 'abort' || planned === undefined) return
+    // The start is in the leader's clock, which may differ from this one by any amount.
+    const leadMs = Math.min(Math.max(0, decision.startAt - now()), barrierLimits.startLeadMaxMs)
+    const startAt = planned.isDelayed || planned.waitsUntilArmed ? Number.POSITIVE_INFINITY : now() + leadMs
+    const stage = newStage(sequence, startAt)
+    this.#stage = stage
+    if (Number.isFinite(startAt)) stage.plannedEnd = this.#endAfter(-leadMs)
+    const agents = decision.members.map(({ name }) => name)
+    const where = { run: this.#runId, plan: decision.plan.number, stage: planned.name, sequence }
+    const options = {
+      context: { ...where, agent: SUBMITTER, agentIndex: 0, agents, seed: 0 },
+      containment: OWN_HOST,
+      signal: this.#cancel.signal,
+      inherited: userEnvironment(),
+    }
+    for (const { on, ...own } of planned.during ?? []) {
+      if (on !== null) continue
+      const note = (action: ToldAction, begunAt: number | null): void => {
+        stage.told.set(action.name, { action, begunAt })
+        this.#tell()
+      }
+      let begunAt: number | null = null
+      const onBegun = (): void => {
+        begunAt = now()
+        note({ name: own.name, atMs: own.atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
+      }
+      const done = this.#untilDue(stage, own.atMs).then(() =>
+        runAction(own, { ...options, ...timingNow(stage), onBegun }),
+      )
+      this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
+      this.#repeating ??= setInterval(() => this.#tell(), COMMAND_NEWS_MS).unref()
+    }
+    this.#tell()
+  }
+
+  progressed(sequence: number, { seconds, isOver }: Pick<StageProgress, 'seconds' | 'isOver'>): void {
+    if (sequence !== this.#stage.sequence || isOver === true) return
+    this.#stage.start.progressed(seconds)
+
+    const end = seconds > 0 ? this.#endAfter(seconds * 1000) : null
+    if (end !== null) this.#stage.reportedEnd = Math.min(end, this.#stage.reportedEnd ?? end)
+  }
+
+  /** The end of the running stage, if its load has run for this long. Null without a duration, or if that news may be old. */
+  #endAfter(elapsedMs: number): number | null {
+    const seconds = this.#plan.stages[this.#stage.sequence - 1]?.expectedSeconds ?? null
+    return seconds === null || !this.#contact.isCurrent ? null : Date.now() + seconds * 1000 - elapsedMs
+  }
+
+  /** Whether a command before `atMs` may have silenced the agents: one that has begun here, or one of an agent. */
+  #mayHaveFault({ sequence, told }: Stage, atMs: number): boolean {
+    const earlier = this.#plan.stages[sequence - 1]?.during?.filter((one) => one.atMs < atMs) ?? []
+    return earlier.some(({ on, name }) => on !== null || told.get(name)?.begunAt != null)
+  }
+
+  /**
+   * Waits until a command is due and its iteration is known to be running, or until that has ended. After a fault, this command may
+   * be the one that brings the agents back. If none answers, it then starts within the iteration's duration.
+   */
+  async #untilDue(stage: Stage, atMs: number): Promise<void> {
+    const { signal } = stage.ended
+    const leftMs = (): number => stage.start.at + atMs - now()
+    for (let ms = leftMs(); !signal.aborted && ms > 0; ms = leftMs()) {
+      const woken = AbortSignal.any([signal, stage.start.moved])
+      await sleep(Math.min(ms, TIMER_MAX_MS), null, { signal: woken }).catch(() => {})
+    }
+
+    while (!signal.aborted) {
+      if (this.#contact.isCurrent && timeOf(stage) !== 'over') return
+
+      const isRunning = await this.#contact.confirm(stage.sequence)
+      if (isRunning === 'yes') return
+      if (isRunning === 'no') stage.reportedEnd = 0
+      if (timeOf(stage) === 'left' && this.#mayHaveFault(stage, atMs)) return
+      await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
+    }
+  }
+
+  /** The agents wait for all outcomes. Once none of them works any more, commands that haven't begun never run. */
+  viewed({ sequence, agents }: Pick<PlanView, 'sequence' | 'agents'>): void {
+    if (sequence !== this.#stage.sequence || this.#repeating === undefined) return
+    if (agents.every(({ state, progress }) => state !== 'working' || progress?.isOver)) this.#stage.ended.abort()
+  }
+
+  /** Begins no more commands, and waits for those that run. */
+  async finish(): Promise<void> {
+    this.#endStage()
+    await Promise.all(this.#actions)
+  }
+
+  /** Ends the commands that run. The agents aren't told, so that they don't take an abort for a failed command. */
+  cancel(): void {
+    this.#endStage()
+    this.#cancel.abort()
+  }
+}

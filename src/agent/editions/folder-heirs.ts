@@ -1,0 +1,41 @@
+/**
+ * A successor in an agent's result folder proves that the former process has ended. Hosts may share that folder, so a process that was only
+ * cut off makes the proof true: it stops when it finds its folder taken. The successor has its editions up to then.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { StartDecision } from '../../barrier/mod.ts'
+import type { Mesh } from '../../mesh/mod.ts'
+import { hasHeir, type Owner, ownersIn } from '../../results/mod.ts'
+
+const LOOK_MS = 500
+
+/** For a process that asks to be admitted. A folder that it can't read proves nothing. */
+export async function notePredecessors(
+  { mesh, out }: { readonly mesh: Mesh; readonly out: string },
+  { plan }: StartDecision,
+): Promise<void> {
+  const owners = await ownersIn(out, { planId: plan.uid, agent: mesh.name }).catch(() => [])
+  for (const { process } of owners) if (process !== undefined) mesh.noteEvidence?.(process, { kind: 'folder' })
+}
+
+/** Watches until `ended`. Only a process without a leader can be replaced without hearing of it, so others read no file. */
+export async function watchFolder(
+  mesh: Mesh,
+  dir: string,
+  owner: Owner,
+  ended: Promise<void>,
+  stop: (reason: string) => void,
+): Promise<void> {
+  let isOver = false
+  void ended.then(() => {
+    isOver = true
+  })
+
+  while (!isOver) {
+    if (mesh.status().leaderless !== null && (await hasHeir(dir, owner))) {
+      return stop(`another process has taken over the result folder of ${owner.agent}`)
+    }
+    await sleep(LOOK_MS, undefined, { ref: false })
+  }
+}

@@ -1,0 +1,29 @@
+/** The token of the live view: read from a file, or generated. */
+
+import { randomBytes } from 'node:crypto'
+import { readText } from '../../io/mod.ts'
+import { inputError } from '../../shared/errors.ts'
+import { describeFailure } from '../../shared/failure.ts'
+
+/** Shorter tokens can be guessed. */
+const CHARS_MIN = 16
+const CHARS_MAX = 512
+
+export function newToken(): string {
+  return randomBytes(24).toString('base64url')
+}
+
+/** Throws PacelineError HTTP_TOKEN. */
+export async function readToken(file: string): Promise<string> {
+  const refuse = (why: string) => inputError('HTTP_TOKEN', `The token in ${file} cannot be used: ${why}`)
+  let token: string
+  try {
+    token = (await readText(file)).trim()
+  } catch (error) {
+    throw refuse(describeFailure(error).message)
+  }
+  if (/^[\x21-\x7e]*$/.test(token) && token.length >= CHARS_MIN && token.length <= CHARS_MAX) return token
+  throw refuse(
+    `it must be one line of ${CHARS_MIN} to ${CHARS_MAX} characters without spaces, such as from "openssl rand -hex 16"`,
+  )
+}

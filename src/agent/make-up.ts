@@ -1,0 +1,75 @@
+/** A helper has one report of its stage. So what it does in a make-up is added to the result of its own share, also in its editions. */
+
+import { someOf } from '../barrier/mod.ts'
+import {
+  type ArmedStage,
+  amending,
+  beforeLoad,
+  causeOf,
+  IoError,
+  now,
+  onStageClock,
+  type RunOptions,
+  type StageResult,
+  withCauses,
+  withEditions,
+} from '../io/mod.ts'
+import { joinPasses } from '../results/reports/passes.ts'
+import type { ReportContent } from '../results/reports/stage-report.ts'
+import { failedStage, sumOf } from '../results/reports/stage-result.ts'
+import { unlessAborted } from '../shared/at-most.ts'
+
+/** `earlier`: all that this process has done in the stage so far. The stage never rejects, because its result must have that work. */
+export function continuing(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {
+  const before = sumOf(earlier.stats)
+  const join = (result: StageResult): StageResult => joinPasses(earlier, withoutFailure(result, lost))
+
+  const run = async (options: RunOptions): Promise<StageResult> => {
+    const inner = amending(options, join)
+    inner.draft?.show(beforeLoad)
+    try {
+      const stage = await unlessAborted(options.signal, arming)
+      const startAt = Math.max(options.startAt, now())
+      const result = await onStageClock(stage, startAt - earlier.startedAt).run({
+        ...inner,
+        startAt,
+        hasMissedStart: false,
+        onProgress: ({ ops, bytes, errors, ...progress }) =>
+          options.onProgress?.({
+            ...progress,
+            ops: before.ops + ops,
+            bytes: before.bytes + bytes,
+            errors: before.errors + errors,
+          }),
+      })
+      return join(result)
+    } catch (error) {
+      return join(
+        failedStage(options.signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled') : error, now()),
+      )
+    }
+  }
+  return { run: (options) => withEditions(options, run) }
+}
+
+/** What has made one agent fail may hit its helpers too. They have done their own shares, so the plan goes on with them. */
+function withoutFailure(result: StageResult, lost: readonly string[]): StageResult {
+  if (result.status === 'ok' || result.code === 'CANCELLED') return result
+
+  const { cause: _, ...rest } = result
+  const failure = causeOf('MAKE_UP_FAILED', { lost: someOf(lost), reason: result.reason })
+  return withCauses({ ...rest, status: 'ok', reason: '', code: '' }, [failure])
+}
+
+/** The report after a make-up. Its receipt is still about the agent's own share, and its times stay on the clock of the stage's start. */
+export function continuedReport(earlier: ReportContent, { result, outages = [] }: ReportContent): ReportContent {
+  const { madeUp: _, ...receipt } = earlier.receipt ?? { isFinished: false }
+  const allOutages = [...(earlier.outages ?? []), ...outages]
+  return {
+    ...earlier,
+    // A make-up that is cancelled before its start has only an empty result.
+    result: result.startedAt === earlier.result.startedAt ? result : joinPasses(earlier.result, result),
+    outages: allOutages.length > 0 ? allOutages : undefined,
+    receipt: { ...receipt, ...(result.madeUp && { madeUp: result.madeUp }) },
+  }
+}

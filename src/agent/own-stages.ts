@@ -1,0 +1,335 @@
+/** The stages of one plan on this agent. It runs each one, publishes its editions, arms the next one, and reports ready. */
+
+import type { Member, Output, StartDecision } from '../barrier/mod.ts'
+import {
+  type Edition,
+  NOT_BEGUN,
+  now,
+  receiptOf,
+  type StageProgress,
+  type StageResult,
+  type ToldAction,
+} from '../io/mod.ts'
+import type { Mesh, MeshEvent } from '../mesh/mod.ts'
+import { holdsSyncs, type Journal, type Outage, type Recorder, stepLoadOf } from '../results/mod.ts'
+import { type ReportContent, reportShare, type ToldReport, toldReport } from '../results/reports/stage-report.ts'
+import { sumOf } from '../results/reports/stage-result.ts'
+import { atMost } from '../shared/at-most.ts'
+import type { AgentRuntime } from './agent-runtime.ts'
+import type { EditionExchange } from './editions/edition-exchange.ts'
+import { continuedReport } from './make-up.ts'
+import type { BeforeReady, Observer } from './observer.ts'
+import { Outages } from './outages.ts'
+import { ownAbout } from './own-about.ts'
+import { passBarrier } from './resume/passing.ts'
+import { runFrom } from './stage-run.ts'
+import { hasBegun, hasSatOut, type Start, startOf } from './stage-start.ts'
+import { SubmitterCommands } from './submitter-commands.ts'
+
+export interface OwnStagesOptions {
+  readonly mesh: Mesh
+  readonly runtime: AgentRuntime
+  readonly exchange: EditionExchange
+  readonly observers: Required<Observer>
+  /** The flag `--kill`. */
+  readonly kill: string | undefined
+  readonly beforeReady: BeforeReady | undefined
+  readonly recorder: Pick<Recorder<Journal>, 'hold' | 'written'>
+  /** Gets a report that is too large to be sent. */
+  readonly keepWhole: (sequence: number, report: string) => void
+}
+
+type RunStage = Extract<Output, { type: 'run_stage' }>
+
+/** The next stage is armed before this one is reported ready, unless arming takes longer than this. */
+const ARM_AHEAD_MS = 3000
+
+/** If the plan holds syncs, an agent waits this long for those that it can't leave out. A disk that hangs must not stop the plan. */
+const SYNCS_MS = 5000
+
+/** An agent that leaves waits this long for its stage to stop. After that, its last edition counts. */
+const STOP_MS = 1000
+
+export class OwnStages {
+  readonly commands: SubmitterCommands
+  readonly #options: OwnStagesOptions
+  readonly #runtime: AgentRuntime
+  readonly #start: StartDecision
+  readonly #outages = new Outages(now)
+  /** The last progress of the running stage. */
+  #progress: StageProgress = NOT_BEGUN
+  #running: { readonly sequence: number; readonly cancel: AbortController; readonly done: Promise<void> } | null = null
+  /** The leader is about to abort the plan, and waits for the report of the cancelled stage. */
+  #isAborting = false
+  #isLeaving = false
+  /** The last final report, which a make-up adds to. */
+  #reported: ReportContent | null = null
+
+  constructor(options: OwnStagesOptions) {
+    const { runtime } = options
+    this.#options = options
+    this.#runtime = runtime
+    this.#start = runtime.start
+    this.commands = new SubmitterCommands(runtime.channelEnd.channel, runtime.agent)
+  }
+
+  run(event: RunStage): void {
+    const cancel = new AbortController()
+    this.commands.stageBegins()
+    this.#progress = NOT_BEGUN
+    this.#running = { sequence: event.sequence, cancel, done: this.#run(event, cancel.signal) }
+  }
+
+  cancel(reason: string): void {
+    this.#running?.cancel.abort(new Error(reason))
+  }
+
+  stopForAbort(reason: string): void {
+    this.#isAborting = true
+    this.cancel(reason)
+  }
+
+  async ended(): Promise<void> {
+    await this.#running?.done
+  }
+
+  /** Stops the stage, and gives its report to another member. A ready would make this agent count as failed, and not as gone. */
+  async handOver(reason: string): Promise<void> {
+    const { mesh, exchange } = this.#options
+    if (this.#running === null) return
+    const { sequence, done } = this.#running
+    this.#isLeaving = true
+    this.cancel(reason)
+    await atMost(STOP_MS, done)
+
+    const held = exchange.editions.get({ sequence, peer: mesh.peerId })
+    const { plan, members } = mesh.status()
+    // If the stage hasn't stopped yet, the witnesses have its last edition.
+    if (held === undefined || held.samples !== null || plan === null || members.length < 2) return
+    await mesh.editions?.deposit(plan, held.report)
+  }
+
+  async #run(event: RunStage, signal: AbortSignal): Promise<void> {
+    const { plan, sequence, members, late } = event
+    const { mesh, beforeReady, recorder } = this.#options
+    if (event.makeUp !== undefined) return await this.#help(event, event.makeUp, signal)
+    if (sequence < this.#runtime.firstSequence)
+      return await passBarrier({ event, runtime: this.#runtime, mesh, signal })
+    // The stage reports why the plan can't go on.
+    if (sequence === 1 && this.#runtime.isResumed && late === undefined)
+      this.#runtime.resumeIn(1, signal).catch(() => {})
+    if (late !== undefined) this.#runtime.enter(late.mayWork)
+    if (late?.mayWork === false) return this.#onlyWait(event)
+    if (late !== undefined) this.#tell(sequence, NOT_BEGUN)
+
+    const measured = await this.#measure(event, signal)
+    if (late !== undefined && hasSatOut(measured.result)) return this.#onlyWait(event)
+    const { result, payload, whole } = await this.#finalReport(event, measured, signal)
+    const { status } = result
+    if (whole !== null) this.#options.keepWhole(sequence, whole)
+
+    if (signal.aborted) {
+      if (this.#isAborting) mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
+      return
+    }
+    await beforeReady?.(plan, { sequence, status, payload })
+    // A new folder and a large report are synced in any case, which must not last into the next stage.
+    if (holdsSyncs(this.#start.spec) && (sequence === 1 || whole !== null)) await atMost(SYNCS_MS, recorder.written)
+    // Arm first: the last agent to be ready would otherwise start late.
+    if (status === 'ok') await this.#armAhead(sequence + 1, members)
+    mesh.ready(plan, sequence, status, payload)
+    if (status !== 'ok') void this.#armAhead(sequence + 1, members)
+  }
+
+  /** Does this agent's part of the lost shares. Commands and `--kill` have had their turn in the stage's first pass. */
+  async #help(event: RunStage, makeUp: NonNullable<RunStage['makeUp']>, signal: AbortSignal): Promise<void> {
+    const { plan, sequence, members } = event
+    const { mesh, keepWhole } = this.#options
+    // The core only names helpers that have reported.
+    const earlier = this.#reported as ReportContent
+    this.#runtime.beginMakeUp(event, makeUp, earlier.result)
+
+    const measured = await this.#measure(event, signal, (report) => continuedReport(earlier, report))
+    const { result, payload, whole } = this.#publishFinal(event, measured, signal)
+    if (whole !== null) keepWhole(sequence, whole)
+
+    const staying = members.filter(({ name }) => !makeUp.lost.includes(name))
+    if (!signal.aborted) await this.#armAhead(sequence + 1, staying)
+    if (!signal.aborted || this.#isAborting) mesh.ready(plan, sequence, result.status, payload)
+  }
+
+  /** Runs the stage, and publishes an edition of its report every second. `amend` changes these and the final report. */
+  async #measure(
+    event: RunStage,
+    signal: AbortSignal,
+    amend = (report: ReportContent) => report,
+  ): Promise<ReportContent> {
+    const { plan, sequence, makeUp } = event
+    const { mesh, exchange, recorder } = this.#options
+    const warmupSeconds = this.#runtime.warmupSeconds(sequence)
+    // The engine ends a stage whose work stands still. So while it reports, the stage is worth waiting for.
+    const onProgress = (progress: StageProgress): void => {
+      mesh.working?.(plan, sequence)
+      void warmupSeconds.then((seconds) => recorder.hold.progressed(sequence, progress, seconds))
+      this.#tell(sequence, progress)
+    }
+    const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }
+    const start = await startOf(stage)
+
+    const reportOf = await this.#reporter(sequence, start)
+    const result = await runFrom(start, stage, {
+      onStarted: (at) => {
+        if (makeUp === undefined) this.#logStarted(sequence, at, start.offsetMs)
+      },
+      onEdition: (edition: Edition) =>
+        exchange.publish(
+          sequence,
+          amend(reportOf(edition.result, this.#outages.soFar())),
+          edition.samples,
+          makeUp?.pass,
+        ),
+    })
+    const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
+    return amend({ ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) })
+  }
+
+  /** The returned function adds to a result what the engine doesn't know. */
+  async #reporter(
+    sequence: number,
+    { offsetMs }: Start,
+  ): Promise<(result: StageResult, outages: readonly Outage[]) => ReportContent> {
+    const { mesh, kill } = this.#options
+    // The core assumes 0 if it has no measurement. Only on the leader is that exact.
+    const isOffsetUnknown = offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
+    const hasCommands = (await this.#runtime.submitterCommands(sequence)).length > 0
+
+    return (result, outages) => {
+      const skipped = this.#runtime.reasonToSkip(sequence)
+      return {
+        result,
+        offsetMs,
+        ...(isOffsetUnknown ? { isOffsetUnknown } : {}),
+        about: ownAbout(),
+        skipped,
+        ioRate: this.#runtime.searchedRate(sequence),
+        outages: outages.length > 0 ? outages : undefined,
+        kill,
+        commands: hasCommands && skipped === undefined ? this.commands.known(sequence) : undefined,
+      }
+    }
+  }
+
+  /** The submitter's commands may outlast the load by minutes, so the report is published before their outcomes, and again with them. */
+  async #finalReport(event: RunStage, report: ReportContent, signal: AbortSignal): Promise<ToldReport> {
+    const { sequence } = event
+    const early = this.#publishFinal(event, report, signal)
+    this.#logFinished(sequence, early.result, sumOf(report.result.stats), report.skipped)
+    if (report.commands === undefined) return early
+
+    const commands = await this.#outcomes(sequence, early.result, signal)
+    return this.#publishFinal(event, { ...report, commands }, signal)
+  }
+
+  #publishFinal({ sequence, members, makeUp }: RunStage, content: ReportContent, signal: AbortSignal): ToldReport {
+    const { mesh, exchange } = this.#options
+    this.#reported = content
+    const told = toldReport(content, reportShare(this.#start.spec, members.length))
+    const { result, payload } = told
+    if (!hasBegun(result)) return told
+
+    // A follower's ready takes its report to the leader, but the leader's own report would stay on its host.
+    const atOnce = mesh.status().role === 'leader' ? 1 : 0
+    // A final report would tell a successor that the work is done.
+    const unfinished = this.#isLeaving && result.code === 'CANCELLED' && { serial: exchange.nextSerial }
+    const report = {
+      peer: mesh.peerId,
+      name: this.#runtime.agent,
+      sequence,
+      status: result.status,
+      payload,
+      ...unfinished,
+      ...(makeUp && { pass: makeUp.pass }),
+    }
+    // After a cancelled stage, the process may end at any moment.
+    exchange.publishFinal(report, content, signal.aborted ? members.length : atOnce)
+    return told
+  }
+
+  /** A stage that needs a lease hears of it right after `run_stage`, before any of its work. */
+  noteLease(event: MeshEvent): void {
+    if (event.type === 'run_stage') this.#runtime.lease.renew(Number.POSITIVE_INFINITY)
+    if (event.type === 'lease') this.#runtime.lease.renew(event.until)
+    // It must not even remove the file that it was writing, although `best_effort` has given it no lease.
+    if (event.type === 'cancel_stage' && this.#mayHaveLostShare(event.sequence)) this.#runtime.lease.renew(0)
+  }
+
+  #mayHaveLostShare(sequence: number): boolean {
+    const stage = this.#start.spec.stages[sequence - 1]
+    return stage?.isMadeUp === true && stage.barrier.policy !== 'all_or_nothing' && !this.#isAborting
+  }
+
+  noteOutage(event: MeshEvent): void {
+    this.#outages.note(event, () => this.#options.mesh.status())
+  }
+
+  /** For a stage that this process was admitted to, and has no work in. A ready without results starts no time limit for the others. */
+  #onlyWait({ plan, sequence, members }: RunStage): void {
+    this.#options.mesh.ready(plan, sequence, 'ok', '')
+    void this.#armAhead(sequence + 1, members)
+  }
+
+  #logStarted(sequence: number, at: number, offsetMs: number): void {
+    const plan = this.#start.plan.number
+    this.#options.observers.log({
+      event: 'stage.started',
+      plan,
+      sequence,
+      stage: this.#stageName(sequence),
+      at,
+      offsetMs,
+    })
+  }
+
+  #logFinished(sequence: number, result: StageResult, sums: ReturnType<typeof sumOf>, skipped?: string): void {
+    const { status, seconds, reason, code } = result
+    const { ops, bytes, errors } = sums
+    this.#options.observers.log({
+      event: 'stage.finished',
+      ...{ plan: this.#start.plan.number, sequence, stage: this.#stageName(sequence) },
+      ...{ status, ops, bytes, errors, seconds },
+      ...(status === 'ok' ? {} : { reason, code }),
+      ...(skipped === undefined ? {} : { skipped }),
+    })
+  }
+
+  /** Waits for the commands that the submitter runs during the stage. */
+  async #outcomes(sequence: number, { status }: StageResult, signal: AbortSignal): Promise<ToldAction[]> {
+    const names = await this.#runtime.submitterCommands(sequence)
+    const { optional, barrier } = this.#start.spec.stages[sequence - 1] ?? {}
+    // A failure that excludes this agent or aborts the plan is reported at once.
+    if (status === 'ok' || optional || barrier?.policy === 'best_effort') {
+      const over = { ...this.#progress, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, waiting: undefined, isOver: true }
+      const crowdedMs = this.#options.mesh.crowdedMs?.() ?? 0
+      await this.commands.untilEnded(sequence, names, {
+        signal,
+        crowdedMs,
+        onWaiting: () => this.#tell(sequence, over),
+      })
+    }
+    return this.commands.known(sequence)
+  }
+
+  #tell(sequence: number, { latencies, ...progress }: StageProgress): void {
+    this.#progress = { ...progress, latencies }
+    this.#options.observers.progress({ uid: this.#start.plan.uid, sequence, progress, latencies })
+  }
+
+  async #armAhead(sequence: number, members: readonly Member[]): Promise<void> {
+    if (sequence > this.#start.spec.stages.length) return
+    await atMost(ARM_AHEAD_MS, this.#runtime.arm(sequence, members)).catch(() => {})
+  }
+
+  #stageName(sequence: number): string {
+    return this.#start.spec.stages[sequence - 1]?.name ?? `stage ${sequence}`
+  }
+}

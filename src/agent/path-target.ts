@@ -1,0 +1,42 @@
+/** A folder that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
+
+import { type ArmedStage, type Containment, causeOf, untilAnswering, whyNotDirect, withCauses } from '../io/mod.ts'
+import type { Plan } from '../plan/mod.ts'
+
+export type NoDirect = { readonly path: string; readonly reason: string }
+
+/** Null if direct I/O is possible in all of the agent's paths. `ms`: how long a mount may take to answer. */
+export async function findNoDirect(
+  plan: Plan,
+  agent: string,
+  containment: Containment,
+  ms: number,
+): Promise<NoDirect | null> {
+  const paths = plan.pathsFor?.(agent) ?? []
+
+  for (const place of plan.placesFor(agent)) {
+    const path = paths.find((one) => place.uri.startsWith(`direct://${one.replace(/\/?$/, '/')}`))
+    if (path === undefined) continue
+
+    // If the mount hangs, the first stage that uses it says so.
+    const isAnswering = await untilAnswering([place.uri], ms).then(
+      () => true,
+      () => false,
+    )
+    if (!isAnswering) return null
+    const reason = whyNotDirect(place, containment)
+    if (reason !== null) return { path, reason }
+  }
+  return null
+}
+
+/** Makes the result of a load on files say that it ran without direct I/O. */
+export function withNoDirect(stage: ArmedStage, found: NoDirect | null): ArmedStage {
+  if (found === null) return stage
+  return {
+    run: async (options) => {
+      const result = await stage.run(options)
+      return result.reach?.on === 'files' ? withCauses(result, [causeOf('DIRECT_NOT_USED', found)]) : result
+    },
+  }
+}

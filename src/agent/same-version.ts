@@ -1,0 +1,31 @@
+/** Fails the validation if this agent's version differs from the leader's: their results wouldn't be comparable. */
+
+import { type ArmedStage, failResult } from '../io/mod.ts'
+import { PacelineError } from '../shared/errors.ts'
+import { ownAbout } from './own-about.ts'
+
+/** `leader`: the agent that started the plan; its version is undefined if it isn't known any more. */
+export function withSameVersion(
+  stage: ArmedStage,
+  leader: { readonly name: string; readonly version: () => string | undefined },
+): ArmedStage {
+  return {
+    run: async (options) => {
+      const result = await stage.run(options)
+      const { version } = ownAbout()
+      const theirs = leader.version() ?? version
+      if (theirs === version) return result
+      const message = `This agent runs Paceline ${version}, but ${leader.name} runs ${theirs}: install the same version everywhere`
+      return failResult(result, new PacelineError('OTHER_VERSION', message))
+    },
+  }
+}
+
+/** `version`: of the earlier attempts of a resumed plan. Throws a PacelineError. */
+export function checkVersionOfRun(version: string | undefined): void {
+  const own = ownAbout().version
+  if (version === own) return
+
+  const message = `This agent runs Paceline ${own}, but the run used ${version}: install that version everywhere`
+  throw new PacelineError('OTHER_VERSION', message)
+}

@@ -1,0 +1,47 @@
+/** Runs one stage from its start, and tells how far it is. */
+
+import { type Edition, IoError, NOT_BEGUN, now, type StageResult } from '../io/mod.ts'
+import { failedStage } from '../results/reports/stage-result.ts'
+import { unlessAborted } from '../shared/at-most.ts'
+import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
+import type { ReleasedStage, Start } from './stage-start.ts'
+
+interface Listeners {
+  /** Gets the time at which this process began to work, own clock, ms. */
+  readonly onStarted: (at: number) => void
+  readonly onEdition: (edition: Edition) => void
+}
+
+/** Never rejects. */
+export async function runFrom(
+  start: Start,
+  stage: ReleasedStage,
+  { onStarted, onEdition }: Listeners,
+): Promise<StageResult> {
+  const { runtime, signal, onProgress } = stage
+  const { sequence, members } = stage.event
+  try {
+    // The submitter's commands count from the load, and the first regular report comes too late for a command at 0 s.
+    const hasCommands = (await runtime.submitterCommands(sequence)).length > 0
+    const tellsStart = hasCommands && (await runtime.waitsUntilArmed(sequence))
+
+    const armed = await unlessAborted(signal, runtime.arm(sequence, members, start.lateByMs))
+    return await armed.run({
+      startAt: start.startAt,
+      hasMissedStart: start.isMissed === true,
+      excusedMs: start.excusedMs ?? 0,
+      signal,
+      onStarted: (at) => {
+        onStarted(start.isMissed === true ? now() : at + (start.lateByMs ?? 0))
+        if (tellsStart) onProgress({ ...NOT_BEGUN, seconds: Math.max(1, now() - at) / 1000 })
+      },
+      onDelayed: () => onProgress(NOT_BEGUN),
+      onProgress,
+      onEdition,
+      progressIntervalMs: PROGRESS_INTERVAL_SECONDS * 1000,
+    })
+  } catch (error) {
+    const reason = signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled before it started') : error
+    return failedStage(reason, now())
+  }
+}

@@ -1,0 +1,154 @@
+/** When this agent starts a stage: at the agreed time, when all agents are armed, or in the middle of it if the agent has come back. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Output } from '../barrier/mod.ts'
+import { NOT_BEGUN, now, type StageProgress, type StageResult } from '../io/mod.ts'
+import type { Mesh } from '../mesh/mod.ts'
+import { unlessAborted } from '../shared/at-most.ts'
+import type { AgentRuntime } from './agent-runtime.ts'
+import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
+
+/** A start that is further away is computed again this long before it, with the clock offset known by then. */
+const REFINE_AHEAD_MS = 60
+/** The time that a second arming needs. The first has asked the other agents for what they know. */
+const ARM_AGAIN_MS = 200
+/** A quicker arming reports no progress. */
+const QUIET_MS = 200
+/** An agent that learns a start at most this late does its whole load, ms. */
+const IN_TIME_MS = 500
+/** A healthy but busy host may be this late, ms. Up to this share of the load, that isn't an absence. */
+const BUSY_MS = 2000
+const BUSY_SHARE = 0.1
+
+export interface Start {
+  /** Own clock, ms. */
+  readonly startAt: number
+  /** Leader's clock minus the own one, as used to compute it. */
+  readonly offsetMs: number
+  /** Only in the stage in which this process was admitted: how long its load has run at `startAt`. */
+  readonly lateByMs?: number
+  /** The others have begun at `startAt` without this agent. */
+  readonly isMissed?: boolean
+  /** See `RunOptions.excusedMs`. */
+  readonly excusedMs?: number
+}
+
+/** A stage that the members have released. */
+export interface ReleasedStage {
+  readonly event: Extract<Output, { type: 'run_stage' }>
+  readonly runtime: AgentRuntime
+  readonly mesh: Mesh
+  readonly signal: AbortSignal
+  readonly onProgress: (progress: StageProgress) => void
+}
+
+/** Never rejects: a stage that can't be armed, or is cancelled, says so when it runs. */
+export async function startOf(stage: ReleasedStage): Promise<Start> {
+  const { event, runtime } = stage
+  if (event.late !== undefined) return await lateStart(stage, event.late.byMs)
+
+  // If the members have changed, the stage is armed again in the time until its start.
+  runtime.arm(event.sequence, event.members).catch(() => {})
+  const announced = await announcedStart(stage)
+  if (await runtime.waitsUntilArmed(event.sequence)) {
+    const common = await commonStart(stage)
+    return common === null ? announced : await withMiss(stage, common)
+  }
+
+  // Without a measured offset, a start that has passed may only show that the clocks differ.
+  const isCompared = announced.offsetMs !== 0 || stage.mesh.status().clock?.offsetMs === 0
+  return isCompared ? await withMiss(stage, announced) : announced
+}
+
+async function withMiss({ event, runtime, mesh }: ReleasedStage, start: Start): Promise<Start> {
+  const crowdedMs = mesh.crowdedMs?.() ?? 0
+  const lateMs = now() - start.startAt - crowdedMs
+  if (lateMs <= IN_TIME_MS || event.members.length === 1) return start
+
+  const loadMs = 1000 * ((await runtime.plannedSeconds(event.sequence)) ?? 0)
+  // A short load would have no time left, and fio would have to start again.
+  if (loadMs < BUSY_MS && lateMs <= BUSY_MS) return start
+  return { ...start, isMissed: true, excusedMs: crowdedMs + Math.min(BUSY_MS, BUSY_SHARE * loadMs) }
+}
+
+/** The first start is announced early, while the clock offset is still being measured. */
+async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): Promise<Start> {
+  const { startAt, offsetMs } = event
+  const left = startAt - REFINE_AHEAD_MS - now()
+  if (left <= 0) return { startAt, offsetMs }
+  await sleep(left, undefined, { signal }).catch(() => {})
+  const { clock, leader } = mesh.status()
+  if (clock === null || leader?.peer !== runtime.start.ballot.peer) return { startAt, offsetMs }
+  return { startAt: startAt + offsetMs - clock.offsetMs, offsetMs: clock.offsetMs }
+}
+
+/** The load must end with that of the other agents, however long the arming took. `byMs` counts from the release. */
+async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
+  const { event, runtime } = stage
+  const { sequence, members, offsetMs } = event
+  if (await runtime.waitsUntilArmed(sequence)) {
+    // The others may have listed for an hour, or still be listing. Only the leader knows when their load begins.
+    const common = await commonStart(stage, 0)
+    if (common === null) return { startAt: now(), offsetMs, lateByMs: 0 }
+    const startAt = Math.max(event.startAt, common.startAt, now() + ARM_AGAIN_MS)
+    return { startAt, offsetMs, lateByMs: startAt - common.startAt }
+  }
+
+  // If the others wrote their first objects for 20 s, a process that enters at second 50 is only 30 s late for the load.
+  // What fails here also fails the arming, and the stage then says why.
+  const loadAfterMs = await runtime.loadAfterMs(sequence, members).catch(() => 0)
+  const lateAfter = (delayMs: number): number => Math.max(0, byMs + delayMs - loadAfterMs)
+
+  await runtime.arm(sequence, members, lateAfter(0)).catch(() => {})
+  const delayMs = now() > event.startAt ? now() + ARM_AGAIN_MS - event.startAt : 0
+  return { startAt: event.startAt + delayMs, offsetMs, lateByMs: lateAfter(delayMs) }
+}
+
+/** Finishes the arming, and waits for the other agents. Null if the stage has failed or was cancelled: it then waits for nobody. */
+async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Start | null> {
+  const { event, runtime, signal } = stage
+  let progress: StageProgress = NOT_BEGUN
+  const onListed = (listed: number): void => {
+    progress = { ...NOT_BEGUN, listed }
+  }
+  const report = (): void => {
+    stage.onProgress(progress)
+    timer = setTimeout(report, PROGRESS_INTERVAL_SECONDS * 1000)
+  }
+  let timer = setTimeout(report, QUIET_MS)
+
+  try {
+    const armed = await unlessAborted(signal, runtime.arm(event.sequence, event.members, lateByMs))
+    if ((await armed.finishArming?.({ signal, onListed })) === false) return null
+    progress = { ...progress, isArmed: true }
+    return await untilAllArmed(stage)
+  } catch {
+    return null
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+async function untilAllArmed({ event, mesh, signal }: ReleasedStage): Promise<Start> {
+  const told = Promise.withResolvers<Start>()
+  const stopListening = mesh.onEvent((one) => {
+    if (one.type === 'start_load') told.resolve({ startAt: one.startAt, offsetMs: one.offsetMs ?? event.offsetMs })
+  })
+  try {
+    signal.throwIfAborted()
+    mesh.loadArmed?.(event.plan, event.sequence)
+    return await unlessAborted(signal, told.promise)
+  } finally {
+    stopListening()
+  }
+}
+
+/** A stage that was cancelled before its start has no results. */
+export function hasBegun({ startedAt, endedAt }: StageResult): boolean {
+  return endedAt > startedAt
+}
+
+/** True if the engine couldn't take up the stage, and has ended it at its start. The margin only allows for rounding. */
+export function hasSatOut({ status, startedAt, endedAt, lateByMs }: StageResult): boolean {
+  return status === 'ok' && lateByMs !== undefined && endedAt - startedAt - lateByMs < 0.002
+}

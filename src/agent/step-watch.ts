@@ -1,0 +1,276 @@
+/**
+ * Decides which steps of a load curve, or rounds of a stage, are left out, and the rates of a search. It only reads reports that decisions contain, so all
+ * members come to the same result, also under a new leader.
+ */
+
+import { isFinal, type ReleaseDecision, type StartDecision } from '../barrier/mod.ts'
+import { type ArmedStage, plainResult } from '../io/mod.ts'
+import { describeOutside, type IterationOutline, outsideValues, type StageOutline } from '../model/mod.ts'
+import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
+import {
+  isKilled,
+  leftOutOf,
+  medianOf,
+  outsideOf,
+  overloadIn,
+  reasonToStop,
+  type StepLoad,
+  type StepRate,
+  type StepRun,
+  stepIn,
+  stepLoadOf,
+  stepRateOf,
+  type Tried,
+  wasCarried,
+} from '../results/mod.ts'
+import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
+import { plural } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import { lowestRateOf, searchOn } from './rate-search.ts'
+
+interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
+  /** Equal for all iterations of one curve, of one of its steps, and for the runs or rounds of that step. */
+  readonly curve: string
+  readonly step: string
+  readonly series: string
+}
+
+/** The rate of one agent, and how many have reported. */
+type Rate = StepRate & { readonly agents?: number }
+
+/** `isCutShort`: the process was lost, left or was late, so this is only a part of its work. */
+type ProcessLoad = StepLoad & { readonly name: string; readonly isCutShort: boolean }
+
+/** A run of a step, and how many agents worked when it began. */
+type Run = StepRun & { readonly agents: number }
+
+/** A round in which no operation ended. It counts, or the rounds around it would look steady. */
+const STANDSTILL: StepRate = { opsPerSecond: 0, p99Ns: Number.POSITIVE_INFINITY }
+
+export class StepWatch {
+  readonly #iterations: readonly Iteration[]
+  /** By series: the rates of its iterations. By curve: those of its steps. */
+  readonly #rates = new Map<string, readonly Rate[]>()
+  /** The last iteration of a curve or a series that ended early, and why. */
+  readonly #ended = new Map<string, { readonly sequence: number; readonly reason: string }>()
+  /** The curves that have had a good step. */
+  readonly #carried = new Set<string>()
+  readonly #members = new Map<number, number>()
+  /** By series. */
+  readonly #runs = new Map<string, readonly Run[]>()
+  /** By agent: the flag `--kill` of its node. A killed agent can't say why it died. */
+  readonly #kills = new Map<string, string | undefined>()
+  /** Names of the agents at the start. Their order says who works if only some do. */
+  #order: readonly string[] = []
+  /** Who began the iteration that is running. */
+  #began: Pick<ReleaseDecision, 'members' | 'leader'> | undefined
+  /** How many begin the next one. */
+  #nextMembers = 0
+  /** For searches. By curve: its steps. By step: its rate, except for the first. */
+  readonly #tried = new Map<string, readonly Tried[]>()
+  readonly #searched = new Map<string, number>()
+
+  constructor(
+    { outline, stages }: Pick<Plan, 'outline' | 'stages'> = { outline: { name: '', stages: [] }, stages: [] },
+  ) {
+    this.#iterations = outline.stages.flatMap(({ iterations, steady }, at) =>
+      iterations.map((one) => {
+        const { stopWhen = null, agents = 0 } = stages[one.sequence - 1] ?? {}
+        const curve = JSON.stringify([at, one.part, one.steps.slice(1)])
+        const step = `${curve} ${JSON.stringify(one.steps[0])}`
+        const rule = one.repeat?.word === 'round' ? steady : null
+        return { ...one, stopWhen, agents, steady: rule, curve, step, series: `${step} ${one.repeat?.word}` }
+      }),
+    )
+  }
+
+  /** Call for the start and for each release, in order. `members`: of the next iteration. */
+  note(decision: StartDecision | ReleaseDecision, members: StartDecision['members'] = decision.members): void {
+    const { sequence, leader } = decision
+    this.#nextMembers = members.length
+    if (decision.kind !== 'start' && (this.mayEndAfter(sequence) || this.mayEndAfter(sequence + 1))) {
+      const loads: ProcessLoad[] = []
+      for (const report of decision.reports) {
+        const { load, kill } = stepIn(report.payload)
+        this.#kills.set(report.name, kill)
+        if (report.sequence !== sequence) continue
+
+        const known = isFinal(report) ? load : loadSoFarIn(report.payload)
+        if (known !== undefined) loads.push({ ...known, name: report.name, isCutShort: !isFinal(report) })
+      }
+      this.#judge(decision, loads)
+    }
+    if (decision.kind === 'start') this.#order = members.map(({ name }) => name)
+    this.#began = { members, leader }
+  }
+
+  #judge(decision: ReleaseDecision, loads: readonly ProcessLoad[]): void {
+    const { sequence } = decision
+    const iteration = this.#iterations[sequence - 1]
+    if (iteration === undefined || !this.mayEndAfter(sequence) || this.#endBefore(iteration) !== undefined) return
+    const { stopWhen, steady, curve, step, series, steps, repeat } = iteration
+    const isRound = steady !== null && this.reasonToSkip(sequence) === undefined
+    const each = rateOfAgents(loads) ?? (isRound ? STANDSTILL : null)
+    const runs = this.#add(series, each)
+    if (steady !== null && each !== null && reasonToStop({ ...NEVER, steady }, runs) !== null) {
+      this.#ended.set(series, { sequence, reason: `steady after ${repeat?.number} rounds` })
+    }
+    // A step is judged when all its runs are done. Without runs, its last rounds count.
+    const goesOn = this.#iterations.slice(sequence).some((later) => later.step === step && !this.#endBefore(later))
+    if (stopWhen == null || (this.reasonToSkip(sequence) !== undefined && stopWhen.searchFrom === undefined)) return
+    const all = [...(this.#runs.get(series) ?? []), this.#runOf(decision, loads, iteration)]
+    this.#runs.set(series, all)
+    if (goesOn) return
+    const counted = <T>(each: readonly T[]): T[] => each.slice(steady === null ? 0 : -steady.window)
+    if (stopWhen.searchFrom !== undefined) {
+      this.#search(iteration, decision, counted(all))
+      return
+    }
+
+    const overload = this.#carried.has(curve) ? overloadIn(counted(all)) : null
+    if (wasCarried(counted(all))) this.#carried.add(curve)
+
+    const leftOut = stopWhen.p99AboveMs === null ? null : leftOutOf(counted(all), stopWhen.p99AboveMs * 1000)
+    const rate = runs.length === 0 ? null : medianRate(counted(runs), steps[0]?.setting === 'agents')
+    const ofRule = leftOut
+      ? describeOutside(outsideValues(leftOut))
+      : rate && reasonToStop(stopWhen, this.#add(curve, rate))
+    const reason = overload === null ? ofRule : describeOutside(outsideValues(overload))
+    if (reason !== null)
+      this.#ended.set(curve, { sequence, reason: `${reason}, at ${steps[0]?.setting} ${steps[0]?.value}` })
+  }
+
+  #runOf(decision: ReleaseDecision, loads: readonly ProcessLoad[], iteration: Iteration): Run {
+    const { sequence, excluded, reports } = decision
+    const { members = [], leader } = this.#began ?? {}
+    const working = this.#order
+      .filter((name) => members.some((one) => one.name === name))
+      .slice(0, iteration.agents || undefined)
+    const workers = working.flatMap((name) => {
+      const { status } = reports.find((one) => one.sequence === sequence && one.name === name && isFinal(one)) ?? {}
+      const losses = excluded.filter((one) => one.name === name)
+      const isBack = losses.length > 0 && losses.every(({ backAt = Number.NaN, dueAt = 0 }) => backAt <= dueAt)
+      const flags = this.#kills.has(name) ? [this.#kills.get(name)] : [...this.#kills.values()]
+      const isAskedFor = isBack || isKilled(name, flags, iteration, leader)
+      return isAskedFor
+        ? []
+        : {
+            name,
+            isDone: status === 'ok' && losses.every(({ backAt }) => backAt === undefined),
+            hungMs: loads.findLast((load) => load.name === name)?.hungMs,
+          }
+    })
+    const errors = sum(loads, (load) => load.errors ?? 0)
+    const p99Ns = stepRateOf(loads)?.p99Ns
+    return {
+      p99Us: p99Ns === undefined ? null : p99Ns / 1000,
+      errorShare: errors / (errors + sum(loads, ({ ops }) => ops)) || 0,
+      hasOtherErrors: loads.some((load) => load.hasOtherErrors),
+      exceedsErrorShare: loads.some((load) => load.exceedsErrorShare),
+      isBelowRate: loads.some((load) => load.isBelowRate),
+      workers,
+      agents: working.length,
+    }
+  }
+
+  /** Call when the last run of a step is decided. Gives the next step its rate, or ends the search. */
+  #search(iteration: Iteration, { sequence, members, returned = [] }: ReleaseDecision, runs: readonly Run[]): void {
+    const { curve, step, stopWhen } = iteration
+    const isWithin = outsideOf(runs, (stopWhen?.p99AboveMs ?? 0) * 1000) === null
+    const agents = workingIn(iteration, this.#nextMembers)
+    // If an agent was lost, the storage surely carried the load of the others, and at most that of all.
+    const stayed = workingIn(iteration, members.length - returned.length)
+    const total = (this.rateOf(sequence) ?? 0) * (isWithin ? stayed : (runs[0]?.agents ?? agents))
+    const tried = [...(this.#tried.get(curve) ?? []), { total, isWithin }]
+    this.#tried.set(curve, tried)
+    const later = this.#iterations.slice(sequence).filter((one) => one.curve === curve && one.step !== step)
+    const next = searchOn(tried, agents, new Set(later.map((one) => one.step)).size, lowestRateOf(stopWhen ?? NEVER))
+    const [following] = later
+    if ('ended' in next) this.#ended.set(curve, { sequence, reason: next.ended })
+    else if (following !== undefined) this.#searched.set(following.step, next.rate)
+  }
+
+  /** The rate of each agent in a step of a search. Null until the step before it is decided; undefined outside a search. */
+  rateOf(sequence: number): number | null | undefined {
+    const { curve, step = '', stopWhen } = this.#iterations[sequence - 1] ?? {}
+    if (stopWhen?.searchFrom === undefined) return undefined
+    const isFirst = this.#iterations.find((one) => one.curve === curve)?.step === step
+    return isFirst ? stopWhen.searchFrom : (this.#searched.get(step) ?? null)
+  }
+
+  #add(key: string, rate: Rate | null): readonly Rate[] {
+    const rates = [...(this.#rates.get(key) ?? []), ...(rate === null ? [] : [rate])]
+    this.#rates.set(key, rates)
+    return rates
+  }
+
+  /** An agent that is late may ask about an iteration that ran before its curve ended. */
+  #endBefore({ sequence, series, curve }: Iteration): string | undefined {
+    return [series, curve].map((key) => this.#ended.get(key)).find((end) => end && end.sequence < sequence)?.reason
+  }
+
+  /** Call when a stage is armed. If it is armed again, the last call counts. */
+  noteMembers(sequence: number, count: number): void {
+    this.#members.set(sequence, count)
+  }
+
+  /** Whether a rule reads what this iteration reaches. */
+  mayEndAfter(sequence: number): boolean {
+    const { stopWhen = null, steady = null } = this.#iterations[sequence - 1] ?? {}
+    return stopWhen !== null || steady !== null
+  }
+
+  /** Why an iteration is left out; undefined if it runs. */
+  reasonToSkip(sequence: number): string | undefined {
+    const iteration = this.#iterations[sequence - 1]
+    const members = this.#members.get(sequence) ?? Number.POSITIVE_INFINITY
+    if (members < (iteration?.agents ?? 0)) return `the run had only ${plural(members, 'agent')}`
+    return iteration && this.#endBefore(iteration)
+  }
+}
+
+/** Editions don't carry their load beside the result, because that would double their size. */
+function loadSoFarIn(payload: string): StepLoad | undefined {
+  const result = ifReadable(decodeReport, payload)?.result
+  return result && stepLoadOf(result)
+}
+
+/**
+ * The latencies of all processes count, as in the results. The rate of one agent leaves out agents that didn't reach the end: if one of
+ * three is lost halfway, the storage hasn't become a sixth slower, and the curve must go on.
+ */
+function rateOfAgents(loads: readonly ProcessLoad[]): Rate | null {
+  const all = stepRateOf(loads)
+  if (all === null) return null
+
+  const byAgent = [...Map.groupBy(loads, ({ name }) => name).values()]
+  const finished = byAgent.filter((own) => own.some(({ isCutShort }) => !isCutShort))
+  const counted = finished.length > 0 ? finished : byAgent
+  const ops = sum(counted.flat(), (load) => load.ops)
+  const seconds = Math.max(...counted.map((own) => sum(own, (load) => load.seconds)))
+  return { ...all, opsPerSecond: ops === 0 ? 0 : ops / seconds / counted.length, agents: counted.length }
+}
+
+/** With `steps: { agents }`, only some members work. */
+function workingIn({ agents }: Iteration, members: number): number {
+  return Math.min(agents || members, members)
+}
+
+/**
+ * Accelerators must be busy in every run, so the lowest share counts. `isTotal`: the number of agents is the setting, so the rate of
+ * all of them must grow, not that of each.
+ */
+function medianRate(runs: readonly Rate[], isTotal: boolean): StepRate {
+  const busy = runs.flatMap((run) => run.busy ?? [])
+  return {
+    opsPerSecond: medianOf(runs.map(({ opsPerSecond, agents = 1 }) => opsPerSecond * (isTotal ? agents : 1))),
+    meanBytes: medianOf(runs.map(({ meanBytes = 0 }) => meanBytes)),
+    p99Ns: medianOf(runs.map(({ p99Ns }) => p99Ns)),
+    ...(busy.length === 0 ? {} : { busy: Math.min(...busy) }),
+  }
+}
+
+/** A stage that does nothing. */
+export const skippedStage: ArmedStage = {
+  run: ({ startAt }) => Promise.resolve(plainResult({ startedAt: startAt, endedAt: startAt })),
+}

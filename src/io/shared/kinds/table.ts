@@ -1,0 +1,52 @@
+/** What the kinds add to the general data of the engine. Unlike the table of runners, this table loads no code that runs a stage. */
+
+import { z } from 'zod'
+import { mountSchema } from '../results/evidence.ts'
+import { type Data, text } from '../results/result-values.ts'
+import { acceleratorsResult, type PacedWork } from './accelerators.ts'
+import { type CheckpointWork, checkpointCauses, checkpointResult } from './checkpoint.ts'
+import { type ConsistencyWork, consistencyResult } from './consistency.ts'
+import { type FioWork, fioCauses, fioResult, groupSchema } from './fio.ts'
+import { type IntegrityWork, integrityCauses, integrityResult } from './integrity.ts'
+import { type KvCacheWork, kvCacheCauses, kvCacheResult } from './kv-cache.ts'
+
+export type { FioWork } from './fio.ts'
+
+/** More types of work, by their `type`. */
+export interface KindWorks {
+  fio: FioWork
+  integrity: IntegrityWork
+  consistency: ConsistencyWork
+}
+
+/** Fields of `ExecuteWork` that turn a workload into another kind. */
+export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
+
+/** Fields of `StageResult`. All are optional. The findings in src/model/kinds/KIND join those of all agents. */
+export const KIND_RESULTS = {
+  ...checkpointResult,
+  ...acceleratorsResult,
+  ...kvCacheResult,
+  ...fioResult,
+  ...integrityResult,
+  ...consistencyResult,
+}
+
+/** Rows of the table of causes that an agent reports. */
+export const KIND_CAUSES = {
+  ...checkpointCauses,
+  ...kvCacheCauses,
+  ...fioCauses,
+  ...integrityCauses,
+}
+
+/** The data of an earlier run whose names don't follow from its plan and its ID. */
+export const leftBehindSchema = z.object({
+  /** Below the targets. They are deleted with all that is in them, so no other name is accepted. */
+  folders: z.array(z.string().regex(/^(integrity|consistency)-[0-9a-f]{12}\/$/)),
+  /** Those of fio. `madeBefore`: wall clock, ms. */
+  files: z.array(groupSchema.extend({ agent: text(256), madeBefore: z.number() })),
+  /** Where each agent had its folders. Missing if no result folder says so. */
+  mounts: z.array(z.object({ agent: z.string(), host: z.string(), all: z.array(mountSchema) })).exactOptional(),
+})
+export type LeftBehind = Data<typeof leftBehindSchema>

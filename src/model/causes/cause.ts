@@ -1,0 +1,87 @@
+/** What a cause is, how code states one, and how it becomes a sentence. It knows no table, so that the kinds can use it. Pure. */
+
+import { type CauseRow, type CauseRows, type CauseValues, fillIn, knownValues, type ValuesOf } from '../../io/mod.ts'
+import type { Check, IterationCause } from '../check-schema.ts'
+
+/** A fact with a code and values. `limit`, `value` and `unit` become those of its check. */
+export interface Cause extends IterationCause, Pick<Check, 'limit' | 'value' | 'unit' | 'isLowerBound'> {
+  /** The one check that it is about, such as `get.p99_below`. Default: all `checks` of its row. */
+  readonly check?: string
+  /** Names of the iterations that it is about. Default: its whole stage. */
+  readonly iterations?: readonly string[]
+}
+
+type About = Partial<Omit<Cause, 'code' | 'values' | 'agents' | 'excuse'>> & { readonly agents?: readonly string[] }
+
+export type CauseMaker<Rows extends CauseRows> = <Code extends keyof Rows & string>(
+  code: Code,
+  values: ValuesOf<Rows[Code]>,
+  about?: About,
+) => Cause
+
+/** Makes `causeOf` for some rows. The compiler refuses other codes, and a cause that lacks a value of its sentence. */
+export function causeMakerOf<Rows extends CauseRows>(): CauseMaker<Rows> {
+  return (code, values, { agents = [], ...about } = {}) => ({
+    code,
+    agents: [...agents],
+    values: knownValues(values as CauseValues),
+    ...about,
+  })
+}
+
+/** The start of a row about operations that failed, or about missing work. */
+export const failure = {
+  checks: ['complete'],
+  result: 'broken',
+  effect: 'degraded',
+  severity: 'error',
+  merge: 'never',
+} as const
+
+/** The starts of rows about these checks, by their result. */
+export function rowsAbout(...checks: readonly string[]) {
+  return {
+    held: { checks, result: 'held' },
+    unchecked: { checks, result: 'unchecked' },
+    broken: { checks, result: 'broken' },
+  } as const
+}
+
+export interface Sentence {
+  readonly text: string
+  /** May be empty. */
+  readonly advice: string
+}
+
+/** `row`: undefined for a code of a later release. `who`: how to name the agents. */
+export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: string): Sentence {
+  const { code, values, agents } = cause
+  const bare = { text: `${code} ${JSON.stringify(values)}`, advice: '' }
+  if (row === undefined) return bare
+
+  try {
+    const words = { agents: who, was: agents.length === 1 ? 'was' : 'were', ...withPhrases(row, values) }
+    const text = typeof row.text === 'string' ? fillIn(row.text, words) : row.text(values as never)
+    const prefix = agents.length > 0 && followsAgents(row) ? `${who}: ` : ''
+    return { text: prefix + text, advice: fillIn(row.advice ?? '', words) }
+  } catch {
+    // The values may come from a file, so they may not be those that the sentence needs.
+    return bare
+  }
+}
+
+/** As in "agent-2: Only 40 of 100 ops/s were reached". */
+function followsAgents({ severity, text, merge }: CauseRow): boolean {
+  const isTotalOfAll = typeof merge === 'object' && 'total' in merge
+  const namesThem = typeof text === 'string' && text.includes('{agents}')
+  return severity !== undefined && !isTotalOfAll && !namesThem
+}
+
+/** The values, and then their phrases. A phrase that an old folder has among its values stays as it is. */
+export function withPhrases(row: CauseRow | undefined, values: CauseValues): CauseValues {
+  return { ...values, ...row?.phrases?.(values as never), ...values }
+}
+
+export function withAdvice({ text, advice }: Sentence): string {
+  return advice === '' ? text : `${text}. ${advice}`
+}

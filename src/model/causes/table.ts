@@ -1,0 +1,54 @@
+/** The one table of causes. `CauseRow` in src/io/shared/results/cause-row.ts explains the keys of a row. Pure. */
+
+import { type CauseRow, type CauseRows, IO_CAUSES } from '../../io/mod.ts'
+import { listed } from '../../shared/format.ts'
+import type { Check } from '../check-schema.ts'
+import { KIND_CAUSES } from '../kinds/table.ts'
+import { type Cause, type CauseMaker, causeMakerOf, type Sentence, sentenceFrom, withAdvice } from './cause.ts'
+import { CLIENT_CAUSES } from './client.ts'
+import { HOST_CAUSES } from './hosts.ts'
+import { LIMIT_CAUSES } from './limits.ts'
+import { LOAD_CAUSES } from './load.ts'
+import { STORAGE_CAUSES } from './storage.ts'
+import { WORK_CAUSES } from './work.ts'
+
+const ROWS = {
+  ...IO_CAUSES,
+  ...WORK_CAUSES,
+  ...LOAD_CAUSES,
+  ...STORAGE_CAUSES,
+  ...CLIENT_CAUSES,
+  ...HOST_CAUSES,
+  ...LIMIT_CAUSES,
+  ...KIND_CAUSES,
+} as const
+
+export const CAUSES: CauseRows = ROWS
+
+/** States a cause: `causeOf('AGENT_FAILED', { reason }, { agents: ['a'] })`. */
+export const causeOf: CauseMaker<typeof ROWS> = causeMakerOf()
+
+/** Undefined for a code of a later release. */
+export function rowOf(code: string): CauseRow | undefined {
+  return Object.hasOwn(CAUSES, code) ? CAUSES[code] : undefined
+}
+
+/** The names of the checks that a cause is evidence about. */
+export function checksOf({ code, check }: Pick<Cause, 'code' | 'check'>): readonly string[] {
+  return check === undefined ? (rowOf(code)?.checks ?? []) : [check]
+}
+
+/** What a cause says about its checks. One that this release doesn't know proves nothing. */
+export function resultOf({ code }: Pick<Cause, 'code'>): Check['result'] {
+  return rowOf(code)?.result ?? 'unchecked'
+}
+
+/** `who`: how to name its agents. */
+export function sentenceOf(cause: Cause, who: string = listed(cause.agents)): Sentence {
+  return sentenceFrom(rowOf(cause.code), cause, who)
+}
+
+/** The sentence with its advice. */
+export function describeCause(cause: Cause): string {
+  return withAdvice(sentenceOf(cause))
+}

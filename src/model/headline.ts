@@ -1,0 +1,67 @@
+/** Chooses the headline of a stage: the one value that answers what the stage asks. Pure. */
+
+import { countsInTotals } from '../io/mod.ts'
+import { sum } from '../shared/numbers.ts'
+import type { AnswerPoint, Reading } from './answer-schema.ts'
+import { FINDINGS, type KindValues } from './kinds/table.ts'
+import { metricOf, readingIn } from './metrics.ts'
+import { isCurve, type MetricExpectation } from './outline.ts'
+import type { StageSummary } from './summary-schema.ts'
+
+/** From this mean size of an operation, people ask for the throughput. */
+const LARGE_BYTES = 128 * 1024
+
+/** A point of an answer, with the iterations that its metrics are made from. */
+interface Measured extends Pick<AnswerPoint, 'metrics' | 'steps'> {
+  readonly results: readonly StageSummary[]
+}
+
+/**
+ * The metric of the first expectation; else the kind's own metric; else the latency for one lane or a fixed rate; else the
+ * throughput for large operations; else the rate. A curve asks how much load the storage takes, so its lanes and its rate don't
+ * count. `main`: the metrics that the stage is judged by.
+ */
+export function headlineOf(
+  point: Measured,
+  main: readonly string[],
+  expect: readonly MetricExpectation[],
+): Reading | undefined {
+  const asked = firstExpected(expect)
+  const [own = 'ops'] = main
+  const wanted: readonly Pick<MetricExpectation, 'metric' | 'op'>[] = [
+    ...(asked === undefined ? [] : [asked]),
+    ...[
+      ...(metricOf(own)?.ofOp === undefined ? [own] : []),
+      ...(!isCurve(point.steps) && point.results.every(isMeasurement) && asksForLatency(point.results) ? ['mean'] : []),
+      ...(isLarge(point.results) ? ['throughput'] : []),
+      ...main,
+    ].map((metric) => ({ metric, op: null })),
+  ]
+  return wanted.flatMap(({ metric, op }) => readingIn(point.metrics, metric, op) ?? [])[0]
+}
+
+/** False if the operations of an iteration only look for faults, so that their speed says nothing. */
+export function isMeasurement(stage: KindValues): boolean {
+  return !FINDINGS.some((kind) => kind.isNoMeasurement?.(stage))
+}
+
+/** In the order of the plan. */
+export function firstExpected(expect: readonly MetricExpectation[]): MetricExpectation | undefined {
+  return expect.find(({ isFirst }) => isFirst) ?? expect[0]
+}
+
+/** How fast the stage was: its throughput for large operations, else its operations per second. */
+export function speedOf({ metrics, results }: Measured): Reading | undefined {
+  return readingIn(metrics, isLarge(results) ? 'throughput' : 'ops')
+}
+
+function asksForLatency(results: readonly StageSummary[]): boolean {
+  const agents = results.flatMap((one) => one.agents).filter(({ ops }) => ops.length > 0)
+  return agents.length > 0 && agents.every(({ lanes, latencyFrom }) => lanes === 1 || latencyFrom === 'intended_start')
+}
+
+/** Whether people ask for the throughput of these iterations, and not for their operations per second. */
+export function isLarge(results: readonly Pick<StageSummary, 'ops'>[]): boolean {
+  const ops = results.flatMap((one) => one.ops).filter(({ op }) => countsInTotals(op))
+  return sum(ops, ({ bytes }) => bytes) / sum(ops, ({ count }) => count) >= LARGE_BYTES
+}

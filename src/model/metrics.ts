@@ -1,0 +1,241 @@
+/** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
+
+import { countsInTotals, coveredPercent, PAUSE_MS_MIN, timedIn, USUAL_TIMES } from '../io/mod.ts'
+import { formatTenths, formatValue } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import type { Reading } from './answer-schema.ts'
+import { type Measured, type MetricOf, whole } from './findings.ts'
+import { FINDINGS, KIND_METRICS } from './kinds/table.ts'
+import type { Figures } from './stage-schema.ts'
+import type { StageSummary } from './summary-schema.ts'
+
+export type Metric = MetricOf<StageSummary>
+
+function latency(title: string, description: string, key: keyof Figures & `${string}Us`, tail: number): Metric {
+  return {
+    title,
+    description,
+    unit: 'us',
+    better: 'lower',
+    tail,
+    ofOp: (one) => (timedIn(one) === 0 ? null : one[key]),
+  }
+}
+
+const COMMON_METRICS = {
+  ops: {
+    title: 'ops/s',
+    description: 'operations per second, of all agents together',
+    unit: 'ops/s',
+    isRate: true,
+    better: 'higher',
+    ofOp: ({ opsPerSecond }) => opsPerSecond,
+  },
+  throughput: {
+    title: 'throughput',
+    description: 'data per second, of all agents together',
+    unit: 'MiB/s',
+    isRate: true,
+    better: 'higher',
+    ofOp: ({ bytes, mibPerSecond }) => (bytes === 0 ? null : mibPerSecond),
+  },
+  mean: latency('mean', 'mean latency', 'meanUs', 0.5),
+  p50: latency('p50', 'median latency', 'p50Us', 0.5),
+  p90: latency('p90', '90th percentile of the latency', 'p90Us', 0.1),
+  p95: latency('p95', '95th percentile of the latency', 'p95Us', 0.05),
+  p99: latency('p99', '99th percentile of the latency', 'p99Us', 0.01),
+  p999: latency('p99.9', '99.9th percentile of the latency', 'p999Us', 0.001),
+  max: { ...latency('max', 'highest latency', 'maxUs', 0), takesWorst: true },
+  errors: {
+    title: 'errors',
+    description: 'percentage of operations that failed',
+    unit: '%',
+    better: 'lower',
+    takesWorst: true,
+    ofOp: ({ count, errors }) => (100 * errors) / (count + errors),
+  },
+  names: {
+    title: 'names/s',
+    description: 'files or objects listed per second, summed over all agents',
+    unit: 'ops/s',
+    isRate: true,
+    better: 'higher',
+    ofOp: ({ namesPerSecond }) => namesPerSecond ?? null,
+  },
+  names_per_listing: {
+    title: 'names/listing',
+    description: 'mean number of files or objects per listing',
+    unit: 'count',
+    better: 'higher',
+    ofOp: ({ namesPerListing }) => namesPerListing ?? null,
+  },
+  first_byte: {
+    title: 'time to first byte',
+    description:
+      'median time to the first byte of a response from object storage. It refers to gets unless you name an operation',
+    unit: 'us',
+    better: 'lower',
+    ofStage: ({ firstByte }, op) => firstByte.find((one) => one.op === op)?.p50Us,
+  },
+} as const satisfies Readonly<Record<string, Metric>>
+
+/** The pauses and outages of one kind of operation, or with null of all. */
+export function interruptionsOf(
+  { pauses, partialOutages = [] }: Pick<StageSummary, 'pauses' | 'partialOutages'>,
+  op: string | null = null,
+): StageSummary['pauses'] {
+  return [...pauses, ...partialOutages].filter((one) => op === null || one.op === op)
+}
+
+/** Whether the stage ended while operations still failed or hung. Then nobody knows how long the storage needs to recover. */
+export function endsDisturbed({ disturbances = [] }: Pick<StageSummary, 'disturbances'>): boolean {
+  return disturbances.some(({ kind, isOpen }) => isOpen && kind !== 'slow')
+}
+
+function longestSeconds(spans: readonly { readonly ms: number | null }[]): number {
+  return Math.max(0, ...spans.map(({ ms }) => ms ?? 0)) / 1000
+}
+
+/** Each agent looks for outages of each kind by itself. So the rarest kind decides, on the agent that tries it most. */
+function coveredIn({ ops, agents, seconds }: StageSummary, op: string | null, limit: number): number | undefined {
+  const ofAgents = agents.flatMap((agent) => agent.ops)
+  const tried = ops
+    .filter((one) => (op === null ? countsInTotals(one.op) : one.op === op))
+    .map((kind) => Math.max(0, ...ofAgents.map((one) => (one.op === kind.op ? one.count + one.errors : 0))))
+
+  return tried.length === 0 || seconds === 0 ? undefined : coveredPercent((limit * Math.min(...tried)) / seconds)
+}
+
+const PAUSE_METRICS = {
+  pause: {
+    title: 'longest pause',
+    description:
+      'longest period in which all operations of one type, or all operations on certain objects, hung or failed. It has no value if the stage ends during a pause, or if a longer pause may have gone unnoticed',
+    unit: 's',
+    better: 'lower',
+    takesWorst: true,
+    isSecondary: true,
+    resolution: PAUSE_MS_MIN / 1000,
+    // A pause must be longer than several usual operations. At a fixed rate, latencies don't say how long those take.
+    unnoticed: ({ ops, agents }, op) => {
+      const own = agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
+        ? []
+        : ops.filter((one) => (op ?? one.op) === one.op)
+      return Math.max(0, ...own.map(({ p90Us, maxUs }) => Math.min(maxUs, USUAL_TIMES * p90Us))) / 1e6
+    },
+    ifJoined: ({ causes }, op) => {
+      const own = causes.filter(({ code, values }) => code === 'OUTAGE_UNSURE' && (op === null || values.op === op))
+      return Math.max(0, ...own.map(({ values }) => Number(values.seconds)))
+    },
+    covers: coveredIn,
+    leftOut: ({ longestOutageMs }) => (longestOutageMs === undefined ? 'outages' : undefined),
+    atLeast: (stage, op) => (stage.watchesPauses ? longestSeconds(interruptionsOf(stage, op)) : null),
+    ofStage: (stage, op) => {
+      const longest = longestSeconds(interruptionsOf(stage, op))
+      const mayHide = stage.causes.some(
+        ({ code, values }) => code === 'PAUSE_UNSURE' && Number(values.seconds) > longest,
+      )
+      return stage.watchesPauses && !mayHide && !endsDisturbed(stage) ? longest : null
+    },
+    whyUnknown: (stage) => ({ code: endsDisturbed(stage) ? 'LIMIT_STILL_FAILING' : 'LIMIT_STILL_OPEN' }),
+  },
+  recovery: {
+    title: 'recovery',
+    description:
+      'time from a fault (a command in `during`) until the rate and the p99 are back to normal. With several faults, the longest time is used',
+    unit: 's',
+    better: 'lower',
+    takesWorst: true,
+    isSecondary: true,
+    resolution: 1,
+    unnoticed: ({ recoveries = [] }) => Math.max(0, ...recoveries.map(({ sampleMs = 0 }) => sampleMs / 1000)),
+    atLeast: ({ recoveries }, op) => (recoveries === undefined || op !== null ? null : longestSeconds(recoveries)),
+    ofStage: whole(({ recoveries, ...stage }) =>
+      recoveries?.every(({ ms, isOpen }) => ms !== null && !isOpen) && !endsDisturbed(stage)
+        ? longestSeconds(recoveries)
+        : null,
+    ),
+    whyUnknown: ({ recoveries = [], ...stage }) => {
+      if (endsDisturbed(stage)) return { code: 'LIMIT_STILL_FAILING' }
+      const name = recoveries.find(({ ms }) => ms === null)?.name
+      return name === undefined ? { code: 'LIMIT_NOT_BACK' } : { code: 'LIMIT_NO_LEVEL', values: { command: name } }
+    },
+  },
+} as const satisfies Readonly<Record<string, Metric>>
+
+/** In the order in which results list them. A key keeps the place of its first mention. */
+export const METRICS = {
+  ...COMMON_METRICS,
+  ...(Object.assign({}, ...FINDINGS.map((kind) => (kind.isAfterPauses ? {} : kind.metrics))) as object),
+  ...PAUSE_METRICS,
+  ...KIND_METRICS,
+  // It compares steps, so no iteration has a value.
+  efficiency: {
+    title: 'efficiency',
+    description:
+      'speed-up as a percentage of linear scaling, in the worst step of `steps: { agents }`; only for `expect`',
+    unit: '%',
+    better: 'higher',
+    isSecondary: true,
+  } satisfies Metric,
+}
+
+export type MetricName = keyof typeof METRICS
+
+/** From `mean` to `max`. An operation has each of them in the field NAMEUs. */
+export const LATENCY_METRICS: readonly string[] = Object.entries<Metric>(COMMON_METRICS).flatMap(([name, { tail }]) =>
+  tail === undefined ? [] : name,
+)
+
+/** From `p50` to `p999`. */
+export const PERCENTILE_METRICS: readonly string[] = LATENCY_METRICS.filter((name) => /^p\d+$/.test(name))
+
+/** Each listing has them, but older results don't know their values. */
+export const LISTING_METRICS: readonly string[] = ['names', 'names_per_listing'] satisfies MetricName[]
+
+/** Undefined for a metric of a later release. */
+export function metricOf(name: string): Metric | undefined {
+  return Object.hasOwn(METRICS, name) ? METRICS[name as MetricName] : undefined
+}
+
+const ADD: Readonly<Record<NonNullable<Metric['agents']>, (values: readonly number[]) => number>> = {
+  sum,
+  mean: (values) => ADD.sum(values) / values.length,
+  max: (values) => Math.max(...values),
+}
+
+/**
+ * All values that an iteration has. `together`: its operations as one, if it has several. `reported`: `StageResult.metrics` of
+ * each agent.
+ */
+export function readingsOf(
+  stage: Measured<StageSummary>,
+  together: Figures | null,
+  reported: readonly Readonly<Record<string, number>>[] = [],
+): Reading[] {
+  const each = stage.ops.map((figures) => ({ op: figures.op, figures }))
+  return Object.entries<Metric>(METRICS).flatMap(([name, { unit, ofOp, ofStage, agents }]) =>
+    [{ op: null, figures: together }, ...each].flatMap(({ op, figures }) => {
+      const values = op === null ? reported.flatMap((own) => own[name] ?? []) : []
+      const added = agents === undefined || values.length === 0 ? null : ADD[agents](values)
+      const hasOps = figures !== null && timedIn(figures) + figures.errors > 0
+      const value = (hasOps ? ofOp?.(figures) : null) ?? ofStage?.(stage, op) ?? added
+      return value === null || !Number.isFinite(value) ? [] : [{ name, op, value, unit }]
+    }),
+  )
+}
+
+/** The value for one operation. Without one: the value of all together, or else that of the only operation that has one. */
+export function readingIn(readings: readonly Reading[], name: string, op: string | null = null): Reading | undefined {
+  const named = readings.filter((one) => one.name === name)
+  const ops = named.filter((one) => countsInTotals(one.op ?? ''))
+  const { ofOp, atLeast } = metricOf(name) ?? {}
+  // An operation whose pause never ended has no value, and the pause of another one must not stand for it.
+  const stands = op === null && atLeast === undefined && (ops.length === 1 || ofOp === undefined)
+  return named.find((one) => one.op === op) ?? (stands ? ops[0] : undefined)
+}
+
+/** A pause or a recovery is only exact to a tenth of a second, and has that length wherever it is told. */
+export function describeValue({ name, value, unit }: Pick<Reading, 'name' | 'value' | 'unit'>): string {
+  return metricOf(name)?.resolution !== undefined && value < 60 ? formatTenths(value) : formatValue(value, unit)
+}

@@ -1,0 +1,32 @@
+/** The model of results, which plans, result folders and reports share: metrics, causes, checks, answers and the verdict. No I/O. */
+
+export * from './advice.ts'
+export * from './answer-schema.ts'
+export * from './attempt-schema.ts'
+export * from './bottlenecks.ts'
+export { type Cause, type Sentence, withAdvice, withPhrases } from './causes/cause.ts'
+export * from './causes/limits.ts'
+export * from './causes/table.ts'
+export { describeDamage } from './causes/work.ts'
+export * from './check-schema.ts'
+export * from './checks.ts'
+export { SUBMITTER } from './command-fields.ts'
+export type { Facts, Reports } from './findings.ts'
+export { firstExpected, headlineOf, isLarge, isMeasurement, speedOf } from './headline.ts'
+export { FINDINGS, joinFindings, KIND_FILES, type KindValues } from './kinds/table.ts'
+export * from './load.ts'
+export * from './metrics.ts'
+export * from './outline.ts'
+export { tenths } from './pause-fields.ts'
+export {
+  agentSchema,
+  backInTime,
+  type Figures,
+  figuresSchema,
+  isReleased,
+  lacksBeginning,
+  type OpFailures,
+} from './stage-schema.ts'
+export * from './summary-schema.ts'
+export * from './timeline-fields.ts'
+export * from './verdict.ts'

@@ -1,0 +1,36 @@
+/** What the headline of a failover test says about pauses and outages. Pure. */
+
+import { PAUSE_MS_MIN } from '../io/mod.ts'
+import { tenths } from './pause-fields.ts'
+import { backInTime, type CommonStage, lacksBeginning } from './stage-schema.ts'
+import { lacksWork } from './timeline-fields.ts'
+
+/** The metric `pause`, or its lower bound if it is unknown, ms. The field `longestPauseMs` lacks the outages, so people never see it. */
+export function feltPauseMs({ longestPauseMs, longestOutageMs = 0 }: CommonStage): number {
+  return Math.max(longestPauseMs, longestOutageMs)
+}
+
+/** "Longest pause 8.1 s". `loads`: the iterations that should have looked for pauses. */
+export function describePauses(loads: readonly CommonStage[]): string {
+  const ms = Math.max(0, ...loads.map(feltPauseMs))
+  const isUnknown = loads.length === 0 || !loads.every(isWatchedInFull)
+  if (ms === 0) return isUnknown ? 'Longest pause unknown' : 'No pause'
+
+  return `Longest pause ${isUnknown ? 'at least ' : ''}${tenths(ms)} s`
+}
+
+/** An agent whose work is missing may have seen the longest pause. */
+export function isWatchedInFull(stage: CommonStage): boolean {
+  const { metrics, missing, partial, killed = [], agents, unseen } = stage
+  const excused = [...killed, ...backInTime(stage)]
+  const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)
+  const lacking = unseen === undefined ? [...missing, ...partial, ...failed] : failed
+  const isWhole = lacking.every((name) => excused.includes(name)) && !unseen?.some(lacksWork)
+  return isWhole && !mayHidePause(stage) && metrics.some(({ name, op }) => name === 'pause' && op === null)
+}
+
+function mayHidePause(stage: CommonStage): boolean {
+  const { replaced } = stage
+  if (replaced === undefined) return stage.unseen === undefined && lacksBeginning(stage)
+  return replaced.mayHideMs === null || replaced.mayHideMs > feltPauseMs(stage) + PAUSE_MS_MIN
+}

@@ -1,0 +1,122 @@
+/** The fields of summary.json. docs/reference/summary.md lists them from here. */
+
+import { z } from 'zod'
+import { hostSettingsSchema } from '../io/mod.ts'
+import { aboutSchema } from '../shared/about.ts'
+import { answerSchema, verdictSchema } from './answer-schema.ts'
+import { attemptSchema } from './attempt-schema.ts'
+import { bottleneckSchema } from './bottlenecks.ts'
+import { checkSchema } from './check-schema.ts'
+import { KIND_FIELDS } from './kinds/table.ts'
+import { outlineSchema } from './outline.ts'
+import { firstFields, lastFields } from './stage-schema.ts'
+import { runDisturbanceSchema } from './timeline-fields.ts'
+
+/**
+ * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
+ * diagnostics, answers and verdict. 4: checks, files.json, and diagnostics without sentences in the agents' reports. 5: the causes of checks.
+ * 6: the work of lost processes is in the figures, and so are operations that were due and never sent. 7: reports say what a stage
+ * has done to objects. 8: the label, and the settings of the hosts. 9: jobs, loads, and the typed line.
+ */
+export const FORMAT = 9
+
+/** Whether waiting counts in the figures of this format, and `max` and `errors` take the worst run. */
+export function countsWaiting(format: number): boolean {
+  return format >= 5
+}
+
+const number = z.number()
+const text = z.string().max(100_000)
+const names = z.array(text)
+
+/** What a target is stored on, with the agents that agree about it. */
+const storageSchema = z.object({
+  agents: names,
+  uri: text,
+  /** Texts are empty if the system didn't say. */
+  fileSystem: text,
+  device: text,
+  mountPoint: text,
+  /** The stage that created the target's folder; null if it was there before. */
+  createdBy: text.nullable(),
+  settings: hostSettingsSchema.optional(),
+})
+
+/** A file of a result folder that isn't whole. `file`: its path in the folder. */
+const damageSchema = z.object({ file: text, problem: z.enum(['missing', 'cut short', 'damaged', 'unreadable']) })
+
+export const absenceSchema = z.object({
+  agent: text,
+  lostIn: number.describe('`sequence` of the iteration in which the agent was lost'),
+  backIn: number.nullable().describe('`sequence` of the iteration in which the agent rejoined; null if it never did'),
+  isInTime: z.boolean().describe('true if the agent came back within `rejoin`'),
+  isResumed: z.literal(true).optional().describe('true if the agent came back because the run was [resumed](#resumed)'),
+  from: number.describe("the agent's last sign of life, as Unix time in ms on the leader's clock"),
+  until: number.nullable().describe('when the agent took part again; null if it never did'),
+  lacking: z
+    .array(number)
+    .describe("the iterations, by `sequence` number, from which some or all of the agent's work is missing"),
+})
+
+export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
+
+export const summarySchema = z.object({
+  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, FORMAT]).describe('format version of the result folder'),
+  run: text.describe('run ID'),
+  label: text.optional().describe('from `--label`'),
+  line: text.optional().describe('the `paceline load` command as it was typed, without secrets'),
+  plan: number.describe('1 for the first plan submitted under this run ID, and so on'),
+  hash: text.describe('SHA-256 of `plan.yaml`'),
+  status: z
+    .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
+    .describe(
+      'how the plan ended for the peer (agent or command) that wrote this file; `running` if that peer was killed before the end',
+    ),
+  verdict: verdictSchema.default('unfinished'),
+  reason: text.describe('why the plan did not complete'),
+  unilateral: z.boolean().describe('true if this peer continued or stopped alone, without a quorum'),
+  agents: names.describe('agents that began the run'),
+  away: z.array(absenceSchema).optional().describe('each [absence](#away) of an agent, if the plan has `rejoin`'),
+  resumed: z.array(attemptSchema).optional().describe('the earlier attempts of a [resumed](resume.md) run'),
+  answers: z
+    .array(answerSchema)
+    .default([])
+    .describe('the [overall result](results.md#the-answer-of-a-stage) of each measured stage'),
+  checks: z.array(checkSchema).default([]),
+  bottlenecks: z
+    .array(bottleneckSchema)
+    .optional()
+    .describe('the bottlenecks that [`paceline diagnose`](diagnose.md) found'),
+  disturbances: z
+    .array(runDisturbanceSchema)
+    .default([])
+    .describe('the periods in which something was wrong, earliest first'),
+  stages: z.array(stageSchema).describe('the results of each [iteration](glossary.md)'),
+  notReached: names.default([]).describe('stages that never started'),
+  leaders: z
+    .array(z.object({ fromSequence: number, term: number, name: text }))
+    .describe('each elected leader, with its first barrier'),
+  machines: z
+    .array(z.object({ name: text, ...aboutSchema.shape }))
+    .default([])
+    .describe("each agent's Paceline version, runtime, host and hardware"),
+  storage: z
+    .array(storageSchema)
+    .default([])
+    .describe(
+      'file system, device and mount point of each target. `settings` has `mountOptions`, `scheduler`, `readAhead` and `writeCache`',
+    ),
+  outline: outlineSchema.default({ name: '', stages: [] }).describe('as in `outline.json`'),
+  damaged: z
+    .array(damageSchema)
+    .optional()
+    .describe(
+      '[missing or damaged files](results.md#a-damaged-folder), each with its `problem`; only in the output of `--json`',
+    ),
+})
+
+export type RunSummary = z.infer<typeof summarySchema>
+export type Absence = z.infer<typeof absenceSchema>
+export type Damage = z.infer<typeof damageSchema>
+export type StageSummary = z.infer<typeof stageSchema>
+export type TargetOnStorage = z.infer<typeof storageSchema>

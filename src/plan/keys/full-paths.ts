@@ -1,0 +1,75 @@
+/** A full path may stand for the URI of a folder. This turns each into its URI, so that the rest of the plan's code only sees URIs. */
+
+import { devicePath, parsePattern } from '../../io/mod.ts'
+import type { KnownKey, Path } from '../language/schema-walk.ts'
+import { asFolder, isRelative } from '../language/storage.ts'
+import type { WrittenAgent } from './schema.ts'
+
+export interface FullPath {
+  /** Where the plan has it. */
+  readonly key: Path
+  readonly text: string
+  /** False for the `path` of an entry and the like, which may end with a name or a pattern. */
+  readonly isFolder: boolean
+}
+
+/**
+ * `path: /data/*` and `base_uri: /data` are below the target, as in sai3-bench. They are only full paths in a plan that has nothing that
+ * they could be below.
+ */
+export function fullPathsAmong(known: readonly KnownKey[]): FullPath[] {
+  const places = known.flatMap(({ path, value, meta }) =>
+    meta.storage === undefined || typeof value !== 'string'
+      ? []
+      : { key: path, text: value, isFolder: meta.storage === 'target' },
+  )
+  const hasTarget = places.some(
+    ({ key, text, isFolder }) => isFolder || (key.at(-1) === 'base_uri' && !isRelative(text)),
+  )
+
+  return places.filter(({ text, isFolder }) => text.startsWith('/') && (isFolder || !hasTarget))
+}
+
+const isDevice = ({ text }: FullPath): boolean => devicePath(`file://${text}`) !== null
+
+/** A copy of a plan's values with URIs for its paths. `lacksDirect`: this host must use the page cache in them. */
+export function withUris(plan: unknown, paths: readonly FullPath[], lacksDirect: boolean): unknown {
+  return paths.reduce((value, path) => replaced(value, path.key, uriOf(path, lacksDirect)), plan)
+}
+
+function uriOf(path: FullPath, lacksDirect: boolean): string {
+  if (isDevice(path)) return `direct://${path.text.replace(/\/+$/, '')}`
+
+  const uri = `${lacksDirect ? 'file' : 'direct'}://${path.text}`
+  return path.isFolder ? asFolder(uri) : uri
+}
+
+function replaced(value: unknown, [key, ...rest]: Path, uri: string): unknown {
+  if (key === undefined) return uri
+  if (Array.isArray(value)) return value.with(Number(key), replaced(value[Number(key)], rest, uri))
+
+  const mapping = value as Record<PropertyKey, unknown>
+  return { ...mapping, [key]: replaced(mapping[key], rest, uri) }
+}
+
+/** The folders of these paths, in which agents find out whether they can use direct I/O. A raw device has no other way. */
+export function foldersAmong(paths: readonly FullPath[]): string[] {
+  const folders = paths
+    .filter((path) => !isDevice(path))
+    .map(({ key, text }) =>
+      key.at(-1) === 'path' ? parsePattern(`file://${text}`).folder.slice('file://'.length) : text,
+    )
+  return [...new Set(folders)]
+}
+
+/** Leaves out the paths of other agents, and those that this agent's own settings replace. */
+export function pathsOfAgent(paths: readonly FullPath[], agents: readonly WrittenAgent[], name: string): FullPath[] {
+  const position = agents.findIndex(({ id }) => id === name)
+  const own = agents[position]
+
+  return paths.filter(({ key: [section, list, index] }) => {
+    if (section === 'target') return own?.target_override === undefined
+    if (section === 'multi_endpoint') return own?.multi_endpoint === undefined
+    return list !== 'agents' || index === position
+  })
+}

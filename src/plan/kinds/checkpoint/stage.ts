@@ -1,0 +1,130 @@
+/** Checkpoint stages write the checkpoints of a model one after another, then read each of them. */
+
+import { type CheckpointSpec, type ExecuteWork, onlyRaised, onlySilence } from '../../../io/mod.ts'
+import { loadFrom } from '../../../model/mod.ts'
+import { formatGibibytes, plural } from '../../../shared/format.ts'
+import { shortSizeText } from '../../../shared/quantities.ts'
+import type { Place } from '../../language/places.ts'
+import { lanesMax } from '../../language/schema-storage.ts'
+import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
+import { expandOps, type OpTemplate } from '../../language/storage.ts'
+import { expectOf, threads, workloadOps } from '../keys.ts'
+import { type Part, type Scene, stageKind } from '../kind.ts'
+import { slowSeconds } from '../slow-storage.ts'
+import { agentsIn, notePlaceless, opIn, threadsOf, workloadOf } from '../work.ts'
+
+/** Ranks as in MLPerf Storage. */
+const models = {
+  'llama3-8b': { parameters: 8_030_261_248, ranks: 8 },
+  'llama3-70b': { parameters: 70_553_706_496, ranks: 64 },
+  'llama3-405b': { parameters: 405_853_388_800, ranks: 512 },
+} as const
+
+/** 2 for the weight, 12 for the state of the optimizer. */
+const bytesPerParameter = 14
+
+export const checkpoint = stageKind({
+  about:
+    'Simulates training checkpoints: all ranks write their part at once, with fsync, and other agents then read the parts; see ai.md.',
+  keys: {
+    model: oneOf(Object.keys(models) as (keyof typeof models)[])
+      .optional()
+      .describe('A preset for size and ranks.'),
+    size: size(1).optional().describe('Total size of one checkpoint, instead of a model.'),
+    ranks: count(1, lanesMax)
+      .optional()
+      .describe(
+        'Number of ranks (writers of one part each), divided among the agents. Default: one per agent, unless the key "model" presets the number.',
+      ),
+    count: count(1, 100).prefault(1).describe('Number of checkpoints. All of them stay until the cleanup.'),
+    every: duration().prefault(0).describe('Minimum time between the starts of two checkpoints.'),
+    path: path()
+      .prefault('checkpoints/')
+      .describe('Folder for the checkpoint files: a path relative to the target, or a URI.'),
+    cache: oneOf(['keep', 'drop'])
+      .refine(
+        (cache) => cache === 'drop',
+        'can only be drop: a restore reads from the storage. To measure cached reads, use an execute stage',
+      )
+      .prefault('drop')
+      .describe('Only drop is allowed, because a checkpoint is always dropped from the page cache before it is read.'),
+    threads,
+    ...expectOf(workloadOps),
+  },
+  completion: 'tasks_done',
+  waitsUntilArmed: true,
+  read(written, at) {
+    const { source, keys, name } = at
+    const model = written.model === undefined ? undefined : models[written.model]
+    if (model === undefined && written.size === undefined)
+      source.problem(keys, `: stage "${name}" needs a model or a size`)
+    if (model !== undefined && written.size !== undefined)
+      source.problem([...keys, 'size'], "can't be combined with model")
+    if (/[*?[{]/.test(written.path)) source.problem([...keys, 'path'], 'must be a folder, without wildcards')
+    notePlaceless(at, 'relative paths', [written.path])
+    const bytes = written.size ?? (model?.parameters ?? 0) * bytesPerParameter
+    const ranks = written.ranks ?? model?.ranks ?? null
+    const ops = [opIn(written.path, 'put', bytes), opIn(written.path, 'get', bytes)]
+    const parts = ops.map((op): Part<ExecuteWork> => {
+      const isWrite = op.op.op === 'put'
+      const everyMs = (number: number): number => (isWrite && number > 1 ? written.every : 0)
+      const timeoutMs = (number: number): number | null =>
+        at.timeoutMs === null ? null : everyMs(number) + at.timeoutMs
+      const stagesAgo = isWrite ? null : written.count
+      return {
+        name: isWrite ? name : `${name}-read`,
+        times: { word: 'checkpoint', count: written.count, isImplied: true },
+        judged: [op.op.op],
+        isUneven: true,
+        dropsCache: !isWrite,
+        timeoutMs,
+        work: (on) => ({
+          ...workOf(on, op, { bytes, ranks, everyMs: everyMs(on.number), stagesAgo }, timeoutMs(on.number)),
+          ...threadsOf(on, written.threads),
+        }),
+      }
+    })
+    return { metrics: ['checkpoint', 'throughput'], parts, ops }
+  },
+  describe({ checkpoint }) {
+    const { bytes = 0, ranks = null, stagesAgo } = checkpoint ?? {}
+    const who = ranks === null ? 'one rank per agent' : plural(ranks, 'rank')
+    return `${stagesAgo === null ? 'writes' : 'reads'} ${formatGibibytes(bytes)} by ${who}`
+  },
+  load: ({ checkpoint, concurrency }) =>
+    loadFrom({ size: checkpoint && shortSizeText(checkpoint.bytes), ranks: checkpoint?.ranks, concurrency }),
+  needs({ checkpoint, sharing, ops }, { members }) {
+    if (checkpoint?.stagesAgo !== null) return {}
+    const ranks = checkpoint.ranks ?? members.count
+    const bytes = checkpoint.bytes * (sharing === 'isolated' ? Math.ceil(ranks / members.count) / ranks : 1)
+    return { stores: { uris: ops.flatMap(({ uris }) => uris), bytes } }
+  },
+  estimate({ checkpoint, concurrency }, agents) {
+    const { bytes = 0, ranks, everyMs = 0 } = checkpoint ?? {}
+    const working = Math.min(agents, ranks ?? agents)
+    return everyMs / 1000 + slowSeconds({ ops: concurrency, bytes: bytes / working }, concurrency, working)
+  },
+  effects: ({ iterations }) => ({
+    writes: iterations.flatMap((shares) => {
+      const spec = shares[0]?.work.checkpoint
+      if (spec?.stagesAgo !== null) return []
+      const places = shares.flatMap(({ work }) => work.ops.flatMap(({ uris }) => uris))
+      return { amount: { objects: spec.ranks ?? agentsIn(shares), bytes: spec.bytes }, places }
+    }),
+  }),
+})
+
+function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: number | null): ExecuteWork {
+  const { members } = on.place
+  const urisAt = (at: Place): string[] => expandOps([op], at).flatMap(({ uris }) => uris)
+  const sharers = members.sharersOf(on.place, `checkpoints ${op.path}`, urisAt)
+  return {
+    ...workloadOf(on, [op], Math.ceil((spec.ranks ?? 1) / members.count)),
+    ...(spec.stagesAgo === null ? {} : { dropsCache: true }),
+    // A part may take minutes, and a checkpoint needs all of them.
+    ...onlySilence(onlyRaised(on.plan.settings).silenceMs),
+    ...(timeoutMs !== null && { opTimeoutMs: timeoutMs }),
+    errorShareMax: 0,
+    checkpoint: { ...spec, ...(sharers === undefined ? {} : { sharers }) },
+  }
+}

@@ -1,0 +1,42 @@
+/** The plan of `paceline check`. */
+
+import { stringify } from 'yaml'
+import type { PromiseName } from '../../../io/mod.ts'
+import { formatSeconds, withoutZeros } from '../../../shared/format.ts'
+import { durationText } from '../../../shared/quantities.ts'
+
+const USUAL_SECONDS = 25
+const LONGEST_SECONDS = 60
+
+/** "about 10 s". */
+export function timeOfCheck(durationMs: number | null): string {
+  if (durationMs === null) return `about ${USUAL_SECONDS} s, or up to ${LONGEST_SECONDS} s if a promise lacks rounds`
+  return `about ${withoutZeros(formatSeconds(durationMs / 1000))}`
+}
+
+/** `uris`: of the new folder, one for each way to the storage. `durationMs`: null if the user gave none. */
+export function planOfCheck(
+  uris: readonly string[],
+  durationMs: number | null,
+  promises: readonly PromiseName[] | null,
+): string {
+  const time =
+    durationMs === null
+      ? { duration: `${USUAL_SECONDS}s`, max_duration: `${LONGEST_SECONDS}s` }
+      : { duration: durationText(durationMs) }
+
+  const plan = {
+    name: 'check',
+    target: uris[0],
+    ...(uris.length > 1 ? { multi_endpoint: { endpoints: uris } } : {}),
+    barrier: { type: 'majority' },
+    stages: [
+      { type: 'validation', barrier: { type: 'all_or_nothing' } },
+      { type: 'consistency', ...time, ...(promises === null ? {} : { promises }) },
+      // Storage that breaks promises often fails here too, and that must not replace the answer.
+      { type: 'cleanup', optional: true, remove_folders: true, barrier: { type: 'best_effort' } },
+    ],
+  }
+  const head = '# Made by "paceline check". You can edit this plan, and start it with "paceline run".\n'
+  return head + stringify(plan, { lineWidth: 0, aliasDuplicateObjects: false })
+}

@@ -1,0 +1,156 @@
+/** Says which load a workload is, so that results can tell equal loads from different ones. Pure. */
+
+import { createHash } from 'node:crypto'
+import {
+  type DataSpec,
+  type ExecuteWork,
+  isFixedRate,
+  jobsFault,
+  meanBytes,
+  OPERATIONS,
+  type OpOptions,
+  patternsOf,
+  type RateSpec,
+  type SizeSpec,
+  type StoreOptions,
+  setsOfOp,
+  type WorkloadOp,
+} from '../../../io/mod.ts'
+import { joinedLoads, type Load, loadFrom } from '../../../model/mod.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
+import { skewText } from './workload.ts'
+
+interface Objects {
+  readonly size: SizeSpec
+  readonly data: DataSpec
+}
+
+/** `earlierPuts`: those of the stages before, which say how large the objects of a later get are. */
+export function loadOfWorkload(work: ExecuteWork, earlierPuts: readonly WorkloadOp[]): Load {
+  const ops = work.ops.filter(({ weight }) => weight > 0)
+  const entries = ops.map((op) => loadOfEntry(op, objectsOf(op, work, earlierPuts)))
+  const targets = new Set(ops.map(({ laneGroup }) => laneGroup)).size
+
+  return loadFrom({
+    op: mixText(ops),
+    ...requestsOf(work.store ?? {}),
+    ...joinedLoads(entries),
+    concurrency: work.concurrency,
+    jobs: jobsOf(work, ops),
+    targets: targets > 1 && targets,
+    ...rateOf(work.rate),
+    threads: work.threads,
+    once: work.isEpoch === true || work.opsMax !== null,
+    shift: work.shift,
+    cache: work.dropsCache && 'drop',
+    huge_pages: work.hugePages === false && 'false',
+    path_selection: work.pathSelection !== 'random' && work.pathSelection,
+    accelerators: work.pace?.accelerators,
+    pace: work.pace && `${work.pace.batch} per ${work.pace.computeMs}ms`,
+  })
+}
+
+export function rateOf(rate: RateSpec): Load {
+  if (!isFixedRate(rate)) return {}
+
+  const { opsPerSecond, throughput, arrivals } = rate
+  return loadFrom({
+    io_rate: throughput === undefined ? opsPerSecond : `${throughput.amount}${throughput.unit}`,
+    'io_rate.distribution': arrivals !== 'fixed' && arrivals,
+  })
+}
+
+/** As a phase of `paceline load`: "randread", or "get:70,put:30". The order of the entries makes no difference. */
+function mixText(ops: readonly WorkloadOp[]): string {
+  const order = Object.keys(OPERATIONS)
+  const sorted = ops.toSorted((a, b) => order.indexOf(a.op) - order.indexOf(b.op) || opText(a).localeCompare(opText(b)))
+  const byName = Map.groupBy(sorted, opText)
+  if (byName.size === 1) return [...byName.keys()].join()
+
+  const total = sum(ops, ({ weight }) => weight)
+  const percentOf = (own: readonly WorkloadOp[]): number => (100 * sum(own, ({ weight }) => weight)) / total
+  return [...byName].map(([name, own]) => `${name}:${Number(percentOf(own).toPrecision(4))}`).join(',')
+}
+
+function opText({ op, order = 'random', batch }: WorkloadOp): string {
+  if (batch !== undefined) return 'multi_delete'
+  return OPERATIONS[op].isOnBlocks && order === 'random' ? `rand${op}` : op
+}
+
+/** `none`: it could have jobs, but hasn't. */
+function jobsOf({ jobs }: ExecuteWork, ops: readonly WorkloadOp[]): number | string | undefined {
+  return jobs ?? (ops.every((op) => jobsFault(op) === null) ? 'none' : undefined)
+}
+
+/** Empty if the plan doesn't know them, as with existing objects. */
+function objectsOf(op: WorkloadOp, work: ExecuteWork, earlierPuts: readonly WorkloadOp[]): Objects[] {
+  if (op.size !== null) return [{ size: op.size, data: op.data }]
+  if (op.device?.bytes != null) return [{ size: { kind: 'fixed', bytes: op.device.bytes }, data: op.data }]
+
+  const prepared = setsOfOp(op, work)
+  if (prepared.length > 0) return prepared
+
+  const folders = patternsOf(op).map(({ folder }) => folder)
+  const puts = earlierPuts.filter((put) => patternsOf(put).some(({ folder }) => folders.includes(folder)))
+  return puts.flatMap(({ size, data }) => (size === null ? [] : { size, data }))
+}
+
+function loadOfEntry(op: WorkloadOp, objects: readonly Objects[]): Load {
+  const blockBytes = op.blockBytes ?? op.callBytes
+  const ofWrites = op.op === 'write' ? [contentsOf(op.data)] : []
+
+  return loadFrom({
+    ...joinedLoads([...objects.map(({ size, data }) => ({ size: sizesText(size), ...contentsOf(data) })), ...ofWrites]),
+    block_size: blockBytes && sizeText(blockBytes),
+    range_size: op.rangeBytes && sizeText(op.rangeBytes),
+    pattern: op.order === 'interleaved' && op.order,
+    sync: op.syncs,
+    buffered: op.uris.some((uri) => uri.startsWith('file:')),
+    skew: op.skew && skewText(op.skew),
+    blocks: op.blocks,
+    offset: op.device?.offset ? sizeText(op.device.offset) : null,
+    batch: op.batch,
+    versions: op.versions,
+    folder: op.hasLaneFolders && 'per_lane',
+    key_prefix_shards: (op.prefixShards ?? 1) > 1 && op.prefixShards,
+    entry_concurrency: op.concurrency,
+    entry_rate: op.rate && rateOf(op.rate).io_rate,
+    ...requestsOf({ ...op.options, partBytes: op.partBytes ?? undefined }),
+  })
+}
+
+function contentsOf({ fill, dedupFactor, compressFactor }: DataSpec): Load {
+  return loadFrom({
+    fill: fill !== 'random' && fill,
+    dedup_factor: dedupFactor !== 1 && dedupFactor,
+    compress_factor: compressFactor !== 1 && compressFactor,
+  })
+}
+
+function requestsOf(options: OpOptions & StoreOptions): Load {
+  return loadFrom({
+    part_size: options.partBytes && sizeText(options.partBytes),
+    part_concurrency: options.partConcurrency !== 1 && options.partConcurrency,
+    page_size: options.pageSize,
+    sign_payload: options.signsPayload?.toString(),
+    checksum: options.checksum,
+    encryption: options.encryption,
+    storage_class: options.storageClass,
+    // Their values may be secrets, or differ from night to night, as the ID of a build does.
+    headers: Object.keys(options.headers ?? {}).join(' '),
+    tags: Object.keys(options.tags ?? {}).join(' '),
+  })
+}
+
+/** "4KiB", or "4KiB to 1MiB (uniform)". */
+function sizesText(size: SizeSpec): string {
+  if (size.kind === 'fixed') return shortSizeText(size.bytes)
+
+  const range = `${shortSizeText(size.min)} to ${shortSizeText(size.max)}`
+  if (size.kind === 'uniform' || size.kind === 'log_uniform') return `${range} (${size.kind})`
+
+  // The range and the mean don't tell all such distributions apart.
+  const checksum = createHash('sha256').update(JSON.stringify(size)).digest('hex').slice(0, 4)
+  return `${range} (${size.kind} #${checksum}, mean ${Math.round(meanBytes({ size }))}B)`
+}

@@ -1,0 +1,41 @@
+/** What each agent does in a workload. It asks the function by which the engine sets up its lanes, so announcements match the load. Pure. */
+
+import { type ExecuteWork, laneGroups, type RateSpec, type WorkloadOp } from '../../../io/mod.ts'
+import { sum } from '../../../shared/numbers.ts'
+import type { Shares } from '../kind.ts'
+
+/** Entries that share their lanes and a rate. */
+export interface Mix {
+  readonly ops: readonly WorkloadOp[]
+  readonly rate: RateSpec
+}
+
+/** Agents that perform the same entries. Idle agents have no mixes. */
+export interface Role {
+  readonly work: ExecuteWork
+  readonly names: readonly string[]
+  readonly mixes: readonly Mix[]
+}
+
+/** `who` null: an agent that performs all entries. */
+export function mixesOf(work: ExecuteWork, who: { readonly agent: string } | null): Mix[] {
+  return laneGroups(work, who).map(({ ops, rate }) => ({ ops: ops.flatMap((at) => work.ops[at] ?? []), rate }))
+}
+
+/** The agents that entries are limited to. */
+export function namedAgents({ ops }: ExecuteWork): string[] {
+  return [...new Set(ops.flatMap(({ agents = [] }) => agents))]
+}
+
+export function rolesIn(shares: Shares<ExecuteWork>): Role[] {
+  return shares.flatMap(({ work, names: all, hasAnyRole }) => {
+    const named = new Set(namedAgents(work))
+    const groups = Map.groupBy(all, (name) => (named.has(name) ? name : ''))
+    return [...groups].map(([agent, names]) => ({ work, names, mixes: mixesOf(work, hasAnyRole ? null : { agent }) }))
+  })
+}
+
+/** The part of the operations of `all` that are those of one entry, 0..1. */
+export function shareAmong(all: readonly WorkloadOp[], op: WorkloadOp): number {
+  return op.weight / sum(all, ({ weight }) => weight)
+}

@@ -1,0 +1,77 @@
+/** Replay stages repeat the operations of a log. Only the agents can look into it. */
+
+import type { ExecuteWork } from '../../../io/mod.ts'
+import { plural } from '../../../shared/format.ts'
+import { target as place, speed, text } from '../../language/schema-values.ts'
+import { expectOf, lanes, threads, workloadOps } from '../keys.ts'
+import { type Effects, type Scene, type StageWorks, stageKind } from '../kind.ts'
+import { isStored, lanesOf, workloadOf } from '../work.ts'
+
+export const replay = stageKind({
+  about: 'Replays a log once. The agents divide its operations among themselves.',
+  keys: {
+    log: text('the path of an operation log').describe(
+      'A log of Paceline, sai3-bench or warp, or a result folder with the logs of all agents. It must have the same path on every host.',
+    ),
+    speed: speed()
+      .prefault(1)
+      .describe(
+        'Speed factor: 2 is twice the logged speed, and max or 0 is as fast as possible. Except at max speed, latency is measured from the time when an operation was due.',
+      ),
+    target: place().optional().describe('The URI or full path to replay on. Default: the paths recorded in the log.'),
+    from: text()
+      .optional()
+      .describe('The prefix in the log that target replaces. Default: the common folder of all logged objects.'),
+    concurrency: lanes,
+    threads,
+    ...expectOf(workloadOps),
+  },
+  completion: 'tasks_done',
+  waitsUntilArmed: true,
+  ends: 'with the log, however long that takes',
+  // The plan doesn't own the objects that a log names.
+  keepsWrites: () => true,
+  read(written, { source, keys }) {
+    const { log, target = null, from = null } = written
+    if (!log.startsWith('/')) source.problem([...keys, 'log'], `must be a full path, such as /data/${log}`)
+    if (from !== null && target === null) source.problem([...keys, 'from'], 'needs a target')
+    const work = (on: Scene): ExecuteWork => ({
+      ...workloadOf(on, [], lanesOf(on, written.concurrency), written.threads),
+      type: 'hybrid',
+      replay: { log, speed: written.speed, target, from },
+    })
+    return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }
+  },
+  describe({ replay, concurrency }) {
+    const { log, speed, target } = replay ?? {}
+    const pace =
+      speed === null ? 'as fast as possible' : speed === 1 ? 'at its own speed' : `at ${speed} times its speed`
+    return `repeats ${log} ${pace}${target === null ? '' : ` on ${target}`}, ${plural(concurrency, 'lane')} per agent`
+  },
+  needs: ({ replay }) => ({
+    folders: replay?.target == null ? [] : [replay.target],
+    logs: replay == null ? [] : [replay.log],
+  }),
+  effects: effectsOf,
+})
+
+function effectsOf({ iterations, isCleaned }: StageWorks<ExecuteWork>): Effects {
+  const { log = '', target = null } = iterations.flat()[0]?.work.replay ?? {}
+  if (target !== null && !isStored(target)) return {}
+  const stay = isCleaned ? 'The cleanup leaves the objects of a log.' : 'What it writes stays there.'
+  return { sentences: [logSentence('This plan', { log, target }, stay)] }
+}
+
+/** `subject` starts the announcement of a log, and `end` says what becomes of its objects. */
+export function logSentence(
+  subject: string,
+  { log, target }: { readonly log: string; readonly target: string | null },
+  end: string,
+): string {
+  const asLog = `repeats the writes and deletes of ${log} ${target === null ? 'where they were logged' : `in ${target}`}`
+  const needs =
+    target === null
+      ? 'To write or delete there, it needs --allow.'
+      : 'To overwrite or delete what is there already, it needs --allow.'
+  return `${subject} ${asLog}. ${needs} ${end}`
+}

@@ -1,0 +1,236 @@
+/** Pieces that several kinds build their work and their sentences from. */
+
+import {
+  type DeviceUse,
+  distinctSets,
+  type ExecuteWork,
+  isOnRawDevice,
+  kindOf,
+  type LaneWork,
+  mayRequest,
+  mostLanes,
+  type ObjectSet,
+  patternsOf,
+  type SizeSpec,
+  type TreeSpec,
+  type WorkloadOp,
+} from '../../io/mod.ts'
+import { formatBytes, formatCount, plural, withoutZeros } from '../../shared/format.ts'
+import type { AgentPlace, Place } from '../language/places.ts'
+import {
+  asFolder,
+  expandObjects,
+  expandOps,
+  expandTree,
+  isRelative,
+  nowhere,
+  type OpTemplate,
+  type PrepareTemplate,
+} from '../language/storage.ts'
+import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
+import { ownersOf } from './owners.ts'
+
+/** `own`: the stage's `concurrency`. */
+export function lanesOf(
+  { steps, place, plan }: Pick<Scene, 'steps' | 'place' | 'plan'>,
+  own: number | null | undefined,
+): number {
+  return steps.concurrency === undefined ? (place.concurrency ?? own ?? plan.concurrency) : Number(steps.concurrency)
+}
+
+/** The same for `threads`, to spread into a work. */
+export function threadsOf({ steps, place, plan }: Scene, own?: number): Pick<ExecuteWork, 'threads'> {
+  const threads = steps.threads === undefined ? (place.threads ?? own ?? plan.threads) : Number(steps.threads)
+  return threads === null ? {} : { threads }
+}
+
+/** "16 lanes per agent", or "16 lanes on 4 threads per agent" if the plan sets them. */
+export function lanesText(work: LaneWork): string {
+  const { threads } = work
+  const hasGroups = 'ops' in work && work.ops.some((op) => (op.credentials ?? op.laneGroup) !== undefined)
+  const lanes = hasGroups ? `up to ${plural(mostLanes(work), 'lane')}` : plural(work.concurrency, 'lane')
+  const shared =
+    threads === undefined || !mayRequest(work) ? '' : ` on ${plural(Math.min(threads, mostLanes(work)), 'thread')}`
+  return `${lanes}${shared} per agent`
+}
+
+/** The plan's settings for object storage, to spread into a work. */
+export function storeOf({ settings: { store } }: PlanContext): Pick<ExecuteWork, 'store'> {
+  return store === undefined ? {} : { store }
+}
+
+/** The same with the owners of the folders, for work on prepared objects and those of entries. */
+export function ownedStoreOf({
+  plan,
+  whole,
+  place,
+}: Pick<Scene, 'plan' | 'whole' | 'place'>): Pick<ExecuteWork, 'store'> {
+  const owners = ownersOf(plan, whole, place)
+  return owners.length === 0 ? storeOf(plan) : { store: { ...plan.settings.store, owners } }
+}
+
+/** An agent's variables win over those of the stage, and those that change from step to step win over both. */
+export function environmentOf({ place, steps }: Scene, own: Readonly<Record<string, string>>): Record<string, string> {
+  return { ...own, ...place.env, ...variablesIn(steps) }
+}
+
+/** The values of `env.NAME` in one step, by NAME. */
+export function variablesIn(steps: Scene['steps']): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(steps).flatMap(([key, value]) => (key.startsWith('env.') ? [[key.slice(4), value]] : [])),
+  )
+}
+
+export function setsOf(
+  prepares: readonly PrepareTemplate[],
+  place: AgentPlace,
+): { objects: ObjectSet[]; trees: TreeSpec[] } {
+  return {
+    objects: prepares.flatMap(({ objects }) => expandObjects(objects, place)),
+    trees: prepares.flatMap(({ tree }) => expandTree(tree, place)),
+  }
+}
+
+/** What a prepare stage with these templates creates. */
+export function createdIn(prepares: readonly PrepareTemplate[], place: AgentPlace): ReturnType<typeof setsOf> {
+  const { objects, trees } = setsOf(prepares, place)
+  return { objects: distinctSets(objects), trees }
+}
+
+/** The agents for which an entry's path leads to the same place, to spread into an op. */
+function sharersOf(place: AgentPlace, template: OpTemplate): Pick<WorkloadOp, 'sharers'> {
+  const urisAt = (at: Place): readonly string[] => expandOps([template], at)[0]?.uris ?? []
+  const sharers = place.members.sharersOf(place, `entry ${template.spread} ${template.path}`, urisAt)
+  return sharers === undefined ? {} : { sharers }
+}
+
+/** An entry's own offset and size lie within those of the plan. */
+function deviceUseOf({ place, plan }: Scene, template: OpTemplate): DeviceUse {
+  const { offset, bytes } = template.region ?? { offset: 0, bytes: null }
+  return {
+    ...plan.region,
+    offset: plan.region.offset + offset,
+    bytes: bytes ?? (plan.region.bytes === null ? null : plan.region.bytes - offset),
+    ...sharersOf(place, template),
+    ...(plan.endpointsShared ? { isShared: true } : {}),
+  }
+}
+
+function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
+  const { names } = on.place.members
+  const nameOf = (agent: string): string => (names.includes(agent) ? agent : (names[Number(agent) - 1] ?? agent))
+  return templates.flatMap((template) =>
+    expandOps([template], on.place).map((op) => ({
+      ...op,
+      ...(template.agents === undefined ? {} : { agents: template.agents.map(nameOf) }),
+      ...sharersOf(on.place, template),
+      ...(isOnRawDevice(op) ? { device: deviceUseOf(on, template) } : {}),
+    })),
+  )
+}
+
+/** Operations on the plan's objects with the plan's settings, but without a rate or an end. `threads`: those of the stage. */
+export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number, threads?: number): ExecuteWork {
+  const { place } = on
+  const { objects, trees } = markedSetsOf(on, on.prepared)
+  return {
+    type: 'execute',
+    ops: opsOf(on, ops),
+    concurrency,
+    ...threadsOf(on, threads),
+    durationMs: null,
+    warmupMs: 0,
+    opsMax: null,
+    ...on.plan.settings,
+    ...(on.plan.endpointsShared && { isShared: true }),
+    ...ownedStoreOf(on),
+    rate: { opsPerSecond: null, arrivals: 'fixed' },
+    prepared: objects,
+    trees,
+    endpointStrategy: place.endpointStrategy,
+    ...(place.endpoints !== null && place.endpoints.length > 1 ? { endpoints: place.endpoints } : {}),
+  }
+}
+
+/** The sets of these prepares. Those that don't exist when the stage begins, or that another one contains, are marked as repeats. */
+export function markedSetsOf(
+  { place, exists }: Scene,
+  prepares: readonly PrepareTemplate[],
+): ReturnType<typeof setsOf> {
+  const { objects, trees } = setsOf(prepares, place)
+  const marked = <One extends ObjectSet | TreeSpec>(sets: readonly One[]): One[] => {
+    const countOf = (set: One): number => ('count' in set ? set.count : 0)
+    const existing = sets.filter((set) => set.isRepeat !== true && exists(set)).sort((a, b) => countOf(b) - countOf(a))
+    const alike = Map.groupBy(existing, (set) => JSON.stringify({ ...set, count: 0, data: null, sharers: null }))
+
+    const used = new Set([...alike.values()].map(([largest]) => largest))
+    return sets.map((set) => (used.has(set) ? set : { ...set, isRepeat: true }))
+  }
+  return { objects: marked(objects), trees: marked(trees) }
+}
+
+/** An operation in a folder, on objects that the engine names itself. */
+export function opIn(folder: string, op: 'put' | 'get', bytesMax: number): OpTemplate {
+  const size = op === 'put' ? ({ kind: 'uniform', min: 0, max: bytesMax } as const) : null
+  const data = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
+  return {
+    path: asFolder(folder),
+    spread: null,
+    op: { op, weight: 1, size, data, concurrency: null, rangeBytes: null, partBytes: null },
+  }
+}
+
+/** The URIs of operations, without those that lack a target. */
+export function urisOf(ops: readonly OpTemplate[], place: Place): string[] {
+  return expandOps(ops, place).flatMap(({ uris }) => uris.filter((uri) => !uri.startsWith(nowhere)))
+}
+
+/** What the names of new objects start with. */
+export function putUrisOf({ puts }: Whole, place: Place): string[] {
+  const patterns = expandOps(puts, place).flatMap(patternsOf)
+  return [...new Set(patterns.map(({ folder, prefix }) => folder + prefix))]
+}
+
+/** Where a problem of a stage is shown. A plan without stages has no mapping for it, so that is one of the plan's keys. */
+export function placeOfStage({ path }: Reading, ...key: readonly string[]): Reading['path'] {
+  return path.length === 0 ? key : path
+}
+
+/** Warns if `paths` need a target that the plan lacks. It isn't an error: users of sai3-bench often add the target later. */
+export function notePlaceless({ source, plan, name, path }: Reading, what: string, paths: readonly string[]): void {
+  const isPlaced = [plan, ...plan.agents].some(({ target, endpoints }) => target !== null || endpoints !== null)
+  if (isPlaced || !paths.some(isRelative)) return
+  source.notice(path, `: stage "${name}" will fail: ${what} need a target (target: file:///...)`)
+}
+
+export function agentsIn(shares: Shares): number {
+  return shares.reduce((sum, { agents }) => sum + agents, 0)
+}
+
+const PLACES_SHOWN = 3
+
+/** "a, b, c and 5 more places". */
+export function placesText(all: readonly string[]): string {
+  const places = [...new Set(all)]
+  const more = places.length > PLACES_SHOWN ? ` and ${plural(places.length - PLACES_SHOWN, 'more place')}` : ''
+  return places.slice(0, PLACES_SHOWN).join(', ') + more
+}
+
+/** Whether data at this URI is stored anywhere. */
+export function isStored(uri: string): boolean {
+  return kindOf(uri) !== 'nothing' && !uri.startsWith(nowhere)
+}
+
+/** " of 4,096 bytes", " of 1 to 4,096 bytes": exact, because units are easily mistaken. */
+export function sizesText(specs: readonly SizeSpec[]): string {
+  if (specs.length === 0) return ''
+  const sizes = specs.map((size) => (size.kind === 'fixed' ? { min: size.bytes, max: size.bytes } : size))
+  const [min, max] = [Math.min(...sizes.map((size) => size.min)), Math.max(...sizes.map((size) => size.max))]
+  if (![min, max].every(isBinary)) return ` of ${formatCount(min)}${min === max ? '' : ` to ${formatCount(max)}`} bytes`
+  return ` of ${[...new Set([min, max])].map((bytes) => withoutZeros(formatBytes(bytes))).join(' to ')}`
+}
+
+/** A whole number of KiB, MiB and so on. Other sizes keep all their digits, so that 4k doesn't look like 4KiB. */
+function isBinary(bytes: number): boolean {
+  return bytes > 0 && bytes % 1024 === 0 && (bytes < 1024 ** 2 || isBinary(bytes / 1024))
+}

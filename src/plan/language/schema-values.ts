@@ -1,0 +1,239 @@
+/** The types of values in plans, as zod schemas. */
+
+import { z } from 'zod'
+import { type ByteRate, bytesPerSecondOf, shortUri } from '../../io/mod.ts'
+import { plainName } from '../../shared/names.ts'
+import {
+  durationText,
+  parseByteRate,
+  parseCount,
+  parseDuration,
+  parseNumber,
+  parsePercentage,
+  parseSize,
+  readingsOf,
+  sizeText,
+  within,
+} from '../../shared/quantities.ts'
+
+const DAY_MS = 86_400_000
+
+/** 4 PiB: sums of a few hundred such sizes are still exact numbers. */
+const sizeBytesMax = 2 ** 52
+const durationMsMax = 366 * DAY_MS
+export const rateMax = 1_000_000_000
+const textCharsMax = 1024
+/** Lanes in C round a weight up to a multiple of 2^-20, which changes this one by less than 1 %. */
+const weightMin = 0.0001
+const weightMax = 1_000_000_000
+const speedMin = 0.001
+const speedMax = 1_000_000
+/** For a number with its unit. Parsing takes time that grows with the square of the length. */
+const quantityCharsMax = 64
+const argumentCharsMax = 65_536
+
+/**
+ * A key that Paceline accepts and ignores. Validation warns with `consequence`, which says what to do instead, unless the value is
+ * `anyway`, which asks for what happens in any case.
+ */
+export function ignored(consequence: string, anyway?: boolean) {
+  const meta = { ignored: consequence, deprecated: true, description: `Ignored: ${consequence}` }
+  return z
+    .unknown()
+    .optional()
+    .meta(anyway === undefined ? meta : { ...meta, anyway })
+}
+
+/** A message for a missing or wrong value. */
+export function notThis(expected: string, input: unknown): string {
+  return input === undefined ? 'is missing' : `must be ${expected}, not ${shown(input)}`
+}
+
+/** The `type` in a mapping; undefined if there is none. */
+export function typeIn(input: unknown): unknown {
+  return typeof input === 'object' && input !== null && 'type' in input ? input.type : undefined
+}
+
+function shown(input: unknown): string {
+  if (Array.isArray(input)) return 'a list'
+  if (typeof input === 'object' && input !== null) return 'a mapping'
+  if (typeof input === 'string' && !/^-?\d{1,20}$/.test(input))
+    return JSON.stringify(input.length > 60 ? `${input.slice(0, 57)}...` : input)
+  return String(input)
+}
+
+/** A number or a text that `read` understands. `kind`: what the plan reference calls it. `fault` says what is wrong with a result that is out of bounds. */
+function quantity<T>(
+  kind: 'size' | 'throughput' | 'duration' | 'number' | 'percentage',
+  expected: string,
+  read: (text: string) => T | undefined,
+  fault: (result: T) => string | null = () => null,
+) {
+  return z
+    .union([z.number(), z.string()], { error: ({ input }) => notThis(expected, input) })
+    .transform((value, context): T => {
+      const written = String(value).trim()
+      const result = written.length > quantityCharsMax ? undefined : read(written)
+      const readings = readingsOf(written)
+      if (result === undefined && readings !== undefined && read(readings.other) !== undefined) {
+        const message = `could mean ${readings.here} or ${readings.other}: write it without a separator for thousands, and with a point before a fraction`
+        context.issues.push({ code: 'custom', message, input: value })
+        return z.NEVER
+      }
+      const wrong = result === undefined ? expected : fault(result)
+      if (result !== undefined && wrong === null) return result
+      context.issues.push({ code: 'custom', message: notThis(wrong ?? expected, value), input: value })
+      return z.NEVER
+    })
+    .meta({ kind })
+}
+
+/** Names the bound that a value is beyond. */
+function bounded(min: number, max: number, show: (value: number) => string): (value: number) => string | null {
+  return (value) => {
+    if (value < min) return `at least ${show(min)}`
+    return value > max ? `at most ${show(max)}` : null
+  }
+}
+
+/** Bytes. */
+export function size(min = 0) {
+  return quantity('size', 'a size such as 4KiB', parseSize, bounded(min, sizeBytesMax, sizeText))
+}
+
+/** Bytes per second. The unit is required, because results are in MiB/s and a plain size is in bytes. */
+export function throughput() {
+  const read = (text: string) =>
+    parseNumber(text) === undefined ? parseSize(text.replace(/\s*\/\s*s$/i, '')) : undefined
+  return quantity('throughput', 'a throughput such as 500MiB/s', read)
+}
+
+/** Milliseconds; plain numbers are written in seconds. */
+export function duration({ min = 0, max = durationMsMax }: { min?: number; max?: number } = {}) {
+  return quantity('duration', 'a duration such as 30s or 5m', parseDuration, bounded(min, max, durationText))
+}
+
+/** A whole number. */
+export function count(min: number, max: number) {
+  return quantity('number', `a whole number from ${min} to ${max}`, (value) => within(parseCount(value), min, max))
+}
+
+/** A number with a fraction. */
+export function amount(min: number, max: number) {
+  return quantity('number', `a number from ${min} to ${max}`, (value) => within(parseNumber(value), min, max))
+}
+
+/** Relative to other weights. */
+export function weight() {
+  return quantity('number', `0, or a number from ${weightMin} to ${weightMax}`, (text) => {
+    const value = parseNumber(text)
+    return value === 0 ? 0 : within(value, weightMin, weightMax)
+  })
+}
+
+/** A share, 0.05 for `5%`. */
+export function percentage() {
+  return quantity('percentage', 'a percentage such as 5%', parsePercentage)
+}
+
+/** `max` and 0 are no limit: null. */
+function limit(expected: string, read: (text: string) => number | undefined, min: number, max: number) {
+  return quantity('number', expected, (text): number | null | undefined => {
+    const value = text.toLowerCase() === 'max' ? 0 : read(text)
+    return value === 0 ? null : within(value, min, max)
+  })
+}
+
+/** A factor; null for as fast as possible. */
+export function speed() {
+  return limit('max, or a factor such as 2', parseNumber, speedMin, speedMax)
+}
+
+/** Operations a second; null for no limit. */
+export function rate() {
+  return limit(`max, or a whole number up to ${rateMax}`, parseCount, 1, rateMax)
+}
+
+const byteRateExpected = 'bytes per second such as 200MiB/s or 200MB/s'
+
+function byteRateFault(rate: ByteRate): string | null {
+  return bounded(1, 2 ** 40, (bytes) => `${sizeText(bytes)}/s`)(bytesPerSecondOf(rate))
+}
+
+/** A fixed rate in bytes, with its unit. */
+export function byteRate() {
+  return quantity('throughput', byteRateExpected, parseByteRate, byteRateFault)
+}
+
+/** Operations or bytes a second. 0 stands for no limit. */
+export function anyRate(min: 0 | 1) {
+  const ops = min === 0 ? `max, or a whole number up to ${rateMax}` : `a whole number from 1 to ${rateMax}`
+  const read = (text: string): ByteRate | number | undefined =>
+    parseByteRate(text) ?? within(text.toLowerCase() === 'max' ? 0 : parseCount(text), min, rateMax)
+  return quantity('number', `${ops}, or ${byteRateExpected}`, read, (rate) =>
+    typeof rate === 'number' ? null : byteRateFault(rate),
+  )
+}
+
+/** A text that `fits`. Editors and programs take some for a number or a boolean. */
+function typed(expected: string, fits: (value: string) => boolean) {
+  const error = ({ input }: { readonly input?: unknown }): string => notThis(expected, input)
+  return z
+    .union([z.string(), z.number(), z.boolean()], { error })
+    .transform(String)
+    .refine((value) => value.isWellFormed(), 'has half of a surrogate pair, which no file can hold')
+    .refine(fits, { error })
+}
+
+const asciiControl = /[^\P{Cc}\x80-\x9f]/u
+
+/** One line of text. */
+export function text(expected = 'a text', max = textCharsMax) {
+  return typed(`${expected} of at most ${max} characters`, (value) => value.length <= max && !asciiControl.test(value))
+}
+
+/** Text for a command, which may have several lines. */
+export function argument() {
+  const expected = `a text of at most ${argumentCharsMax} characters without NUL`
+  return typed(expected, (value) => value.length <= argumentCharsMax && !value.includes('\0'))
+}
+
+/** A name that people choose. It appears in messages and file names. */
+export function name() {
+  return text('a name', 100).refine((value) => /^(?!\.)[^/\\]*[^/\\\s][^/\\]*$/.test(value), {
+    error: ({ input }) => notThis('a name without slashes that does not start with a dot', input),
+  })
+}
+
+/** A name for `paceline node --name`. */
+export function peerName() {
+  return typed(`the --name of a peer, ${plainName.words}`, (value) => plainName.pattern.test(value))
+}
+
+export function flag() {
+  return z.preprocess(asFlag, z.boolean({ error: ({ input }) => notThis('true or false', input) }))
+}
+
+/** In plans, every value is a text. */
+export function asFlag(value: unknown): unknown {
+  return typeof value === 'string' && /^(true|false)$/i.test(value) ? value.toLowerCase() === 'true' : value
+}
+
+/** One of these words, in small letters or capitals: other tools write GET and SSE-KMS. */
+export function oneOf<const T extends readonly string[]>(values: T) {
+  const listed = z.enum(values, { error: ({ input }) => notThis(`one of ${values.join(', ')}`, input) })
+  const asListed = (written: unknown): unknown =>
+    values.find((value) => typeof written === 'string' && value === written.toLowerCase()) ?? written
+
+  return z.preprocess(asListed, listed.meta({ anyCase: true }))
+}
+
+/** A URI, or the full path of a folder. `checkPlan` checks the kind of storage. */
+export function target() {
+  return text('a URI or a full path such as /mnt/bench').overwrite(shortUri).meta({ storage: 'target' })
+}
+
+/** A URI, or a path below the target. */
+export function path() {
+  return text('a path below the target, or a URI').overwrite(shortUri).meta({ storage: 'relative' })
+}

@@ -1,0 +1,121 @@
+/** Warns about valid plans that probably don't say what their author meant. */
+
+import { largestOf } from '../io/mod.ts'
+import { metricOf } from '../model/mod.ts'
+import { formatCount } from '../shared/format.ts'
+import { binarySpelling, parseNumber, parseSize, readingsOf } from '../shared/quantities.ts'
+import { describeCharacter } from '../shared/width.ts'
+import type { Whole } from './kinds/kind.ts'
+import { servicesIn } from './language/object-storage.ts'
+import { duration } from './language/schema-values.ts'
+import type { KnownKey, Path } from './language/schema-walk.ts'
+import type { PlanSource } from './language/source.ts'
+
+/** Says how `1.500 MB` is read, and that a plain number as the limit of a latency means seconds. */
+export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKey[]): void {
+  for (const { path, value, meta } of [...values, ...values.flatMap(numbersOfSteps)]) {
+    if (typeof value !== 'string' || meta.kind === undefined) continue
+    const readings = readingsOf(value.trim())
+    if (readings !== undefined) source.notice(path, `is ${readings.here}; if you mean ${readings.other}, write that`)
+    const isLimit = meta.kind === 'duration' && /_(above|below)$/.test(String(path.at(-1)))
+    if (isLimit && (parseNumber(value) ?? 0) > 0)
+      source.notice(path, `has no unit, so it means ${value} s; for milliseconds, write ${value}ms`)
+  }
+}
+
+/** The schema takes the values of steps as texts. All but those of variables are read as numbers later. */
+function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
+  if (path.at(-1) !== 'steps' || typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([setting, list]) =>
+    setting.startsWith('env.') || !Array.isArray(list)
+      ? []
+      : list.map((one: unknown, at) => ({ path: [...path, setting, at], value: one, meta: { kind: 'number' } })),
+  )
+}
+
+/** A limit without a value would never fail, and one that is finer than the measurement would never be met. */
+export function noteUselessLimits(source: PlanSource, values: readonly KnownKey[]): void {
+  for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
+    for (const [key, limit] of Object.entries(typeof value === 'object' ? (value ?? {}) : {})) {
+      if (limit === undefined) source.notice([...path, key], 'has no value, so nothing is expected')
+    }
+  }
+  for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
+    const [, name = ''] = /^(.*)_below$/.exec(String(path.at(-1))) ?? []
+    const { resolution } = metricOf(name) ?? {}
+    const ms = resolution === undefined ? undefined : duration({ min: 0.001 }).safeParse(value).data
+    if (resolution === undefined || ms === undefined || ms >= 1000 * resolution) continue
+    const advice = `write ${resolution}s or more, or limit the slowest operation with max_below`
+    source.notice(path, `can't be met, because only a ${name} of more than ${resolution} s is measured; ${advice}`)
+  }
+}
+
+/** Curly quotes at an end of a text, a long dash where an option begins, and spaces that only look like ordinary ones. */
+const pasted = /^[“”„«»‘’‚‹›]|[“”„«»‘’‚‹›]$|(?<=^|\s)[–—]|[\u00a0\u00ad\u2007\u200b\u202f\u2060\ufeff]/gu
+
+export function notePastedCharacters(source: PlanSource, value: unknown, path: Path = []): void {
+  if (typeof value === 'string') {
+    const found = [...new Set(value.match(pasted))].map(describeCharacter)
+    if (found.length > 0) source.notice(path, `contains ${found.join(' and ')}, probably pasted from a document`)
+  } else if (typeof value === 'object' && value !== null) {
+    for (const [key, item] of Object.entries(value)) {
+      notePastedCharacters(source, item, [...path, Array.isArray(value) ? Number(key) : key])
+    }
+  }
+}
+
+const sizeKeys: ReadonlySet<PropertyKey> = new Set(
+  'block_size size_spec size_distribution object_size size min_size max_size file_size range_size part_size fixed mean std_dev min max'.split(
+    ' ',
+  ),
+)
+
+/** fio reads `4k` as 4096. Says what it means here: once for the sizes of blocks, and once for the others. */
+export function noteDecimalSizes(source: PlanSource, values: readonly KnownKey[]): void {
+  const told = new Set<boolean>()
+  for (const { path, value } of [...values, ...values.flatMap(numbersOfSteps)]) {
+    const key = path.findLast((part) => typeof part === 'string') ?? ''
+    const isBlock = key === 'block_size'
+    if (typeof value !== 'string' || !sizeKeys.has(key) || told.has(isBlock)) continue
+
+    const binary = binarySpelling(value)
+    if (binary === undefined) continue
+
+    const [here, fio] = [value, binary].map((text) => formatCount(parseSize(text.trim()) ?? 0))
+    source.notice(path, `is ${here} bytes, as in sai3-bench; fio reads ${value} as ${fio}, which is ${binary} here`)
+    told.add(isBlock)
+  }
+}
+
+export function noteLargeCopies(source: PlanSource, { ops, prepared }: Whole): void {
+  if (!ops.some(({ op }) => op.op === 'copy')) return
+  const sizes = prepared.flatMap(({ objects, tree }) =>
+    [...objects.map(({ set }) => set.size), tree?.size ?? []].flat(),
+  )
+  const largest = Math.max(0, ...sizes.map(largestOf))
+  for (const { cloud, copyBytesMax = largest } of servicesIn(source)) {
+    if (largest <= copyBytesMax) continue
+    const limit = `${cloud} copies at most ${copyBytesMax / 2 ** 30} GB with one request`
+    source.notice(
+      source.has(['prepare']) ? ['prepare'] : ['target'],
+      `: ${limit}, so copy will fail for larger objects`,
+    )
+  }
+}
+
+/** The copies of a block only stay equal if a pass rewrites all of them. */
+export function noteFallingDedup(source: PlanSource, { ops, prepared }: Whole): void {
+  const writes = ops.map(({ op }) => op).filter(({ op, order = 'random' }) => op === 'write' && order === 'random')
+  const sets = prepared.flatMap(({ objects, tree }) => [...objects.map(({ set }) => set), ...(tree ? [tree] : [])])
+  if (writes.length === 0 || ![...writes, ...sets].some(({ data }) => data.dedupFactor > 1 && data.fill !== 'zero'))
+    return
+
+  const what = 'random writes change single copies of a block, so files that get them fall below their dedup_factor'
+  source.notice(source.has(['prepare']) ? ['prepare'] : ['target'], `: ${what}; pattern: sequential keeps it`)
+}
+
+/** Settings with an older name too: only one of them counts. `names`: the one that counts first. */
+export function noteOtherNames(source: PlanSource, path: Path, names: readonly string[]): void {
+  const [used, ...others] = names.filter((name) => source.has([...path, name]))
+  for (const name of others) source.noEffect([...path, name], `has no effect: ${used} is the same setting, and counts`)
+}

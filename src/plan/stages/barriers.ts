@@ -1,0 +1,105 @@
+/** Barrier settings come from the stage's `barrier`, then `barrier_sync.<type>`, then `barrier_sync`, then the plan's `barrier`, then our defaults. */
+
+import type { BarrierSpec, LimitRule } from '../../barrier/mod.ts'
+import type { WrittenPlan } from '../keys/schema.ts'
+import { builtInBarrier, type WrittenBarrier } from '../keys/schema-stages.ts'
+import { kinds, type StageType } from '../kinds/mod.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
+import { noteOtherNames } from '../pitfalls.ts'
+import { listedStages, type Stage } from './read-stages.ts'
+
+type Setting = Partial<BarrierSpec>
+
+const SYNC: Path = ['distributed', 'barrier_sync']
+
+/** All settings for a stage. Later ones win, so names with `default_` count before the plain ones. */
+function givenFor(written: WrittenPlan, type: StageType, own: WrittenBarrier | undefined): Setting {
+  const sync = written.distributed.barrier_sync
+  const older = Object.entries(sync ?? {}).filter(([key]) => key.startsWith('default_'))
+  const defaults = Object.fromEntries(older.map(([key, value]) => [key.slice('default_'.length), value]))
+  const ofPlan = listedStages(written) === null ? forImplied(written.barrier, type) : written.barrier
+  return [ofPlan, sync, defaults, sync?.[type], own].map(settingOf).reduce((given, next) => {
+    // A stage that asks for all_or_nothing doesn't inherit the plan's `rejoin`.
+    const { rejoinMs: _, ...strict } = given
+    return { ...(next.policy === 'all_or_nothing' ? strict : given), ...next }
+  })
+}
+
+/**
+ * Without a list of stages, the plan's `barrier` is that of the stage that runs the workload. The prepare and the cleanup take its policy,
+ * so that lost shares get finished, but not its time limits, which could end a healthy prepare.
+ */
+function forImplied(barrier: WrittenBarrier | undefined, type: StageType): WrittenBarrier | undefined {
+  if (barrier?.type === undefined || !kinds[type].isMadeUp) return undefined
+  return { type: barrier.type, rejoin: barrier.rejoin }
+}
+
+/** `byDefault`: the rule for limits that the plan doesn't write. A limit that it writes always applies, and switches no other on. */
+export function resolveBarrier(
+  written: WrittenPlan,
+  type: StageType,
+  own: WrittenBarrier | undefined,
+  byDefault: LimitRule,
+): BarrierSpec {
+  const given = givenFor(written, type, own)
+  const timeoutRule = given.barrierTimeoutMs === undefined ? byDefault : 'always'
+  const graceRule = given.stragglerGraceMs === undefined ? byDefault : 'always'
+  if (timeoutRule === 'never' && graceRule === 'never') return { ...builtIn, ...given, untimed: true }
+  return { ...builtIn, ...given, timeoutRule, graceRule }
+}
+
+/** Refuses `rejoin` for a barrier that aborts the plan when an agent is lost. */
+export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: readonly Stage[]): void {
+  const refused = new Map<string, Path>()
+  for (const { type, common, path } of stages) {
+    const { policy, rejoinMs } = resolveBarrier(written, type, common.barrier, 'always')
+    if (rejoinMs === undefined || policy !== 'all_or_nothing') continue
+    const own = common.barrier === undefined ? [] : [[...path, 'barrier']]
+    const places = [...own, [...SYNC, type], SYNC, ['barrier']].map((place) => [...place, 'rejoin'])
+    const place = places.find((one) => source.has(one)) ?? path
+    refused.set(place.join('.'), place)
+  }
+  for (const place of refused.values()) {
+    source.problem(place, 'needs type: majority or best_effort, because all_or_nothing aborts when an agent is lost')
+  }
+}
+
+/** Warns about settings that have no effect. */
+export function noteUnusedSettings(source: PlanSource, written: WrittenPlan): void {
+  const { barrier_sync } = written.distributed
+  const listed = listedStages(written)
+  const path = SYNC
+  if (barrier_sync?.enabled === false) {
+    source.noEffect([...path, 'enabled'], 'has no effect: there is always a barrier after each stage')
+  }
+  for (const name of settingNames) noteOtherNames(source, path, [`default_${name}`, name])
+  noteOtherNames(source, path, ['default_agent_barrier_timeout', ...timeoutNames])
+  const types = Object.keys(barrier_sync ?? {}).map((type) => [...path, type])
+  const ofStages = listed?.list.map((_, at) => [...listed.path, at, 'barrier']) ?? []
+  for (const place of [...types, ['barrier'], ...ofStages]) {
+    noteOtherNames(source, place, timeoutNames)
+  }
+}
+
+const timeoutNames = ['agent_barrier_timeout', 'timeout_seconds']
+/** They also have names that begin with `default_`. */
+const settingNames = ['heartbeat_interval', 'missed_threshold', 'query_timeout', 'query_retries', 'straggler_grace']
+
+/** Leaves out undefined settings, which would hide those from elsewhere. */
+function settingOf(written: WrittenBarrier | undefined): Setting {
+  if (written === undefined) return {}
+  const setting: { [K in keyof BarrierSpec]: BarrierSpec[K] | undefined } = {
+    policy: written.type,
+    heartbeatIntervalMs: written.heartbeat_interval,
+    missedThreshold: written.missed_threshold,
+    queryTimeoutMs: written.query_timeout,
+    queryRetries: written.query_retries,
+    barrierTimeoutMs: written.agent_barrier_timeout ?? written.timeout_seconds,
+    stragglerGraceMs: written.straggler_grace,
+    rejoinMs: written.rejoin,
+  }
+  return Object.fromEntries(Object.entries(setting).filter(([, value]) => value !== undefined))
+}
+
+const builtIn = settingOf(builtInBarrier) as BarrierSpec

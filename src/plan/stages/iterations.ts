@@ -1,0 +1,317 @@
+/** Turns a stage into iterations, each of which ends at a barrier: steps, rounds, runs, and the repeats of its own parts. */
+
+import type { z } from 'zod'
+import { THREADS_MAX } from '../../io/mod.ts'
+import { axisRank, type IterationOutline } from '../../model/mod.ts'
+import { durationText, parseByteRate, shortSizeText, sizeText } from '../../shared/quantities.ts'
+import {
+  acceleratorsMax,
+  agentsMax,
+  nameFrom,
+  type Part,
+  type Reading,
+  type StageKind,
+  type WrittenRepeats,
+} from '../kinds/mod.ts'
+import { blockSize, lanesMax } from '../language/schema-storage.ts'
+import { anyRate, count, size } from '../language/schema-values.ts'
+import type { Path } from '../language/schema-walk.ts'
+import type { PlanSource } from '../language/source.ts'
+import { checkPeakSteps } from './peak-steps.ts'
+import type { ClassifiedSteps } from './step-kinds.ts'
+import { readTurns, type Turns } from './turns.ts'
+
+/** The remaining steps are left out if one of these is true for a step. Null: never. */
+export interface StopRule {
+  readonly p99AboveMs: number | null
+  /** The rate grew by less than this share, 0..1, over the highest one before. */
+  readonly gainBelow: number | null
+  /** In this many steps in a row. One slow step may be chance. */
+  readonly gainSteps: number
+  /** The throughput must grow, and not the number of operations. */
+  readonly gainsBytes?: true
+  readonly steady?: SteadyRule
+  /** The accelerators computed for less than this share of the time, 0..1. */
+  readonly busyBelow?: number
+  /** The steps search for the highest rate within `p99AboveMs`. They start at this rate, in operations per second and agent. */
+  readonly searchFrom?: number
+  /** If the search counts bytes instead: the unit of its rates, such as MiB/s. */
+  readonly searchUnit?: string
+}
+
+/** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
+export interface SteadyRule {
+  /** How many rounds count. */
+  readonly window: number
+  readonly range: number
+  readonly slope: number
+}
+
+/** How a stage asks to be repeated. */
+export interface Repeats extends Omit<Turns, 'values'> {
+  /** The first one changes from step to step of a curve. With a second one, there is a curve for each of its values. */
+  readonly settings: readonly { readonly setting: string; readonly values: readonly string[]; readonly isTurn?: true }[]
+  readonly stopWhen: StopRule | null
+  readonly stepKind: ClassifiedSteps['kind']
+  /** The highest rate answers, not the knee. */
+  readonly isPeak: boolean
+  /** "Busy" answers are no failure, even in the first step. */
+  readonly acceptsBusy: boolean
+  /** It is a search or accepts "busy", and the plan writes no `max_error_share`. So an overloaded step may have any number of errors. */
+  readonly mayOverload: boolean
+  readonly rounds: { readonly count: number; readonly ms: number; readonly steady: SteadyRule } | null
+  readonly runs: number | null
+}
+
+export interface Iteration extends Pick<IterationOutline, 'name' | 'part' | 'steps' | 'repeat' | 'role'> {
+  readonly of: Part
+  /** Null if no duration ends it. */
+  readonly durationMs: number | null
+}
+
+const roundMs = 60_000
+/** `auto` doubles the lanes up to 256. More than that hardly ever helps, and each lane may need a thread. */
+const autoValues = [1, 2, 4, 8, 16, 32, 64, 128, 256].map(String)
+/** A search needs 15 steps to reach 1.6 million, 5 to close the gap, and a few to repeat. Its rates aren't known yet, so steps have numbers. */
+const searchValues = Array.from({ length: 24 }, (_, before) => `step-${before + 1}`)
+const searchFromDefault = 100
+/** A search ends when the lowest rate outside the limit is at most this share above the highest one within it. */
+export const SEARCH_GAP = 0.05
+export const NEVER: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1 }
+/** Of a value in the name of an iteration, which is also a part of file names. */
+const valueCharsMax = 40
+
+/** With two settings, a part has one curve for each value of the second one. */
+export function curveName({ part, steps: [, other] }: Pick<Iteration, 'part' | 'steps'>): string {
+  return other === undefined ? part : `${part}-${valueName(other.value)}`
+}
+
+export function readRepeats(
+  written: WrittenRepeats,
+  type: string,
+  kind: StageKind,
+  at: Reading,
+  { kind: stepKind, turns }: ClassifiedSteps,
+): Repeats {
+  const { source, keys } = at
+  const { steps, stop_when: rule, repeat: runs = null } = written
+  const isPeak = written.answer === 'peak'
+  if (steps === undefined && rule !== undefined) source.problem([...keys, 'stop_when'], 'needs steps, which it ends')
+  if (steps !== undefined && (at.varied.length < 1 || at.varied.length > 2)) {
+    source.problem(
+      [...keys, 'steps'],
+      'must have one or two settings: concurrency, jobs, depth, threads, io_rate, size, block_size, agents, agent, endpoint or env.NAME',
+    )
+  }
+  let ofAgents: Omit<Turns, 'values'> = {}
+  const settings = Object.entries(steps ?? {}).map(([setting, listed]): Repeats['settings'][number] => {
+    const path = [...keys, 'steps', setting]
+    const possible = kind.varies ?? []
+    const isTurn = turns.includes(setting)
+    if (isTurn && stepKind === 'search') {
+      const cure = isPeak ? 'remove answer: peak' : 'remove stop_when, and use lists instead of auto'
+      source.problem(path, `must run for every value: ${cure}`)
+    }
+
+    if (
+      (setting === 'agent' && possible.includes('agents')) ||
+      (setting === 'endpoint' && possible.includes(setting))
+    ) {
+      const { values, ...more } = readTurns(setting, listed, at)
+      ofAgents = { ...ofAgents, ...more }
+      return { setting, values, isTurn: true }
+    }
+    if (typeof listed === 'string' && listed !== 'auto') {
+      source.problem(path, `can't be ${listed} in a stage of type ${type}: use a list of values`)
+      return { setting, values: [] }
+    }
+    if (isTurn && setting.startsWith('env.')) {
+      return { setting, values: listed === 'auto' ? [] : readValues(source, setting, listed, path), isTurn }
+    }
+    if (!possible.includes(setting.replace(/\..*/, ''))) {
+      const names = possible.flatMap((one) =>
+        one === 'accelerators' || one === 'endpoint' ? [] : one.replace(/^env$/, 'env.NAME'),
+      )
+      const advice = [
+        ...(names.length === 0 ? [] : [`use ${names.slice(0, -1).join(', ')} or ${names.at(-1)}`]),
+        ...(setting.startsWith('env.') ? ['add commands that use the variable under during'] : []),
+      ]
+      source.problem(path, `has no effect on stages of type ${type}: ${advice.join(', or ')}`)
+    } else if (setting === 'accelerators' && written.pace === undefined) {
+      source.problem(path, 'needs an execute stage with a pace, such as pace: { batch: 7, compute: 162ms }')
+    } else if (listed === 'auto' && !['concurrency', 'io_rate', 'accelerators'].includes(setting)) {
+      source.problem(
+        path,
+        'must be a list of values: only concurrency and io_rate can be auto, and accelerators with a pace',
+      )
+    }
+    if (listed !== 'auto') return { setting, values: readValues(source, setting, listed, path) }
+    return { setting, values: setting === 'io_rate' ? searchValues : autoValues }
+  })
+  // A rule ends a curve, so the setting that is `auto` must be the one that changes along it.
+  const rank = ({ setting }: (typeof settings)[number]): number =>
+    steps?.[setting] === 'auto' ? 0 : 1 + axisRank(setting)
+  settings.sort((a, b) => Number(a.isTurn ?? false) - Number(b.isTurn ?? false) || rank(a) - rank(b))
+  if (Object.values(steps ?? {}).filter((listed) => listed === 'auto').length > 1) {
+    source.problem([...keys, 'steps'], 'can have only one setting that is auto')
+  }
+  const most = Math.max(...(settings.find(({ setting }) => setting === 'agents')?.values.map(Number) ?? []))
+  if (at.plan.agents.length > 0 && most > at.plan.agents.length) {
+    source.problem(
+      [...keys, 'steps', 'agents'],
+      `goes up to ${most}, but distributed.agents has only ${at.plan.agents.length}`,
+    )
+  }
+  if (isPeak) checkPeakSteps(written, settings[0], at)
+
+  const acceptsBusy = isPeak || written.setup === true
+  return {
+    ...ofAgents,
+    settings,
+    stopWhen: steps?.io_rate === 'auto' ? searchRuleOf(written, at) : stopRuleOf(written, settings[0]?.setting),
+    stepKind,
+    isPeak,
+    acceptsBusy,
+    mayOverload: (stepKind === 'search' || acceptsBusy) && !source.has(['error_handling', 'max_error_share']),
+    rounds: readRounds(written, at),
+    runs,
+  }
+}
+
+/** `axis`: the setting that changes along a curve. */
+function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats, axis: string | undefined): StopRule | null {
+  const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
+  if (own !== undefined && (axis === 'size' || axis === 'block_size')) return { ...own, gainsBytes: true }
+  if (steps?.accelerators === 'auto') return { ...(own ?? NEVER), busyBelow: pace?.needed ?? 0 }
+  return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
+}
+
+function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { source, keys, plan }: Reading): StopRule {
+  if (rule?.p99_above === undefined) {
+    source.problem(
+      [...keys, 'steps', 'io_rate'],
+      ': auto needs a limit to search for. Add stop_when: { p99_above: 5ms }',
+    )
+  }
+
+  const gain = [...keys, 'stop_when', 'gain_below']
+  if (source.has(gain)) source.noEffect(gain, 'has no effect on a stage with io_rate: auto')
+
+  const limit = { ...NEVER, p99AboveMs: rule?.p99_above ?? null }
+  const { opsPerSecond, throughput } = own ?? plan.settings.rate
+  if (throughput === undefined) return { ...limit, searchFrom: opsPerSecond ?? searchFromDefault }
+  return { ...limit, searchFrom: throughput.amount, searchUnit: throughput.unit }
+}
+
+function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
+  if (written === undefined) return null
+  const { round: ms = roundMs, at_most: most, ...steady } = written
+  if (steady.window > most) {
+    source.problem(
+      [...keys, 'until_steady', 'window'],
+      `: at most ${most} rounds never fill a window of ${steady.window}`,
+    )
+  }
+  if (repeat === undefined && source.has([...keys, 'duration'])) {
+    source.noEffect([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}`)
+  }
+  return { count: most, ms, steady }
+}
+
+function readValues(source: PlanSource, setting: string, written: readonly string[], path: Path): string[] {
+  const values = written.map((text, at) => readValue(source, setting, text, [...path, at]))
+  for (const [at, value] of values.entries()) {
+    if (values.indexOf(value) < at) source.problem([...path, at], `: ${value} is in the list twice`)
+  }
+
+  // In [100MiB/s, 200], the unit was forgotten.
+  const plain = values.findIndex((value) => /^\d+$/.test(value))
+  if (setting === 'io_rate' && plain >= 0 && values.some((value) => parseByteRate(value) !== undefined)) {
+    source.problem([...path, plain], 'is in operations, but other steps are in bytes: give all of them a unit, or none')
+  }
+  return values
+}
+
+/** Each value has one spelling: "1,000" is 1000, and 4096 bytes are 4KiB. A rate keeps its unit. */
+const valuesOfSetting: Readonly<Record<string, z.ZodType<string>>> = {
+  concurrency: count(1, lanesMax).transform(String),
+  jobs: count(1, lanesMax).transform(String),
+  depth: count(1, lanesMax).transform(String),
+  threads: count(1, THREADS_MAX).transform(String),
+  accelerators: count(1, acceleratorsMax).transform(String),
+  agents: count(1, agentsMax).transform(String),
+  io_rate: anyRate(1).transform((rate) => (typeof rate === 'number' ? String(rate) : `${rate.amount}${rate.unit}`)),
+  block_size: blockSize.transform(sizeText),
+  size: size().transform(shortSizeText),
+}
+
+function readValue(source: PlanSource, setting: string, text: string, path: Path): string {
+  const { data, error } = valuesOfSetting[setting]?.safeParse(text) ?? {}
+  for (const { message } of error?.issues ?? []) source.problem(path, message)
+  return data ?? text
+}
+
+/** One pass through some parts of a stage. */
+interface Pass {
+  readonly parts: readonly Part[]
+  readonly repeat: Iteration['repeat']
+  /** False for rounds that only lead up to the runs. */
+  readonly answers: boolean
+}
+
+/** The number of iterations. It is known before they are made, so a plan with too many is refused early. */
+export function countOf(parts: readonly Part[], repeats: Repeats): number {
+  const points = repeats.settings.reduce((product, { values }) => product * values.length, 1)
+  const passes = passesOf(parts, repeats).flatMap((pass) => pass.parts)
+  return points * passes.reduce((sum, { times, setup }) => sum + (times?.count ?? 1) * (setup === undefined ? 1 : 2), 0)
+}
+
+/** In the order in which they run. */
+export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Repeats): Generator<Iteration> {
+  for (const steps of pointsOf(repeats)) {
+    for (const pass of passesOf(parts, repeats)) {
+      for (const of of pass.parts) {
+        const part = of.name ?? stage
+        for (const repeat of of.times === undefined ? [pass.repeat] : numbered(of.times.word, of.times.count)) {
+          const values = steps.toReversed().map(({ value }) => valueName(value))
+          const suffix = repeat === null ? [] : [...(of.times?.isImplied ? [] : [repeat.word]), repeat.number]
+          const name = [part, ...values, ...suffix].join('-')
+          const ms = repeat?.word === 'round' ? repeats.rounds?.ms : of.time?.durationMs
+          const durationMs = of.time === undefined ? null : (ms ?? null)
+          const common = { of, part, steps, repeat, durationMs }
+          if (of.setup !== undefined) yield { ...common, name: name + of.setup, role: 'setup' }
+          yield { ...common, name, role: pass.answers && of.judged?.length !== 0 ? 'answer' : 'measured' }
+        }
+      }
+    }
+  }
+}
+
+/** Every combination of the values of the settings, one whole curve after another. */
+function pointsOf({ settings }: Repeats): Iteration['steps'][] {
+  return settings.reduce<Iteration['steps'][]>(
+    (points, { values, ...setting }) =>
+      values.flatMap((value) => points.map((point) => [...point, { ...setting, value }])),
+    [[]],
+  )
+}
+
+/** Only the last part runs in rounds: earlier ones prepare it. The runs that follow begin in the steady state. */
+function passesOf(parts: readonly Part[], { rounds, runs }: Repeats): Pass[] {
+  const once = (own: readonly Part[]): Pass => ({ parts: own, repeat: null, answers: true })
+  if (rounds === null && runs === null) return [once(parts)]
+  const own = rounds === null ? parts : parts.slice(-1)
+  return [
+    once(parts.slice(0, -own.length)),
+    ...numbered('round', rounds?.count ?? 0).map((repeat) => ({ parts: own, repeat, answers: runs === null })),
+    ...numbered('run', runs ?? 0).map((repeat) => ({ parts: own, repeat, answers: true })),
+  ]
+}
+
+function numbered(word: NonNullable<Iteration['repeat']>['word'], length: number): Iteration['repeat'][] {
+  return Array.from({ length }, (_, before) => ({ word, number: before + 1 }))
+}
+
+function valueName(value: string): string {
+  return nameFrom(value).slice(0, valueCharsMax)
+}

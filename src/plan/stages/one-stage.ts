@@ -1,0 +1,63 @@
+/** Plans for a log or a fio job alone. */
+
+import path from 'node:path'
+import { stringify } from 'yaml'
+import { IoError, JobLineError, jobGroups } from '../../io/mod.ts'
+import { nameFrom, variablesOf } from '../kinds/mod.ts'
+import { PlanError } from '../language/errors.ts'
+
+/** `log`: a full path. `settings`: keys of the stage; null: its default. `cleans`: delete the blocks of a trace afterwards. */
+export function planOfLog(
+  log: string,
+  settings: Readonly<Record<string, string | number | null>>,
+  cleans = false,
+): string {
+  const given = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null))
+  return planOfStage(
+    { name: 'replay', order: 2, type: 'replay', log, ...given },
+    ...(cleans ? [{ order: 3, type: 'cleanup' }] : []),
+  )
+}
+
+/** Validates the stages, then runs them. */
+function planOfStage(...own: readonly Readonly<Record<string, unknown>>[]): string {
+  const stages = [{ name: 'validation', order: 1, type: 'validation' }, ...own]
+  return stringify({ distributed: { stages } }, { lineWidth: 0 })
+}
+
+/**
+ * The plan that runs a job file alone. Variables of the job that are set here come along, as fio would take them. Throws PlanError
+ * for those that are not set.
+ */
+export function planOfJob(
+  job: string,
+  file: string,
+  environment: Readonly<Record<string, string | undefined>>,
+): string {
+  const names = variablesOf(job)
+  const unset = names.filter((name) => environment[name] === undefined)
+  if (unset.length > 0) {
+    const settings = unset.map((name) => `${name}=...`).join(' ')
+    const what = unset.map((name) => `\${${name}}`).join(', ')
+    throw new PlanError('PLAN_INVALID', `${file} uses ${what}, which is not set: put ${settings} before the command`)
+  }
+  try {
+    jobGroups(job.replace(/^\uFEFF/, ''))
+  } catch (error) {
+    if (!(error instanceof IoError)) throw error
+    // A line of the plan around the job would mean nothing to its author.
+    const line = error instanceof JobLineError ? error.line : 1
+    throw new PlanError('PLAN_INVALID', `${file}: ${error.message}`, {
+      problems: [{ line, column: 1, message: error.message }],
+    })
+  }
+  const env = Object.fromEntries(names.map((name) => [name, environment[name]]))
+  const name = nameFrom(path.basename(file).replace(/\.(fio|ini|job|txt)$/, '')).slice(0, 60)
+  return planOfStage({
+    name: /^[A-Za-z0-9]/.test(name) ? name : 'fio',
+    order: 2,
+    type: 'fio',
+    job: job.replace(/^\uFEFF/, ''),
+    ...(names.length === 0 ? {} : { env }),
+  })
+}

@@ -1,0 +1,45 @@
+/** Leaves out stages of a plan, as `--prepare-only` and its like ask for. */
+
+import { type StageType, stageTypes } from '../kinds/mod.ts'
+
+/** Flags that leave stages out of a plan. */
+export interface Skipped {
+  readonly prepareOnly: boolean
+  readonly skipPrepare: boolean
+  readonly noCleanup: boolean
+  readonly cleanupRun?: string | null
+}
+
+const ALL_BUT_CLEANUP = stageTypes.filter((type) => type !== 'cleanup')
+const AFTER_PREPARE = stageTypes.filter((type) => type !== 'validation' && type !== 'prepare')
+
+export function onlyPrepares(skipped: readonly StageType[]): boolean {
+  return AFTER_PREPARE.every((type) => skipped.includes(type))
+}
+
+export function skippedTypes({ prepareOnly, skipPrepare, noCleanup, cleanupRun }: Skipped): readonly StageType[] {
+  if (cleanupRun != null) return ALL_BUT_CLEANUP
+  if (prepareOnly) return AFTER_PREPARE
+  return [...(skipPrepare ? (['prepare'] as const) : []), ...(noCleanup ? (['cleanup'] as const) : [])]
+}
+
+/**
+ * What a run leaves out, by its plan and its flags, and the stage that it gets if it has none left: a plan that is only run for its
+ * cleanup needs one. A cleanup ignores the plan's `skip`, because the plan of a run with --no-cleanup says that it skips its cleanup.
+ */
+export function skipOf(
+  written: readonly StageType[],
+  flags: readonly StageType[],
+  cleanupRun: string | null,
+): { readonly skip: readonly StageType[]; readonly implied: StageType | null } {
+  const skip = cleanupRun !== null || onlyCleans(flags) ? ALL_BUT_CLEANUP : [...new Set([...written, ...flags])]
+  return { skip, implied: onlyCleans(skip) ? 'cleanup' : null }
+}
+
+/** Plans of earlier releases can only name these types. */
+const olderTypes: readonly StageType[] = ['validation', 'prepare', 'execute', 'hybrid', 'custom', 'fio', 'replay']
+
+/** Whether everything but cleanup stages is left out. */
+function onlyCleans(skipped: readonly StageType[]): boolean {
+  return !skipped.includes('cleanup') && olderTypes.every((type) => skipped.includes(type))
+}

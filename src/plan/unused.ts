@@ -1,0 +1,85 @@
+/** Warns about parts of a valid plan that have no effect. */
+
+import { supports } from '../io/mod.ts'
+import { stageKeys, type WrittenPlan } from './keys/schema.ts'
+import type { PlanContext } from './kinds/mod.ts'
+import type { PlanSource } from './language/source.ts'
+import { isBelow } from './language/storage.ts'
+import { listedStages, type Stage } from './stages/read-stages.ts'
+
+export function noteUnused(
+  source: PlanSource,
+  written: WrittenPlan,
+  plan: PlanContext,
+  stages: readonly Stage[],
+): void {
+  noteObjects(source, plan, stages)
+  if (listedStages(written) !== null) {
+    noteSections(source, plan, stages)
+    for (const key of Object.keys(stageKeys)) {
+      if (key !== 'barrier' && source.has([key])) source.noEffect([key], 'has no effect: put it into a stage')
+    }
+  } else if (stages.length === 1) {
+    source.notice([], 'this plan does nothing: add a workload, or objects to prepare')
+  }
+  noteEndpoints(source, written, written.target === undefined ? null : plan.target)
+  noteWarmup(source, stages)
+  noteAccelerators(source, plan, stages)
+}
+
+function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly Stage[]): void {
+  const first = agents.findIndex(({ accelerators }) => accelerators !== undefined)
+  if (first < 0 || stages.some(({ keys }) => source.has([...keys, 'pace']))) return
+  source.noEffect(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
+}
+
+/** Warns about objects in the prepare section that no stage creates. */
+function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: readonly Stage[]): void {
+  const prepared = stages.flatMap(({ prepares }) => prepares ?? [])
+  if (prepare === null || prepared.length === 0 || prepared.includes(prepare)) return
+  if (prepare.objects.length > 0 || prepare.tree !== null)
+    source.notice(['prepare'], 'has no effect: each prepare stage has its own objects')
+}
+
+/** A plan with stages does only what they say. Warns if other sections ask for more. */
+function noteSections(source: PlanSource, { prepare, workload }: PlanContext, stages: readonly Stage[]): void {
+  const cleans = stages.some((stage) => stage.cleans)
+  const noCleanup = 'has no effect: the plan has stages, but no cleanup stage'
+  if (prepare?.written.cleanup_only === true) {
+    source.noEffect(['prepare', 'cleanup_only'], 'has no effect: the plan has stages, and all of them run')
+  } else if (!cleans && prepare?.written.cleanup === true) source.noEffect(['prepare', 'cleanup'], noCleanup)
+  for (const { prepares, path } of stages) {
+    const asks = prepares !== prepare && (prepares?.written.cleanup || prepares?.written.cleanup_only)
+    if (!cleans && asks) source.noEffect([...path, 'cleanup'], noCleanup)
+  }
+  const isRun = stages.some(({ ops }) => ops?.some((op) => workload.includes(op)))
+  // A cleanup stage deletes what an earlier plan has put there.
+  if (workload.length > 0 && !isRun && !cleans) source.noEffect(['workload'], 'has no effect: no stage runs it')
+}
+
+/** sai3-bench counts the warm-up as part of the duration. Its plans have no `stages` at their top. */
+function noteWarmup(source: PlanSource, stages: readonly Stage[]): void {
+  const warm = stages.find(({ parts }) => parts.some(({ time }) => (time?.warmupMs ?? 0) > 0))
+  if (warm === undefined || source.has(['stages'])) return
+  const path = warm.path.length > 0 && source.has([...warm.keys, 'warmup_period']) ? warm.path : ['warmup_period']
+  source.notice(path, ': the warm-up comes before the duration and is not measured; in sai3-bench it is a part of both')
+}
+
+/** Warns about endpoints or strategies that are not used. */
+function noteEndpoints(source: PlanSource, { multi_endpoint, distributed }: WrittenPlan, target: string | null): void {
+  if (target !== null && multi_endpoint?.endpoints.every((endpoint) => !isBelow(target, endpoint)) === true) {
+    source.notice(
+      ['multi_endpoint'],
+      'has no effect on paths below the target, which is not below any of the endpoints',
+    )
+  }
+  const agents = distributed.agents.map((agent, at) => ({
+    endpoints: agent.multi_endpoint,
+    path: ['distributed', 'agents', at, 'multi_endpoint', 'strategy'],
+  }))
+  for (const { endpoints, path } of [{ endpoints: multi_endpoint, path: ['multi_endpoint', 'strategy'] }, ...agents]) {
+    if (endpoints?.strategy !== 'least_connections') continue
+    if (endpoints.endpoints.every((uri) => supports(uri, 'hosts'))) continue
+    source.notice(path, ': least_connections only works for S3; other endpoints are used round-robin')
+  }
+}

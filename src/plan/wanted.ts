@@ -1,0 +1,50 @@
+/** Which agents take part: those that the plan names, or the number on the command line, or the number in the plan. */
+
+import type { Wanted } from '../barrier/mod.ts'
+import type { Plan } from './types.ts'
+
+const LOCAL_PEERS_DEFAULT = 3
+
+/** `agents`: from the command line; null if it doesn't say. */
+export function wantedAgents({ wanted }: Plan, agents: number | null): Wanted {
+  return agents === null || wanted.kind === 'names' ? wanted : { kind: 'count', count: agents }
+}
+
+/** The highest value of `agents` in the steps of a plan; 0 without such steps. */
+export function mostAgents(stages: Plan['stages']): number {
+  return Math.max(0, ...stages.map(({ agents }) => agents ?? 0))
+}
+
+/** Explains why `agents` has no effect, or is too low; null otherwise. */
+export function agentsNotice({ wanted, stages }: Plan, agents: number | null): string | null {
+  if (agents !== null && wanted.kind !== 'names' && agents < mostAgents(stages)) {
+    return `the steps go up to ${mostAgents(stages)} agents; those with more than ${agents} will be left out`
+  }
+  if (agents === null || wanted.kind !== 'names' || wanted.names.length === agents) return null
+  const names = wanted.names.join(', ')
+  return `the plan names its agents (${names}), so --agents ${agents} has no effect; remove the ids in distributed.agents to choose by number`
+}
+
+/** Whether any barrier of the plan waits for lost agents to come back. */
+export function hasRejoin({ stages }: Pick<Plan, 'stages'>): boolean {
+  return stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined)
+}
+
+/** Explains why `rejoin` can't work with this few agents; null otherwise. */
+export function rejoinNotice(plan: Plan, agents: number | null): string | null {
+  const wanted = wantedAgents(plan, agents)
+  const count = wanted.kind === 'all' ? null : wanted.kind === 'count' ? wanted.count : wanted.names.length
+  if (count === null || count >= 3 || !hasRejoin(plan)) return null
+  return `rejoin needs 3 or more agents, and this run has ${count}: if one is lost, no majority is left to let it back in`
+}
+
+/** Names for local peers: first those in the plan, so that it can start, then as many as wanted. */
+export function localPeerNames({ wanted }: Plan, agents: number | null): string[] {
+  const names = wanted.kind === 'names' ? [...wanted.names] : []
+  const planned = wanted.kind === 'count' ? wanted.count : wanted.kind === 'names' ? names.length : LOCAL_PEERS_DEFAULT
+  for (let number = names.length + 1; names.length < (agents ?? planned); number += 1) {
+    const name = `agent-${number}`
+    if (!names.includes(name)) names.push(name)
+  }
+  return names
+}

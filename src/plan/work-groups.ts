@@ -1,0 +1,63 @@
+/** Says which agents have the same work in an iteration. Only those are compared with each other. Pure. */
+
+import { effectsOf, isLaneWork, laneGroups, treeFiles } from '../io/mod.ts'
+import type { IterationOutline } from '../model/mod.ts'
+import { kinds, namedAgents, rolesIn, type Shares } from './kinds/mod.ts'
+import type { PlanStage } from './types.ts'
+
+/** For `otherWork` of the outline: all groups but the largest. `alike`: the members, grouped by their own settings. */
+export function otherWorkIn(
+  stage: PlanStage,
+  members: readonly string[],
+  alike: readonly (readonly string[])[],
+): string[][] {
+  const workByAgent = new Map<string, string>()
+
+  for (const names of alike) {
+    const work = stage.workFor(names[0] ?? '', members)
+    if (!isLaneWork(work)) return []
+
+    // It has what only the kind knows, such as the number of accelerators.
+    const description = kinds[stage.type].describe(work, [{ work, agents: 1, names: [''], hasAnyRole: true }])
+
+    for (const agent of names) {
+      const lanes = laneGroups(work, { agent })
+      workByAgent.set(agent, JSON.stringify([description, lanes]))
+    }
+  }
+
+  const groups = [...Map.groupBy(members, (name) => workByAgent.get(name)).values()]
+  return groups.sort((a, b) => b.length - a.length).slice(1)
+}
+
+/** For `onlyOps` of the outline. Empty unless entries name their agents. */
+export function onlyOpsIn(shares: Shares): NonNullable<IterationOutline['onlyOps']> {
+  const withRoles = shares.flatMap(({ work, ...share }) =>
+    'ops' in work && namedAgents(work).length > 0 ? { ...share, work } : [],
+  )
+
+  return rolesIn(withRoles).map(({ names, mixes }) => {
+    const performed = mixes.flatMap(({ ops }) => ops).map(({ op }) => op)
+    return { agents: [...names], ops: [...new Set(performed)] }
+  })
+}
+
+/** For `dueObjects` of the outline. Empty unless the iteration prepares objects. */
+export function dueObjectsIn(shares: Shares): NonNullable<IterationOutline['dueObjects']> {
+  const members = shares.flatMap(({ names }) => names)
+  const due = new Map<string, { agents: string[]; objects: number }>()
+
+  for (const { work, names } of shares) {
+    const { objects = [], trees = [], sharing } = effectsOf(work).prepares ?? {}
+    const sets = [...objects, ...trees.map((tree) => ({ ...tree, count: treeFiles(tree) }))]
+
+    for (const { count, sharers = members } of sets) {
+      const groups = sharing === 'isolated' ? names.map((name) => [name]) : [[...sharers]]
+      // Agents with different work may share a set. It counts for the first of them.
+      for (const agents of groups.filter(([first = '']) => names.includes(first))) {
+        due.set(agents.join(), { agents, objects: count + (due.get(agents.join())?.objects ?? 0) })
+      }
+    }
+  }
+  return [...due.values()]
+}

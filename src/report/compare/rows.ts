@@ -1,0 +1,199 @@
+/** Chooses the figures that a comparison shows, and gives each a cell for every column. Pure. */
+
+import { countsInTotals } from '../../io/mod.ts'
+import { LISTING_METRICS, metricOf } from '../../model/mod.ts'
+import { CHANCE, differenceOf, type Sample, sampleInHistory, sampleOf } from './difference.ts'
+import { type Group, stateOf } from './groups.ts'
+import { historyOf } from './history.ts'
+import { intervalOf } from './statistics.ts'
+import { type Figure, type MatchedStep, measurementIn, ownOp } from './table/matching.ts'
+import type { MeasuredRun } from './table/runs.ts'
+import { isMix } from './table/steps.ts'
+import type { Difference, TableCell, TableRow } from './types.ts'
+
+interface ChosenFigure extends Figure {
+  readonly role: TableRow['role']
+}
+
+export interface GridRow extends ChosenFigure {
+  /** One for each column. */
+  readonly samples: readonly (Sample | null)[]
+  readonly cells: TableRow['cells']
+}
+
+export interface Grid {
+  /** The baseline first. */
+  readonly columns: readonly Group[]
+  readonly rows: readonly GridRow[]
+  /** How many differences the first sentence can choose from. */
+  readonly tests: number
+}
+
+/** Released in `--json`. */
+const NAMES: Readonly<Record<string, string>> = { ops: 'IOPS', throughput: 'Throughput', errors: 'Errors' }
+/** The rates of a mix as a whole. */
+export const TOTALS = ['ops', 'throughput']
+/** Mean sizes that differ by a smaller factor are one size. */
+const SAME_SIZE = 1.002
+const OTHER_SIZE = 1.1
+
+export function nameOfMetric(metric: string): string {
+  return NAMES[metric] ?? metricOf(metric)?.title ?? metric
+}
+
+export function isMeasured({ role }: Pick<TableRow, 'role'>): boolean {
+  return role !== 'setup'
+}
+
+/** Whether it says something that no other row says. */
+export function isTelling({ role }: Pick<TableRow, 'role'>): boolean {
+  return role === 'headline' || role === 'further'
+}
+
+/** `history`: all runs if each is a column, else none. From five runs on, they show the noise of each other. */
+export function gridOf(
+  steps: readonly MatchedStep[],
+  columns: readonly Group[],
+  history: readonly MeasuredRun[],
+): Grid {
+  const figures = steps.flatMap(figuresOf)
+  const pairs = (columns.length * (columns.length - 1)) / 2
+  const tests = Math.max(1, pairs * figures.filter(isTelling).length)
+  const hasFailed = columns.map((column) => stateOf(column) === 'failed')
+
+  const rows = figures.map((figure) => {
+    const scatter = historyOf(figure, history)?.scatter
+    const samples = columns.map(({ runs }) => {
+      const sample = sampleOf(figure, runs)
+      return scatter && sample && sample.value > 0 ? sampleInHistory(sample.value, scatter, 1, sample.step) : sample
+    })
+    const [base = null] = samples
+
+    const cells = samples.map((sample, at) => {
+      if (sample === null) return null
+      if (at === 0 || base === null || !isMeasured(figure)) return cellOf(sample, null)
+
+      // Storage that loses data or refuses requests is often fast.
+      const { change, interval, source, answer, isSure } = differenceOf(figure, base, sample, tests)
+      if (hasFailed[at] && answer !== 'worse')
+        return cellOf(sample, { change, interval, source, answer: 'unknown', isSure: false })
+      return cellOf(sample, { change, interval, source, answer, isSure })
+    })
+    return { ...figure, samples, cells }
+  })
+
+  // Later runs often find their objects prepared.
+  const shown = rows.filter((row) => isMeasured(row) || row.cells.filter((cell) => cell !== null).length > 1)
+  return { columns, rows: shown, tests }
+}
+
+function cellOf({ value, estimate }: Sample, difference: Difference | null): TableCell {
+  return { value, interval: estimate && intervalOf(estimate, CHANCE), source: estimate?.source ?? null, difference }
+}
+
+export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow {
+  const unit = metricOf(metric)?.unit ?? 'count'
+  return {
+    stage: step.name,
+    title: step.title,
+    load: step.load,
+    op: op ?? 'all',
+    metric,
+    name: nameOfMetric(metric),
+    unit,
+    role,
+    cells,
+  }
+}
+
+/** Whether `--fail-above` judges it. `runs`: those that are compared. */
+export function isJudged(figure: Figure, runs: readonly MeasuredRun[]): boolean {
+  const { step, metric } = figure
+  const { main, load } = step.newest
+  const isByLatency = main.includes('p99') && (isMix(step.newest) || load.io_rate !== undefined)
+
+  return metric === 'mean' ? isByLatency || main.includes(metric) : main.includes(metric) && !isImposed(figure, runs)
+}
+
+/**
+ * Whether the load sets this rate, so that it says nothing about the storage. A fixed rate does, if all runs reached it. So do the
+ * weights of a mix: if only its stats get slower, its gets become as much rarer.
+ */
+export function isImposed({ step, op, metric }: Figure, runs: readonly MeasuredRun[]): boolean {
+  const { isRate, ofOp } = metricOf(metric) ?? {}
+  const having = runs.filter((run) => step.inRuns.has(run))
+  if (!isRate || ofOp === undefined || !step.newest.main.includes('p99')) return false
+  if (having.every((run) => step.inRuns.get(run)?.hasReachedRate)) return true
+
+  // A section of a fio job has no total.
+  return (
+    op !== null && isMix(step.newest) && having.every((run) => measurementIn(run, { step, op: null, metric: 'ops' }))
+  )
+}
+
+/** The headline first. */
+function figuresOf(step: MatchedStep): ChosenFigure[] {
+  const inRuns = [...step.inRuns.values()]
+  const main = inRuns.flatMap((one) => one.main)
+  if (main.length === 0) return step.ops.map((op) => ({ step, op, metric: 'ops', role: 'setup' }))
+
+  const headline = commonHeadline(step)
+  const expected = inRuns.flatMap((one) => one.expected ?? [])
+  const runs = [...step.inRuns.keys()]
+  const mean = isJudged({ step, op: null, metric: 'mean' }, runs) ? ['mean'] : []
+  const metrics = [...new Set([headline, ...mean, ...main, ...expected, ...LISTING_METRICS, 'errors'])].filter(
+    (metric) => metricOf(metric) !== undefined,
+  )
+  const ofStage = metrics.filter(
+    (metric) => metricOf(metric)?.ofOp === undefined || (TOTALS.includes(metric) && inRuns.some(isMix)),
+  )
+
+  const ops = step.ops.toSorted((a, b) => Number(countsInTotals(b)) - Number(countsInTotals(a)))
+  const all: Figure[] = [
+    ...ofStage.map((metric) => ({ step, op: null, metric })),
+    ...ops.flatMap((op) => metrics.map((metric) => ({ step, op, metric }))),
+  ].filter((figure) => !isImposed(figure, runs))
+
+  // A row of zeros only stays if it is all that the stage has to say, as with no broken promises.
+  const aboveZero = all.filter((figure) => valuesOf(figure).some((value) => value > 0))
+  const shown = aboveZero.length > 0 ? aboveZero : all.filter((figure) => valuesOf(figure).length > 0).slice(0, 1)
+  const first = shown.find(({ metric }) => metric === headline) ?? shown[0]
+
+  return shown
+    .toSorted((a, b) => Number(b === first) - Number(a === first))
+    .map((figure) => {
+      if (figure === first && step.newest.entry === null) return { ...figure, role: 'headline' }
+      return { ...figure, role: isTwin(figure, shown) ? 'twin' : 'further' }
+    })
+}
+
+function valuesOf(figure: Figure): number[] {
+  return [...figure.step.inRuns.keys()].flatMap((run) => measurementIn(run, figure)?.value ?? [])
+}
+
+/** Depth 1 asks for the latency and depth 32 for the rate, but they need one measure. Different sizes compete in throughput. */
+function commonHeadline(step: MatchedStep): string {
+  const [first = 'ops', ...others] = new Set([...step.inRuns.values()].flatMap(({ headline }) => headline ?? []))
+  if (metricOf(first)?.ofOp === undefined) return first
+  if (isImposed({ step, op: null, metric: 'ops' }, [...step.inRuns.keys()]))
+    return TOTALS.includes(first) ? 'mean' : first
+  if (step.ops.some((op) => sizeFactorOf(step, op) > OTHER_SIZE)) return 'throughput'
+
+  // More agents are meant to raise the rate, also at depth 1. A mix and a missed rate are judged by their rate too.
+  const hasSameAgents = new Set([...step.inRuns.keys()].map(({ agents }) => agents.length)).size === 1
+  const asksForRate = first === 'mean' && (isMix(step.newest) || step.newest.load.io_rate !== undefined)
+  if (others.length === 0 && hasSameAgents && !asksForRate) return first
+
+  return [first, ...others].includes('throughput') ? 'throughput' : 'ops'
+}
+
+/** The largest size of an operation in any run, divided by the smallest. */
+function sizeFactorOf({ inRuns }: MatchedStep, op: string): number {
+  const sizes = [...inRuns.values()].flatMap((own) => own.operations.get(ownOp(own, op))?.sizeBytes ?? [])
+  return sizes.length === 0 ? 1 : Math.max(...sizes) / Math.min(...sizes)
+}
+
+function isTwin(figure: Figure, all: readonly Figure[]): boolean {
+  const rates = all.filter(({ op, metric }) => op === figure.op && TOTALS.includes(metric))
+  return figure === rates[1] && figure.op !== null && sizeFactorOf(figure.step, figure.op) < SAME_SIZE
+}

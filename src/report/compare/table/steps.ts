@@ -1,0 +1,226 @@
+/** The measurements of one run: a value for each stage, step, operation and metric. Pure. */
+
+import { countsInTotals } from '../../../io/mod.ts'
+import {
+  type AnswerPoint,
+  countsWaiting,
+  describeCause,
+  FINDINGS,
+  type Figures,
+  headlineOf,
+  isCurve,
+  metricOf,
+  type Reading,
+  type RunSummary,
+  readingsOf,
+  rowOf,
+  type StageSummary,
+} from '../../../model/mod.ts'
+import { isBelowRate } from '../../../results/figures/step-load.ts'
+import { joinReadings, type PerfRow } from '../../../results/mod.ts'
+import { medianOf, sum } from '../../../shared/numbers.ts'
+import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
+import { type Loaded, type LoadedPoint, loadedPoints } from '../../study/points.ts'
+import { leadsUp, type Marks, marksOf } from '../../study/sweeps.ts'
+import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
+import { type Counting, countingOf } from './counting.ts'
+import { slicesOf } from './slices.ts'
+
+export interface Measurement extends Reading {
+  /** Its value in each iteration. */
+  readonly repeats: readonly number[]
+  /** Only of a single iteration: see `slicesOf`. */
+  readonly slices: readonly (readonly number[])[]
+}
+
+export interface OperationFacts {
+  /** The median of the iterations. */
+  readonly errors: number
+  /** The mean size; null if it moves no data. */
+  readonly sizeBytes: number | null
+}
+
+/** A stage, one of its steps, or a named entry of its workload. */
+export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps' | 'isWhole' | 'isChosen'> {
+  /** False for the steps that only led to a peak or to the answer of a search. */
+  readonly isCompared: boolean
+  /** Tells it from an equal load of its phase in its run: " (2)", " (rounds)". Mostly empty. */
+  readonly suffix: string
+  /** It is a step of a peak or a search. */
+  readonly isFound: boolean
+  /** `paceline load` has made its plan. */
+  readonly isOfLine: boolean
+  /** It has a fixed rate, and no iteration fell behind that. */
+  readonly hasReachedRate: boolean
+  /** What each iteration says whose rate didn't hold. */
+  readonly rateChanges: readonly string[]
+  readonly marks: Marks
+  /** The named entry, or the section of a fio job. */
+  readonly entry: string | null
+  /** Metrics that `--fail-above` judges; none if it only sets up. */
+  readonly main: readonly string[]
+  /** The metric that says best how fast it was. */
+  readonly headline: string | null
+  /** The metric of its first expectation. */
+  readonly expected: string | null
+  /** Lanes of one agent; null if that is unknown, or differs between them. */
+  readonly concurrency: number | null
+  readonly operations: ReadonlyMap<string, OperationFacts>
+  readonly measurements: readonly Measurement[]
+  readonly counting: Counting
+  /** Of its first iteration. Null if it only sets up, or has no log. */
+  readonly overTime: RateOverTime | null
+}
+
+type Role = Pick<MeasuredStep, 'main' | 'headline' | 'expected'>
+
+const UNJUDGED = { main: [], headline: null, expected: null } as const
+
+/** In the order of the plan. Names can repeat: the second stage of a name gets the suffix " (2)". */
+export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): MeasuredStep[] {
+  const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)
+  const counts = new Map<string, number>()
+
+  return loadedPoints(summary).flatMap((point) => {
+    const rounds = leadsUp(point) ? ' (rounds)' : ''
+    // A search may try one rate several times.
+    const name = JSON.stringify([point.part, isFound(point) ? point.isChosen || point.sequences : point.steps, rounds])
+    const nth = (counts.get(name) ?? 0) + 1
+    counts.set(name, nth)
+
+    const suffix = rounds + (nth > 1 ? ` (${nth})` : '')
+    return stepsOfPoint(summary, point, suffix, samples.get(point.counted[0] ?? 0) ?? [])
+  })
+}
+
+function isFound({ stage }: LoadedPoint): boolean {
+  return stage?.limit?.isSearch === true || stage?.isPeak === true
+}
+
+function roleOf(point: LoadedPoint): Role {
+  const { answer, stage, steps } = point
+  if (answer === null || leadsUp(point)) return UNJUDGED
+
+  const headline = headlineOf(point, answer.main, [])?.name ?? null
+
+  // The steps of a search differ from run to run, and its latency is always near the limit. On a flat curve, chance chooses the depth
+  // of a peak, and with it the latency. So only the rate that they found counts.
+  if (isFound(point)) {
+    const rate = stage?.limit?.isSearch ? 'ops' : (headline ?? 'ops')
+    return { main: [rate], headline: rate, expected: null }
+  }
+
+  const expect = isCurve(steps) ? [] : (stage?.expect ?? [])
+  const expected = expect.length === 0 ? null : (headlineOf(point, answer.main, expect)?.name ?? null)
+  return { main: answer.main, headline, expected }
+}
+
+function stepsOfPoint(
+  { format, outline }: RunSummary,
+  point: LoadedPoint,
+  suffix: string,
+  samples: readonly Samples[],
+): MeasuredStep[] {
+  const { part, steps, isWhole, isChosen, counted, results, stage, phase, load, isLoadKnown, jobsFrom } = point
+  const expectedSeconds = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
+  const causes = results.flatMap((result) => result.causes)
+  const role = roleOf(point)
+
+  const whole: MeasuredStep = {
+    ...role,
+    suffix,
+    isFound: isFound(point),
+    isCompared: isChosen || !isFound(point),
+    part,
+    steps,
+    isWhole,
+    isChosen,
+    phase,
+    load,
+    isLoadKnown,
+    jobsFrom,
+    isOfLine: outline.name === 'load',
+    hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
+    rateChanges: causes
+      .filter(({ code }) => rowOf(code)?.shown === 'with_figures')
+      .map((cause) => describeCause(cause)),
+    marks: marksOf(point),
+    entry: null,
+    concurrency: concurrencyOf(results),
+    operations: operationsOf(results),
+    measurements: measurementsOf(point.metrics, results, usableLogs(results, samples)),
+    counting: countingOf(results, format, expectedSeconds),
+    overTime: role.headline === null ? null : rateOverTime(results[0], samples),
+  }
+
+  const entries = [...entriesIn(results)].map(
+    ([entry, alone]): MeasuredStep => ({
+      ...whole,
+      ...UNJUDGED,
+      entry,
+      main: role.main.filter((metric) => metricOf(metric)?.ofOp !== undefined),
+      concurrency: null,
+      overTime: null,
+      operations: operationsOf(alone),
+      measurements: measurementsOf(joinReadings(alone, countsWaiting(format)), alone, []),
+      counting: countingOf(alone, format, expectedSeconds),
+    }),
+  )
+  return [whole, ...entries]
+}
+
+/** Logs only stand for a single iteration. */
+function usableLogs([only, ...others]: readonly StageSummary[], samples: readonly Samples[]): Samples[] {
+  if (only === undefined || others.length > 0 || FINDINGS.some((kind) => kind.endsAtOnce?.(only))) return []
+  return samples.filter(({ agent }) => only.counted.includes(agent))
+}
+
+function measurementsOf(
+  readings: readonly Reading[],
+  results: readonly StageSummary[],
+  logs: readonly Samples[],
+): Measurement[] {
+  return readings.map((reading) => {
+    const { name, op } = reading
+    const repeats = results.flatMap(
+      ({ metrics }) => metrics.find((one) => one.name === name && one.op === op)?.value ?? [],
+    )
+    return { ...reading, repeats, slices: slicesOf(logs, op, name) }
+  })
+}
+
+function concurrencyOf(results: readonly StageSummary[]): number | null {
+  const [lanes = null, ...others] = new Set(results.flatMap(({ agents }) => agents.flatMap((one) => one.lanes || [])))
+  return others.length === 0 ? lanes : null
+}
+
+function operationsOf(results: readonly StageSummary[]): Map<string, OperationFacts> {
+  const operations = new Map<string, OperationFacts>()
+
+  for (const [op, own] of Map.groupBy(
+    results.flatMap(({ ops }) => ops),
+    (one) => one.op,
+  )) {
+    const bytes = sum(own, (one) => one.bytes)
+    const count = sum(own, (one) => one.count)
+    const sizeBytes = bytes > 0 && count > 0 ? Math.round(bytes / count) : null
+    operations.set(op, { errors: medianOf(own.map(({ errors }) => errors)), sizeBytes })
+  }
+  return operations
+}
+
+/** Named workload entries and the sections of a fio job, each as if it had run alone. One that is the whole stage is left out. */
+function entriesIn(results: readonly StageSummary[]): Map<string, StageSummary[]> {
+  const count = (ops: readonly Figures[]): number => sum(ops, (one) => one.count + one.errors)
+  const jobs = results.flatMap((stage) =>
+    stage.jobs
+      .filter(({ ops }) => stage.jobs.length > 1 || count(ops) < count(stage.ops))
+      .map(({ name, ops }) => ({ ...stage, name, ops, metrics: readingsOf({ ...stage, ops }, null) })),
+  )
+  return Map.groupBy(jobs, ({ name }) => name)
+}
+
+/** Whether it has several operations that add up to its total. */
+export function isMix({ operations }: MeasuredStep): boolean {
+  return [...operations.keys()].filter(countsInTotals).length > 1
+}

@@ -1,0 +1,159 @@
+/** Turns the results of a plan, finished or running, into what a report shows. Pure. */
+
+import { someOf } from '../barrier/mod.ts'
+import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS } from '../model/mod.ts'
+import { medianRate } from '../results/checks/hosts/rates.ts'
+import { type ResultFolder, type RunSummary, type StageSummary, withLoads } from '../results/mod.ts'
+import { formatDate, listed, plural } from '../shared/format.ts'
+import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
+import { focusOf } from './focus.ts'
+import { overviewInMarkdown } from './markdown.ts'
+import { barrierWaitMs, overviewOf } from './overview.ts'
+import { whatWasTested } from './record/tested.ts'
+import { shownSweeps } from './study/chart-figures.ts'
+import { loadsInWords, sweepsOfRun } from './study/sweeps.ts'
+import { agentsOf } from './timeline/agent-rows.ts'
+import { eventsOf } from './timeline/event-log.ts'
+import { withFewerAgents } from './timeline/fewer-agents.ts'
+import { leadersOf } from './timeline/leaders.ts'
+import { type Moments, momentsOf } from './timeline/moments.ts'
+import { seriesOf } from './timeline/series.ts'
+import { samplesOf } from './timeline/stage-samples.ts'
+import type { ReportAgent, ReportData, ReportStage, StageSeries } from './types.ts'
+
+export interface ReportOptions {
+  /** Version of this program. */
+  readonly madeBy: string
+  /** Names of the files beside the page. */
+  readonly files?: readonly string[]
+  /** The report is for the live page, so a run without an end is still running. */
+  readonly isLive?: boolean
+}
+
+export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
+  const { summary, decisions, perf, latencies, plan } = folder
+  const moments = momentsOf(folder)
+  const lacking = new Set(
+    summary.stages.flatMap(({ sequence, missing }) => missing.map((name) => `${sequence} ${name}`)),
+  )
+  const curves = curvesOf(latencies, ({ sequence, agent }) => !lacking.has(`${sequence} ${agent}`))
+  const measured = new Set(summary.answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
+  const stages = summary.stages.map((stage) => stageOf(stage, moments, measured.has(stage.sequence)))
+  const agents = agentsOf(folder, moments)
+  const leaders = leadersOf(decisions, moments)
+  const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
+  const overview = overviewOf(summary, isLive)
+  const loaded = withLoads(summary, plan)
+  const seconds = lastMoment(stages, agents)
+  const tested = testedOf(summary)
+  const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
+  const named = summary.outline.name === '' ? [] : [`${summary.run} plan ${summary.plan}`]
+  const about = [...named, ...tested, formatDate(moments.origin), `Paceline ${versions}`].join(' · ')
+  const thinned = withFewerAgents(stages)
+  const notes = notesOf(moments, series, latencies.length)
+  if (thinned !== null)
+    notes.push(
+      'In a run this large, the results by agent only have the slowest and those that failed. summary.json has all.',
+    )
+
+  return {
+    format: 1,
+    ...(summary.label !== undefined && { label: summary.label }),
+    ...(summary.line !== undefined && { line: summary.line }),
+    madeBy,
+    files,
+    run: summary.run,
+    plan: summary.plan,
+    hash: summary.hash,
+    status: summary.status,
+    reason: summary.reason,
+    unilateral: summary.unilateral,
+    overview,
+    markdown: `${overviewInMarkdown(overview, about)}\nPlan SHA-256: ${summary.hash}\n`,
+    origin: moments.origin,
+    seconds,
+    agents,
+    storage: summary.storage,
+    stages: thinned ?? stages,
+    planned: summary.outline.stages.flatMap(({ iterations }) => iterations.map(({ name }) => name)),
+    tested,
+    record: whatWasTested(summary, moments.origin, seconds),
+    focus: focusOf(summary).filter((one) => series.some(({ sequence }) => sequence === one.sequence)),
+    sweeps: shownSweeps(sweepsOfRun(loaded)),
+    loads: Object.fromEntries([...loadsInWords(loaded)].filter(([sequence]) => measured.has(sequence))),
+    hasSlowHosts: summary.answers.some(({ points }) =>
+      points.some(({ isChosen, slow }) => isChosen && slow !== undefined),
+    ),
+    open: null,
+    leaders,
+    events: eventsOf(summary, { stages, agents, leaders }),
+    series,
+    curves,
+    latencies: LATENCY_METRICS.map(latencyColumnOf),
+    yaml: plan,
+    ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
+    notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
+  }
+}
+
+function latencyColumnOf(metric: string): ReportData['latencies'][number] {
+  const title = metricOf(metric)?.title ?? metric
+  return {
+    title: PERCENTILE_METRICS.includes(metric) ? title : title.charAt(0).toUpperCase() + title.slice(1),
+    key: `${metric}Us` as ReportData['latencies'][number]['key'],
+  }
+}
+
+/** "file:///mnt/bench/ on ext4", "3 agents on 1 host". */
+function testedOf({ outline, storage, agents, machines }: RunSummary): string[] {
+  const targets = listed(outline.targets ?? storage.map(({ uri }) => uri))
+  const systems = [...new Set(storage.map(({ fileSystem }) => fileSystem))].filter((name) => name !== '')
+  const hosts = new Set(machines.map(({ host }) => host)).size
+  const where = hosts === 0 ? '' : ` on ${plural(hosts, 'host')}`
+  const who = hosts === agents.length ? plural(hosts, 'host') : `${plural(agents.length, 'agent')}${where}`
+  return targets === '' ? [who] : [systems.length === 0 ? targets : `${targets} on ${listed(systems)}`, who]
+}
+
+function stageOf(stage: StageSummary, moments: Moments, isMeasured: boolean): ReportStage {
+  const { sequence } = stage
+  const agents = stage.agents.map(({ startedAt: _, endedAt: __, offsetMs: ___, ...agent }) => {
+    const { from, to } = moments.workOf(sequence, agent.name) ?? { from: 0, to: 0 }
+    return { ...agent, from, to }
+  })
+  return {
+    ...stage,
+    isMeasured,
+    barrierWaitMs: barrierWaitMs(stage),
+    medianRate: medianRate(stage),
+    from: moments.startOf(sequence),
+    to: moments.endOf(sequence),
+    agents,
+  }
+}
+
+function lastMoment(stages: readonly ReportStage[], agents: readonly ReportAgent[]): number {
+  const ends = [...stages, ...agents.flatMap(({ spans }) => spans)].map(({ to }) => to)
+  return ends.reduce((last, to) => Math.max(last, to), 0)
+}
+
+function notesOf(clock: Moments, series: readonly StageSeries[], histograms: number): string[] {
+  const step = series[0]?.step
+  const notes = [
+    `All times use ${clock.reference}'s clock; the other hosts' clock offsets are corrected.`,
+    "Rates are based on the slowest agent's run time, with its absences. Time spent waiting at barriers isn't counted.",
+    'Percentiles cover all operations of all agents (merged histograms, not averages).',
+  ]
+  if (clock.unknown.length > 0) {
+    notes.push(`Clock offset unknown for ${someOf(clock.unknown)}: their times are uncorrected.`)
+  }
+  if (step !== undefined) {
+    const interval = step === 1 ? 'second' : `${Number(step.toFixed(1))} s`
+    notes.push(`Charts show one point per ${interval}: average rate, worst percentile.`)
+  }
+  if (clock.observed.some(({ work }) => work !== undefined)) {
+    notes.push('Charts also show the work of lost processes, as far as it was heard. No total or limit contains it.')
+  }
+  if (histograms > AGENT_CURVES_MAX)
+    notes.push('With this many agents, latency percentiles are shown for all together.')
+  return notes
+}

@@ -1,0 +1,273 @@
+/** One line for each measured stage: its load, its headline and its p99. Pure. */
+
+import { countsInTotals, listsNames } from '../io/mod.ts'
+import {
+  type Cause,
+  describeValue,
+  FINDINGS,
+  headlineOf,
+  isMeasurement,
+  isReleased,
+  metricOf,
+  type Reading,
+  readingIn,
+  rowOf,
+  type StageSummary,
+  sentenceOf,
+  speedOf,
+  VERDICTS,
+} from '../model/mod.ts'
+import { isWatchedInFull } from '../model/pause-sentence.ts'
+import {
+  formatBytes,
+  formatMeasured,
+  formatShare,
+  formatValue,
+  listed,
+  plural,
+  withoutZeros,
+} from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import { topicsOf } from './causes/topics.ts'
+import type { Part } from './charts.ts'
+import type { Figure, Headline, Line } from './shown.ts'
+import { mergedSentence } from './warnings.ts'
+
+/** People say IOPS for these operations, which use blocks of a file. */
+const ON_BLOCKS = ['read', 'write', 'trim']
+/** Below one line, this many iterations get a sentence about their figures. The others are only named. */
+const FIGURE_NOTES_MAX = 3
+
+/** A part without operations, such as an audit, has no line if the sentence of its stage covers it. It may have the headline. */
+export function partsWithLines(parts: readonly Part[]): Part[] {
+  const isCovered = (part: Part, at: number): boolean =>
+    part.statement !== '' &&
+    parts[at - 1]?.statement === part.statement &&
+    part.chosen.results.every(({ ops }) => ops.length === 0)
+  return parts.flatMap((part, at) => {
+    if (isCovered(part, at)) return []
+    const next = parts[at + 1]
+    return next?.isExpected && !part.isExpected && isCovered(next, at + 1) ? { ...part, headline: next.headline } : part
+  })
+}
+
+/** Sizes don't compete as depths do, so each one gets a line. A second setting keeps the value that it has in the answer. */
+export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
+  const { name, points, chosen, main, expect, headline } = part
+  const isSize = ({ setting }: Part['chosen']['steps'][number]): boolean =>
+    setting === 'size' || setting === 'block_size'
+  if (headline === undefined || !chosen.steps.some(isSize)) return [headlineLine(part, notes)]
+
+  const sizes = points.filter(
+    ({ steps, results, repeat }) =>
+      results.length > 0 &&
+      repeat === chosen.repeat &&
+      steps.every((step, at) => isSize(step) || step.value === chosen.steps[at]?.value),
+  )
+  const otherSizes = sizes.filter((point) => point !== chosen)
+  return sizes.map((point) => {
+    const own = [name, ...point.steps.filter(isSize).map(({ value }) => value)].join('-')
+    if (point === chosen) return { ...headlineLine(part, notes, otherSizes), name: own, answers: name }
+
+    // Without points, it repeats none of the totals of the stage.
+    return headlineLine(
+      { ...part, name: own, points: [], chosen: point, headline: headlineOf(point, main, expect) },
+      [],
+    )
+  })
+}
+
+/** `notes`: what else the line must say, such as the step that it comes from. `apart`: the points that have lines of their own. */
+export function headlineLine(part: Part, notes: readonly Line[], apart: Part['points'] = []): Headline {
+  const { name, headline, chosen, verdict } = part
+  const { metrics, results } = chosen
+  const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
+  const hasSpeed = results.every(isMeasurement)
+  const p99 = hasSpeed ? readingIn(metrics, 'p99') : undefined
+  const speed = isRate || !hasSpeed ? undefined : speedOf(chosen)
+  const named = (reading: Reading): Figure => figureIn(reading, results)
+  const isStated =
+    part.statement !== '' && headline?.op === null && FINDINGS.some((kind) => kind.states?.(headline.name, results))
+  const { fewest, all } = agentsIn(results)
+  return {
+    name,
+    load: hasSpeed ? loadOf(results) : '',
+    figure: headline === undefined ? null : named(headline),
+    ...(isStated && { isStated }),
+    ...(fewest < all && { lacksAgents: true }),
+    rate: speed === undefined ? '' : named(speed).text,
+    p99: p99 === undefined ? '' : formatMeasured(p99.value, p99.unit),
+    tone: VERDICTS[verdict].tone,
+    notes: [
+      ...notes,
+      ...figureNotesOf(part, apart),
+      ...answersOf(part),
+      ...(hasSpeed ? namesIn(chosen) : []),
+      ...(hasSpeed ? failuresIn(results) : []),
+      ...whoseWork(results),
+    ],
+  }
+}
+
+/** "12,700 IOPS", "263 MiB/s", "mean 6.49 ms", "get p99 12.7 ms". */
+function figureIn({ name, op, value, unit }: Reading, results: readonly StageSummary[]): Figure {
+  const ops = new Set(results.flatMap((one) => one.ops.map((figures) => figures.op)).filter(countsInTotals))
+  const of = op === null || (ops.size === 1 && ops.has(op)) ? '' : `${op} `
+  if (name === 'ops') {
+    const rate = formatValue(value, unit)
+    const word = [...ops].every((one) => ON_BLOCKS.includes(one)) && ops.size > 0 ? 'IOPS' : 'ops/s'
+    return { value: rate, label: of + word, text: `${of}${rate} ${word}` }
+  }
+  const shown = valueText({ name, value, unit }, results)
+  const title = metricOf(name)?.title ?? name
+  const label = of + (name === 'mean' ? 'mean latency' : title)
+  return { value: shown, label, text: `${of}${name === 'throughput' ? '' : `${title} `}${shown}` }
+}
+
+/** That no agent has reported a pause only means "0 s" if none can have missed one. */
+export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageSummary[]): string {
+  const isUnknown =
+    reading.name === 'pause' && reading.value === 0 && results.some((one) => one.watchesPauses && !isWatchedInFull(one))
+  return isUnknown ? 'unknown' : describeValue(reading)
+}
+
+/**
+ * "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. "4 KiB x 8 x 4 jobs" has the
+ * depth of each job.
+ */
+function loadOf(results: readonly StageSummary[]): string {
+  const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
+  const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
+  const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
+  const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
+  const agents = results.flatMap((one) => one.agents).filter(({ lanes = 0 }) => lanes > 0)
+  if (agents.length === 0) return size
+
+  const depths = agents.map(({ lanes = 0, jobs = 1 }) => lanes / jobs)
+  const jobs = agents.flatMap((agent) => agent.jobs ?? [])
+  const inJobs = jobs.length === 0 ? '' : ` x ${rangeOf(jobs)} ${Math.max(...jobs) === 1 ? 'job' : 'jobs'}`
+  return `${size} x ${rangeOf(depths)}${inJobs}`.trim()
+}
+
+/** "8", or "5-6" for the depths of 3 jobs with 16 lanes. */
+function rangeOf(values: readonly number[]): string {
+  const least = Math.floor(Math.min(...values))
+  const most = Math.ceil(Math.max(...values))
+  return least === most ? String(most) : `${least}-${most}`
+}
+
+export function isNoteOfStage({ code }: Cause): boolean {
+  const row = rowOf(code)
+  return row?.severity === 'note' && (row.shown === 'as_answer' || row.shown === 'with_figures')
+}
+
+/** A total, such as the verified reads, counts all steps. Other notes, such as how long the storage took to recover, are about the chosen step. */
+function answersOf({ chosen, points }: Part): Line[] {
+  const ofAllSteps = [...new Set(points.flatMap(({ all }) => all))]
+
+  return [
+    ...answersIn(chosen.all, (cause) => isNoteOfStage(cause) && !isTotal(cause) && !isAboutFigures(cause)),
+    ...answersIn(ofAllSteps, isTotal),
+  ]
+}
+
+function isAboutFigures({ code }: Cause): boolean {
+  return rowOf(code)?.shown === 'with_figures'
+}
+
+/**
+ * A line stands for all steps and runs of its part, so it has the notes of each, such as a rate that didn't hold. The chosen step
+ * comes first. Early rounds that no figure counts are expected to differ.
+ */
+function figureNotesOf({ chosen, points }: Part, apart: Part['points']): Line[] {
+  const ofPoints = [chosen, ...points.filter((point) => !apart.includes(point))].flatMap(({ results }) => results)
+  const iterations = [...new Set(ofPoints)]
+  const notes = iterations.flatMap(({ name, causes }) =>
+    causes.filter(isAboutFigures).map((cause) => ({ name, text: sentenceOf(cause).text })),
+  )
+
+  const told = notes
+    .slice(0, FIGURE_NOTES_MAX)
+    .map(({ name, text }) => (iterations.length > 1 ? `${name}: ${text}` : text))
+  const others = notes.slice(FIGURE_NOTES_MAX).map(({ name }) => name)
+  const rest = others.length === 0 ? [] : [`likewise ${listed(others)}`]
+  return [...told, ...rest].map((text) => ({ text }))
+}
+
+function isTotal(cause: Cause): boolean {
+  const merge = rowOf(cause.code)?.merge
+  return isNoteOfStage(cause) && typeof merge === 'object' && 'total' in merge
+}
+
+function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boolean): Line[] {
+  const notes = all.flatMap(({ sequence, causes }) => causes.filter(isWanted).map((cause) => ({ ...cause, sequence })))
+
+  return [...topicsOf(notes, all).values()].map(({ told }) => {
+    const { text } = mergedSentence(told, all[0]?.members ?? [])
+    const names = all.filter(({ sequence }) => told.some((one) => one.sequence === sequence)).map(({ name }) => name)
+    return { text: names.length === all.length ? text : `${listed(names)}: ${text}` }
+  })
+}
+
+/** Rates leave failed operations out, and so do latencies unless they timed out. So the line must not look like a success. */
+function failuresIn(results: readonly StageSummary[]): Line[] {
+  const ops = results.flatMap((one) => one.ops)
+  const errors = sum(ops, (one) => one.errors)
+  if (errors === 0) return []
+  const share = formatShare(errors / (errors + sum(ops, (one) => one.count)))
+  const which = ops.some(({ unanswered }) => unanswered) ? 'the rate leaves' : 'these figures leave'
+  return [{ text: `${which} out ${plural(errors, 'failed operation')} (${share})`, tone: 'warning' }]
+}
+
+function agentsIn(results: readonly StageSummary[]): { fewest: number; all: number } {
+  const fewest = Math.min(...results.map(countWorkers))
+  const all = Math.max(...results.map(({ members, absent }) => members.length + absent.length))
+  return { fewest, all }
+}
+
+/** An agent that has failed before its load, as in its listing, has a report but no work. */
+function countWorkers({ counted, partial, agents, ops }: StageSummary): number {
+  const failedEarly = agents.filter(
+    (one) => one.status === 'failed' && one.ops.length === 0 && counted.includes(one.name),
+  )
+  return counted.length + partial.length - (ops.length > 0 ? failedEarly.length : 0)
+}
+
+function whoseWork(results: readonly StageSummary[]): Line[] {
+  const { fewest, all } = agentsIn(results)
+  const inPart = results
+    .filter(isReleased)
+    .flatMap(({ agents, partial }) => agents.filter(({ name }) => partial.includes(name)))
+  // Results up to format 5 only have the last process of each agent.
+  const {
+    away = [],
+    resumed = [],
+    stopped = [],
+  } = Object.groupBy(inPart, ({ processes, partial }) => {
+    if (processes !== undefined) return 'away'
+    return partial ? 'stopped' : 'resumed'
+  })
+  const names = [...new Set(away.map(({ name }) => name))]
+
+  const texts = [
+    ...(fewest < all ? [`the work of ${fewest} of ${plural(all, 'agent')}`] : []),
+    ...(stopped.length > 0 || !results.every(isReleased) ? ['stopped early'] : []),
+    ...(names.length > 0 ? [`${listed(names)} worked for a part of the time`] : []),
+    ...(resumed.length > 0 ? ['agents that came back count only since their return'] : []),
+  ]
+  return texts.map((text) => ({ text, tone: 'warning' }))
+}
+
+/** A rate of listings says little without their length. */
+function namesIn({ metrics, results }: Part['chosen']): Line[] {
+  const listings = results.flatMap(({ ops }) => ops).filter(({ op, count }) => listsNames(op) && count > 0)
+
+  return [...new Set(listings.map(({ op }) => op))].map((op) => {
+    const rate = readingIn(metrics, 'names', op)
+    const length = readingIn(metrics, 'names_per_listing', op)
+    if (rate === undefined || length === undefined) return { text: `${op}: names/s unknown` }
+
+    const perListing = formatMeasured(length.value, length.unit)
+    return { text: `${op}: ${formatMeasured(rate.value, rate.unit)} names/s, ${perListing} per listing` }
+  })
+}

@@ -1,0 +1,98 @@
+/** The figures of each target of a line with several, and which of them are clearly slower. Pure. */
+
+import { countsInTotals } from '../../io/mod.ts'
+import { metricOf, type StageSummary } from '../../model/mod.ts'
+import { formatMeasured } from '../../shared/format.ts'
+import { compareNames } from '../../shared/names.ts'
+import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
+import type { Line } from '../shown.ts'
+
+/** A target is clearly slower below this share of the others' rate. Drives of one model differ by about a tenth. */
+const RATE_SHARE_MIN = 0.75
+/** At a fixed rate, a slower target only shows in its latency. */
+const LATENCY_FACTOR_MAX = 2
+/** With fewer operations on a usual target, one slow operation would decide. */
+const OPS_MIN = 30
+/** Up to this factor, the rates of the targets add up to their total. */
+const SUM_FACTOR_MAX = 1.1
+/** If a mix has both kinds of an operation, each is an entry of its own: "/dev/sdb randread". */
+const OP_IN_NAME = / ((rand)?(read|write)|(multi_)?delete)$/
+
+type Figures = StageSummary['ops'][number]
+
+export interface TargetFigures {
+  readonly name: string
+  /** The mean of the runs. */
+  readonly count: number
+  /** The median of the runs. Undefined if one of them lacks it. */
+  figure(metric: string): number | undefined
+}
+
+/** `results`: the runs of one row. */
+export function targetsIn(results: readonly StageSummary[]): TargetFigures[] {
+  const ofRuns = results.map(({ jobs }) => Map.groupBy(jobs, ({ name }) => name.replace(OP_IN_NAME, '')))
+  const names = [...new Set(ofRuns.flatMap((byTarget) => [...byTarget.keys()]))].sort(compareNames)
+
+  return names.map((name) => {
+    const runs = ofRuns.map((byTarget) =>
+      (byTarget.get(name) ?? []).flatMap(({ ops }) => ops).filter(({ op }) => countsInTotals(op)),
+    )
+    return {
+      name,
+      count: sum(runs.flat(), ({ count }) => count) / runs.length,
+      figure(metric) {
+        const values = runs.map((ops) => joinedValue(metric, ops))
+        return values.every((value) => value !== null) ? medianOf(values) : undefined
+      },
+    }
+  })
+}
+
+/** Results have the percentiles of an entry for each operation, so those of a mix are unknown. */
+function joinedValue(name: string, ops: readonly Figures[]): number | null {
+  const metric = metricOf(name)
+  const values = ops.map((one) => metric?.ofOp?.(one) ?? null)
+  if (metric?.isRate) return values.some((value) => value !== null) ? sum(values, (value) => value ?? 0) : null
+  if (values.length === 1) return values[0] ?? null
+
+  const timed = ops.filter(({ count }) => count > 0)
+  const weights = timed.map(({ count }) => count)
+  return name === 'mean'
+    ? meanOfAll(
+        timed.map(({ meanUs }) => meanUs),
+        weights,
+      )
+    : null
+}
+
+/** Each target is compared with the median of the others. */
+export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: boolean): Line[] {
+  return targets.flatMap((target) => {
+    const others = targets.filter((one) => one !== target)
+    if (medianOf(others.map(({ count }) => count)) < OPS_MIN) return []
+
+    const usual = (metric: string): number => medianOf(others.flatMap(({ figure }) => figure(metric) ?? []))
+    const whose = others.length === 1 ? others[0]?.name : 'the others'
+    const note = (own: string, theirs: string): Line => ({
+      text: `${target.name} is clearly slower: ${own}, against ${theirs} for ${whose}`,
+      tone: 'warning',
+    })
+
+    const rate = target.figure('ops') ?? 0
+    if (rate < RATE_SHARE_MIN * usual('ops')) {
+      return note(`${formatMeasured(rate, 'ops/s')} ops/s`, formatMeasured(usual('ops'), 'ops/s'))
+    }
+
+    const mean = target.figure('mean') ?? 0
+    const takesLonger = isFixedRate && mean > LATENCY_FACTOR_MAX * usual('mean')
+    return takesLonger ? note(`a mean of ${formatMeasured(mean, 'us')}`, formatMeasured(usual('mean'), 'us')) : []
+  })
+}
+
+/** With --once, a fast target ends early, and its rate only counts its own time. `total`: ops/s. */
+export function noteOnEnds(targets: readonly TargetFigures[], total: number): Line[] {
+  const addsUp = sum(targets, ({ figure }) => figure('ops') ?? 0) <= SUM_FACTOR_MAX * total
+  return addsUp
+    ? []
+    : [{ text: 'the targets ended at different times; the total is all work in the time of the slowest' }]
+}

@@ -1,0 +1,199 @@
+/** Makes the tables and sentences of a run once, from its summary. The terminal, the page and Markdown show them. Pure. */
+
+import { someOf } from '../barrier/mod.ts'
+import { distinctTls, REACHED_MIN } from '../io/mod.ts'
+import {
+  FINDINGS,
+  inCapitals,
+  onlyUnchecked,
+  type RunSummary,
+  rowOf,
+  type StageSummary,
+  VERDICTS,
+  verdictWords,
+} from '../model/mod.ts'
+import { describeStorage, namesItsDevice } from '../results/mod.ts'
+import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
+import { absencesTable } from './absences.ts'
+import { interruptedTable, resumedLines } from './attempts.ts'
+import { withAdviceOnce } from './causes/advice-once.ts'
+import { outcomeText } from './causes/outcome.ts'
+import type { Part } from './charts.ts'
+import { withDiagnosis } from './diagnosis.ts'
+import { headlinesOf, partsWithLines } from './headlines.ts'
+import { hostsTable } from './hosts-table.ts'
+import type { Line, Overview } from './shown.ts'
+import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
+import { reasonsOf } from './shown-checks.ts'
+import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
+import { inStages, warningsOf, warningText } from './warnings.ts'
+
+/** That share is measured to 2 %. */
+const REACHED_ALL = 0.98
+const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running' } as const
+
+/** `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows. */
+export function overviewOf(summary: RunSummary, isLive = false): Overview {
+  const isRunning = isLive && summary.status === 'running'
+  const parts = partsOf(summary)
+  const measured = parts.flatMap(({ points }) => points.flatMap(({ all }) => all))
+  const chosen = parts.flatMap((part) => part.chosen.results)
+  const once = parts.filter(ranOnce).flatMap((part) => part.chosen.all)
+  const isMeasured = new Set(measured)
+  const ran = summary.stages.filter(({ skipped }) => skipped === '')
+  // A curve with a limit overloads the storage on purpose.
+  const outside = new Set(
+    parts.flatMap(({ points }) => points.flatMap((one) => (one.outside === undefined ? [] : one.all))),
+  )
+  const troubled = ran.filter(
+    (one) =>
+      one.outcome !== 'complete' && !(one.outcome === 'degraded' && (outside.has(one) || wasOnlyOverloaded(one))),
+  )
+  // A set-up stage with failures gets a row too, which shows how many there were.
+  const rows = [...once, ...troubled.filter((stage) => !isMeasured.has(stage))]
+    .sort((a, b) => a.sequence - b.sequence)
+    .map((stage) => ({ labels: [`${stage.sequence} ${stage.name}`], stages: [stage], metrics: stage.metrics }))
+  const { mark, tone } = VERDICTS[summary.verdict]
+  const { checks, remarks } = reasonsOf(summary, isRunning)
+  // The answer of a curve with a limit is the check `within_limit`, whose line says it.
+  const isTold = ({ chosen: { all } }: Part): boolean => {
+    const answer = summary.answers.find(({ sequences }) => sequences.includes(all[0]?.sequence ?? 0))
+    const check = summary.checks.find(({ stage, name }) => stage === answer?.name && name === 'within_limit')
+    const isOwn =
+      new Set(answer?.points.map(({ part }) => part)).size === 1 && !FINDINGS.some((kind) => kind.answer?.(all))
+    return isOwn && check !== undefined && !(isRunning && check.result === 'unchecked')
+  }
+  const overview: Overview = {
+    title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
+    verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), ...wordsBeside(summary), mark, tone },
+    checks,
+    headlines: partsWithLines(parts).flatMap((part) => headlinesOf(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
+    agents: summary.agents.length,
+    hosts: hostsTable(parts, summary),
+    expectations: expectationsTable(summary.answers),
+    answers: parts.map(shownAnswer),
+    stages: resultsTable('Stages', ['stage'], rows),
+    tables: [
+      ...FINDINGS.flatMap((kind) => kind.table?.(ran) ?? []),
+      absencesTable(summary),
+      interruptedTable(summary),
+      actionsTable(ran),
+      endpointsTable(chosen),
+      firstByteTable(chosen),
+    ].filter(({ rows }) => rows.length > 0),
+    incomplete: troubled.map((stage) => incompleteLine(stage, summary.agents.length)),
+    setUp: setUpOf(
+      ran.filter((stage) => !isMeasured.has(stage) && stage.outcome === 'complete'),
+      summary,
+    ),
+    facts: [
+      ...resumedLines(summary),
+      ...storageLines(summary),
+      ...tlsLines(ran),
+      ...hugePageLines(measured),
+      ...reachedLines(parts),
+    ],
+    warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
+    remarks: remarks.map(warningText),
+  }
+  return withAdviceOnce(withDiagnosis(overview, summary))
+}
+
+/** The page leaves out words that repeat the verdict. Its checks name the problems. */
+function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'unchecked'> {
+  const words = verdictWords(summary).replace(' with problems', '')
+  const text = summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
+  const unchecked = onlyUnchecked(summary)
+  return unchecked === '' ? { text } : { text, unchecked }
+}
+
+function endWarnings({ status, unilateral, notReached, damaged, stages }: RunSummary): string[] {
+  const hasOnlyStopped = status === 'aborted' && !stages.some((one) => one.unilateral)
+  const lacking = notReached.length === 0 ? '' : `. There are no results of ${listed(notReached)}`
+  return [
+    ...(status === 'running' && damaged === undefined
+      ? [`The run didn't end: it was killed, or is still running${lacking}`]
+      : []),
+    ...(unilateral && !hasOnlyStopped
+      ? ['This agent lost the others and continued alone: from then on, results contain only its own work']
+      : []),
+  ]
+}
+
+function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Overview['setUp'] {
+  const descriptions = new Map(
+    outline.stages.flatMap(({ iterations }) => iterations.map((one) => [one.sequence, one.description])),
+  )
+  return stages.map(({ sequence, name, seconds }) => ({
+    name,
+    time: formatSeconds(seconds),
+    description: descriptions.get(sequence) ?? '',
+  }))
+}
+
+/** "3 read | degraded: d was lost | 3 of 4 agents | 20.0 s". `began`: how many agents began the run. */
+function incompleteLine(stage: StageSummary, began: number): Line {
+  const { sequence, name, outcome, counted, partial, seconds } = stage
+  const of = (count: number): string =>
+    count === began ? plural(count, 'agent') : `${count} of ${plural(began, 'agent')}`
+  const wereAway = stage.unseen !== undefined || stage.agents.some(({ lateByMs }) => lateByMs !== undefined)
+  const how = wereAway ? 'for a part of the time' : 'stopped early'
+  const which = counted.length === 0 ? how : `${partial.length} of them ${how}`
+  const stopped = `${of(counted.length + partial.length)}, ${which}`
+  const parts = [
+    `${sequence} ${name}`,
+    outcomeText(stage),
+    partial.length === 0 ? of(counted.length) : stopped,
+    formatSeconds(seconds),
+  ]
+  const waitMs = barrierWaitMs(stage)
+  if (waitMs > 0) parts.push(`barrier wait ${formatMilliseconds(waitMs)}`)
+  return { text: parts.join(' | '), tone: outcome === 'degraded' ? 'warning' : 'bad' }
+}
+
+/** Longest time from an agent's end of the stage to the start of the next one, ms. Older folders only have that of the leader. */
+export function barrierWaitMs({ agents, waitedMs }: Pick<StageSummary, 'agents' | 'waitedMs'>): number {
+  const waits = agents.flatMap((agent) => agent.waitedMs ?? [])
+  return waits.length === 0 ? waitedMs : Math.max(...waits)
+}
+
+/** "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
+function storageLines({ storage, agents }: RunSummary): string[] {
+  return storage.map((target) => {
+    const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
+    return `${who}${target.uri} is ${namesItsDevice(target) ? 'a raw device' : `on ${describeStorage(target)}`}`
+  })
+}
+
+/** "Connections used TLSv1.3 with TLS_AES_128_GCM_SHA256". */
+function tlsLines(stages: readonly StageSummary[]): string[] {
+  const uses = distinctTls(stages.flatMap(({ agents }) => agents.flatMap(({ tls = [] }) => tls)))
+  if (uses.length === 0) return []
+
+  return [`Connections used ${listed(uses.map(({ version, cipher }) => `${version} with ${cipher}`))}`]
+}
+
+function hugePageLines(stages: readonly StageSummary[]): string[] {
+  const hadAny = stages.some(({ agents }) => agents.some(({ hadHugePages }) => hadHugePages))
+  // The reports of all commands have this line, but not all of them take that key.
+  return hadAny ? ['Large blocks had huge pages. To compare with fio, use load or run with --set huge_pages=false'] : []
+}
+
+/** Storage may read more than it is asked for, so a high share doesn't prove that all data came from there. */
+function reachedLines(parts: readonly Part[]): string[] {
+  const shares = parts.map(({ name, points }) => {
+    const least = Math.min(...points.flatMap(({ all }) => all.map(({ fromDevice }) => fromDevice ?? 0)))
+    return { name, least }
+  })
+  const reached = shares.filter(({ least }) => least >= REACHED_MIN)
+  if (reached.length === 0) return []
+  const least = Math.min(...reached.map((one) => one.least))
+  const part = least > REACHED_ALL ? 'as much data as was read' : `at least ${formatPercent(least)} of the data read`
+  return [`The storage delivered ${part} ${inStages(reached.map(({ name }) => name))}`]
+}
+
+/** A peak or a set-up may get "busy" answers. */
+function wasOnlyOverloaded({ causes }: StageSummary): boolean {
+  const harmful = causes.filter(({ code }) => rowOf(code)?.effect !== undefined)
+  return harmful.length > 0 && harmful.every(({ excuse }) => excuse === 'overload')
+}

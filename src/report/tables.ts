@@ -1,0 +1,285 @@
+/** The tables of a run. Their columns come from the metrics that the rows have. Pure. */
+
+import { countsInTotals, listsNames } from '../io/mod.ts'
+import {
+  type Answer,
+  type Figures,
+  LISTING_METRICS,
+  METRICS,
+  metricOf,
+  type Reading,
+  readingIn,
+  type StageSummary,
+  type Unit,
+} from '../model/mod.ts'
+import { medianOf } from '../results/mod.ts'
+import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import type { Cell, Column, Row, Table } from './shown.ts'
+
+/** One iteration, or several with the same settings. */
+export interface Measurement {
+  /** One for each of the table's first columns. */
+  readonly labels: readonly string[]
+  readonly stages: readonly StageSummary[]
+  readonly metrics: readonly Reading[]
+  /** Written at the end of its first row: "<- knee". */
+  readonly note?: string
+  /** More cells for its first row, by the title of their column. */
+  readonly more?: Readonly<Record<string, string>>
+}
+
+/** The metrics of every table, and how early a narrow terminal leaves them out. */
+const USUAL: Readonly<Record<string, number | undefined>> = {
+  ops: undefined,
+  throughput: 2,
+  mean: 9,
+  p50: 4,
+  p99: 1,
+  max: 8,
+}
+/** `errors` has a column with counts, and the page's table of percentiles has the others. */
+const ELSEWHERE = ['errors', 'p90', 'p95', 'p999']
+const NONE: Cell = { text: '-' }
+const UNKNOWN: Cell = { text: 'unknown' }
+const EMPTY: Cell = { text: '' }
+
+/** One row: an operation, all operations together, or a named part of the workload. */
+interface Source {
+  readonly of: Measurement
+  readonly op: string
+  readonly isFirst: boolean
+  readonly counts: readonly Pick<Figures, 'count' | 'errors'>[]
+  /** It has listings that succeeded. */
+  readonly hasListings?: boolean
+  value(metric: string): number | null | undefined
+}
+
+interface Made extends Column {
+  cell(source: Source): Cell
+}
+
+export function isUsual(metric: string): boolean {
+  return Object.hasOwn(USUAL, metric) || ELSEWHERE.includes(metric)
+}
+
+/** Whether the tables of every run show this metric, so that it needs no line of its own. */
+export function isInTables(metric: string): boolean {
+  return isUsual(metric) || metric === 'first_byte' || LISTING_METRICS.includes(metric)
+}
+
+/** A pause of 0 s, or no lost object, isn't worth a column or a figure. */
+export function isNothing({ name, value }: Reading): boolean {
+  return value === 0 && metricOf(name)?.better === 'lower'
+}
+
+/** `own`: metrics of this kind of stage, which come first. Other stages in the same table wouldn't have them. */
+export function resultsTable(
+  title: string,
+  heads: readonly string[],
+  all: readonly Measurement[],
+  own: readonly string[] = [],
+): Table {
+  const sources = all.flatMap(sourcesOf)
+  const readings = all.flatMap(({ metrics }) => metrics).filter((one) => !isUsual(one.name) && !isNothing(one))
+  const units = new Map(readings.map(({ name, unit }) => [name, unit]))
+  const shown = new Set([...units.keys(), ...(sources.some(({ hasListings }) => hasListings) ? LISTING_METRICS : [])])
+  const ofOps = [...shown].filter((name) => metricOf(name)?.ofOp !== undefined && !own.includes(name))
+  const hasErrors = sources.some(({ counts }) => counts.some(({ errors }) => errors > 0))
+  const columns: Made[] = [
+    ...heads.map((head, at) => once({ title: head, isText: true }, ({ labels }) => labels[at])),
+    once({ title: 'time', spare: 7 }, ({ stages }) => formatSeconds(sum(stages.map(({ seconds }) => seconds)))),
+    { title: 'op', isText: true, cell: ({ op }) => ({ text: op }) },
+    ...own
+      .filter((name) => units.has(name))
+      .map((name, at) => metricColumn(name, at === 0 ? undefined : 3, units.get(name))),
+    { title: 'ops', spare: 6, cell: ({ counts }) => countCell(sum(counts.map(({ count }) => count))) },
+    { title: 'errors', spare: hasErrors ? undefined : 5, cell: errorsCell },
+    ...Object.entries(USUAL).map(([name, spare]) => metricColumn(name, spare)),
+    ...ofOps.map((name) => metricColumn(name, 3)),
+    ...detailColumns(all, own),
+    ...[...new Set(all.flatMap(({ more = {} }) => Object.keys(more)))].map((title) =>
+      once({ title }, ({ more }) => more?.[title]),
+    ),
+  ]
+  if (all.some(({ stages }) => stages.some(lacksAgents))) columns.push(once({ title: 'agents' }, agentsIn))
+  if (all.some(({ note }) => note)) columns.push(once({ title: '', isText: true }, ({ note }) => note))
+  return {
+    title,
+    columns: columns.map(({ cell: _, ...column }) => column),
+    rows: sources.map((source): Row => ({ cells: columns.map(({ cell }) => cell(source)), isPart: !source.isFirst })),
+  }
+}
+
+/** All operations together if there are several, then each, then the named parts of the workload. */
+function sourcesOf(of: Measurement): Source[] {
+  const { stages, metrics } = of
+  const byOp = Map.groupBy(
+    stages.flatMap(({ ops }) => ops),
+    ({ op }) => op,
+  )
+  const each = [...byOp].map(([op, counts]) => ({
+    op,
+    hasListings: listsNames(op) && counts.some(({ count }) => count > 0),
+    counts,
+    value: (name: string) => readingIn(metrics, name, op)?.value,
+  }))
+  const loads = each.filter(({ op }) => countsInTotals(op))
+  const together = {
+    op: 'all',
+    counts: loads.flatMap(({ counts }) => counts),
+    value: (name: string) => readingIn(metrics, name)?.value,
+  }
+  const [first, ...others] = loads.length > 1 ? [together, ...each] : each
+  if (first === undefined) return []
+  // Values of the stage as a whole stand in its first row.
+  const top = {
+    ...first,
+    value: (name: string) => first.value(name) ?? metrics.find((one) => one.name === name && one.op === null)?.value,
+  }
+  return [top, ...others, ...namedParts(stages)].map((source, at) => ({ ...source, of, isFirst: at === 0 }))
+}
+
+/** Sections of a fio job, and workload entries with a name. Of several iterations, `max` is the highest, and the rest the median. */
+function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'counts' | 'value'>[] {
+  const all = stages.flatMap(({ jobs, ops }) =>
+    // A part that did all the work would repeat the rows above.
+    jobs.length === 1 && sum(jobs[0]?.ops.map(({ count }) => count) ?? []) === sum(ops.map(({ count }) => count))
+      ? []
+      : jobs.flatMap(({ name, ops: own }) => own.map((figures) => ({ ...figures, op: `${name}: ${figures.op}` }))),
+  )
+  return [...Map.groupBy(all, ({ op }) => op)].map(([op, counts]) => ({
+    op,
+    counts,
+    value: (name) => {
+      const values = counts.flatMap((figures) => metricOf(name)?.ofOp?.(figures) ?? [])
+      if (values.length === 0) return null
+      return metricOf(name)?.takesWorst ? Math.max(...values) : medianOf(values)
+    },
+  }))
+}
+
+/** A column with one text for each measurement. */
+function once(column: Column, textOf: (of: Measurement) => string | undefined): Made {
+  return { ...column, cell: ({ of, isFirst }) => (isFirst ? { text: textOf(of) ?? '' } : EMPTY) }
+}
+
+function metricColumn(name: string, spare: number | undefined, stored: Unit = 'count'): Made {
+  const { title = name, unit = stored } = metricOf(name) ?? {}
+  const cell = ({ value, hasListings }: Source): Cell =>
+    hasListings && LISTING_METRICS.includes(name) && value(name) == null ? UNKNOWN : valueCell(value(name), unit)
+  return { title, unit, spare, cell }
+}
+
+function detailColumns(all: readonly Measurement[], own: readonly string[]): Made[] {
+  const cellsOf = ({ stages: [only, ...others] }: Measurement): Record<string, string> =>
+    only === undefined || others.length > 0
+      ? {}
+      : Object.assign({}, ...own.map((name) => metricOf(name)?.cells?.(only)))
+  const titles = new Set(all.flatMap((one) => Object.keys(cellsOf(one))))
+  return [...titles].map((title) => once({ title, isText: true, spare: 3 }, (of) => cellsOf(of)[title]))
+}
+
+export function valueCell(value: number | null | undefined, unit: Unit): Cell {
+  return value === null || value === undefined ? NONE : { text: formatMeasured(value, unit), value }
+}
+
+function countCell(value: number): Cell {
+  return { text: formatCount(value), value }
+}
+
+function errorsCell({ counts }: Pick<Source, 'counts'>): Cell {
+  const value = sum(counts.map(({ errors }) => errors))
+  if (value === 0) return countCell(0)
+  const share = value / (value + sum(counts.map(({ count }) => count)))
+  return { text: `${formatCount(value)} (${formatShare(share)})`, value, tone: 'bad' }
+}
+
+function lacksAgents({ counted, members, absent }: StageSummary): boolean {
+  return counted.length < members.length + absent.length
+}
+
+function agentsIn({ stages }: Measurement): string {
+  const fewest = Math.min(...stages.map(({ counted, partial }) => counted.length + partial.length))
+  return `${fewest} of ${Math.max(...stages.map(({ members, absent }) => members.length + absent.length))}`
+}
+
+export function textColumns(...titles: readonly string[]): Column[] {
+  return titles.map((title) => ({ title, isText: true }))
+}
+
+export function expectationsTable(answers: readonly Pick<Answer, 'name' | 'expectations'>[]): Table {
+  const rows = answers.flatMap(({ name, expectations }) =>
+    expectations.map(({ text, value, isMet }): Row => {
+      const result: Cell = isMet ? { text: 'met', tone: 'good' } : { text: 'not met', tone: 'bad' }
+      return { cells: [{ text: name }, { text }, { text: value }, result] }
+    }),
+  )
+  return {
+    title: 'Expectations',
+    isExact: true,
+    columns: [
+      ...textColumns('stage', 'expected'),
+      { title: 'reached' },
+      { title: 'result', isText: true, isFixed: true },
+    ],
+    rows,
+  }
+}
+
+const TIMES = ['mean', 'p50', 'p90', 'p99', 'max'] as const
+const TIME_COLUMNS = TIMES.map(
+  (title): Column => ({ title, unit: 'us', spare: { mean: 4, p50: 1, p90: 5, p99: undefined, max: 3 }[title] }),
+)
+
+function timeCells(times: { readonly [Key in `${(typeof TIMES)[number]}Us`]?: number | undefined }): Cell[] {
+  return TIMES.map((name) => valueCell(times[`${name}Us`], 'us'))
+}
+
+export function endpointsTable(stages: readonly StageSummary[]): Table {
+  const rows = stages.flatMap(({ name, seconds, endpoints }) =>
+    endpoints.map(({ uri, ops, bytes, errors, ...times }): Row => {
+      const rates = [valueCell(ops / seconds || 0, 'ops/s'), valueCell(bytes / 2 ** 20 / seconds || null, 'MiB/s')]
+      const failed = errorsCell({ counts: [{ count: ops, errors }] })
+      return { cells: [{ text: name }, { text: uri }, countCell(ops), failed, ...rates, ...timeCells(times)] }
+    }),
+  )
+  const rates = [METRICS.ops, METRICS.throughput].map(({ title, unit }) => ({ title, unit }))
+  const columns = [
+    ...textColumns('stage', 'endpoint'),
+    { title: 'ops', spare: 2 },
+    { title: 'errors' },
+    ...rates,
+    ...TIME_COLUMNS,
+  ]
+  return { title: 'Results by endpoint', isExact: true, columns, rows }
+}
+
+export function firstByteTable(stages: readonly StageSummary[]): Table {
+  const rows = stages.flatMap(({ name, firstByte }) =>
+    firstByte.map(({ op, ...times }) => ({ cells: [{ text: name }, { text: op }, ...timeCells(times)] })),
+  )
+  return { title: 'Time to first byte', columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
+}
+
+export function actionsTable(stages: readonly StageSummary[]): Table {
+  const rows = stages.flatMap(({ name: stage, actions }) =>
+    actions.map(({ name, on, atMs, ms, reason, before, after }): Row => {
+      const command: Cell = reason === '' ? { text: name } : { text: `${name} (failed)`, tone: 'bad' }
+      const rates = [before, after].map((load) => valueCell(load?.opsPerSecond, 'ops/s'))
+      const latencies = [before, after].map((load) => valueCell(load?.p99Us, 'us'))
+      const times = [atMs, ms].map((time) => valueCell(time / 1000, 's'))
+      return { cells: [{ text: stage }, command, { text: on }, ...times, ...rates, ...latencies] }
+    }),
+  )
+  const columns: Column[] = [
+    { title: 'stage', isText: true, spare: 1 },
+    { title: 'command', isText: true },
+    { title: 'on', isText: true, spare: 3 },
+    { title: 'at', unit: 's' },
+    { title: 'took', unit: 's', spare: 2 },
+    ...['ops/s before', 'after'].map((title) => ({ title, unit: 'ops/s' })),
+    ...['p99 before', 'after'].map((title) => ({ title, unit: 'us' })),
+  ]
+  return { title: 'Commands during the load', columns, rows }
+}

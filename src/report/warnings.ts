@@ -1,0 +1,156 @@
+/** Makes one sentence of the causes that several agents and iterations share. Pure. */
+
+import { someOf } from '../barrier/mod.ts'
+import type { CauseValues } from '../io/mod.ts'
+import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../model/mod.ts'
+import { listed, plural } from '../shared/format.ts'
+import { besideCulprits } from './causes/culprits.ts'
+import { inShort, type Mention, mentionsOfIterations } from './causes/mentions.ts'
+import { followsEnd } from './causes/plan-end.ts'
+import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
+
+export interface Warning extends Sentence {
+  readonly code: string
+  /** Names of stages. A stage is named by its iterations only if the warning isn't about all of them. */
+  readonly stages: readonly string[]
+}
+
+type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'resumed'>
+
+/** Up to this many agents or iterations are named, else counted. */
+const NAMED_MAX = 3
+const RANKS = { error: 0, warning: 1, limit: 1, note: 2 }
+
+/** The released list `warnings`: errors first, otherwise in the order in which they happened. */
+export function warningsOf(run: RunSummary): Warning[] {
+  const rankOf = ({ code }: Warning): number => RANKS[rowOf(code)?.severity ?? 'warning']
+
+  return [...warningTopics(run).values()].map((topic) => warningOf(topic, run)).sort((a, b) => rankOf(a) - rankOf(b))
+}
+
+/** For views that show no checks: the causes of the iterations, whether a check counts them or not. */
+export function warningTopics(run: RunSummary): Map<string, Topic> {
+  const mentions = mentionsOfIterations(run)
+    // For example, saturated CPUs did no harm if a fixed rate was reached without waiting.
+    .filter((one) => (checkExplaining(one, run)?.result ?? 'broken') === 'broken')
+    // The verdict already says why the plan ended.
+    .filter((one) => run.reason === '' || !followsEnd(one) || one.values.reason === undefined)
+
+  return topicsOf(besideCulprits(inShort(mentions), run), run.stages)
+}
+
+/** The warning with its stages and its advice. */
+export function warningText({ text, advice, stages }: Warning): string {
+  return withAdvice({ text: stages.length === 0 ? text : `${text} ${inStages(stages)}`, advice })
+}
+
+/** "(stages read, mixed)". */
+export function inStages(names: readonly string[]): string {
+  return `(stage${names.length > 1 ? 's' : ''} ${listed(names)})`
+}
+
+export function warningOf({ told, explained }: Topic, run: Run): Warning {
+  const [{ code }] = told
+  const warning = { code, ...mergedSentence(told, run.agents), stages: stageNames(told, run) }
+
+  const lacking = explained.filter((one) => rowOf(one.code)?.tells === 'absence')
+  if (lacking.length === 0) return warning
+
+  // The stage in which an agent was lost usually has its work, and only the later ones lack it.
+  const isOnlyLater = told.some(({ sequence }) => !lacking.some((one) => one.sequence === sequence))
+  const them = agentsOf(told).length === 1 ? 'it' : 'them'
+  const text = isOnlyLater
+    ? `${warning.text} in ${listed(warning.stages)}. Later results don't include ${them}`
+    : `${warning.text}. Results don't include ${them}`
+  return { ...warning, text, stages: stageNames(lacking, run) }
+}
+
+/** One sentence for causes with one code, by the `merge` of their row. `all`: the agents of the run. */
+export function mergedSentence(told: Topic['told'], all: readonly string[]): Sentence {
+  const [first] = told
+  const { merge, severity } = rowOf(first.code) ?? {}
+  const rule = typeof merge === 'object' ? merge : undefined
+  if (rule !== undefined && 'total' in rule)
+    return sentenceOf({ ...first, values: rule.total(told.map(({ values }) => values)) })
+
+  const concerned = new Set(agentsOf(told))
+  const agents = all.filter((name) => concerned.has(name))
+  // If some agents are missing or failed, a reader needs to know where to look.
+  const isNamed = severity === 'error' && agents.length < all.length - 1
+  const who = isNamed ? someOf(agents) : describeAgents(agents, all)
+
+  const ranked =
+    rule === undefined ? told : told.toSorted((a, b) => Number(b.values[rule.worstBy]) - Number(a.values[rule.worstBy]))
+  const ranges = rangesOf(told)
+  // Nobody can read "9 to 10 of 19 to 20 ops/s", so one cause stands for all.
+  if (Object.keys(ranges).length > 1) return exampleOf(ranked[0] ?? first, told, all)
+
+  const { text, advice } = sentenceOf({ ...first, agents, values: { ...first.values, ...ranges } }, who)
+  const worst = rule !== undefined && agents.length > NAMED_MAX ? `; the worst first: ${someOf(agentsOf(ranked))}` : ''
+  return { text: text + worst, advice }
+}
+
+/** "a: Only 9 of 20 ops/s were reached; likewise b, c". */
+function exampleOf(example: Mention, told: readonly Mention[], all: readonly string[]): Sentence {
+  const { text, advice } = sentenceOf(example, describeAgents(example.agents, all))
+
+  const others = agentsOf(told).filter((name) => !example.agents.includes(name))
+  const rest = others.length === 0 ? plural(told.length - 1, 'more time') : someOf(others)
+  return { text: `${text}; likewise ${rest}`, advice }
+}
+
+/** The numbers of the sentence that differ, each as a range: "2.3 to 3.5". */
+function rangesOf(told: Topic['told']): CauseValues {
+  const ranges: Record<string, string> = {}
+  const text = rowOf(told[0].code)?.text
+
+  for (const [name, value] of Object.entries(told[0].values)) {
+    const isShown = typeof text === 'string' && (text.includes(`{${name}}`) || text.includes(`{${name}:`))
+    if (typeof value === 'string' || !isShown) continue
+
+    const sorted = told.map(({ values }) => Number(values[name] ?? value)).sort((a, b) => a - b)
+    if (sorted[0] !== sorted.at(-1)) ranges[name] = `${sorted[0]} to ${sorted.at(-1)}`
+  }
+  return ranges
+}
+
+function agentsOf(mentions: readonly Mention[]): string[] {
+  return [...new Set(mentions.flatMap(({ agents }) => agents))]
+}
+
+/** The stages that these causes are about, or their iterations if they are few. */
+export function stageNames(mentions: readonly Mention[], { stages, answers, resumed = [] }: Run): string[] {
+  const interrupted = resumed.flatMap((attempt) => attempt.interrupted.map(({ name }) => interruptedName(name)))
+  const wholeStages = mentions.flatMap(({ sequence, decides, iterations = [] }) => {
+    const earlier = iterations.filter((name) => interrupted.includes(name))
+    if (earlier.length > 0) return earlier
+
+    return sequence === undefined ? (decides?.stage ?? []) : []
+  })
+
+  const sequences = new Set(mentions.map(({ sequence }) => sequence))
+  const own = stages.filter(({ sequence }) => sequences.has(sequence))
+  const byAnswer = Map.groupBy(own, (stage) => answers.find((one) => one.sequences.includes(stage.sequence)))
+
+  const others = [...byAnswer].flatMap(([answer, iterations]) => {
+    const names = iterations.map(({ name }) => name)
+    if (answer === undefined) return names
+
+    const count = answer.points.flatMap((point) => point.sequences).length
+    // Steps outside the limit of a curve aren't part of its answer, and most checks leave them out.
+    const within = answer.points.flatMap((point) => (point.outside === undefined ? point.sequences : []))
+    const isAll = names.length >= count || (within.length > 0 && within.every((one) => sequences.has(one)))
+    if (isAll) return [answer.name]
+
+    return names.length <= NAMED_MAX ? names : [`${answer.name} (${names.length} of ${count} iterations)`]
+  })
+  return [...new Set([...wholeStages, ...others])]
+}
+
+/** "a, b", "All 16 agents", "15 of 16 agents (all but g)". */
+function describeAgents(who: readonly string[], all: readonly string[]): string {
+  if (who.length <= NAMED_MAX) return who.join(', ')
+  if (who.length === all.length) return `All ${all.length} agents`
+  const others = all.filter((name) => !who.includes(name))
+  return `${who.length} of ${all.length} agents${others.length === 1 ? ` (all but ${others.join()})` : ''}`
+}

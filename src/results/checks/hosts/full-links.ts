@@ -1,0 +1,59 @@
+/** Finds the links that the load of a turn has filled. Pure. */
+
+import { type NetworkUse, transferOf } from '../../../io/mod.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { groupsOf, type HostSample, type Turn } from './turns.ts'
+
+/**
+ * The shares of its speed at which a link is full: by its counters, which lack some framing, and by the data of the load, which lacks
+ * all headers. 1 Gb/s is full from 101 MiB/s of data on. A virtual link that carries more than its speed has no such limit.
+ */
+const FULL_BY_COUNTERS = { from: 0.9, to: 1.05 }
+const FULL_BY_DATA = { from: 0.85, to: 1 }
+/** The agents must have caused this share of the traffic, because the counters include other programs. */
+const OWN_SHARE_MIN = 0.5
+/** Some drivers update their counters only once a second or less often. */
+const COUNTED_SECONDS_MIN = 2
+
+const DIRECTIONS = [
+  { load: 'reads', transfer: 'get', counter: 'receivedBytes' },
+  { load: 'writes', transfer: 'put', counter: 'sentBytes' },
+] as const
+
+export interface FullLink {
+  readonly turn: Turn
+  /** The agents that share it. */
+  readonly samples: readonly HostSample[]
+  readonly network: NetworkUse
+  readonly load: 'reads' | 'writes'
+  readonly mibPerSecond: number
+  /** Its counters show it. The data alone only does if no cache can have answered, as in a diagnosis. */
+  readonly isEvident: boolean
+}
+
+export function fullLinksIn(turn: Turn): FullLink[] {
+  const whole = turn.samples.filter(({ name }) => turn.stage.counted.includes(name))
+
+  return groupsOf(whole, ({ agent }) => agent.network?.id).flatMap((samples) => {
+    // Agents that share an interface have all counted the same bytes. The one that worked longest has seen most of them.
+    const { network, seconds } = samples.reduce((a, b) => (b.agent.seconds > a.agent.seconds ? b : a)).agent
+    if (network === undefined || network.speedMbps === null) return []
+
+    const capacity = (network.speedMbps * 1e6 * seconds) / 8
+    const fills = (bytes: number, { from, to }: typeof FULL_BY_DATA): boolean =>
+      bytes >= from * capacity && bytes <= to * capacity
+    const ops = samples.flatMap(({ agent }) => agent.ops)
+
+    return DIRECTIONS.flatMap(({ load, transfer, counter }) => {
+      const carried = network[counter] ?? 0
+      const data = sum(ops, ({ op, bytes }) => (transferOf(op) === transfer ? bytes : 0))
+      const isEvident =
+        seconds >= COUNTED_SECONDS_MIN && fills(carried, FULL_BY_COUNTERS) && data >= OWN_SHARE_MIN * carried
+      if (!isEvident && !fills(data, FULL_BY_DATA)) return []
+
+      // Some reads may have come from a cache.
+      const bytes = isEvident ? Math.min(data, carried) : data
+      return { turn, samples, network, load, mibPerSecond: bytes / 2 ** 20 / seconds, isEvident }
+    })
+  })
+}

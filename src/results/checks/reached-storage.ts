@@ -1,0 +1,185 @@
+/** The check `reached_storage`: reads came from the storage, and synced writes went there. On NFS and SMB, so did operations on names. Pure. */
+
+import {
+  CACHEABLE_OPS,
+  fileProtocolOf,
+  fileSystemKind,
+  kindOf,
+  REACHED_MIN,
+  type Reach,
+  supports,
+  traitsOf,
+  transferOf,
+} from '../../io/mod.ts'
+import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { mostToDevice, RESULT_BYTES_PER_SECOND } from '../figures/device-shares.ts'
+import { type Agent, judgeAgents } from './by-agent.ts'
+import type { Checked } from './iteration.ts'
+
+/** Below this share, a few operations at the edge of the measured time can't explain what the devices lack. */
+const CLEARLY_LESS = 0.5
+/** With fewer reads, they can. */
+const READS_MIN = 100
+
+export function reachedStorage(iteration: Checked): Cause[] {
+  const { result } = iteration
+  return judgeAgents('reached_storage', iteration, (agent) =>
+    agent.reach === undefined ? withoutReach(iteration) : withReach(result, agent, agent.reach),
+  )
+}
+
+/** The warnings about the page cache, for iterations that are measured. The check names other causes. */
+export function memoryCauses(stage: StageSummary): Cause[] {
+  const { fromDevice, agents } = stage
+  const isCache = agents.some(
+    ({ reach, ops }) =>
+      ops.length > 0 && (reach === undefined || (reach.reads !== 'direct' && reach.hollowFile === null)),
+  )
+  const shares = [
+    ['READ_FROM_MEMORY', isCache ? fromDevice : null],
+    ['WRITTEN_TO_MEMORY', mostToDevice(stage)],
+  ] as const
+  return shares.flatMap(([code, share]) =>
+    share === null || share >= REACHED_MIN ? [] : [causeOf(code, { percent: Math.round(100 * share) })],
+  )
+}
+
+const bytesOf = ({ ops }: Pick<Agent, 'ops'>, group: 'get' | 'put'): number =>
+  sum(ops, ({ op, bytes }) => (transferOf(op) === group ? bytes : 0))
+
+const countOf = ({ ops }: Pick<Agent, 'ops'>, op: string): number => sum(ops, (one) => (one.op === op ? one.count : 0))
+
+export const isOnFileServer = ({ fileSystems }: Reach): boolean =>
+  fileSystems.some((one) => fileProtocolOf(one) !== null)
+
+function withReach(stage: StageSummary, agent: Agent, reach: Reach): Cause[] {
+  const { on, inMemory, missingMount } = reach
+  if (on === 'nothing') return []
+  if (on === 'objects') return [answered(stage)]
+  if (missingMount !== null && missingMount.sign !== 'empty') {
+    const { sign, folder, mountPoint } = missingMount
+    return [causeOf(sign === 'fstab' ? 'NOT_MOUNTED' : 'CREATED_ON_ROOT', { folder, mountPoint })]
+  }
+  if (inMemory !== null) return [causeOf('TARGET_IN_MEMORY', inMemory)]
+  const parts = [
+    bytesOf(agent, 'get') > 0 ? ofReads(stage, agent, reach) : null,
+    bytesOf(agent, 'put') > 0 && reach.syncs !== 'none' ? ofWrites(stage, reach) : null,
+    ...CACHEABLE_OPS.map((op) => (countOf(agent, op) > 0 ? ofNames(stage, op, reach) : null)),
+    missingMount && causeOf('EMPTY_ON_ROOT', { folder: missingMount.folder }),
+  ].filter((part) => part !== null)
+  const faults = parts.filter((one) => resultOf(one) === 'broken')
+  const worst =
+    faults.find((one) => weightOf(one) !== 'passed') ?? faults[0] ?? parts.find((one) => resultOf(one) === 'unchecked')
+  return worst === undefined ? parts : [worst]
+}
+
+/** Paceline keeps no objects, so each one comes from the server. */
+function answered({ ops }: StageSummary): Cause {
+  return causeOf('SERVER_ANSWERED', { count: sum(ops, (one) => one.count) })
+}
+
+function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
+  const { fromDevice: share, causes } = stage
+  const isAsked = reach.reads === 'cached'
+  const percent = Math.round(100 * (share ?? 0))
+  const isDelivered = share !== null && share >= REACHED_MIN
+  // A file server sends the zeros of a hole like other data, but its disks do nothing.
+  const countsHoles = reach.fileSystems.some((type) => fileSystemKind(type).counters !== undefined)
+  if (reach.hollowFile !== null && (!isDelivered || countsHoles)) {
+    const values = { percent: share === null || isDelivered ? undefined : percent, file: reach.hollowFile }
+    return causeOf(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
+  }
+  // Only a process that reaches the end of the stage searches its files.
+  const isUnsearched = agent.partial && agent.processes?.some(({ mayHaveReadHoles }) => mayHaveReadHoles)
+  if (isDelivered && isUnsearched && countsHoles) return causeOf('HOLES_UNKNOWN', {})
+  const fileSystem = reach.fileSystems.find((type) => mayCountBufferHits(type, agent, reach))
+  if (isDelivered && fileSystem !== undefined) return causeOf('BUFFER_HITS_COUNTED', { fileSystem })
+  if (isDelivered) return causeOf('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
+  const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
+  if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
+  if (share === null) return hidden('get', reach)
+
+  if (share >= CLEARLY_LESS && areReadsTooFew(stage, share, isAsked)) return causeOf('TOO_FEW_READS', {})
+
+  if (reach.reads === 'direct') return causeOf('DIRECT_READS_SHORT', { percent })
+  return causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
+}
+
+/** Only blocks are read from a file that stays open. Direct reads, and those that are at least as large as the buffer, go past it. */
+function mayCountBufferHits(type: string, { ops }: Agent, { reads }: Reach): boolean {
+  const { countedBufferBytes = 0 } = fileSystemKind(type)
+  const blocks = ops.filter(({ op }) => transferOf(op) === 'get' && traitsOf(op)?.isOnBlocks)
+  return reads !== 'direct' && blocks.some(({ bytes, count }) => bytes < count * countedBufferBytes)
+}
+
+/** Null on other file systems than NFS and SMB: the kernel doesn't count their requests. */
+function ofNames(stage: StageSummary, op: string, reach: Reach): Cause | null {
+  const share = stage.fromServer?.[op]
+  if (share === undefined) return isOnFileServer(reach) ? hidden('get', reach) : null
+  const values = { op, percent: Math.round(100 * share) }
+  if (share >= REACHED_MIN) {
+    return sharesRequests(stage, op) ? causeOf('NAME_REQUESTS_UNCLEAR', { op }) : causeOf('NAMES_ANSWERED', values)
+  }
+  if (share >= CLEARLY_LESS && countOf(stage, op) < READS_MIN) return causeOf('NAME_REQUESTS_UNCLEAR', { op })
+  return causeOf(reach.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
+}
+
+/** Each operation that opens or looks up a name may send the same requests as a stat. */
+export function sharesRequests({ ops }: StageSummary, op: string): boolean {
+  return op === 'stat' && ops.some((one) => one.op !== op && one.count > 0 && !traitsOf(one.op)?.isOnBlocks)
+}
+
+/** Whether the reads at the edge of the measured time may be all that the devices lack. */
+function areReadsTooFew({ ops, agents }: StageSummary, share: number, isCacheAskedFor: boolean): boolean {
+  const reads = sum(ops, ({ op, count }) => (transferOf(op) === 'get' ? count : 0))
+  if (reads >= READS_MIN) return false
+  if (!isCacheAskedFor) return true
+
+  // Each lane has one read at each edge. If 2 lanes made 40 large reads, and the devices lack 16, the cache has answered some.
+  const lanes = sum(agents, (agent) => agent.lanes || READS_MIN)
+  return (1 - share) * reads <= 2 * lanes
+}
+
+function ofWrites(stage: StageSummary, reach: Reach): Cause {
+  const share = mostToDevice(stage)
+  if (share === null) return hidden('put', reach)
+
+  const values = { percent: Math.round(100 * share), bytes: bytesOf(stage, 'put') }
+  if (share >= REACHED_MIN) {
+    return mayBeOtherWrites(stage, reach) ? causeOf('TOO_FEW_WRITES', {}) : causeOf('WRITES_RECEIVED', values)
+  }
+
+  // The page cache merges writes to the same block until a sync, so less may arrive although every sync worked.
+  if (reach.syncs === 'some' || share >= CLEARLY_LESS) return causeOf('WRITES_MAY_BE_MERGED', values)
+
+  return causeOf('WRITES_NOT_RECEIVED', values)
+}
+
+/**
+ * The counters of a disk include result folders on it. So it seems to receive all of ten writes of 4 KiB a second, even if it ignores
+ * their syncs. Before format 6, which added `writes`, result folders were quiet during a stage.
+ */
+function mayBeOtherWrites(stage: StageSummary, reach: Reach): boolean {
+  if (reach.writes === undefined) return false
+  return bytesOf(stage, 'put') < RESULT_BYTES_PER_SECOND * stage.agents.length * stage.seconds
+}
+
+function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {
+  const [code = 'NO_COUNTERS'] = fileSystems.flatMap((type) => fileSystemKind(type).hiddenBy ?? [])
+  return causeOf(code, { transfer, fileSystems: fileSystems.join(', ') })
+}
+
+/** Results of older releases and of commands. Their shares can break the claim, but don't show a missing mount. */
+function withoutReach(iteration: Checked): Cause[] {
+  const { result: stage, targets } = iteration
+  // With `--prepare-only`, a stage that only sets up is the measurement.
+  const values = iteration.stage.metrics.length === 0 ? { isSetUp: 1 } : {}
+
+  const kinds = new Set(targets.map(kindOf))
+  if (kinds.size === 1 && kinds.has('nothing')) return []
+  if (kinds.size === 1 && kinds.has('objects') && stage.firstByte.length > 0) return [answered(stage)]
+  if (stage.fromDevice === null || stage.fromDevice >= REACHED_MIN) return [causeOf('REACH_NOT_REPORTED', values)]
+  const isAsked = targets.length === 0 || targets.some((uri) => supports(uri, 'pageCache'))
+  return [causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'DIRECT_READS_SHORT', { percent: Math.round(100 * stage.fromDevice) })]
+}

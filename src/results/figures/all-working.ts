@@ -1,0 +1,48 @@
+/** The rate of a stage while all its agents were working, from their samples. Pure. */
+
+import type { StageResult } from '../../io/mod.ts'
+import type { StageSummary } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+
+/** If all agents worked for this share of the stage, its usual rate says enough. */
+const TOGETHER_SHARE = 0.9
+/** In a shorter stage, each agent has only one sample. */
+const SECONDS_MIN = 1
+
+export interface Sampled {
+  readonly joined?: readonly Sampled[]
+  readonly offsetMs: number
+  readonly result: Pick<StageResult, 'startedAt' | 'seconds' | 'stats' | 'perf' | 'lateByMs'>
+}
+
+export function whileAllWorked(agents: readonly Sampled[]): Pick<StageSummary, 'allWorking'> {
+  // Restarts leave no single time in which all worked.
+  if (agents.some(({ joined }) => joined !== undefined)) return {}
+
+  const loads = agents.filter(({ result }) => result.stats.some(({ count }) => count > 0)).map(loadOf)
+  if (loads.length < 2 || loads.some(({ samples }) => samples.length === 0)) return {}
+  const from = Math.max(...loads.map(({ begin }) => begin))
+  const seconds = Math.min(...loads.map(({ end }) => end)) - from
+  const longest = Math.max(...loads.map(({ begin, end }) => end - begin))
+  if (longest < SECONDS_MIN || seconds <= 0 || seconds > TOGETHER_SHARE * longest) return {}
+  // The other agents often get faster once the first has finished, so leave out the second in which that happens.
+  const counted = Math.floor(seconds) || seconds
+  const samples = loads.flatMap((load) => load.samples)
+  const rateOf = (what: 'ops' | 'bytes'): number =>
+    sum(samples, (one) => {
+      const overlap = Math.min(one.end, from + counted) - Math.max(one.begin, from)
+      return overlap > 0 ? (one[what] * overlap) / (one.end - one.begin) : 0
+    }) / counted
+  return { allWorking: { seconds, opsPerSecond: rateOf('ops'), mibPerSecond: rateOf('bytes') / 2 ** 20 } }
+}
+
+/** Its measured time and its samples, in seconds on the leader's clock. */
+function loadOf({ offsetMs, result: { startedAt, seconds, perf, lateByMs = 0 } }: Sampled) {
+  const start = (startedAt + offsetMs) / 1000
+  const samples = perf.flatMap(({ second, ops, bytes, warm }, at) =>
+    warm ? [] : { begin: start + (perf[at - 1]?.second ?? 0), end: start + second, ops, bytes },
+  )
+  // The first sample of an agent that came back stands for the time without it.
+  const begin = Math.max(samples[0]?.begin ?? start, start + lateByMs / 1000)
+  return { begin, end: begin + seconds, samples }
+}

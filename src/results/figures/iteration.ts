@@ -1,0 +1,327 @@
+/** The figures of one iteration: its results, the agents that they include, and what is missing. Pure. */
+
+import {
+  addEndpoints,
+  addFirstBytes,
+  type CauseRow,
+  countsInTotals,
+  type EndpointTotals,
+  type OpStats,
+  reachSchema,
+  type StageResult,
+  summarizeTimes,
+} from '../../io/mod.ts'
+import {
+  type Cause,
+  causeOf,
+  type Figures,
+  joinFindings,
+  readingsOf,
+  rowOf,
+  type StageSummary,
+} from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { heardOfLost } from '../reports/format-5.ts'
+import { memo } from '../reports/memo.ts'
+import {
+  type AgentStage,
+  figuredAgents,
+  figuredProcesses,
+  newestProcesses,
+  type PlanRecord,
+  returnedAt,
+  type StageRecord,
+} from '../reports/plan-record.ts'
+import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
+import { isKilled } from '../reports/stage-report.ts'
+import { sumOf } from '../reports/stage-result.ts'
+import { returnOf } from './absences.ts'
+import { whileAllWorked } from './all-working.ts'
+import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
+import { actionsOf } from './command-results.ts'
+import { deviceShares, serverShares } from './device-shares.ts'
+import { failuresOf } from './failures.ts'
+import { mergedStats } from './merged.ts'
+import { changedRateIn } from './rates/rate-note.ts'
+import { reportedCauses } from './reported-causes.ts'
+import { stageSeconds } from './stage-time.ts'
+import { startSpread } from './start-spread.ts'
+import { unseenIn } from './unseen.ts'
+import { wrongDataIn } from './wrong-data.ts'
+
+function figuresByOp(stats: readonly OpStats[], seconds: number): Figures[] {
+  return byOp(stats).map((one) => ({ op: one.op, ...summaryOfOp(one, seconds) }))
+}
+
+/** Kept, because a stage rarely changes after its decision. */
+export const summaryOfStage: (stage: StageRecord, record: PlanRecord) => StageSummary = memo(
+  summarizeStage,
+  (stage) => stage.version,
+)
+
+/** All operations as one; null if there is only one kind. A sync of fio belongs to the writes before it. */
+function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null {
+  const ops = byOp(stats).filter(({ op }) => countsInTotals(op))
+  const all = ops.length < 2 ? undefined : mergeIgnoringBucket(ops)
+  return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
+}
+
+function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
+  const { start } = record
+  const { agents, decision } = stage
+  const figured = figuredAgents(stage)
+  const processes = figuredProcesses(stage)
+  // A stage that was cut short gets no later audit, so what it found wrong counts from any report.
+  const telling = decision?.kind === 'release' ? processes : newestProcesses(stage)
+  const planned = record.outline.stages
+    .flatMap(({ iterations }) => iterations)
+    .find((one) => one.sequence === stage.sequence)
+  const outlined = record.outline.stages.find(({ iterations }) => iterations.some((one) => one === planned))
+  const onlySetsUp = outlined?.metrics.length === 0
+  // A process that comes back does work without a duration from its beginning, or not at all. Named parts have their own times.
+  const isTimed = ({ result }: AgentStage): boolean => planned?.expectedSeconds !== null || result.parts !== undefined
+  const isPart = (one: AgentStage): boolean => one.partial || (!processesOf(one).some(isWhole) && isTimed(one))
+  const counted = figured.filter((one) => !isPart(one)).map(({ agent }) => agent)
+  const partial = figured.filter(isPart).map(({ agent }) => agent)
+  const missing = stage.members.filter((name) => !counted.includes(name) && !partial.includes(name))
+  const excluded = (decision?.excluded ?? []).map((one) => {
+    const back = returnOf(one, stage)
+    return { name: one.name, reason: one.reason, ...(back && { isBackInTime: back.isInTime }) }
+  })
+  const absent = start.members.map(({ name }) => name).filter((name) => !stage.members.includes(name))
+  const lost = heardOfLost(stage).map(({ agent, heard }) => ({ agent, result: { ...heard, errorSamples: [] } }))
+  const failures = failuresOf([...processes, ...lost])
+  const seconds = stageSeconds(stage)
+  const startSpreadMs = startSpread(beginnings(figured))
+  const outages = outagesOf(agents.flatMap(processesOf))
+  const ops = figuresByOp(mergedStats(stage), seconds)
+  const has = (name: string): boolean => ops.some(({ op }) => op === name)
+  const ioRate = stage.reports.find((one) => one.ioRate !== undefined)?.ioRate
+  const facts = {
+    sequence: stage.sequence,
+    name: stage.name,
+    type: '',
+    policy: stage.policy,
+    skipped: agents.find(({ skipped }) => skipped !== undefined)?.skipped ?? '',
+    ...(ioRate === undefined ? {} : { ioRate }),
+    unilateral: stage.unilateral,
+    leader: decision?.leader ?? '',
+    term: decision?.ballot.term ?? 0,
+    members: [...stage.members],
+    counted,
+    partial,
+    missing,
+    absent,
+    ...killedAt(stage, record),
+    excluded,
+    ...returnedAt(decision),
+    ...unseenIn(stage, record.format, planned),
+    seconds,
+    waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
+    startSpreadMs,
+    outages,
+    ops,
+    ...(onlySetsUp ? {} : whileAllWorked(figured)),
+    ...deviceShares(figured.flatMap(withTraffic)),
+    ...serverShares(figured.flatMap(withTraffic)),
+    endpoints: addEndpoints(figured.map(({ result }) => result.endpoints ?? [])).map(endpointOf),
+    firstByte: addFirstBytes(figured.flatMap(({ result }) => result.firstByte ?? [])).map((one) => ({
+      // On object storage, a `read` is a get of a range.
+      op: one.op === 'get' && has('read') && !has('get') ? 'read' : one.op,
+      ...summarizeTimes(one),
+    })),
+    failures,
+    steady: null,
+    repeated: null,
+    expectations: [],
+    ...verifiedBy(processes),
+    ...watchedBy(processes),
+    actions: actionsOf(telling),
+    ...joinFindings(telling),
+    jobs: jobsIn(mergedStats(stage)).map(({ name, stats }) => {
+      const own = stageSeconds(stage, name)
+      return { name, seconds: own, ops: figuresByOp(stats, own) }
+    }),
+    agents: agents.map((agent) => ({
+      ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
+      ...(!stage.isBeforeEditions && spansOf(agent)),
+    })),
+  }
+
+  const causes = [
+    ...reportedCauses(stage, facts),
+    ...wrongDataIn(stage, record),
+    ...(onlySetsUp ? [] : changedRateIn(stage, facts, outlined?.type ?? '', planned)),
+    ...(facts.killed === undefined ? missedKills(stage) : []),
+  ]
+  const effects = causes.map(({ code }) => rowOf(code)?.effect)
+  const measured = {
+    ...facts,
+    outcome: outcomeOf(stage, figured, effects),
+    causes,
+    // These views are made last.
+    diagnostics: [],
+    notes: [],
+  }
+  const reported = figured.map(({ result }) => result.metrics ?? {})
+  return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
+}
+
+/** A process that has no counters of devices stays apart, so that its work isn't taken for reads from a cache. */
+function withTraffic(agent: AgentStage): StageResult[] {
+  const blind = processesOf(agent).filter((one) => one !== agent && one.result.traffic === undefined)
+  return [agent, ...blind].map(({ result }) => result)
+}
+
+/** Nothing for one process that has reported the whole stage. */
+function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'processes'> {
+  if (agent.joined === undefined && isWhole(agent) && agent.result.soFar === undefined) return {}
+
+  const processes = processesOf(agent).map((one) => {
+    const { fromMs, untilMs } = knownSpanOf(one.result)
+    const shift = shiftOf(one, agent)
+    const { soFar } = one.result
+    return {
+      fromMs: Math.round(shift + fromMs),
+      untilMs: Math.round(shift + untilMs),
+      isFinal: soFar === undefined,
+      ...(soFar?.unknown.includes('holes') && { mayHaveReadHoles: true }),
+      ...(soFar?.roundedShare !== undefined && { roundedShare: soFar.roundedShare }),
+    }
+  })
+  return { processes }
+}
+
+function endpointOf({ times, ...totals }: EndpointTotals): StageSummary['endpoints'][number] {
+  return times === undefined || totals.ops === 0 ? totals : { ...totals, ...summarizeTimes(times) }
+}
+
+/** Whom a flag `--kill` names for this stage; undefined if it names another stage. */
+function victimOf(flag: string | undefined, { sequence, name }: StageRecord): string | undefined {
+  const [, who, stage] = /^([^@]*)@(.*)$/s.exec(flag ?? '') ?? []
+  return stage === `${sequence}` || stage === name ? who : undefined
+}
+
+/** A killed agent can't say why it died, so reports carry the flag `--kill` of their node. One that failed, left or was late wasn't killed. */
+function killedAt(stage: StageRecord, { kills, machines, lines, outline }: PlanRecord): Pick<StageSummary, 'killed'> {
+  if (outline.isKillMissed === true) return {}
+  const starter = lines.find(({ sequence }) => sequence === stage.sequence - 1)?.leader
+  const dead = (stage.decision?.excluded ?? []).flatMap(({ name, reason }) => (reason === 'dead' ? name : []))
+  const killed = dead.filter((name) => {
+    // `--kill` waits for the end of the work, so an agent that was lost before it has crashed.
+    const own = figuredProcesses(stage).filter(({ agent }) => agent === name)
+    if (own.length > 0 && own.every(({ partial }) => partial)) return false
+
+    // Before its first report, only the flags of the other agents are known.
+    const flags = machines.has(name) ? [kills.get(name)] : [...kills.values()]
+    return isKilled(name, flags, stage, starter)
+  })
+  return killed.length === 0 ? {} : { killed }
+}
+
+/** For a stage at whose barrier nobody was killed. */
+function missedKills(stage: StageRecord): Cause[] {
+  const kill = figuredAgents(stage).find((one) => victimOf(one.kill, stage) !== undefined)?.kill
+  return kill === undefined || stage.decision?.kind !== 'release' ? [] : [causeOf('KILL_MISSED', { kill })]
+}
+
+function verifiedBy(agents: readonly AgentStage[]): Pick<StageSummary, 'verified'> {
+  const all = agents.flatMap(({ result }) => result.verified ?? [])
+  const verified = { reads: sum(all, ({ reads }) => reads), bytes: sum(all, ({ bytes }) => bytes) }
+  return all.length === 0 ? {} : { verified }
+}
+
+function outagesOf(agents: readonly AgentStage[]): StageSummary['outages'] {
+  return agents.flatMap(({ agent, offsetMs, outages = [] }) =>
+    outages.map(({ from, until }) => ({ agent, from: from + offsetMs, until: until + offsetMs })),
+  )
+}
+
+/** An agent that was late, or has come back, may also have started late, so it doesn't count. */
+function beginnings(agents: readonly AgentStage[]): Parameters<typeof startSpread>[0] {
+  return agents
+    .filter(({ late, result }) => !late && result.lateByMs === undefined)
+    .map(({ result, offsetMs }) => ({ startedAt: result.startedAt, offsetMs }))
+}
+
+/** `releasedTo`: start of the next stage, on the leader's clock. */
+function agentOf(
+  { agent, result, offsetMs, isOffsetUnknown, late, partial }: AgentStage,
+  releasedTo: number | null,
+): StageSummary['agents'][number] {
+  return {
+    name: agent,
+    status: result.status,
+    reason: result.reason,
+    ...(result.status === 'ok' ? {} : { code: result.code, cause: result.cause ?? result.failures[0]?.code ?? '' }),
+    late,
+    partial,
+    startedAt: result.startedAt,
+    endedAt: result.endedAt,
+    ...(result.lateByMs === undefined ? {} : { lateByMs: result.lateByMs }),
+    ...(result.forInventory?.kept && { kept: [...result.forInventory.kept] }),
+    offsetMs,
+    ...(isOffsetUnknown === true ? { isOffsetUnknown } : {}),
+    seconds: result.seconds,
+    ...(result.parts === undefined ? {} : { parts: [...result.parts] }),
+    waitedMs: releasedTo === null || late || partial ? null : Math.max(0, releasedTo - (result.endedAt + offsetMs)),
+    ops: figuresByOp(result.stats, result.seconds),
+    warnings: [...result.warnings],
+    errors: result.errorSamples.map(({ message, count }) => ({ message, count })),
+    ...(result.repeated > 0 && { retries: result.repeated }),
+    exitCode: result.exitCode,
+    cpu: { ...result.cpu },
+    ...(result.room && { room: result.room }),
+    ...(result.touches && { touches: [...result.touches] }),
+    ...(result.reach && { reach: reachSchema.parse(result.reach) }),
+    ...(result.network && { network: result.network }),
+    ...(result.nfs && { nfs: result.nfs }),
+    ...(result.hadHugePages && { hadHugePages: true }),
+    ...(result.tls && { tls: [...result.tls] }),
+    ...(result.endpoints && { endpoints: result.endpoints.map(endpointOf) }),
+    ...(result.hasEndpointsAlike && { hasEndpointsAlike: true }),
+    ...(result.addresses && { addresses: result.addresses.map(endpointOf) }),
+    limits: [...result.limits],
+    warmup: { ...result.warmup },
+    ...measuredOf(result),
+  }
+}
+
+function measuredOf(result: StageResult): Partial<StageSummary['agents'][number]> {
+  const { ops, bytes } = sumOf(result.stats)
+  const { firstDone, ...measuring } = result.measuring
+  return {
+    ...measuring,
+    firstDone: { seconds: result.firstLaneDoneSeconds, ...firstDone },
+    lastDone: { seconds: result.lastLaneDoneSeconds, ops, bytes },
+  }
+}
+
+function outcomeOf(
+  stage: StageRecord,
+  figured: readonly AgentStage[],
+  effects: readonly CauseRow['effect'][],
+): StageSummary['outcome'] {
+  if (stage.decision?.kind === 'abort') return 'aborted'
+  // Nobody knows how a stage without a decision would have ended.
+  if (stage.decision === null && figured.some(({ result }) => result.soFar !== undefined)) return 'degraded'
+  const whole = figured.filter(({ partial }) => !partial)
+  const isFailed = whole.length > 0 && whole.every(({ result }) => result.status === 'failed')
+  if ((isFailed && !stage.optional) || effects.includes('failed')) return 'failed'
+  return effects.includes('degraded') ? 'degraded' : 'complete'
+}
+
+/** What the agents looked for, without what they found: `withTimeline` adds that. */
+function watchedBy(
+  agents: readonly AgentStage[],
+): Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'> {
+  const watches = ({ result }: AgentStage): boolean => result.pauses !== undefined
+  const seesOutages = agents.some(({ result }) => result.partialOutages !== undefined)
+  return {
+    // An agent that worked without watching may have had the longest pause.
+    watchesPauses: agents.some(watches) && agents.every((one) => watches(one) || one.result.stats.length === 0),
+    pauses: [],
+    longestPauseMs: 0,
+    ...(seesOutages ? { partialOutages: [], longestOutageMs: 0 } : {}),
+  }
+}

@@ -1,0 +1,34 @@
+/** The results of a stage, added up over the agents whose work they contain. */
+
+import { mergeStats, type OpStats } from '../../io/mod.ts'
+import type { Yielder } from '../../shared/yielding.ts'
+import { figuredAgents, type StageRecord } from '../reports/plan-record.ts'
+import { byOp, summaryOfOp } from './by-op.ts'
+
+/** Merging histograms is costly; the stage's table and the summary need the same. */
+const known = new WeakMap<StageRecord, { readonly version: number; readonly merged: readonly OpStats[] }>()
+
+export function mergedStats(stage: StageRecord): readonly OpStats[] {
+  const kept = known.get(stage)
+  if (kept?.version === stage.version) return kept.merged
+  const merged = mergeStats(figuredAgents(stage).map(({ result }) => result.stats))
+  known.set(stage, { version: stage.version, merged })
+  return merged
+}
+
+/** Does the expensive work for a stage's summary in small steps, so that other work can run in between. */
+export async function mergeAhead(stage: StageRecord, yielder: Yielder): Promise<void> {
+  for (const { result } of stage.agents) {
+    for (const stats of byOp(result.stats)) {
+      summaryOfOp(stats, result.seconds)
+      await yielder.yieldIfDue()
+    }
+  }
+  const all = figuredAgents(stage).flatMap(({ result }) => result.stats)
+  const merged: OpStats[] = []
+  for (const group of Map.groupBy(all, ({ op, bucketIndex }) => `${op} ${bucketIndex}`).values()) {
+    merged.push(...mergeStats([group]))
+    await yielder.yieldIfDue()
+  }
+  known.set(stage, { version: stage.version, merged: mergeStats([merged]) })
+}

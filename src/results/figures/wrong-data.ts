@@ -1,0 +1,74 @@
+/** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
+
+import { type Failure, isRemote, type StageResult } from '../../io/mod.ts'
+import { type Cause, causeOf } from '../../model/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+import { heardIn } from '../reports/format-5.ts'
+import { attemptsBefore } from '../reports/plan-note.ts'
+import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+
+/** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
+export function wrongDataIn(stage: StageRecord, { stages, start, format }: PlanRecord): Cause[] {
+  const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
+    result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
+  )
+  if (reads.length === 0) return []
+  const earlier = stages.filter(({ sequence }) => sequence < stage.sequence)
+  const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
+
+  const isProof = ({ origin, code, object = '' }: Failure): boolean => {
+    if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll || (format >= 8 && isRemote(object))
+    if (origin === 'prepared') return format >= 8 || seemsPrepared(object, stage, earlier, start)
+    return origin === 'recognized'
+  }
+  const unexplained = sum(newestProcesses(stage), ({ result }) => unexplainedIn(result))
+
+  return [...Map.groupBy(reads, isProof)].map(([isSure, own]) => {
+    const { object, reason = '' } = own[0] ?? {}
+    const values = {
+      count: sum(own, ({ count }) => count),
+      example: object ?? reason,
+      ...(unexplained > 0 && { unexplained }),
+    }
+    return causeOf(isSure ? 'WRONG_DATA' : 'WRONG_DATA_UNSURE', values, {
+      agents: [...new Set(own.map(({ agent }) => agent))],
+    })
+  })
+}
+
+/** Up to format 7, agents didn't say whether the run had written a prepared object. Only the counts of all earlier stages can. */
+function seemsPrepared(
+  object: string,
+  stage: StageRecord,
+  earlier: readonly StageRecord[],
+  { spec }: PlanRecord['start'],
+): boolean {
+  const preparedIn = earlier.find((one) => newestProcesses(one).some(({ result }) => result.objects.created > 0))
+  if (preparedIn === undefined) return false
+
+  // A prepare syncs nothing, so a power cut may have damaged its files.
+  const hasCrashedSince = attemptsBefore(spec).some(
+    ({ isClean, sequence }) => !isClean && sequence > preparedIn.sequence && sequence <= stage.sequence,
+  )
+  if (hasCrashedSince && !isRemote(object)) return false
+
+  // A prepare keeps any object of the right size, and fio writes contents of its own.
+  const before = earlier.flatMap(newestProcesses).map(({ result }) => result)
+  return before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
+}
+
+/** An edition reads the counters of its lanes directly, but their reasons come in messages, a moment later. */
+function unexplainedIn({ soFar, stats, failures }: StageResult): number {
+  if (soFar === undefined) return 0
+  return Math.max(0, sum(stats, ({ errors }) => errors) - sum(failures, ({ count }) => count))
+}
+
+/** A put that failed, or whose agent was lost, may have left a short file. */
+function hasFinishedWrites({ members, agents, decision }: StageRecord): boolean {
+  return (
+    agents.length === members.length &&
+    !decision?.excluded.some(({ backAt }) => backAt !== undefined) &&
+    agents.every(({ result }) => result.lateByMs === undefined && result.soFar === undefined) &&
+    agents.every(({ result }) => result.failures.every(({ op }) => op !== 'put' && op !== 'write'))
+  )
+}

@@ -1,0 +1,239 @@
+/**
+ * Keeps a peer's editions in its result folder until a decision has the reports. Stage 3 has these files:
+ *
+ * - editions-3-a.jsonl and editions-3-b.jsonl take turns. Each has one edition of every process that still works.
+ * - editions-3.jsonl only grows. It gets each sample once, and each whole report.
+ *
+ * Nobody waits for these writes, and nothing queues up while the disk hangs: the next write takes the editions that are newest then.
+ */
+
+import { readdir, rm } from 'node:fs/promises'
+import path from 'node:path'
+import type { StageReport, StartDecision } from '../../../barrier/mod.ts'
+import { jsonIn } from '../../../shared/json-in.ts'
+import { isWholeReport } from '../../reports/stage-report.ts'
+import { unwritable } from '../files/atomic-files.ts'
+import { untilDiskIsQuiet } from '../files/quiet-disk.ts'
+import { SyncedFile, type SyncRules } from '../files/synced-file.ts'
+import { linesIn, sizeOf, unreadable } from '../reader.ts'
+import {
+  EditionCursor,
+  Editions,
+  type HeldEdition,
+  keyOf,
+  type ToldEdition,
+  toldEditionSchema,
+  wholeReport,
+} from './editions.ts'
+import { SampleLog } from './sample-log.ts'
+
+const EDITION_FILE = /^editions-[\w-]+\.jsonl$/
+/** The files take turns about once a second. Editions that arrive sooner are appended, ms. */
+const TURN_MS_MIN = 700
+
+const samplesLineSchema = toldEditionSchema.pick({ sequence: true, peer: true, samples: true }).required()
+
+export class EditionJournal {
+  readonly #dir: string
+  readonly #editions: Editions
+  readonly #onFailure: (error: unknown) => void
+  readonly #syncRules: SyncRules
+  readonly #stopListening: () => void
+  readonly #stages = new Map<number, StageFiles>()
+  #recorded = 0
+  #isDue = false
+  #hasFailed = false
+  #isClosed = false
+  #writing: Promise<void> | null = null
+
+  /** `onFailure` gets the first ResultsError. Each later edition tries again. */
+  constructor(
+    dir: string,
+    editions: Editions,
+    onFailure: (error: unknown) => void,
+    isHeld: SyncRules['isHeld'] = () => false,
+  ) {
+    this.#syncRules = { delay: untilDiskIsQuiet, isHeld }
+    this.#dir = dir
+    this.#editions = editions
+    this.#onFailure = onFailure
+    this.#stopListening = editions.listen(() => this.#writeSoon())
+    this.#writeSoon()
+  }
+
+  /** Call it when the decision of `sequence` is on the disk. */
+  recorded(sequence: number): void {
+    this.#recorded = sequence
+    this.#writeSoon()
+  }
+
+  /** The files stay. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#stopListening()
+    await this.#writing
+    for (const files of this.#stages.values()) files.close()
+  }
+
+  #writeSoon(): void {
+    if (this.#isClosed) return
+    this.#isDue = true
+    this.#writing ??= this.#keepWriting()
+  }
+
+  async #keepWriting(): Promise<void> {
+    while (this.#isDue) {
+      this.#isDue = false
+      await this.#write().catch((error: unknown) => {
+        if (!this.#hasFailed) this.#onFailure(unwritable(this.#dir, error))
+        this.#hasFailed = true
+      })
+    }
+    this.#writing = null
+  }
+
+  async #write(): Promise<void> {
+    const bySequence = Map.groupBy(this.#editions.all(), ({ report }) => report.sequence)
+    for (const [sequence, files] of this.#stages) {
+      if (sequence > this.#recorded || bySequence.has(sequence)) continue
+      this.#stages.delete(sequence)
+      await files.remove()
+    }
+
+    for (const [sequence, held] of bySequence) {
+      const files =
+        this.#stages.get(sequence) ?? new StageFiles(path.join(this.#dir, `editions-${sequence}`), this.#syncRules)
+      this.#stages.set(sequence, files)
+      await files.write(held)
+    }
+  }
+}
+
+type Ending = '' | '-a' | '-b'
+const ENDINGS: readonly Ending[] = ['', '-a', '-b']
+
+class StageFiles {
+  readonly #stem: string
+  readonly #syncRules: SyncRules
+  readonly #open = new Map<Ending, SyncedFile>()
+  #cursor = new EditionCursor()
+  #current: Ending = '-a'
+  #turnedAt = performance.now()
+
+  constructor(stem: string, syncRules: SyncRules) {
+    this.#syncRules = syncRules
+    this.#stem = stem
+  }
+
+  async write(all: readonly HeldEdition[]): Promise<void> {
+    const changed = all.filter((held) => this.#cursor.lacks(held))
+    try {
+      const lasting = changed.flatMap((held) => lastingPartOf(this.#cursor.tell(held)) ?? [])
+      if (lasting.length > 0) await (await this.#file('')).append(lasting)
+      if (changed.some(isRunning)) await this.#writeTotals(all.filter(isRunning), changed.filter(isRunning))
+    } catch (error) {
+      // Any line may be missing or torn now, so the next write repeats all.
+      this.#cursor = new EditionCursor()
+      this.close()
+      throw error
+    }
+  }
+
+  async #writeTotals(all: readonly HeldEdition[], changed: readonly HeldEdition[]): Promise<void> {
+    const file = await this.#file(this.#current)
+    // Until this file is synced, the other one has the only editions that would survive a power cut.
+    const mayTurn = file.hasSynced && performance.now() - this.#turnedAt >= TURN_MS_MIN
+    if (!mayTurn) return await file.append(changed.map(({ report }) => report))
+
+    this.#current = this.#current === '-a' ? '-b' : '-a'
+    this.#turnedAt = performance.now()
+    const next = await this.#file(this.#current)
+    await next.empty()
+    await next.append(all.map(({ report }) => report))
+  }
+
+  async #file(ending: Ending): Promise<SyncedFile> {
+    const file = this.#open.get(ending) ?? (await SyncedFile.open(`${this.#stem}${ending}.jsonl`, this.#syncRules))
+    this.#open.set(ending, file)
+    return file
+  }
+
+  close(): void {
+    for (const file of this.#open.values()) file.close()
+    this.#open.clear()
+  }
+
+  async remove(): Promise<void> {
+    this.close()
+    for (const ending of ENDINGS) await rm(`${this.#stem}${ending}.jsonl`, { force: true })
+  }
+}
+
+function isRunning({ samples }: HeldEdition): boolean {
+  return samples !== null
+}
+
+/** What no later edition repeats: a whole report, or new samples. */
+function lastingPartOf(told: ToldEdition): Partial<ToldEdition> | null {
+  const { sequence, peer, samples } = told
+  if (samples === undefined) return told
+  return samples.recent.length === 0 ? null : { sequence, peer, samples }
+}
+
+/** Sorted, so that the file with the whole reports of a stage comes after its other two. Throws ResultsError. */
+export async function editionFilesIn(dir: string): Promise<string[]> {
+  const names = await readdir(dir).catch((error: unknown) => {
+    throw unreadable(path.join(dir, 'summary.json'), error)
+  })
+  return names.filter((name) => EDITION_FILE.test(name)).sort()
+}
+
+/** Call it when the plan has ended, and other files have the reports. A file that can't be removed does no harm. */
+export async function removeEditions(dir: string): Promise<void> {
+  await Promise.allSettled((await editionFilesIn(dir)).map((name) => rm(path.join(dir, name))))
+}
+
+/** The newest edition of each process in a folder, as whole reports. If a line is torn, the edition before it counts. Throws ResultsError. */
+export async function readEditions(dir: string, start: StartDecision): Promise<StageReport[]> {
+  const newest = new Editions()
+  const logs = new Map<string, SampleLog>()
+  for await (const line of documentsIn(dir)) {
+    const edition = toldEditionSchema.safeParse(line).data
+    if (edition !== undefined && isWholeReport(edition.payload)) newest.add(edition)
+
+    const told = samplesLineSchema.safeParse(line).data
+    if (told === undefined) continue
+    const log = logs.get(keyOf(told)) ?? new SampleLog()
+    logs.set(keyOf(told), log)
+    log.add(told.samples)
+  }
+
+  return newest.all().map(({ report }) => {
+    const samples = report.serial === undefined ? null : (logs.get(keyOf(report)) ?? new SampleLog())
+    return wholeReport({ report, samples }, start)
+  })
+}
+
+/** The files with a line that `readEditions` has to pass over. Throws ResultsError. */
+export async function tornEditionFiles(dir: string): Promise<string[]> {
+  const torn: string[] = []
+  for (const name of await editionFilesIn(dir)) if (await isTorn(dir, name)) torn.push(name)
+  return torn
+}
+
+async function isTorn(dir: string, name: string): Promise<boolean> {
+  let unreadBytes = await sizeOf(dir, name)
+  for await (const lines of linesIn(dir, name)) {
+    for (const line of lines) {
+      if (line !== '' && jsonIn(line) === undefined) return true
+      unreadBytes -= Buffer.byteLength(line) + 1
+    }
+  }
+  return unreadBytes > 0
+}
+
+async function* documentsIn(dir: string): AsyncGenerator<unknown> {
+  for (const name of await editionFilesIn(dir)) {
+    for await (const lines of linesIn(dir, name)) yield* lines.map((line) => jsonIn(line))
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * The states that a peer has heard since failover.json was written, one in each line. Two files take turns, so the journal stays small
+ * in a run of days. A third one gets the states that failover.json no longer has room for.
+ * Nothing here blocks or queues up: while the disk hangs, only the newest state of each key waits.
+ */
+
+import { appendFile, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { type Post, postSchema } from '../../io/mod.ts'
+import { Packer, Unpacker } from '../../shared/differences.ts'
+import { jsonIn } from '../../shared/json-in.ts'
+import { SyncedFile, syncFolder } from './files/synced-file.ts'
+import { linesIn } from './reader.ts'
+
+const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
+export const ARCHIVE = 'failover-0.jsonl'
+/** The other file gets its turn when this one is longer. */
+const CHARS_MAX = 1024 * 1024
+
+export class HeardJournal {
+  readonly #dir: string
+  readonly #waiting = new Map<string, Post>()
+  /** Counts the changes of the file. */
+  #turn = 0
+  #wantsTurn = false
+  #file: SyncedFile | null = null
+  #packer = new Packer()
+  #writing: Promise<void> | null = null
+  #wasUsed = false
+
+  constructor(dir: string) {
+    this.#dir = dir
+  }
+
+  /** If it can't be written, failover.json still gets it, and reports the failure. */
+  add(key: string, post: Post): void {
+    this.#wasUsed = true
+    this.#waiting.set(key, post)
+    this.#writing ??= this.#writeWaiting()
+  }
+
+  /** Call it before failover.json is written, and the returned function afterwards: all that the other file has is safe then. */
+  beforeSave(): () => void {
+    const turn = this.#turn
+    return () => {
+      if (turn === this.#turn && (this.#file?.chars ?? 0) > CHARS_MAX) this.#wantsTurn = true
+    }
+  }
+
+  /** Resolves to whether these states are safe without failover.json. Only the peer that writes the journal keeps an archive. */
+  async archive(posts: readonly Post[]): Promise<boolean> {
+    if (!this.#wasUsed) return false
+    const lines = posts.map((post) => JSON.stringify(new Packer().pack('', post)))
+    // The file may end with a torn line.
+    const written = appendFile(path.join(this.#dir, ARCHIVE), `\n${lines.join('\n')}\n`, { flush: true })
+    return await written
+      .then(() => syncFolder(this.#dir))
+      .then(
+        () => true,
+        () => false,
+      )
+  }
+
+  /** Removes the files, if this journal wrote them and `isSaved` says that failover.json has all. */
+  async remove(isSaved: () => boolean): Promise<void> {
+    await this.#writing
+    if (!this.#wasUsed || this.#writing !== null || !isSaved()) return
+    this.#closeFile()
+    const removals = [...FILES, ARCHIVE].map((name) => rm(path.join(this.#dir, name), { force: true }))
+    // Later states wait for it.
+    this.#writing = Promise.allSettled(removals).then(() => this.#writeWaiting())
+    await this.#writing
+  }
+
+  async #writeWaiting(): Promise<void> {
+    // States that arrive together are written together.
+    await new Promise((resolve) => setImmediate(resolve))
+    while (this.#waiting.size > 0) await this.#write().catch(() => this.#closeFile())
+    this.#writing = null
+  }
+
+  async #write(): Promise<void> {
+    const posts = [...this.#waiting]
+    this.#waiting.clear()
+    const isNewTurn = this.#wantsTurn
+    const file = path.join(this.#dir, FILES[(this.#turn + Number(isNewTurn)) % 2] ?? '')
+    if (isNewTurn) this.#closeFile()
+    this.#file ??= await SyncedFile.open(file)
+    if (isNewTurn) {
+      await this.#file.empty()
+      this.#turn++
+      this.#wantsTurn = false
+    }
+    await this.#file.append(posts.map(([key, post]) => this.#packer.pack(key, post)))
+  }
+
+  #closeFile(): void {
+    this.#file?.close()
+    this.#file = null
+    this.#packer = new Packer()
+  }
+}
+
+/** Leaves out lines that a crash has torn: each state says itself how old it is. Throws ResultsError. */
+export async function readHeardJournal(dir: string, names: readonly string[] = FILES): Promise<Post[]> {
+  const posts: Post[] = []
+  for (const name of names) {
+    const unpacker = new Unpacker()
+    for await (const lines of linesIn(dir, name, undefined, Number.POSITIVE_INFINITY)) {
+      for (const line of lines) {
+        const post = postSchema.safeParse(unpacker.unpack(jsonIn(line))).data
+        if (post !== undefined) posts.push(post)
+      }
+    }
+  }
+  return posts
+}

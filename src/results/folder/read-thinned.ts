@@ -1,0 +1,124 @@
+/**
+ * Reads a result folder for a report. The logs of a long run on many hosts may have gigabytes. They are read as
+ * streams, rows are merged into the intervals that a page can show, and histograms are added up.
+ */
+
+import path from 'node:path'
+import { decodeHistogram, encodeHistogram } from '../../io/mod.ts'
+import type { RunSummary } from '../../model/mod.ts'
+import { sumOfCounts } from '../../shared/numbers.ts'
+import type { Progress } from '../../shared/progress.ts'
+import type { Latency } from '../tables/latency-log.ts'
+import type { PerfRow } from '../tables/perf-log.ts'
+import { together } from '../tables/perf-total.ts'
+import {
+  all,
+  latenciesIn,
+  perfRowsIn,
+  type ResultFolder,
+  readDecisions,
+  readObserved,
+  readRest,
+  readResults,
+  readText,
+  sizeOf,
+} from './reader.ts'
+
+/** Logs up to this size are read completely. */
+const LOG_BYTES_MAX = 32 * 1024 * 1024
+/** Maximum number of intervals of one agent over the whole run, and of all agents together. */
+const POINTS_MAX = 1200
+const POINTS_OF_ALL_MAX = 120_000
+
+/**
+ * Of larger logs than `logBytesMax`, rows are joined, without new rates, and each operation of a stage has a single
+ * histogram, with an empty agent name. `inspected`: the summary from `rebuildResults`. Throws ResultsError.
+ */
+export async function readForReport(
+  dir: string,
+  logBytesMax: number = LOG_BYTES_MAX,
+  {
+    inspected,
+    progress,
+  }: { readonly inspected?: RunSummary | undefined; readonly progress?: Progress | undefined } = {},
+): Promise<ResultFolder> {
+  const sizes = ['perf_log.tsv', 'latency.hlog'].map((name) => sizeOf(dir, name))
+  if (Math.max(...(await Promise.all(sizes))) <= logBytesMax) return await readResults(dir)
+  const rest = await readRest(dir)
+  const { summary } = rest
+  return {
+    ...rest,
+    perf: await thinnedPerf(dir, inspected ?? summary, progress),
+    latencies: await mergedLatencies(dir, summary),
+  }
+}
+
+/** What a page can show of a folder that isn't whole. `summary` names the damaged files, so their errors aren't thrown. */
+export async function readRemains(dir: string, summary: RunSummary): Promise<ResultFolder> {
+  const isLarge = (await sizeOf(dir, 'latency.hlog')) > LOG_BYTES_MAX
+  return {
+    summary,
+    decisions: await readDecisions(dir).catch(() => []),
+    observed: await readObserved(dir).catch(() => []),
+    plan: await readText(path.join(dir, 'plan.yaml'), '').catch(() => ''),
+    perf: await readPerf(dir, summary).catch(() => []),
+    latencies: await (isLarge ? mergedLatencies(dir, summary) : all(latenciesIn(dir))).catch(() => []),
+  }
+}
+
+/** Only the performance log; rows of a large one are joined. Throws ResultsError. */
+export async function readPerf(dir: string, summary: RunSummary): Promise<PerfRow[]> {
+  if ((await sizeOf(dir, 'perf_log.tsv')) > LOG_BYTES_MAX) return await thinnedPerf(dir, summary)
+  return await all(perfRowsIn(dir, summary.format))
+}
+
+/** How many intervals of each agent fit on a page. */
+export function pointsOfEach(agents: number): number {
+  return Math.max(50, Math.min(POINTS_MAX, Math.floor(POINTS_OF_ALL_MAX / Math.max(1, agents))))
+}
+
+/** By the summary that was read with the log. So the check of a folder and its page share one pass over millions of rows. */
+const thinned = new WeakMap<RunSummary, PerfRow[]>()
+
+/** Reads every row. Throws ResultsError. */
+export async function thinnedPerf(dir: string, summary: RunSummary, progress?: Progress): Promise<PerfRow[]> {
+  const rows = thinned.get(summary) ?? (await joinedRows(dir, summary, progress))
+  thinned.set(summary, rows)
+  return rows
+}
+
+async function joinedRows(
+  dir: string,
+  { format, stages, agents }: RunSummary,
+  progress?: Progress,
+): Promise<PerfRow[]> {
+  const seconds = stages.reduce((sum, stage) => sum + stage.seconds, 0)
+  const step = Math.max(1, Math.ceil(seconds / pointsOfEach(agents.length)))
+  const intervalOf = ({ second }: PerfRow): number => Math.floor((second - 1e-6) / step)
+  const done: PerfRow[] = []
+  const open = new Map<string, PerfRow>()
+  for await (const rows of perfRowsIn(dir, format, (share) => progress?.('Reading the log', share))) {
+    for (const row of rows) {
+      const last = open.get(row.agent)
+      const isSame = last?.stage === row.stage && last.second <= row.second && intervalOf(last) === intervalOf(row)
+      if (last !== undefined && !isSame) done.push(last)
+      open.set(row.agent, isSame ? together(last, row) : row)
+    }
+  }
+  return [...done, ...open.values()]
+}
+
+/** One histogram for each stage and operation, of the agents whose work its results contain. */
+async function mergedLatencies(dir: string, { stages }: RunSummary): Promise<Latency[]> {
+  const missing = new Set(stages.flatMap((stage) => stage.missing.map((agent) => `${stage.sequence} ${agent}`)))
+  const merged = new Map<string, Latency>()
+  for await (const latencies of latenciesIn(dir)) {
+    const own = latencies.filter(({ sequence, agent }) => !missing.has(`${sequence} ${agent}`))
+    for (const [key, group] of Map.groupBy(own, ({ sequence, op }) => `${sequence} ${op}`)) {
+      const all = [merged.get(key) ?? [], group].flat()
+      const histogram = encodeHistogram(sumOfCounts(all.map((one) => decodeHistogram(one.histogram))))
+      for (const { sequence, op } of group.slice(0, 1)) merged.set(key, { sequence, op, agent: '', histogram })
+    }
+  }
+  return [...merged.values()]
+}

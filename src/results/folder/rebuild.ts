@@ -1,0 +1,201 @@
+/** Rebuilds the files of a result folder from its decisions and the agents' reports. */
+
+import { readdir, rm } from 'node:fs/promises'
+import path from 'node:path'
+import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Damage, RunSummary } from '../../model/mod.ts'
+import type { Progress } from '../../shared/progress.ts'
+import { type AgentReport, readReports } from './agent-report.ts'
+import { damageError, withDamage } from './damage.ts'
+import { editionFilesIn, readEditions, removeEditions } from './editions/edition-journal.ts'
+import { readHeard } from './heard-log.ts'
+import { type Inspected, inspect } from './inspect.ts'
+import { JOURNAL, play, readAnySummary, unpackJournal } from './journal.ts'
+import { readObserved } from './reader.ts'
+import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
+import { ResultsSoFar } from './so-far.ts'
+import type { OpenFolder, ResultsEnd, ResultsInit } from './types.ts'
+import { ResultsFolder, writeOutline } from './writer.ts'
+
+/**
+ * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing; `onRestored` gets those.
+ * Decisions and reports never change, so this can be interrupted. If some of them aren't whole, all files stay as they are, because
+ * new results would lack that work: `onMissing` gets their names, and the summary has `damaged` and doesn't pass. Throws
+ * ResultsError if `dir` has no results that can be read. `joined`: reports from other folders, which this one keeps from now on.
+ */
+export async function rebuildResults(
+  dir: string,
+  onMissing: (files: readonly string[]) => void = () => {},
+  onRestored: (files: readonly Damage[]) => void = () => {},
+  progress?: Progress,
+  joined: readonly StageReport[] = [],
+): Promise<RunSummary> {
+  const packed = await inspect(dir, progress)
+  const isUnpacked = packed.hasJournal && packed.lost.length === 0
+  if (isUnpacked) {
+    await writeOutline(dir, packed.outline)
+    await unpackJournal(dir)
+  }
+  const found = isUnpacked ? await inspect(dir, progress) : packed
+  const { summary, lost, restorable } = found
+  if (lost.length > 0) {
+    onMissing(lost.map(({ file }) => file))
+    return await damagedSummary(dir, found)
+  }
+  const hasEditions = joined.length > 0 || (await editionFilesIn(dir)).length > 0
+  const isCurrent = summary !== null && summary.status !== 'running' && !hasEditions && !hasNewReports(found)
+  const rebuilt = isCurrent && restorable.length === 0 ? summary : await rebuild(dir, found, progress, joined)
+  // While the plan may be running, its peer still writes these files.
+  if (rebuilt.status !== 'running') await removeEditions(dir)
+  if (packed.restorable.length > 0) onRestored(packed.restorable)
+  return rebuilt
+}
+
+/** A report may have been copied from the folder of another peer. */
+function hasNewReports({ summary, list, reports }: Inspected): boolean {
+  const files = [...reports.values()].flat()
+  // Formats 1 to 3 have no list, and one report for each agent.
+  if (list === null) return files.length !== summary?.stages.flatMap(({ agents }) => agents).length
+  return files.some((file) => list.files[file] === undefined)
+}
+
+/** Makes the results again, now that it is known that `--kill` killed nobody: the agent that it names crashed. Throws ResultsError. */
+export async function rebuildWithoutKill(dir: string): Promise<RunSummary> {
+  const found = await inspect(dir)
+  if (found.lost.length > 0) return await damagedSummary(dir, found)
+  return await rebuild(dir, { ...found, outline: { ...found.outline, isKillMissed: true } })
+}
+
+/** The summary of a folder, with `damaged` if a file isn't whole. It writes nothing. Throws ResultsError. */
+export async function readInspected(dir: string, progress?: Progress): Promise<RunSummary> {
+  const found = await inspect(dir, progress)
+  const isWhole = found.lost.length + found.restorable.length === 0
+  return isWhole ? await readAnySummary(dir) : await damagedSummary(dir, found)
+}
+
+/** The stored summary, or else one of the iterations whose reports are all whole: the others would seem to lack an agent. */
+async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary> {
+  const { summary, lines, hasJournal, lost, restorable } = found
+  const damaged = [...lost, ...restorable]
+  if (summary !== null) return withDamage(summary, damaged)
+  const isLost = (name: string): boolean => lost.some(({ file }) => file === name)
+  if (lines.length === 0 || lines.some(({ sequence }, at) => sequence !== at)) throw damageError(dir, damaged)
+  const { init, end } = restoredFrom(dir, found)
+  const results = new ResultsSoFar(init.runId, init.start, init.outline)
+  const marked = (made: RunSummary): RunSummary => {
+    // Only the outline says which checks apply to a stage.
+    const checks = made.checks.filter(({ result }) => result !== 'held' || !isLost('outline.json'))
+    return withDamage({ ...made, checks }, damaged)
+  }
+  if (hasJournal) return marked(results.summary((await play(dir, init, results)).end))
+  await restore(results, dir, found, init.start)
+  // A damaged failover.json is in `lost` already.
+  const heard = await readHeard(dir).catch(() => null)
+  for (const { sequence, action } of heard?.actions ?? []) results.addAction(sequence, action)
+  const lacking = new Set(lost.map(({ file }) => Number.parseInt(path.basename(file), 10)))
+  results.leaveOut(
+    ({ sequence, decision }) =>
+      isLost(JOURNAL) || lacking.has(sequence) || (decision === null && isLost('decisions.jsonl')),
+  )
+  return marked({ ...results.summary(end), notReached: [] })
+}
+
+export function restoredFrom(
+  dir: string,
+  { summary, list, lines, yaml, outline }: Inspected,
+): { end: ResultsEnd; init: ResultsInit } {
+  const [first] = lines
+  if (first === undefined) throw damageError(dir, [{ file: 'decisions.jsonl', problem: 'cut short' }])
+  const end = endOf(dir, list?.end ?? summary, lines, outline)
+  const start = startOf(first, specOf(lines, yaml, outline))
+  return { end, init: { out: path.dirname(dir), runId: end.run, start, outline } }
+}
+
+/** Gives `results` all that a whole folder has, and returns how its plan ended. It writes nothing. Throws ResultsError. */
+export async function restoreInMemory(results: ResultsSoFar, dir: string, found: Inspected): Promise<ResultsEnd> {
+  const { init, end } = restoredFrom(dir, found)
+  if (!found.hasJournal) return await restore(results, dir, found, init.start).then(() => end)
+
+  const played = await play(dir, init, results)
+  // `report --join` may have added these.
+  for (const files of found.reports.values()) {
+    for (const one of await readReports(dir, files)) if (one.undelivered) results.addUndelivered(stageReport(one))
+  }
+  return played.end
+}
+
+async function rebuild(
+  dir: string,
+  found: Inspected,
+  progress?: Progress,
+  joined: readonly StageReport[] = [],
+): Promise<RunSummary> {
+  const { init, end } = restoredFrom(dir, found)
+  const results = new ResultsFolder(dir, init)
+  try {
+    await restoreOwn(results)
+    await restore(results, dir, found, init.start, progress)
+    for (const report of joined) results.addUndelivered(report)
+    await writeOutline(dir, init.outline)
+    return await results.finish(end)
+  } finally {
+    await results.discardLogs()
+  }
+}
+
+/** What only this peer knows: no decision contains it. */
+async function restoreOwn(results: ResultsFolder): Promise<void> {
+  for (const observation of await readObserved(results.dir)) results.observe(observation)
+  const { actions } = await readHeard(results.dir)
+  for (const { sequence, action } of actions) results.addAction(sequence, action)
+}
+
+/** One stage after another, because the reports of a long run don't fit into memory. */
+async function restore(
+  results: ResultsFolder | ResultsSoFar,
+  dir: string,
+  { reports, lines }: Inspected,
+  start: StartDecision,
+  progress?: Progress,
+): Promise<void> {
+  const last = lines.at(-1)?.sequence ?? 0
+  let late: readonly AgentReport[] = []
+  for (const line of lines) {
+    progress?.('Making the results again', line.sequence / lines.length)
+    const own = await readReports(dir, reports.get(line.sequence) ?? [])
+    const delivered = own.filter(({ undelivered }) => !undelivered)
+    // The decision after the one that an agent was late for contains its report.
+    const isHeld = (report: AgentReport) => report.late && line.sequence < last
+    const here = [...late, ...delivered.filter((report) => !isHeld(report))]
+    late = delivered.filter(isHeld)
+    // An agent that sends a late report may be late for this barrier too.
+    const ready = here.filter((report) => !report.late).map(({ agent }) => agent)
+    const decision = line.sequence === 0 ? start : decisionOf(line, here, ready)
+    await results.add(decision, line.unilateral === true, line.waitedMs ?? 0)
+    for (const report of own) if (report.undelivered) results.addUndelivered(stageReport(report))
+  }
+  for (const [sequence, files] of reports) {
+    if (sequence <= last) continue
+    for (const report of await readReports(dir, files)) results.addUndelivered(stageReport(report))
+  }
+  for (const edition of await readEditions(dir, start)) results.addUndelivered(edition)
+}
+
+/** Restores the folder to its state after the given decisions, in order. Removes everything later. */
+export async function rewindResults(
+  dir: string,
+  init: ResultsInit,
+  kept: readonly { readonly decision: Decision; readonly unilateral: boolean; readonly waitedMs: number }[],
+): Promise<OpenFolder> {
+  const results = new ResultsFolder(dir, init)
+  await restoreOwn(results)
+  for (const { decision, ...how } of kept) await results.recordDecision(decision, how)
+  await results.replaceLogs()
+  const last = kept.at(-1)?.decision.sequence ?? 0
+  // Files of a stage begin with its number.
+  const names = (await readdir(dir, { recursive: true })).filter(
+    (name) => Number(/^\d+(?=_)/.exec(path.basename(name))) > last,
+  )
+  await Promise.all(names.map((name) => rm(path.join(dir, name), { force: true })))
+  return results
+}

@@ -1,0 +1,107 @@
+/** Makes decisions again from what a result folder has recorded about them. Pure. */
+
+import { createHash } from 'node:crypto'
+import path from 'node:path'
+import type { Decision, Member, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../../model/mod.ts'
+import type { DecisionLine } from '../reports/plan-record.ts'
+import type { AgentReport } from './agent-report.ts'
+import { ResultsError } from './errors.ts'
+
+export type Report = Pick<AgentReport, 'agent' | 'process' | 'sequence' | 'payload'>
+type End = Pick<RunSummary, 'run' | 'status' | 'reason' | 'unilateral'>
+
+/** Peers are known by name here. */
+function membersOf(names: readonly string[]): Member[] {
+  return names.map((name) => ({ peer: name, name, incarnation: '' }))
+}
+
+export function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
+  if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
+
+  const noted = line.note === undefined ? spec : { ...spec, note: JSON.stringify(line.note) }
+  return { ...baseOf(line), kind: 'start', sequence: 0, spec: noted, startAt: line.startAt ?? 0, armMs: 0 }
+}
+
+/** If this version couldn't read the plan of an old folder, the decisions still name its stages. */
+export function specOf(lines: readonly DecisionLine[], yaml: string, outline: Outline): StartDecision['spec'] {
+  const outlined = outline.stages.flatMap(({ iterations }) => iterations).sort((a, b) => a.sequence - b.sequence)
+  const decided = lines.flatMap(({ sequence, stage, policy }) =>
+    sequence === 0 || policy === null ? [] : [{ name: stage ?? `stage-${sequence}`, optional: false, policy }],
+  )
+  const stages = (outlined.length > 0 ? outlined : decided).map(({ name, optional, policy }) => ({
+    name,
+    optional,
+    barrierName: name,
+    barrier: { ...NO_TIMES, policy },
+  }))
+  return {
+    submission: '',
+    wanted: { kind: 'all' },
+    agentReadyTimeoutMs: 0,
+    yaml,
+    hash: createHash('sha256').update(yaml).digest('hex'),
+    stages,
+  }
+}
+
+/** Results don't depend on these. */
+const NO_TIMES = {
+  heartbeatIntervalMs: 0,
+  missedThreshold: 0,
+  queryTimeoutMs: 0,
+  queryRetries: 0,
+  barrierTimeoutMs: 0,
+  stragglerGraceMs: 0,
+}
+
+function baseOf(line: DecisionLine) {
+  return {
+    plan: { number: line.plan, uid: line.id ?? '' },
+    sequence: line.sequence,
+    ballot: { term: line.term, peer: line.leader },
+    leader: line.leader,
+    members: membersOf(line.members),
+  }
+}
+
+export function decisionOf(line: DecisionLine, here: readonly Report[], ready: readonly string[]): Decision {
+  const common = {
+    ...baseOf(line),
+    policy: line.policy ?? 'all_or_nothing',
+    excluded: line.excluded.map((one, at) => ({ peer: one.name, ...one, ...line.losses?.[at] })),
+    reports: here.map(stageReport),
+  }
+  if (line.kind === 'abort') return { ...common, kind: 'abort', reason: line.reason ?? '' }
+  const returned = membersOf(line.returned ?? []).map((member, index) => ({
+    ...member,
+    at: line.returnedAt?.[index] ?? 0,
+  }))
+  const { openedAt } = line
+  return {
+    ...common,
+    kind: 'release',
+    ready,
+    returned,
+    openedAt,
+    ...(line.lacksWitness && { lacksWitness: true }),
+    waitedMs: line.waitedMs ?? 0,
+    startAt: line.startAt ?? 0,
+  }
+}
+
+export function stageReport({ agent, process = agent, sequence, payload }: Report): StageReport {
+  return { peer: process, name: agent, sequence, status: 'ok', payload }
+}
+
+/** `told`: what the folder says. A peer that was killed couldn't write the end, but its decisions may show it. */
+export function endOf(dir: string, told: End | null, lines: readonly DecisionLine[], outline: Outline): End {
+  if (told !== null && told.status !== 'running') return told
+  const last = lines.at(-1)
+  const run = told?.run ?? path.basename(path.resolve(dir)).replace(/-\d+-\d{8}T\d{6}Z(-\d+)?$/, '')
+  const unilateral = lines.some((line) => line.unilateral === true)
+  if (last?.kind === 'abort') return { run, status: 'aborted', reason: last.reason ?? '', unilateral }
+  // Only the outline says how many stages there are. Without it, any decision could be the last.
+  const planned = outline.stages.flatMap(({ iterations }) => iterations).length
+  return { run, status: planned > 0 && last?.sequence === planned ? 'completed' : 'running', reason: '', unilateral }
+}

@@ -1,0 +1,43 @@
+/** The results of a running plan in memory, with the same content as its result folder. */
+
+import type { StartDecision } from '../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../../model/mod.ts'
+import { PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+import { latenciesOf } from '../tables/latency-log.ts'
+import { perfRowsOf } from '../tables/perf-log.ts'
+import { summaryOf } from '../verdict/run-summary.ts'
+import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
+import type { ResultFolder } from './reader.ts'
+import type { ResultsEnd } from './types.ts'
+
+export class ResultsSoFar extends PlanRecord {
+  readonly observed: Observation[] = []
+  readonly #runId: string
+
+  constructor(runId: string, start: StartDecision, outline: Outline) {
+    super(start, outline)
+    this.#runId = runId
+  }
+
+  /** False if there are too many already. */
+  observe(observation: Observation): boolean {
+    if (this.observed.length >= OBSERVATIONS_MAX) return false
+    this.observed.push(observation)
+    return true
+  }
+
+  /** For iterations whose files are lost. */
+  leaveOut(isLost: (stage: StageRecord) => boolean): void {
+    const kept = this.stages.filter((stage) => !isLost(stage))
+    this.stages.splice(0, this.stages.length, ...kept)
+  }
+
+  summary(end: ResultsEnd): RunSummary {
+    return summaryOf(this, this.#runId, end)
+  }
+
+  folder(end: ResultsEnd, observed: readonly Observation[] = this.observed): ResultFolder {
+    const logs = { perf: perfRowsOf(this.stages), latencies: latenciesOf(this.stages) }
+    return { summary: this.summary(end), decisions: this.lines, observed, ...logs, plan: this.start.spec.yaml }
+  }
+}

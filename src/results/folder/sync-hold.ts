@@ -1,0 +1,36 @@
+/**
+ * Keeps the syncs of a result folder out of short measurements: one sync can stall a load on the same disk for half a second. Meanwhile the
+ * folder only gets appended lines, so a power cut can shorten it, but not damage it. Pure.
+ */
+
+import type { PlanSpec } from '../../barrier/mod.ts'
+import type { StageProgress } from '../../io/mod.ts'
+import { noteOf } from '../reports/plan-note.ts'
+
+/** From the end of the warm-up. */
+const HOLD_SECONDS = 60
+/** A sync that begins this close to the end of a load might last into the next one. */
+const LAST_SECONDS = 10
+
+/** Plans that a command has made can't be resumed, so nothing depends on their newest lines after a power cut. */
+export function holdsSyncs(spec: Pick<PlanSpec, 'note'>): boolean {
+  return noteOf(spec)?.origin.isGenerated === true
+}
+
+export class SyncHold {
+  /** No sync may begin. */
+  isOn = true
+  #decided = 0
+
+  decided(sequence: number): void {
+    this.#decided = sequence
+    this.isOn = true
+  }
+
+  progressed(sequence: number, { seconds, done }: Pick<StageProgress, 'seconds' | 'done'>, warmupSeconds = 0): void {
+    if (sequence <= this.#decided) return
+
+    const secondsLeft = done === null ? Number.POSITIVE_INFINITY : seconds / done - seconds
+    this.isOn = seconds <= warmupSeconds + HOLD_SECONDS || secondsLeft < LAST_SECONDS
+  }
+}

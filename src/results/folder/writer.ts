@@ -1,0 +1,308 @@
+/**
+ * Writes the result folder of one plan while it runs. The work for each decision depends on its own stage only, not on the stages
+ * before it, and is done in short turns. What couldn't be written, because a disk was full, is written with the next decision.
+ */
+
+import path from 'node:path'
+import type { Decision, StageReport } from '../../barrier/mod.ts'
+import type { Action, Post } from '../../io/mod.ts'
+import { KIND_FILES, type Outline, type RunSummary } from '../../model/mod.ts'
+import { Yielder } from '../../shared/yielding.ts'
+import { summaryOfStage } from '../figures/iteration.ts'
+import { mergeAhead, mergedStats } from '../figures/merged.ts'
+import { stageSeconds } from '../figures/stage-time.ts'
+import {
+  type AgentStage,
+  type DecisionLine,
+  decisionLine,
+  figuredAgents,
+  type StageRecord,
+} from '../reports/plan-record.ts'
+import { readAhead } from '../reports/stage-report.ts'
+import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
+import { PERF_LOG_HEAD, perfLines } from '../tables/perf-log.ts'
+import { totalLines } from '../tables/perf-total.ts'
+import { safeName } from '../tables/safe-name.ts'
+import { resultsTsv } from '../tables/tsv.ts'
+import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
+import { writeFileList } from './file-list.ts'
+import {
+  agentFolder,
+  type FileToWrite,
+  makeFolder,
+  newFolder,
+  stagePrefix,
+  writeAllWhole,
+  writeWhole,
+} from './files/atomic-files.ts'
+import { GrowingFile, JsonLog } from './files/growing-file.ts'
+import { HeardLog } from './heard-log.ts'
+import type { Observation } from './observed.ts'
+import { ResultsSoFar } from './so-far.ts'
+import { summaryText } from './summary-text.ts'
+import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from './types.ts'
+
+/** Creates `<out>/<run-id>-<plan>-<UTC time>/` with the plan in it. Throws ResultsError. */
+export async function openResults(init: ResultsInit): Promise<OpenFolder> {
+  const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '')
+  const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
+  const dir = await newFolder(path.resolve(init.out, name))
+  await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
+  await writeOutline(dir, init.outline)
+  return new ResultsFolder(dir, init, true)
+}
+
+export async function writeOutline(dir: string, outline: Outline): Promise<void> {
+  await writeWhole(path.join(dir, 'outline.json'), `${JSON.stringify(outline)}\n`)
+}
+
+export type How = Parameters<PlanResults['recordDecision']>[1]
+
+/** Reports of older stages are rare, so their results are read again if one comes. */
+const STAGES_REMEMBERED = 2
+
+/**
+ * summary.json contains all stages, so a large one is written less often: this many bytes per ms since the last time.
+ */
+const SUMMARY_BYTES_PER_MS = 2000
+
+export class ResultsFolder implements OpenFolder {
+  readonly dir: string
+  readonly #record: ResultsSoFar
+  readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencies', GrowingFile>> & {
+    readonly observed: JsonLog<Observation>
+    readonly decisions: JsonLog<DecisionLine>
+  }
+  readonly #heard: HeardLog
+  readonly #undelivered: StageReport[] = []
+  /** Stages with results that aren't written yet. */
+  readonly #unsaved = new Set<StageRecord>()
+  /** The agents whose results are already in each log, as "sequence name". */
+  readonly #logged = { perf: new Set<string>(), latencies: new Set<string>() }
+  /** Stages with an agent whose results may still be replaced. Logs only grow, so they wait for these results. */
+  readonly #unlogged = new Set<StageRecord>()
+  #isFinishing = false
+  /** Stages that are already in the log of all agents together. */
+  readonly #totalled = new WeakSet<StageRecord>()
+  readonly #savedRows = new WeakSet<AgentStage>()
+  /** The start of the names of the files that each report was written to. */
+  readonly #savedAs = new WeakMap<AgentStage, string>()
+  #summaryDue = 0
+
+  /** Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
+  constructor(dir: string, { runId, start, outline }: ResultsInit, isNew = false) {
+    this.dir = dir
+    this.#record = new ResultsSoFar(runId, start, outline)
+    this.#logs = {
+      perf: new GrowingFile(path.join(dir, 'perf_log.tsv'), isNew, PERF_LOG_HEAD),
+      perfOfAll: new GrowingFile(path.join(dir, 'perf_log_all.tsv'), isNew, PERF_LOG_HEAD),
+      latencies: new GrowingFile(path.join(dir, 'latency.hlog'), isNew, LATENCY_LOG_HEAD),
+      observed: new JsonLog(path.join(dir, 'observed.jsonl'), isNew),
+      decisions: new JsonLog(path.join(dir, 'decisions.jsonl'), isNew),
+    }
+    this.#heard = new HeardLog(dir)
+  }
+
+  async recordDecision(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
+    this.#logs.decisions.waiting.push(decisionLine(this.#record.start, decision, unilateral))
+    await this.add(decision, unilateral, waitedMs)
+    await this.#logs.observed.flush(true)
+    await this.#saveSummary({ status: 'running', reason: '', unilateral })
+    // Decisions are written last, so that the results of each recorded decision are complete.
+    await this.#logs.decisions.flush()
+  }
+
+  /** Only writes the files of stages: for a decision that is in decisions.jsonl already. */
+  async add(decision: Decision, unilateral: boolean, waitedMs: number): Promise<void> {
+    const reports = decision.kind === 'start' ? [] : decision.reports
+    await this.#remember(reports)
+    this.#changed(this.#record.add(decision, unilateral, waitedMs, await readAhead(reports, new Yielder())))
+    await this.#saveStages()
+  }
+
+  #changed(sequences: readonly number[]): void {
+    for (const stage of this.#record.stages) if (sequences.includes(stage.sequence)) this.#unsaved.add(stage)
+  }
+
+  /** Reads results and samples again that were dropped from memory, for the stages of these reports. */
+  async #remember(reports: readonly Pick<StageReport, 'sequence'>[]): Promise<void> {
+    for (const sequence of new Set(reports.map((report) => report.sequence))) {
+      const stage = this.#record.stages.find((one) => one.sequence === sequence)
+      if (stage === undefined) continue
+      // If that fails, the late report is ignored: the results of the others matter more.
+      const kept = stage.isForgotten ? await readReportsOf(this.dir, sequence).catch(() => []) : stage.reports
+      this.#record.remember(stage, kept)
+    }
+  }
+
+  observe(observation: Observation): void {
+    if (this.#record.observe(observation)) this.#logs.observed.waiting.push(observation)
+  }
+
+  addUndelivered(report: StageReport): void {
+    this.#undelivered.push(report)
+  }
+
+  addPost(post: Post): void {
+    this.#heard.addPost(post)
+  }
+
+  /** For a folder of format 4 or older. */
+  addAction(sequence: number, action: Action): void {
+    this.#record.addAction(sequence, action)
+  }
+
+  saveHeard(): Promise<void> {
+    return this.#heard.save()
+  }
+
+  async logFile(agent: string, name: string): Promise<string> {
+    const folder = path.join(this.dir, agentFolder(agent))
+    await makeFolder(folder)
+    return path.join(folder, name)
+  }
+
+  async keepWhole(agent: string, sequence: number, report: string): Promise<void> {
+    const name = `${stagePrefix(sequence, this.#record.start.spec.stages[sequence - 1]?.name ?? '')}_whole.json`
+    await writeWhole(path.join(this.dir, agentFolder(agent), name), report)
+  }
+
+  async finish(end: ResultsEnd): Promise<RunSummary> {
+    const undelivered = this.#undelivered.splice(0)
+    this.#isFinishing = true
+    await this.#remember([...undelivered, ...this.#unlogged])
+    for (const stage of this.#unlogged) if (!stage.isForgotten) this.#unsaved.add(stage)
+    this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
+    await this.#saveStages()
+    await this.#logs.observed.flush(true)
+    this.#summaryDue = 0
+    await this.#saveSummary(end)
+    await this.#heard.save()
+    await this.#logs.decisions.flush()
+    await this.replaceLogs()
+    const summary = this.summary(end)
+    const { run, status, reason, unilateral } = summary
+    if (status !== 'running') await writeFileList(this.dir, { run, status, reason, unilateral })
+    return summary
+  }
+
+  summary(end: ResultsEnd): RunSummary {
+    return this.#record.summary(end)
+  }
+
+  /** Replaces old logs with their new versions. */
+  async replaceLogs(): Promise<void> {
+    for (const log of Object.values(this.#logs)) await log.replace()
+  }
+
+  /** Removes new versions of logs that won't be finished. */
+  async discardLogs(): Promise<void> {
+    for (const log of Object.values(this.#logs)) await log.discard()
+  }
+
+  /** Stops at the first stage that can't be written, so that a full disk doesn't cost more time with each stage. */
+  async #saveStages(): Promise<void> {
+    for (const stage of this.#unsaved) {
+      await this.#saveStage(stage)
+      this.#unsaved.delete(stage)
+    }
+    const last = this.#record.stages.at(-1)?.sequence ?? 0
+    for (const stage of this.#record.stages.slice(-2 * STAGES_REMEMBERED)) {
+      const isOld = stage.sequence <= last - STAGES_REMEMBERED
+      if (isOld && !stage.isForgotten && !this.#unsaved.has(stage)) this.#record.forget(stage)
+    }
+  }
+
+  async #saveStage(stage: StageRecord): Promise<void> {
+    const yielder = new Yielder()
+    await mergeAhead(stage, yielder)
+    // The summary is kept, and needs data that is dropped below.
+    summaryOfStage(stage, this.#record)
+    for (const { result } of stage.reports) this.#heard.addResult(result)
+    await writeAllWhole(this.#stageFiles(stage), yielder)
+    for (const row of stage.agents) this.#savedRows.add(row)
+    for (const [report, stem] of stemsOf(stage)) this.#savedAs.set(report, stem)
+
+    // A later decision may bring the work of a lost process, which the logs must have too.
+    const mayGrow = stage.decision?.kind === 'release' && stage.decision.lacksWitness === true
+    if (mayGrow && !this.#isFinishing) {
+      this.#unlogged.add(stage)
+      return
+    }
+
+    const settled = stage.agents.filter((row) => this.#isFinishing || !mayBeReplaced(row, stage))
+    if (settled.length < stage.agents.length) this.#unlogged.add(stage)
+    else this.#unlogged.delete(stage)
+
+    const { perf, latencies } = this.#logged
+    const keyOf = ({ agent }: AgentStage): string => `${stage.sequence} ${agent}`
+    const forPerf = settled.filter((row) => !perf.has(keyOf(row)))
+    const forLatencies = settled.filter((row) => !latencies.has(keyOf(row)))
+    await this.#logs.perf.append(perfLines(stage.name, forPerf), yielder)
+    for (const agent of forPerf) perf.add(keyOf(agent))
+    // Written only once, so an agent that reports later isn't included.
+    if (!this.#totalled.has(stage)) {
+      await this.#logs.perfOfAll.append(await totalLines(stage.name, figuredAgents(stage), yielder), yielder)
+    }
+    this.#totalled.add(stage)
+    await this.#logs.latencies.append(latencyLines(stage, forLatencies), yielder)
+    for (const agent of forLatencies) latencies.add(keyOf(agent))
+    // Samples are the largest part of a result, and they are in the logs now.
+    for (const agent of [...stage.agents, ...stage.reports]) agent.result = { ...agent.result, perf: [] }
+  }
+
+  *#stageFiles(stage: StageRecord): Generator<FileToWrite> {
+    const { sequence } = stage
+    const prefix = stagePrefix(sequence, stage.name)
+    yield this.#file(`${prefix}_results.tsv`, () => resultsTsv(mergedStats(stage), stageSeconds(stage)))
+    for (const row of stage.agents) {
+      if (this.#savedRows.has(row)) continue
+      const { stats, seconds } = row.result
+      yield this.#file(`${agentFolder(row.agent)}/${prefix}_results.tsv`, () => resultsTsv(stats, seconds))
+    }
+
+    for (const [report, name] of stemsOf(stage)) {
+      if (this.#savedAs.get(report) === name) continue
+      const { agent, result, late, delivered, payload } = report
+      const process = stage.isBeforeEditions ? undefined : report.process
+      yield this.#file(`${name}_report.json`, () =>
+        agentReportText({ agent, process, sequence, late, undelivered: !delivered, payload }),
+      )
+      for (const { field, ending } of KIND_FILES) {
+        if (result[field]) yield this.#file(`${name}_${ending}`, () => `${result[field]}\n`)
+      }
+      if (result.output !== '') yield this.#file(`${name}_output.txt`, () => result.output)
+    }
+  }
+
+  async #saveSummary(end: ResultsEnd): Promise<void> {
+    const now = performance.now()
+    if (now < this.#summaryDue) return
+    let bytes = 0
+    const parts = function* (summary: RunSummary): Generator<string> {
+      for (const part of summaryText(summary)) {
+        bytes += part.length
+        yield part
+      }
+    }
+    await writeWhole(path.join(this.dir, 'summary.json'), parts(this.summary(end)))
+    this.#summaryDue = now + bytes / SUMMARY_BYTES_PER_MS
+  }
+
+  #file(name: string, text: () => string): FileToWrite {
+    return { file: path.join(this.dir, name), text }
+  }
+}
+
+/** Reports that decisions contain get their names first, so that these are the same in every folder. */
+function stemsOf({ reports, sequence, name }: StageRecord): [AgentStage, string][] {
+  const ordered = reports.toSorted((a, b) => Number(b.delivered) - Number(a.delivered))
+  return [...Map.groupBy(ordered, ({ agent }) => agent)].flatMap(([agent, own]) =>
+    own.map((report, index): [AgentStage, string] => [report, reportStem(agent, sequence, name, index)]),
+  )
+}
+
+/** A barrier under `best_effort` has only an edition of a late member. A later decision brings its final report. */
+function mayBeReplaced({ agent, result }: AgentStage, { decision }: StageRecord): boolean {
+  return result.soFar !== undefined && decision?.members.some(({ name }) => name === agent) === true
+}

@@ -1,0 +1,221 @@
+/** What a member's READY contains: its result of the stage, its clock offset to the leader, and what it runs on. */
+
+import { z } from 'zod'
+import { barrierLimits, encodedBytes, type PlanSpec } from '../../barrier/mod.ts'
+import {
+  checkResult,
+  commandNewsSchema,
+  decodeResult,
+  encodeResult,
+  failResult,
+  IoError,
+  orElse,
+  plainResult,
+  type Receipt,
+  readResult,
+  receiptSchema,
+  type StageResult,
+  type ToldAction,
+} from '../../io/mod.ts'
+import { FORMAT } from '../../model/mod.ts'
+import { type About, aboutSchema } from '../../shared/about.ts'
+import { PacelineError } from '../../shared/errors.ts'
+import type { Yielder } from '../../shared/yielding.ts'
+import { type Witnessed, witnessedSchema } from './format-5-schema.ts'
+import { smallerReports } from './smaller-reports.ts'
+import { type StepLoad, stepLoadSchema } from './step-load-schema.ts'
+
+export interface ReportContent {
+  /** The result format by whose rules it was measured. `encodeReport` adds it. Missing up to format 5. */
+  readonly format?: number | undefined
+  readonly result: StageResult
+  /** Leader's clock minus the own one, as used for the start of the stage, ms. */
+  readonly offsetMs: number
+  /** The clocks were never compared, so the offset is only assumed to be 0. */
+  readonly isOffsetUnknown?: boolean | undefined
+  readonly about: About
+  /** If a rule may end the load curve that the stage belongs to. */
+  readonly load?: StepLoad | undefined
+  /** For the inventories of the other agents. Only in a final report. */
+  readonly receipt?: Receipt | undefined
+  /** Why this step of a load curve was left out. */
+  readonly skipped?: string | undefined
+  /** The rate of this step of a search, in operations per second and agent. */
+  readonly ioRate?: number | undefined
+  /** When the agent was cut off from the others, since its last report. */
+  readonly outages?: readonly Outage[] | undefined
+  /** The flag `--kill` of its node: WHO@STAGE. */
+  readonly kill?: string | undefined
+  /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
+  readonly commands?: readonly ToldAction[] | undefined
+  /** Only in format 5: what the agent has heard of the loads of other processes. */
+  readonly witnessed?: Witnessed | undefined
+}
+
+/** Unix time in ms by the agent's clock. */
+export interface Outage {
+  readonly from: number
+  readonly until: number
+}
+
+const envelope = z.object({
+  format: z.number().optional(),
+  /** Also in the result, which takes longer to read. Missing in reports of format 1. */
+  startedAt: z.number().optional(),
+  offsetMs: z.number(),
+  isOffsetUnknown: z.boolean().optional(),
+  about: aboutSchema,
+  load: stepLoadSchema.optional(),
+  skipped: z.string().max(1000).optional(),
+  ioRate: z.number().positive().optional(),
+  outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
+  kill: z.string().max(2000).optional(),
+  commands: commandNewsSchema.shape.actions.optional(),
+  witnessed: witnessedSchema.optional(),
+  /** Text of `encodeResult`. */
+  result: z.string(),
+})
+
+/** Text of a report; `decodeReport` gives it back. */
+export function encodeReport({ result, ...more }: ReportContent): string {
+  return JSON.stringify({ format: FORMAT, startedAt: result.startedAt, ...more, result: encodeResult(result) })
+}
+
+export interface ToldReport {
+  /** The result of the stage for other peers. */
+  readonly result: StageResult
+  /** Text of `encodeReport`. */
+  readonly payload: string
+  /** The original report if it is too large to be sent; otherwise null. */
+  readonly whole: string | null
+}
+
+/** The bytes that one member's report may have, because a decision contains the reports of all. */
+export function reportShare({ stages }: Pick<PlanSpec, 'stages'>, members: number): number {
+  // A decision also contains the reports that were late for the one before it, and those of processes that were replaced.
+  const mayBeLate = stages.some(({ barrier }) => barrier.policy === 'best_effort')
+  const usable = barrierLimits.reportsCharsMax * (mayBeLate ? 0.5 : 0.9)
+  return Math.min(barrierLimits.payloadCharsMax, Math.floor(usable / members))
+}
+
+/**
+ * The report for other peers, with as much detail as fits into `shareBytes`. If even the smallest form doesn't fit, it is sent all the
+ * same: other members may need less than their share. A result that no peer would accept becomes a failure that says why.
+ */
+export function toldReport(report: ReportContent, shareBytes: number = barrierLimits.payloadCharsMax): ToldReport {
+  const whole = encodeReport(report)
+  let told: ToldReport = { result: report.result, payload: whole, whole: null }
+  if (encodedBytes(whole) <= shareBytes) return told
+
+  for (const smaller of smallerReports(report)) {
+    told = { result: smaller.result, payload: encodeReport(smaller), whole }
+    if (encodedBytes(told.payload) <= shareBytes) return told
+  }
+
+  const charsMax = barrierLimits.payloadCharsMax
+  if (told.payload.length <= charsMax) return told
+
+  const { stats, perf } = report.result
+  const parts = `${stats.length} histograms, ${perf.length} samples`
+  const sizes = `has ${whole.length} characters (${parts}), but at most ${charsMax} can be sent`
+  const advice = 'use fewer operations and object sizes in one stage, or a shorter one'
+  const error = new PacelineError(
+    'RESULT_TOO_LARGE',
+    `The result of this stage ${sizes}: it is only kept on this agent; ${advice}`,
+  )
+  const result = failResult(plainResult(report.result), error)
+  return { result, payload: encodeReport({ ...report, result }), whole }
+}
+
+/** Decodes reports one by one, with other work in between. The returned function gives each report, or throws its error. */
+export async function readAhead(
+  reports: readonly { readonly payload: string }[],
+  yielder: Yielder,
+): Promise<typeof decodeReport> {
+  const read = new Map<string, ReportContent>()
+  for (const { payload } of reports) {
+    await yielder.yieldIfDue()
+    const opened = ifReadable(openEnvelope, payload)
+    const result = opened && (await readResult(opened.result).catch(() => undefined))
+    if (opened && result) read.set(payload, contentOf(opened, result))
+  }
+  return (payload) => read.get(payload) ?? decodeReport(payload)
+}
+
+/** Throws IoError BAD_RESULT for text that isn't a report. */
+export function decodeReport(payload: string): ReportContent {
+  const opened = openEnvelope(payload)
+  return contentOf(opened, decodeResult(opened.result))
+}
+
+export function isWholeReport(payload: string): boolean {
+  return orElse(() => {
+    checkResult(openEnvelope(payload).result)
+    return true
+  }, false)
+}
+
+function contentOf({ startedAt, load, ...content }: z.infer<typeof envelope>, result: StageResult): ReportContent {
+  return { ...content, result }
+}
+
+/** Undefined for a damaged report. The results of its stage say what is wrong with it. */
+export function ifReadable<T>(read: (payload: string) => T, payload: string): T | undefined {
+  return orElse(() => read(payload), undefined)
+}
+
+/** When an agent started the stage, on its own clock, and its clock offset, ms. */
+export function beginningIn(payload: string): { startedAt: number; offsetMs: number } | undefined {
+  const opened = ifReadable(openEnvelope, payload)
+  const startedAt = opened && (opened.startedAt ?? ifReadable(decodeResult, opened.result)?.startedAt)
+  return opened === undefined || startedAt === undefined ? undefined : { startedAt, offsetMs: opened.offsetMs }
+}
+
+/** Reports of stages that were left out are short, so long ones needn't be read. */
+const SKIPPED_CHARS_MAX = 10_000
+
+/** Why the stage of a report was left out; undefined if it ran. */
+export function skippedIn(payload: string): string | undefined {
+  return payload.length > SKIPPED_CHARS_MAX ? undefined : ifReadable(openEnvelope, payload)?.skipped
+}
+
+/** What the rules of a curve read in a report. Empty if it can't be read. */
+export function stepIn(payload: string): Pick<ReportContent, 'load' | 'kill'> {
+  return ifReadable(openEnvelope, payload) ?? {}
+}
+
+/** Undefined if the report has none, or can't be read. */
+export function loadIn(payload: string): StepLoad | undefined {
+  return stepIn(payload).load
+}
+
+const receiptEnvelope = z.object({ receipt: receiptSchema })
+
+/** Undefined if the report has none, or can't be read. */
+export function receiptIn(payload: string): Receipt | undefined {
+  return ifReadable((text) => receiptEnvelope.parse(JSON.parse(text)).receipt, payload)
+}
+
+/** Whether one of these values of `--kill` ends an agent in this iteration. `starter`: the leader when it began. */
+export function isKilled(
+  agent: string,
+  flags: readonly (string | undefined)[],
+  { sequence, name }: { readonly sequence: number; readonly name: string },
+  starter: string | undefined,
+): boolean {
+  const whos = agent === starter ? [agent, 'leader'] : [agent]
+  return whos.some((who) => flags.includes(`${who}@${sequence}`) || flags.includes(`${who}@${name}`))
+}
+
+function openEnvelope(payload: string): z.infer<typeof envelope> {
+  let document: unknown
+  try {
+    document = JSON.parse(payload)
+  } catch (error) {
+    throw new IoError('BAD_RESULT', "Cannot read a report: it isn't JSON", { cause: error })
+  }
+  const parsed = envelope.safeParse(document)
+  if (parsed.success) return parsed.data
+  const [issue] = parsed.error.issues
+  throw new IoError('BAD_RESULT', `Cannot read a report: ${issue?.path.join('.')}: ${issue?.message}`)
+}

@@ -1,0 +1,23 @@
+/** Small helpers for stage results. Pure. */
+
+import { type OpStats, plainResult, type StageResult } from '../../io/mod.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { sum } from '../../shared/numbers.ts'
+
+/** The result of a stage that couldn't start, because this node can't read the plan or doesn't allow the work. */
+export function failedStage(error: unknown, now: number): StageResult {
+  const { code, message } = describeFailure(error)
+  return { ...plainResult({ startedAt: now, endedAt: now }), status: 'failed', reason: message, code }
+}
+
+/** Whether something outside the stage stopped it, or it is an edition of unfinished work. It has the results up to then. */
+export function isPartial({ status, code, soFar }: StageResult): boolean {
+  if (soFar === undefined || status === 'failed') return code === 'CANCELLED'
+  return soFar.isOver !== true || soFar.unknown.includes('figures')
+}
+
+/** What operations of several kinds did together. */
+export function sumOf(figures: readonly Pick<OpStats, 'count' | 'bytes' | 'errors'>[]) {
+  const all = (key: 'count' | 'bytes' | 'errors'): number => sum(figures, (one) => one[key])
+  return { ops: all('count'), bytes: all('bytes'), errors: all('errors') }
+}

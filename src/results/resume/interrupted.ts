@@ -1,0 +1,31 @@
+/** What the summary of a run says about its interruption. Pure. */
+
+import { type Removals, traitsOf } from '../../io/mod.ts'
+import { isReleased, type RunSummary } from '../../model/mod.ts'
+
+/** The sequence of the first iteration without a release. */
+export function firstUnreleased({ stages }: RunSummary): number {
+  return 1 + (stages.findLast(isReleased)?.sequence ?? 0)
+}
+
+/** Whether all agents of the last iteration have stopped in good order. */
+export function hasEndedCleanly({ status, unilateral, stages }: RunSummary): boolean {
+  const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'left') ?? []
+  const isCutOff = stages.at(-1)?.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
+  return status === 'aborted' && !unilateral && losses.length === 0 && !isCutOff
+}
+
+export function removalsSeen(run: RunSummary): Removals['seen'] {
+  const first = firstUnreleased(run)
+  const interrupted = run.stages.filter(({ sequence }) => sequence >= first)
+  const agents = interrupted.flatMap((stage) => stage.agents)
+  const removes = ({ op }: { readonly op: string }): boolean => traitsOf(op)?.maker !== undefined
+  if (agents.some(({ ops }) => ops.filter(removes).some(({ count }) => count > 0))) return 'some'
+
+  // A warm-up doesn't tell its operations apart, and a delete that timed out may have happened.
+  const failures = interrupted.flatMap((stage) => stage.failures).filter(removes)
+  const isUnseen =
+    agents.some(({ warmup }) => warmup !== undefined && warmup.ops + warmup.errors > 0) ||
+    failures.some(({ classes }) => classes.some((one) => one !== 'denied'))
+  return hasEndedCleanly(run) && !isUnseen ? 'none' : 'unknown'
+}

@@ -1,0 +1,177 @@
+/**
+ * perf_log.tsv has one row per second and agent: the columns of sai3-bench first, then those for all operations. Pure.
+ */
+
+import type { GroupSample, PerfSample } from '../../io/mod.ts'
+import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
+import { Cells } from './cells.ts'
+import { textOfCell, tsvLine } from './tsv.ts'
+
+type Volume = Readonly<Record<'ops' | 'bytes' | 'opsPerSecond' | 'mibPerSecond', number>>
+
+export type PerfGroup = Volume & Readonly<Record<'meanUs' | 'p50Us' | 'p90Us' | 'p99Us', number>>
+
+/** Its own counts, rates and percentiles are those of all operations together. */
+export interface PerfRow extends Volume {
+  readonly agent: string
+  /** End of the interval, on the clock of the leader that started the stage, ms. */
+  readonly at: number
+  /** End of the interval, in seconds after the start of the stage. */
+  readonly second: number
+  readonly stage: string
+  readonly get: PerfGroup
+  readonly put: PerfGroup
+  /** Stat, list, delete. */
+  readonly meta: PerfGroup
+  /** Percent of the agent's host. */
+  readonly cpu: { readonly user: number; readonly system: number; readonly iowait: number }
+  readonly errors: number
+  /** Whether the interval contains some of the warm-up. */
+  readonly warm: boolean
+  readonly p50Us: number
+  readonly p99Us: number
+}
+
+/** Sorted by time. */
+export function perfRowsOf(stages: readonly StageRecord[]): PerfRow[] {
+  const rows = stages.flatMap(({ name, agents }) => agents.flatMap((agent) => [...rowsOf(name, agent)]))
+  return rows.sort((a, b) => a.at - b.at)
+}
+
+/** The lines of some agents of a stage, sorted by time. */
+export function* perfLines(stage: string, agents: readonly AgentStage[]): Generator<string> {
+  const sources = agents.map((agent) => rowsOf(stage, agent))
+  const next = sources.map((source) => source.next().value)
+  for (;;) {
+    let first = -1
+    for (const [at, row] of next.entries()) {
+      if (row !== undefined && row.at < (next[first]?.at ?? Number.POSITIVE_INFINITY)) first = at
+    }
+    const row = next[first]
+    if (row === undefined) return
+    yield perfLine(row)
+    next[first] = sources[first]?.next().value
+  }
+}
+
+export function* rowsOf(stage: string, agent: AgentStage): Generator<PerfRow, undefined> {
+  for (const [at, sample] of agent.result.perf.entries()) yield perfRow(agent, stage, sample, at)
+}
+
+function perfRow({ agent, result, offsetMs }: AgentStage, stage: string, sample: PerfSample, index: number): PerfRow {
+  const seconds = Math.max(sample.second - (result.perf[index - 1]?.second ?? 0), 1e-9)
+  const percent = (share: number | undefined): number => Number((100 * (share ?? 0)).toFixed(1))
+  return {
+    agent,
+    at: Math.round(result.startedAt + offsetMs + sample.second * 1000),
+    second: sample.second,
+    stage,
+    get: groupOf(sample.get, seconds),
+    put: groupOf(sample.put, seconds),
+    meta: groupOf(sample.meta, seconds),
+    cpu: {
+      user: percent(sample.cpu?.user),
+      system: percent(sample.cpu?.system),
+      iowait: percent(sample.cpu?.iowait),
+    },
+    errors: sample.errors,
+    warm: sample.warm,
+    ...volumeOf(sample, seconds),
+    p50Us: sample.p50Ns / 1000,
+    p99Us: sample.p99Ns / 1000,
+  }
+}
+
+export function volumeOf({ ops, bytes }: Pick<Volume, 'ops' | 'bytes'>, seconds: number): Volume {
+  return { ops, bytes, opsPerSecond: ops / seconds, mibPerSecond: bytes / 2 ** 20 / seconds }
+}
+
+function groupOf(group: GroupSample, seconds: number): PerfGroup {
+  const { meanNs, p50Ns, p90Ns, p99Ns } = group
+  const times = { meanUs: meanNs / 1000, p50Us: p50Ns / 1000, p90Us: p90Ns / 1000, p99Us: p99Ns / 1000 }
+  return { ...volumeOf(group, seconds), ...times }
+}
+
+const groupColumns = ['ops', 'bytes', 'iops', 'mbps', 'mean_us', 'p50_us', 'p90_us', 'p99_us']
+const dataGroups = (['get', 'put'] as const).flatMap((name) => groupColumns.map((column) => `${name}_${column}`))
+const metaColumns = ['meta_ops', 'meta_iops', 'meta_mean_us', 'meta_p50_us', 'meta_p90_us', 'meta_p99_us']
+
+const columns = [
+  ...['agent_id', 'timestamp_epoch_ms', 'elapsed_s', 'stage'],
+  ...dataGroups,
+  ...metaColumns,
+  ...['cpu_user_pct', 'cpu_system_pct', 'cpu_iowait_pct', 'errors', 'is_warmup'],
+  ...['ops', 'bytes', 'iops', 'mibps', 'p50_us', 'p99_us'],
+]
+
+export const PERF_LOG_HEAD = tsvLine(columns)
+
+export function perfLine(row: PerfRow): string {
+  const { meta, cpu } = row
+  const latencies = (group: PerfGroup) => [group.meanUs, group.p50Us, group.p90Us, group.p99Us].map(microseconds)
+  const volume = (of: Volume) => [of.ops, of.bytes, of.opsPerSecond.toFixed(1), of.mibPerSecond.toFixed(2)]
+  return tsvLine([
+    ...[row.agent, row.at, row.second.toFixed(3), row.stage],
+    ...[row.get, row.put].flatMap((group) => [...volume(group), ...latencies(group)]),
+    ...[meta.ops, meta.opsPerSecond.toFixed(1), ...latencies(meta)],
+    ...[cpu.user, cpu.system, cpu.iowait].map((percent) => percent.toFixed(1)),
+    ...[row.errors, row.warm ? 1 : 0],
+    ...volume(row),
+    ...[row.p50Us, row.p99Us].map(microseconds),
+  ])
+}
+
+/** With fewer decimals, operations at memory speed would seem to take no time. */
+function microseconds(us: number): string {
+  return us.toFixed(us < 100 ? 1 : 0)
+}
+
+/**
+ * Reads lines of a log, which may have millions of them. `format`: that of its folder. Null for a line that isn't a
+ * row.
+ */
+export function perfRowReader(format: number): (line: string) => PerfRow | null {
+  // A name that is part of its line would keep the line in memory.
+  const names = new Map<string, string>()
+  const nameOf = (cell: string): string => {
+    const known = names.get(cell)
+    if (known !== undefined) return known
+    const name = format === 1 ? cell : textOfCell(cell)
+    names.set(cell, name)
+    return name
+  }
+  const cells = new Cells()
+  const group = (hasBytes: boolean): PerfGroup => ({
+    ops: cells.amount(),
+    bytes: hasBytes ? cells.amount() : 0,
+    opsPerSecond: cells.amount(),
+    mibPerSecond: hasBytes ? cells.amount() : 0,
+    meanUs: cells.amount(),
+    p50Us: cells.amount(),
+    p90Us: cells.amount(),
+    p99Us: cells.amount(),
+  })
+  return (line) => {
+    cells.begin(line)
+    // In the order of the columns. Spread syntax would take several times as long.
+    const row: PerfRow = {
+      agent: nameOf(cells.text()),
+      at: cells.amount(),
+      second: cells.amount(),
+      stage: nameOf(cells.text()),
+      get: group(true),
+      put: group(true),
+      meta: group(false),
+      cpu: { user: cells.amount(), system: cells.amount(), iowait: cells.amount() },
+      errors: cells.amount(),
+      warm: cells.amount() === 1,
+      ops: cells.amount(),
+      bytes: cells.amount(),
+      opsPerSecond: cells.amount(),
+      mibPerSecond: cells.amount(),
+      p50Us: cells.amount(),
+      p99Us: cells.amount(),
+    }
+    return cells.isWhole ? row : null
+  }
+}

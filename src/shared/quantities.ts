@@ -1,0 +1,125 @@
+/** Reads sizes, durations and counts as people write them; undefined if a text isn't one. Pure. */
+
+import type { ByteRate } from '../io/mod.ts'
+
+/** Units of time in milliseconds, with the words that sai3-bench accepts. */
+const timeUnits: Readonly<Record<string, number>> = Object.fromEntries(
+  (
+    [
+      [1e-6, 'ns nsec nanos'],
+      [0.001, 'us \u00b5s \u03bcs usec micros'],
+      [1, 'ms msec millis'],
+      [1000, 's sec secs second seconds'],
+      [60_000, 'm min mins minute minutes'],
+      [3_600_000, 'h hr hrs hour hours'],
+      [86_400_000, 'd day days'],
+      [604_800_000, 'w wk wks week weeks'],
+    ] as const
+  ).flatMap(([milliseconds, words]) => words.split(' ').map((word) => [word, milliseconds])),
+)
+
+/** Bytes. `4KiB`, `1 MB`, `64k` (decimal, as in sai3-bench), `1.5 GiB`, `10,000`. */
+export function parseSize(text: string): number | undefined {
+  const plain = parseNumber(text)
+  if (plain !== undefined) return Number.isInteger(plain) ? plain : undefined
+  const [, amount = '', prefix = '', binary = ''] = /^(.*\d)\s*(?:([kmgtp])(i?))?b?$/.exec(text.toLowerCase()) ?? []
+  const number = parseNumber(amount)
+  const unit = (binary === '' ? 1000 : 1024) ** ' kmgtp'.indexOf(prefix)
+  return number === undefined ? undefined : Math.round(number * unit)
+}
+
+/** `200MiB/s`, `1.5 GB/s`. Not `10Gb/s`, which means bits, and not `5k/s`, which may mean operations. */
+export function parseByteRate(text: string): ByteRate | undefined {
+  const [, number = '', prefix = '', letter] = /^(.{0,40}\d)\s*([kmgt]i?)?(b)\s*\/\s*s$/i.exec(text.trim()) ?? []
+  const amount = parseNumber(number)
+  const unitBytes = parseSize(`1${prefix}B`)
+  const meansBits = letter === 'b' && prefix !== prefix.toLowerCase()
+  if (amount === undefined || unitBytes === undefined || meansBits) return undefined
+
+  return { amount, unit: `${prefix.toUpperCase().replace('I', 'i')}B/s`, unitBytes }
+}
+
+/** As one would write it: `4PiB`, `100B`. */
+export function sizeText(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
+  const at = units.findLastIndex((_, power) => bytes >= 1024 ** power && bytes % 1024 ** power === 0)
+  return `${bytes / 1024 ** Math.max(0, at)}${units[Math.max(0, at)]}`
+}
+
+/** The same, but `64MB` instead of `62500KiB`. */
+export function shortSizeText(bytes: number): string {
+  const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
+  const power = units.findLastIndex((_, at) => bytes % 1000 ** at === 0)
+  const amount = bytes / 1000 ** power
+  return amount < Number.parseFloat(sizeText(bytes)) ? `${amount}${units[power]}` : sizeText(bytes)
+}
+
+/** As one would write it: `1h`, `100ms`. */
+export function durationText(ms: number): string {
+  const units = [
+    ['d', 86_400_000],
+    ['h', 3_600_000],
+    ['m', 60_000],
+    ['s', 1000],
+  ] as const
+  const [name, size] = units.find((unit) => ms >= unit[1] && ms % unit[1] === 0) ?? (['ms', 1] as const)
+  return `${ms / size}${name}`
+}
+
+/** Milliseconds. `30s`, `5m`, `500ms`, `1h30m`, `2 hours 5 mins`, plain seconds. */
+export function parseDuration(text: string): number | undefined {
+  const plain = parseNumber(text)
+  if (plain !== undefined) return plain * 1000
+  const parts = [...text.toLowerCase().matchAll(/(\d+(?:\.\d+)?)\s*([a-z\u00b5\u03bc]+)\s*/g)]
+  if (parts.length === 0 || parts.map(([part]) => part).join('') !== text.toLowerCase()) return undefined
+  const total = parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (timeUnits[unit] ?? Number.NaN), 0)
+  return Number.isNaN(total) ? undefined : total
+}
+
+/** A share, 0.05 for `5%`. */
+export function parsePercentage(text: string): number | undefined {
+  const match = /^(\d{1,6}(?:\.\d+)?)\s*%$/.exec(text)
+  return match === null ? undefined : Number(match[1]) / 100
+}
+
+/** A whole number from 0: `10000`, `10,000`, `10_000`, `10 000`. */
+export function parseCount(text: string): number | undefined {
+  const number = parseNumber(text)
+  return Number.isSafeInteger(number) ? number : undefined
+}
+
+/** A number from 0, as YAML has them (`1e6`, `0x1F`), or with separators between groups of three digits. */
+export function parseNumber(text: string): number | undefined {
+  const plain = /^\d{1,3}([,_'\s]\d{3})+(\.\d+)?$/.test(text) ? text.replace(/[,_'\s]/g, '') : text
+  const isNumber = /^(\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?|0x[\da-f]+|0o[0-7]+)$/i.test(plain)
+  return isNumber && Number.isFinite(Number(plain)) ? Number(plain) : undefined
+}
+
+/** Two ways to write a quantity whose point or comma may be meant either way. */
+export interface Readings {
+  /** As Paceline reads it. */
+  readonly here: string
+  readonly other: string
+}
+
+/** Undefined if the text has only one reading. In much of Europe, a point separates thousands and a comma begins the fraction. */
+export function readingsOf(text: string): Readings | undefined {
+  const [, whole = '', mark, digits = '', unit = ''] = /^(\d{1,3})([.,])(\d{3})(\s*[^\d.,_'\s].*)?$/.exec(text) ?? []
+  const [joined, fraction] = [`${whole}${digits}`, `${whole}.${digits}`].map((number) => `${Number(number)}${unit}`)
+  if (mark === undefined || joined === undefined || fraction === undefined) return undefined
+  const startsWithZero = whole.startsWith('0')
+  if (mark === '.') return startsWithZero ? undefined : { here: fraction, other: joined }
+  // A count has no fraction, and nobody writes 1,000 for 1.
+  const isClear = !startsWithZero && (unit === '' || digits === '000')
+  return isClear ? undefined : { here: joined, other: fraction }
+}
+
+/** `64KiB` for `64k`, which fio and elbencho read as a power of two. Undefined for other texts. */
+export function binarySpelling(text: string): string | undefined {
+  const [, amount, unit] = /^\s*([\d.]+)\s*([kmgtp])$/i.exec(text) ?? []
+  return unit === undefined ? undefined : `${amount}${unit.toUpperCase()}iB`
+}
+
+export function within(value: number | undefined, min: number, max: number): number | undefined {
+  return value !== undefined && value >= min && value <= max ? value : undefined
+}

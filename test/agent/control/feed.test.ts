@@ -1,0 +1,87 @@
+/** What a node sends to clients that follow a plan. */
+
+import { Readable } from 'node:stream'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { Backlog } from '../../../src/agent/control/backlog.ts'
+import { ALIVE_INTERVAL_MS, type NodeDocument } from '../../../src/agent/control/client-protocol.ts'
+import { PlanFeed } from '../../../src/agent/control/feed.ts'
+import type { Leaderless } from '../../../src/barrier/mod.ts'
+import type { ClientChannel } from '../../../src/mesh/mod.ts'
+import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
+import { madeUpRun } from '../../results/samples.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const { start } = madeUpRun({
+  agents: ['a'],
+  stages: [{ name: 'one', leader: 'a', term: 1, works: { a: { seconds: 1 } } }],
+})
+const { plan } = start
+const finished = { type: 'finished', plan, status: 'completed', reason: '', unilateral: false } as const
+
+it('a plan that ended before its submitter arrived can still be followed', async () => {
+  const feed = new PlanFeed('a', () => null)
+  const sent: unknown[] = []
+  let isDrained = false
+  const drained = feed.drain(2000).then(() => {
+    isDrained = true
+  })
+  await vi.advanceTimersByTimeAsync(1500)
+  expect(isDrained).toBe(false)
+  const channel: ClientChannel = {
+    peer: 'client',
+    send: async (document) => void sent.push(document),
+    documents: (async function* () {})(),
+    close: async () => {},
+  }
+  feed.follow(channel, { plan, start, decisions: [], observed: [], finished }, -1)
+  await drained
+  expect(sent).toEqual([finished])
+})
+
+it('states that wait together travel as one document, and the client gets each in its place', async () => {
+  const feed = new PlanFeed('a', () => null)
+  const sent: unknown[] = []
+  const send = async (document: unknown) => void sent.push(JSON.parse(JSON.stringify(document)))
+  const channel: ClientChannel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
+  feed.follow(channel, { plan, start, decisions: [], observed: [], finished: null }, -1)
+  const posts = Array.from({ length: 20 }, (_, at) => ({ topic: 'ledger', message: ledgerOf(`agent-${at}`, 1) }))
+  for (const post of posts) feed.onPost(plan, post)
+  feed.onMeshEvent({ ...finished, type: 'plan_finished', reports: [] })
+  await feed.drain(1000)
+  expect(sent).toMatchObject([{ packed: { length: 16 } }, { packed: { length: 4 } }, finished])
+  const backlog = new Backlog(Readable.from(sent))
+  for (const post of posts) expect(await backlog.next()).toEqual({ type: 'post', post })
+  expect(await backlog.next()).toEqual(finished)
+})
+
+it('a node does not wait forever for a submitter', async () => {
+  const drained = new PlanFeed('a', () => null).drain(2000)
+  await vi.advanceTimersByTimeAsync(2000)
+  await drained
+})
+
+it('a client gets only news, and a sign of life if there is none', async () => {
+  let leaderless: Leaderless | null = null
+  const feed = new PlanFeed('a', () => leaderless)
+  const sent: NodeDocument[] = []
+  const send = async (document: unknown) => void sent.push(document as NodeDocument)
+  const channel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
+  feed.follow(channel, { plan, start, decisions: [], observed: [], finished: null }, -1)
+  let digestSequence = 0
+  const second = async (ready: string[]) => {
+    digestSequence += 1
+    const digest = { plan, sequence: 1, digestSequence, ready, failed: [], waiting: [], dead: [] }
+    feed.onMeshEvent({ type: 'progress', digest })
+    await vi.advanceTimersByTimeAsync(ALIVE_INTERVAL_MS)
+    return sent.splice(0).map(({ type }) => type)
+  }
+  expect(await second([])).toEqual(['digest', 'alive'])
+  expect(await second([])).toEqual(['alive'])
+  expect(await second(['a'])).toEqual(['digest'])
+  leaderless = { plan, sinceMs: 60_000, members: 3, missing: [], givesUpInMs: null, next: 'quorum_lost' }
+  expect(await second(['a', 'b'])).toEqual(['digest', 'alive'])
+  leaderless = null
+  expect(await second(['a', 'b', 'c'])).toEqual(['digest', 'alive'])
+})

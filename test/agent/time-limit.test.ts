@@ -1,0 +1,41 @@
+/** What counts for `timeout_secs`. */
+
+import { expect, it } from 'vitest'
+import { withTimeLimit } from '../../src/agent/time-limit.ts'
+import { type ArmedStage, now, sleep } from '../../src/io/mod.ts'
+import { resultSince, runStage } from '../../src/io/system/begin.ts'
+
+const { signal } = new AbortController()
+const run: ArmedStage['run'] = (options) => runStage(options, async (startedAt) => resultSince(startedAt))
+
+it('a listing that takes too long fails the stage', async () => {
+  const stage = withTimeLimit(
+    {
+      run,
+      finishArming: (options) =>
+        sleep(60_000, options.signal).then(
+          () => true,
+          () => false,
+        ),
+    },
+    20,
+  )
+  expect(await stage.finishArming?.({ signal })).toBe(false)
+  expect(await stage.run({ signal, startAt: now() })).toMatchObject({ status: 'failed', code: 'STAGE_TIMED_OUT' })
+})
+
+it("the wait for other agents doesn't count", async () => {
+  const stage = withTimeLimit({ run }, 20)
+  expect(await stage.finishArming?.({ signal })).toBe(true)
+  await sleep(50)
+  expect(await stage.run({ signal, startAt: now() })).toMatchObject({ status: 'ok' })
+})
+
+it("a drop of caches after the listing doesn't count", async () => {
+  const finishArming: ArmedStage['finishArming'] = async (options) => {
+    options.onAllListed?.()
+    await sleep(50)
+    return !options.signal.aborted
+  }
+  expect(await withTimeLimit({ run, finishArming }, 20).finishArming?.({ signal })).toBe(true)
+})

@@ -1,0 +1,91 @@
+/** Plays a case through real nodes, and collects the evidence. Call `useProfiles` first. */
+
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+import { putNames } from '../../../src/io/shared/objects/collections.ts'
+import type { Plan } from '../../../src/plan/mod.ts'
+import { type RunSummary, readSummary, type StageSummary } from '../../../src/results/mod.ts'
+import { World } from '../../mesh/helpers.ts'
+import { agentsOf, type Case, isBucket, yamlOf } from '../case.ts'
+import type { AgentCounts, Evidence, Run } from '../oracle/evidence.ts'
+import type { StoredObject } from '../storage.ts'
+import { iterationsOf, validate } from '../validate.ts'
+import { startBucketSite } from './bucket-site.ts'
+import { Cluster } from './cluster.ts'
+import { createFolderSite } from './folder-site.ts'
+import type { Site } from './site.ts'
+
+/** Called before each iteration, to plant faults. */
+export type Tamper = (site: Site, sequence: number) => void
+
+export async function play(given: Case, tamper?: Tamper): Promise<Evidence> {
+  const world = await World.create()
+  const site = isBucket(given.site)
+    ? await startBucketSite(given)
+    : createFolderSite(given, path.join(world.folder, 'site'))
+  try {
+    const plan = validate(given, site.localize(yamlOf(given.plan)))
+    if ('problems' in plan) return plan
+    if (given.impossibleStage !== undefined) return { iterations: [], log: [], final: [] }
+    return await run(given, plan, site, world, tamper)
+  } finally {
+    await site.close()
+    await world[Symbol.asyncDispose]()
+  }
+}
+
+async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: Tamper): Promise<Run> {
+  // Agents trust an ID of the first form to be new. The second is like one from `--run-id`.
+  const runId = `${given.seed % 4 === 3 ? 'named' : 'local'}-${randomBytes(4).toString('hex')}`
+  const states = new Map<number, StoredObject[]>()
+  const onIteration = (sequence: number): void => {
+    tamper?.(site, sequence)
+    site.begin(sequence)
+    states.set(sequence, withMakers(site.snapshot(), given, runId))
+  }
+
+  const results = await new Cluster({ given, plan, site, world, runId, onIteration }).run()
+  const survivor = results.findLast(({ agent }) => agent !== given.loss?.agent)
+  const summary = await readSummary(survivor?.folder ?? '')
+
+  const iterations = iterationsOf(plan).flatMap((iteration) => {
+    const before = states.get(iteration.sequence)
+    const stage = summary.stages.find(({ sequence }) => sequence === iteration.sequence)
+    if (before === undefined || stage?.skipped) return []
+    return {
+      ...iteration,
+      before,
+      members: stage?.members ?? agentsOf(given),
+      reported: stage?.agents.map(countsOf) ?? [],
+    }
+  })
+  const log = site.readLog(
+    results,
+    plan.stages.map(({ name }) => name),
+  )
+  return { iterations, log, final: site.snapshot(), ...endOf(summary) }
+}
+
+/** Folders and gateways don't know who has put an object, but its name tells. */
+function withMakers(objects: readonly StoredObject[], given: Case, run: string): StoredObject[] {
+  const tags = agentsOf(given).map((agent) => ({ agent, tag: putNames({ run }, agent).agentTag }))
+  return objects.map((object) => ({
+    ...object,
+    maker: object.maker ?? tags.find(({ tag }) => object.name.includes(tag))?.agent,
+  }))
+}
+
+function countsOf({ name, status, reason, ops, warmup, errors }: StageSummary['agents'][number]): AgentCounts {
+  const failed = ops.reduce((sum, row) => sum + row.errors, warmup?.errors ?? 0)
+  // An abort cancels the stage on the other agents, which says nothing about its cause.
+  const texts = status === 'ok' || reason.includes('cancelled') ? [] : [reason]
+  if (failed > 0) texts.push(`${failed} operations failed: ${JSON.stringify(errors[0])}`)
+  return { agent: name, ops, warmUpOps: warmup?.ops ?? 0, errors: texts }
+}
+
+function endOf({ status, reason, verdict, checks }: RunSummary): Pick<Run, 'abort' | 'verdict' | 'causes'> {
+  const causes = checks
+    .filter((check) => check.verdict !== 'passed')
+    .flatMap((check) => check.causes.map(({ code }) => ({ check: check.name, code })))
+  return { verdict, causes, ...(status !== 'completed' && { abort: `${status}: ${reason}` }) }
+}

@@ -1,0 +1,116 @@
+/** Generated runs whose true rates are known. Each is a made-up summary with other figures, which is much faster than making it anew. */
+
+import type { Reading, RunSummary } from '../../../src/model/mod.ts'
+import { comparedKeysOf } from '../../../src/plan/compared-keys.ts'
+import { parsePlan } from '../../../src/plan/mod.ts'
+import { type MeasuredRun, measuredRun } from '../../../src/report/mod.ts'
+import type { PerfRow } from '../../../src/results/mod.ts'
+import { gets, planOf, summaryOf } from '../../results/runs.ts'
+import { STARTED_AT } from '../../results/samples.ts'
+import type { Prng } from '../../sim/prng.ts'
+
+const STEPS = 'type: execute, steps: { concurrency: [2, 8, 32] }'
+const BASE_RATE = 100
+
+export const ONE_STAGE = planOf('name: read, type: execute')
+export const SWEEP = planOf(`name: read, ${STEPS}`)
+/** s0 to s9. The first three have steps. */
+export const TEN_STAGES = planOf(
+  ...Array.from({ length: 10 }, (_, at) => `name: s${at}, ${at < 3 ? STEPS : 'type: execute'}`),
+)
+
+/** For all iterations, or for each by its name. */
+type Level = number | ((name: string) => number)
+
+export interface Generated {
+  readonly plan?: string
+  readonly label?: string | undefined
+  readonly rate?: Level
+  /** A factor for all latencies. */
+  readonly latency?: Level
+  /** Another factor for the p99 alone. */
+  readonly tail?: number
+  /** The rate in each second of the first iteration. */
+  readonly seconds?: readonly number[]
+  readonly summary?: Partial<RunSummary>
+}
+
+const templates = new Map<string, RunSummary>()
+
+export function generatedRun({
+  plan = ONE_STAGE,
+  label,
+  rate = BASE_RATE,
+  latency = 1,
+  tail = 1,
+  seconds = [],
+  summary,
+}: Generated): MeasuredRun {
+  const template =
+    templates.get(plan) ??
+    summaryOf(
+      plan,
+      parsePlan(plan).stages.map(() => gets(BASE_RATE)),
+    )
+  templates.set(plan, template)
+
+  const stages = template.stages.map((stage) => {
+    const levelOf = (level: Level): number => (typeof level === 'number' ? level : level(stage.name))
+    return { ...stage, metrics: scaled(stage.metrics, levelOf(rate) / BASE_RATE, levelOf(latency), tail) }
+  })
+  const answers = template.answers.map((answer) => ({
+    ...answer,
+    points: answer.points.map((point) => ({ ...point, metrics: stages[(point.counted[0] ?? 0) - 1]?.metrics ?? [] })),
+  }))
+
+  const log = seconds.map((ops, at) => rowOf(stages[0]?.name ?? '', at + 1, ops))
+  return measuredRun(
+    { ...template, label, stages, answers, verdict: 'passed', ...summary },
+    { log, plan: comparedKeysOf(plan, []) },
+  )
+}
+
+function scaled(metrics: readonly Reading[], rate: number, latency: number, tail: number): Reading[] {
+  return metrics.map((one) => {
+    const factor = (one.unit === 'us' ? latency : rate) * (one.name === 'p99' ? tail : 1)
+    return { ...one, value: one.value * factor }
+  })
+}
+
+function rowOf(stage: string, second: number, ops: number): PerfRow {
+  const get = {
+    ops,
+    bytes: 4096 * ops,
+    opsPerSecond: ops,
+    mibPerSecond: 0,
+    meanUs: 1000,
+    p50Us: 1000,
+    p90Us: 1000,
+    p99Us: 1000,
+  }
+  const idle = { ...get, ops: 0, bytes: 0 }
+  const cpu = { user: 0, system: 0, iowait: 0 }
+  return {
+    agent: 'a',
+    at: STARTED_AT + 1000 * second,
+    second,
+    stage,
+    ...get,
+    get,
+    put: idle,
+    meta: idle,
+    cpu,
+    errors: 0,
+    warm: false,
+  }
+}
+
+/** A single run with these rates in its seconds. */
+export function loggedRun(seconds: readonly number[], more: Generated = {}): MeasuredRun {
+  return generatedRun({ rate: seconds.reduce((all, ops) => all + ops) / seconds.length, seconds, ...more })
+}
+
+/** From a normal distribution with a standard deviation of 1. */
+export function normal(random: Prng): number {
+  return Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next())
+}

@@ -1,0 +1,273 @@
+/**
+ * Result folders and key files of all formats open in every release. The samples in test/released/formats never change. Format 1: the
+ * quickstart, and a run under `majority` in which agent-3 was killed while it read. Format 2: failed operations, a fio job
+ * with two sections, and a command that reports results. Format 3: two runs that miss their expectation, and a checkpoint.
+ * Format 4: limits, failed operations and a failover test; a failover with a pause; promises; a curve with a limit.
+ * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
+ * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes.
+ * Format 8: a label, and the settings of a mount. Format 9: jobs. Each plan.yaml has the command that made it.
+ */
+
+import { execFile } from 'node:child_process'
+import { chmod, cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { deflateSync, inflateSync } from 'node:zlib'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import {
+  compareRuns,
+  type RunSummary,
+  readResults,
+  readSummary,
+  rebuildResults,
+  renderTable,
+  reportOf,
+} from '../../../src/cli/mod.ts'
+import { readSecret } from '../../../src/cli/session/mesh-options.ts'
+import { conclude } from '../../../src/results/verdict/conclude.ts'
+import { sameInOtherWords } from '../reworded.ts'
+
+const samples = fileURLToPath(new URL('../../released/formats/', import.meta.url))
+const main = fileURLToPath(new URL('../../../bin/paceline.js', import.meta.url))
+
+let folder: string
+beforeEach(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'paceline-formats-'))
+  await cp(samples, folder, { recursive: true })
+})
+afterEach(async () => {
+  await rm(folder, { recursive: true })
+})
+
+async function paceline(...args: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(process.execPath, [main, ...args], { cwd: folder })
+  return stdout
+}
+
+/** What no release may show differently: whose work the results contain, and every number. */
+function figuresOf({ run, plan, status, agents, stages }: RunSummary) {
+  const figures = stages.map(({ name, members, counted, missing, excluded, seconds, ops, agents: each }) => {
+    const byAgent = each.map((agent) => ({ name: agent.name, seconds: agent.seconds, ops: agent.ops }))
+    return { name, members, counted, missing, excluded, seconds, ops, byAgent }
+  })
+  return { run, plan, status, agents, figures }
+}
+
+async function original(name: string): Promise<RunSummary> {
+  return JSON.parse(await readFile(path.join(samples, name, 'summary.json'), 'utf8'))
+}
+
+/** Adds a key to every object, also in the packed result of a report. */
+function withLaterKeys(json: string): string {
+  const extended = JSON.parse(json, (key, value) => {
+    if (key !== 'result') return value?.constructor === Object ? { ...value, later: [1] } : value
+    return deflateSync(withLaterKeys(inflateSync(Buffer.from(value, 'base64')).toString())).toString('base64')
+  })
+  return JSON.stringify(extended)
+}
+
+const TWO = ['agent-1', 'agent-2']
+const THREE = [...TWO, 'agent-3']
+const USUAL = ['preflight', 'prepare', 'read', 'mixed', 'cleanup']
+const WITH_FIO = ['check', 'fill', 'mixed', 'fio-layout', 'fio', 'command', 'clean']
+const WITH_RUNS = ['fill', 'mixed-run-1', 'mixed-run-2', 'save-1', 'save-read-1', 'clean']
+
+describe.each([
+  { name: '1/quickstart', with: 'read', gets: 57_994, errors: 0, agents: THREE, rows: 28, stages: USUAL },
+  { name: '1/majority', with: 'read', gets: 50_792, errors: 0, agents: TWO, rows: 18, stages: USUAL },
+  { name: '2/mixed', with: 'mixed', gets: 115_131, errors: 1172, agents: TWO, rows: 16, stages: WITH_FIO },
+  { name: '3/answers', with: 'mixed-run-1', gets: 375, errors: 25, agents: TWO, rows: 16, stages: WITH_RUNS },
+])('the sample $name', ({ name, with: measured, gets, errors, agents, rows, stages }) => {
+  it('has the same results in "paceline report"', async () => {
+    const summary: RunSummary = JSON.parse(await paceline('report', name, '--json'))
+    expect(figuresOf(summary)).toEqual(figuresOf(await original(name)))
+    const stage = summary.stages.find((one) => one.name === measured)
+    expect(stage?.counted).toEqual(agents)
+    expect(stage?.ops[0]).toMatchObject({ op: 'get', count: gets, errors })
+    expect(await readFile(path.join(folder, name, 'report.html'), 'utf8')).toContain(`${summary.run} plan 1`)
+  })
+
+  it('has the same results if only decisions, reports and the plan are left', async () => {
+    const dir = path.join(folder, name)
+    const files = (await readdir(dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile())
+    for (const { name: file, parentPath } of files) {
+      if (!/_report\.json$|^decisions|^plan/.test(file)) await rm(path.join(parentPath, file))
+    }
+    const { figures } = figuresOf(JSON.parse(await paceline('report', name, '--json')))
+    expect(figures).toEqual(figuresOf(await original(name)).figures)
+  })
+
+  it('has the same results with keys that this version does not know', async () => {
+    const dir = path.join(folder, name)
+    const before = await readResults(dir)
+    for (const file of await readdir(dir, { recursive: true })) {
+      if (!/\.jsonl?$/.test(file)) continue
+      const text = await readFile(path.join(dir, file), 'utf8')
+      const extended = file.endsWith('.json') ? withLaterKeys(text) : text.replace(/.+/g, withLaterKeys)
+      await writeFile(path.join(dir, file), extended)
+    }
+    expect(await readResults(dir)).toEqual(before)
+    await rm(path.join(dir, 'summary.json'))
+    expect(figuresOf(await rebuildResults(dir)).figures).toEqual(figuresOf(before.summary).figures)
+  })
+
+  it('can be read with the exports of the package', async () => {
+    const dir = path.join(folder, name)
+    expect(figuresOf(await readSummary(dir))).toEqual(figuresOf(await original(name)))
+    const results = await readResults(dir)
+    expect(results.decisions).toHaveLength(stages.length + 1)
+    expect(results.perf).toHaveLength(rows)
+    const ofGets = results.perf.filter(({ stage }) => stage === measured).reduce((sum, { get }) => sum + get.ops, 0)
+    expect(ofGets).toBe(gets)
+    expect(reportOf(results, { madeBy: 'a test' }).stages.map((stage) => stage.name)).toEqual(stages)
+    expect(renderTable(results.summary)).toContain(` ${gets.toLocaleString('en-US')} `)
+  })
+})
+
+it('"paceline report --compare" compares the samples', async () => {
+  const { rows } = JSON.parse(await paceline('report', '--compare', '1/quickstart', '1/majority', '--json'))
+  const reads = rows.filter((row: { readonly stage: string }) => row.stage === 'read')
+  expect(reads.map(({ measure, base, other }: Record<string, unknown>) => [measure, base, other])).toEqual([
+    ['ops/s', expect.closeTo(11_551, 0), expect.closeTo(12_574, 0)],
+    ['MiB/s', expect.closeTo(722, 0), expect.closeTo(196, 0)],
+    ['p50 us', expect.closeTo(11, 0), expect.closeTo(7.4, 0)],
+    ['p99 us', expect.closeTo(34, 0), expect.closeTo(28, 0)],
+    ['errors', 0, 0],
+  ])
+})
+
+it.each([
+  ['1/quickstart', 'doubtful', ['read execute ops', 'mixed execute ops']],
+  ['1/majority', 'doubtful', ['read execute ops', 'mixed execute ops']],
+  ['2/mixed', 'doubtful', ['mixed execute ops', 'fio fio ops', 'command custom ops']],
+  ['3/answers', 'not_met', ['mixed execute ops', 'save checkpoint checkpoint']],
+])('the sample %s has the verdict %s, and an answer for each measured stage', async (name, verdict, answers) => {
+  const summary = await readSummary(path.join(folder, name))
+  expect(summary.verdict).toBe(verdict)
+  expect(summary.answers.map(({ name, type, metrics }) => `${name} ${type} ${metrics[0]?.name}`)).toEqual(answers)
+  for (const { notes, diagnostics } of summary.stages) expect(diagnostics.length).toBeGreaterThanOrEqual(notes.length)
+})
+
+const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
+const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label', '9/jobs']
+const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
+
+it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
+  const summary = await readSummary(path.join(folder, name))
+  expect(summary.checks.filter(({ causes }) => causes.length === 0)).toEqual([])
+  expect(sameInOtherWords(() => conclude(structuredClone(summary))).verdict).toBe(summary.verdict)
+})
+
+it.each(WITH_CHECKS)('the sample %s keeps its figures, its answers and its verdict', async (name) => {
+  const [summary, stored] = [await readSummary(path.join(folder, name)), await original(name)]
+  expect(figuresOf(summary)).toEqual(figuresOf(stored))
+  const valuesOf = ({ answers }: RunSummary) => answers.map(({ metrics }) => new Set(metrics))
+  expect(valuesOf(summary)).toEqual(valuesOf(stored))
+  expect(summary.verdict).toBe(stored.verdict)
+})
+
+it.each(ALL)('the sample %s is whole, and keeps its format and its summary.json', async (name) => {
+  const summary = await rebuildResults(path.join(folder, name))
+  expect([summary.format, summary.damaged]).toEqual([Number(name[0]), undefined])
+  expect(JSON.parse(await readFile(path.join(folder, name, 'summary.json'), 'utf8'))).toEqual(await original(name))
+})
+
+it('the sample of format 8 keeps its label and its settings when it is rebuilt', async () => {
+  await rm(path.join(folder, '8/label/summary.json'))
+  expect(await rebuildResults(path.join(folder, '8/label'))).toMatchObject({
+    format: 8,
+    label: 'no atime',
+    storage: [{ settings: { mountOptions: 'rw,noatime', readAhead: expect.stringMatching(/^\d+KiB$/) } }],
+  })
+})
+
+it('the sample of format 9 keeps its jobs when it is rebuilt', async () => {
+  await rm(path.join(folder, '9/jobs/summary.json'))
+  const { format, stages } = await rebuildResults(path.join(folder, '9/jobs'))
+  expect({ format, ...stages[1]?.agents[0] }).toMatchObject({ format: 9, jobs: 2, lanes: 8 })
+})
+
+it('the samples of all formats are in one comparison', async () => {
+  const { runs, exit } = JSON.parse(await paceline('report', '--compare', ...ALL, '--json', '--csv', 'all.csv'))
+  expect([runs.length, exit]).toEqual([ALL.length, 0])
+  expect(await readFile(path.join(folder, 'all.csv'), 'utf8')).not.toMatch(/NaN|undefined|Infinity/)
+})
+
+it('the sample of format 4 has the same results and verdict when it is rebuilt', async () => {
+  const dir = path.join(folder, '4/checks')
+  await rm(path.join(dir, 'summary.json'))
+  const summary = await rebuildResults(dir)
+  expect(figuresOf(summary)).toEqual(figuresOf(await original('4/checks')))
+  expect(summary.verdict).toBe('not_met')
+})
+
+it('the sample of format 5 keeps its timeline and its causes, read or rebuilt', async () => {
+  const dir = path.join(folder, '5/fault')
+  const factsOf = ({ verdict, disturbances, stages, checks }: RunSummary) => ({
+    ...{ verdict, disturbances, windows: stages.map(({ windows }) => windows) },
+    causes: checks.map(({ stage, name, result, causes }) => [stage, name, result, causes.map(({ code }) => code)]),
+  })
+  const stored = await original('5/fault')
+  expect(stored.disturbances).toContainEqual(expect.objectContaining({ kind: 'pause', fault: 'away', isResult: true }))
+  expect(stored.disturbances).toContainEqual(expect.objectContaining({ kind: 'errors', isResult: false }))
+  expect(stored.stages[2]?.windows).toMatchObject([{ cause: 'command', name: 'away', untilMs: expect.any(Number) }])
+  const read = await readSummary(dir)
+  await rm(path.join(dir, 'summary.json'))
+  for (const summary of [read, await rebuildResults(dir)]) {
+    expect(factsOf(summary)).toEqual(factsOf(stored))
+    expect(figuresOf(summary)).toEqual(figuresOf(stored))
+    const failed = summary.checks.flatMap(({ causes }) => causes).find(({ code }) => code === 'OPERATIONS_FAILED')
+    expect(Object.keys(failed?.values ?? {}).sort()).toEqual(['error1', 'failed', 'of', 'op', 'share'])
+  }
+})
+
+it('the sample of format 6 has the work of its lost processes, also when it is rebuilt', async () => {
+  const dir = path.join(folder, '6/lost')
+  const stored = await original('6/lost')
+  await rm(path.join(dir, 'summary.json'))
+  const rebuilt = await rebuildResults(dir)
+
+  expect([rebuilt.format, rebuilt.verdict, figuresOf(rebuilt)]).toEqual([6, stored.verdict, figuresOf(stored)])
+  expect(rebuilt.stages.slice(2, 4)).toMatchObject([
+    { unseen: [], ops: [{ count: 2094 }], agents: [{}, { processes: [{ isFinal: false }, { isFinal: true }] }, {}] },
+    { unseen: [], ops: [{ count: 581 }], agents: [{}, {}, { processes: [{ isFinal: false }] }] },
+  ])
+})
+
+it('"paceline verify" names a file that is missing, and does not pass', async () => {
+  await rm(path.join(folder, '4/checks/failover.json'))
+  const stderr = expect.stringContaining('failover.json is missing')
+  await expect(paceline('verify', '4/checks')).rejects.toMatchObject({ code: 1, stderr })
+})
+
+it('a folder of format 3 has its answers without a plan that this version can parse', async () => {
+  const dir = path.join(folder, '3/answers')
+  const before = await readSummary(dir)
+  await writeFile(path.join(dir, 'plan.yaml'), 'a_later_key: true')
+  await rm(path.join(dir, 'summary.json'))
+  const { answers, verdict } = await rebuildResults(dir)
+  expect(verdict).toBe('not_met')
+  expect(answers.map(({ metrics }) => metrics[0])).toEqual(before.answers.map(({ metrics }) => metrics[0]))
+})
+
+it("a comparison says if only one run has fio's completion latencies", async () => {
+  const older = await readSummary(path.join(folder, '2/mixed'))
+  const warningsWith = (other: RunSummary) =>
+    compareRuns(older, other).warnings.filter((text) => text.includes('(clat)'))
+  expect(warningsWith(structuredClone(older))).toEqual([])
+  // The releases with total latencies are those that know expectations.
+  const written = await original('2/mixed')
+  const stages = written.stages.map((stage) => ({ ...stage, expectations: [] }))
+  await writeFile(path.join(folder, '2/mixed/summary.json'), JSON.stringify({ ...written, stages }))
+  expect(warningsWith(await readSummary(path.join(folder, '2/mixed')))).toEqual([expect.stringMatching(/^A /)])
+})
+
+it('the key file is accepted', async () => {
+  const file = path.join(folder, '1/private.key')
+  await chmod(file, 0o600)
+  const secret = await readSecret(file)
+  const text = await readFile(path.join(samples, '1/private.key'), 'utf8')
+  expect(Buffer.from(secret ?? []).toString()).toBe(text.trim())
+})

@@ -1,0 +1,122 @@
+/** Any text in a TSV file reaches its readers: CSV parsers, tools that split at tabs, and spreadsheets. */
+
+import { describe, expect, it } from 'vitest'
+import { type PerfRow, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
+import { textOfCell, tsvTable } from '../../../src/results/tables/tsv.ts'
+import { Prng } from '../../sim/prng.ts'
+
+/** As in RFC 4180, but with tabs: a cell that begins with a quote ends at the next single quote. */
+function readCsv(text: string): string[][] {
+  const rows: string[][] = [[]]
+  const cells = /(?:"((?:[^"]|"")*)"|([^\t\n]*))([\t\n])/gy
+  for (const [, quoted, plain = '', end] of text.matchAll(cells)) {
+    rows.at(-1)?.push(quoted?.replaceAll('""', '"') ?? plain)
+    if (end === '\n') rows.push([])
+  }
+  return rows.slice(0, -1)
+}
+
+const pieces = ['"', '""', "'", '=', '+', '-', '@', '＝', 'SUM(A1:A9)', '\t', '\n', '\r\n', '\0', '\u2028', '\u0085']
+const letters = ['a', ' ', ',', ';', '7', '.5', 'é', '😀', '\\', '|', '#', 'ü']
+
+function anyText(prng: Prng): string {
+  return Array.from({ length: prng.int(0, 6) }, () => prng.pick([...pieces, ...letters])).join('')
+}
+
+/**
+ * The text that a cell contains: line breaks and control characters are replaced, because they would end the row for
+ * some readers.
+ */
+const shown = (text: string) => text.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ')
+
+describe('texts in a TSV file', () => {
+  const seeds = Array.from({ length: 500 }, (_, seed) => seed)
+
+  it('are the same in every reader, and no spreadsheet calculates them', () => {
+    for (const seed of seeds) {
+      const prng = new Prng(seed)
+      const written = Array.from({ length: 4 }, () => Array.from({ length: 3 }, () => anyText(prng)))
+      const table = tsvTable(['a', 'b', 'c'], written)
+      const expected = [['a', 'b', 'c'], ...written.map((row) => row.map(shown))]
+      const split = table.slice(0, -1).split(/\r\n|[\n\v\f\r\u0085\u2028\u2029]/)
+      expect(split, `seed ${seed}`).toHaveLength(expected.length)
+      const raw = table.split('\n').slice(0, -1)
+      expect(
+        raw.map((line) => line.split('\t').map(textOfCell)),
+        `seed ${seed}`,
+      ).toEqual(expected)
+      const cells = readCsv(table)
+      const texts = cells.map((row) => row.map((cell) => cell.replace(/^'(?='*[=+\-@＝＋－＠])/, '')))
+      expect(texts, `seed ${seed}`).toEqual(expected)
+      for (const cell of cells.flat()) expect(cell, `seed ${seed}`).not.toMatch(/^[=+\-@＝＋－＠](?!\d+(\.\d+)?$)/)
+    }
+  })
+
+  it('come back as stage names of the performance log', () => {
+    for (const seed of seeds) {
+      const name = anyText(new Prng(seed))
+      const row = perfRowReader(2)(perfLine({ ...ROW, stage: name }).trimEnd())
+      expect(row?.stage, `seed ${seed}`).toBe(shown(name))
+    }
+  })
+
+  it.each([
+    ['"quoted" reads', '"""quoted"" reads"'],
+    ['=SUM(A1:A9)', "'=SUM(A1:A9)"],
+    ["'=already", "''=already"],
+    ['two\tcells', 'two cells'],
+    ['4k reads, 70 %', '4k reads, 70 %'],
+    ["it's fine", "it's fine"],
+  ])('%j is written as %j', (text, cell) => {
+    expect(tsvTable(['name'], [[text]])).toBe(`name\n${cell}\n`)
+  })
+
+  it('are read as they are from folders of format 1, which did not quote', () => {
+    const old = perfLine({ ...ROW, stage: 'STAGE' })
+      .trimEnd()
+      .replace('STAGE', '"reads"')
+    expect(perfRowReader(1)(old)?.stage).toBe('"reads"')
+  })
+})
+
+const NONE = { ops: 0, bytes: 0, opsPerSecond: 0, mibPerSecond: 0, meanUs: 0, p50Us: 0, p90Us: 0, p99Us: 0 }
+const ROW: PerfRow = {
+  agent: 'alpha',
+  at: 1_800_000_000_000,
+  second: 1,
+  stage: '',
+  get: NONE,
+  put: NONE,
+  meta: NONE,
+  cpu: { user: 0, system: 0, iowait: 0 },
+  errors: 0,
+  warm: false,
+  ops: 0,
+  bytes: 0,
+  opsPerSecond: 0,
+  mibPerSecond: 0,
+  p50Us: 0,
+  p99Us: 0,
+}
+
+describe('numbers in the performance log', () => {
+  const read = perfRowReader(5)
+  const line = perfLine({ ...ROW, stage: 'read' }).trimEnd()
+  const withLast = (cell: string) => read(line.replace(/[^\t]*$/, cell))
+
+  it('are read exactly', () => {
+    const prng = new Prng(1)
+    const digits = (most: number) => Array.from({ length: prng.int(1, most) }, () => prng.int(0, 9)).join('')
+    const cells = Array.from({ length: 5000 }, (_, at) => (at % 2 === 0 ? digits(20) : `${digits(14)}.${digits(6)}`))
+    for (const cell of [...cells, '1e+21', '.5', '5.', '7\r']) expect(withLast(cell)?.p99Us, cell).toBe(Number(cell))
+  })
+
+  it.each(['-1', 'NaN', 'Infinity', '.', '1.2.3', '1,5', '1\t', '1\t2'])('%j spoils its row, and no other', (cell) => {
+    expect(withLast(cell)).toBeNull()
+    expect(read(line)).not.toBeNull()
+  })
+
+  it('are refused if a cell is missing', () => {
+    for (let end = 0; end <= line.lastIndexOf('\t'); end++) expect(read(line.slice(0, end))).toBeNull()
+  })
+})

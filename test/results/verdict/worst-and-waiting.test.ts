@@ -1,0 +1,180 @@
+/** A limit on the worst takes the worst, and waiting counts. */
+
+import { expect, it } from 'vitest'
+import { isCapped, plainResult } from '../../../src/io/mod.ts'
+import { causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
+import type { RunSummary } from '../../../src/model/mod.ts'
+import { compareRuns } from '../../../src/report/compare/compare.ts'
+import { judge } from '../../../src/report/compare/regressions.ts'
+import { overviewOf } from '../../../src/report/overview.ts'
+import { valueCell } from '../../../src/report/tables.ts'
+import { conclude } from '../../../src/results/verdict/conclude.ts'
+import { gets, planOf, summaryOf } from '../runs.ts'
+import { statsOf, type Work } from '../samples.ts'
+
+const stage = (keys: string): string => planOf(`name: s, type: execute, ${keys}`)
+const checkOf = ({ checks }: RunSummary, name: string) => checks.find((one) => one.name === name)
+const notesOf = (run: RunSummary) => overviewOf(run).headlines[0]?.notes.map(({ text }) => text)
+const failing = (errors: number) => gets(0, 1, { stats: [{ ...statsOf('get', Array(90).fill(1e6)), errors }] })
+/** 90 gets of 1 ms, and 10 that timed out after 2 s. */
+const timeouts = gets(0, 1, {
+  stats: [
+    { ...statsOf('get', [...Array(90).fill(1e6), ...Array(10).fill(2e9)]), count: 90, errors: 10, unanswered: 10 },
+  ],
+})
+
+it('judges max by the worst run and names it, and p99 by the median', () => {
+  const run = summaryOf(stage('repeat: 3, expect: { p99_below: 5ms, max_below: 5ms }'), [
+    gets(99),
+    gets(99, 8),
+    gets(99),
+  ])
+  expect(checkOf(run, 'p99_below')?.result).toBe('held')
+  expect(checkOf(run, 'max_below')).toMatchObject({ result: 'broken', text: expect.stringContaining('in s-run-2') })
+  expect(notesOf(run)).toContain('max: worst in s-run-2, with 8.00 ms')
+  expect(checkOf(conclude({ ...run, format: 4 }), 'max_below')?.result).toBe('held')
+})
+
+it('judges errors by the worst run', () => {
+  const run = summaryOf(stage('repeat: 3, expect: { errors_below: 5% }'), [failing(0), failing(0), failing(10)])
+  expect(checkOf(run, 'errors_below')).toMatchObject({ result: 'broken', value: 10 })
+})
+
+it('shows the turn in which operations failed', () => {
+  const keys = `steps: { env.HOST: [a, b] }, during: [{ at: 0s, command: sh, args: [-c, 'echo $HOST'] }]`
+  expect(notesOf(summaryOf(stage(keys), [failing(0), failing(3)]))).toContain('worst of 2 steps, at env.HOST b')
+  expect(notesOf(summaryOf(stage(keys), [gets(10, 9), failing(3)]))).toContain('3 operations failed at env.HOST b')
+})
+
+it('counts timeouts in latencies, and lets no limit above them hold', () => {
+  const run = summaryOf(stage('expect: { p50_below: 5ms, p95_below: 1s, max_below: 9s }'), [timeouts])
+  expect(['p50', 'p95', 'max'].map((name) => checkOf(run, `${name}_below`)?.result)).toEqual([
+    'held',
+    'broken',
+    'unchecked',
+  ])
+  expect(run.stages[0]?.ops[0]).toMatchObject({ count: 90, opsPerSecond: 90, meanUs: 200_900 })
+})
+
+it('lets no limit for the prefixes of a KV cache hold after timeouts', () => {
+  const plan = planOf('name: s, type: replay, log: /trace.jsonl, expect: { prefix_load_below: 9s }')
+  const kvCache = { requests: 1, blocks: 100, memoryHits: 0, histogram: statsOf('get', [2e9]).histogram }
+  const runs = [gets(100), timeouts].map((work) => summaryOf(plan, [{ ...work, result: { ...work.result, kvCache } }]))
+  expect(runs.map((run) => checkOf(run, 'prefix_load_below')?.result)).toEqual(['held', 'unchecked'])
+})
+
+it('does not choose a step in which all lanes of an agent hung', () => {
+  const hung = gets(100, 1, { measuring: { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, hungMs: 3000 } })
+  const yaml = stage('steps: { concurrency: [1, 2] }, stop_when: { p99_above: 5ms }')
+  const { answers } = summaryOf(yaml, [gets(100), [gets(900), hung]], { agents: ['a', 'b'] })
+  expect(answers[0]?.points.map(({ isChosen, outside }) => outside ?? isChosen)).toEqual([
+    true,
+    'b did not finish in time',
+  ])
+})
+
+it('does not fail a comparison because only the newer format counts timeouts', () => {
+  const older = (errors: number) => conclude({ ...summaryOf(stage('duration: 1s'), [failing(errors)]), format: 4 })
+  const newer = summaryOf(stage('duration: 1s'), [timeouts])
+  expect(compareRuns(older(10), newer).warnings.join()).toContain('the result formats differ')
+  expect(judge(compareRuns(older(10), newer), 0.1).changes).toEqual([])
+  expect(judge(compareRuns(older(0), newer), 0.1).changes.map(({ name }) => name)).toEqual(['p99'])
+})
+
+const paced = {
+  measuring: { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, latencyFrom: 'intended_start' },
+} as const
+const paused = (ms: number) => gets(100, 3000, { pauses: [{ op: 'get', fromMs: 0, ms }] })
+const ofTwo = (work: Work, last = {}) =>
+  summaryOf(
+    work.result?.pauses
+      ? planOf('type: integrity, duration: 9s').replace('null://x/', 's3://bucket/')
+      : stage('duration: 9s'),
+    [work],
+    { agents: ['a', 'b'], last },
+  )
+const withoutB = { works: { a: gets(100) }, excluded: [{ name: 'b', reason: 'dead' }] }
+
+it.each([
+  ['keeps the work of lost processes', () => [ofTwo(gets(100), withoutB), ofTwo(gets(100, 9))], 0],
+  ["divides its work by the stage's whole time", () => [ofTwo(gets(100, 1, { seconds: 0.4 })), ofTwo(gets(100))], 0],
+  ['counts the wait of every operation that was due', () => [ofTwo(gets(100)), ofTwo(gets(100, 9, paced))], 0],
+  ['gives each operation of a fixed rate', () => [ofTwo(gets(100, 1, paced)), ofTwo(gets(100, 9, paced))], 1],
+  ['measures a pause as a client felt it', () => [ofTwo(paused(1500)), ofTwo(paused(3000))], 0],
+])('a comparison says that only format 6 %s, and takes that for no regression', (rule, make, olderAt) => {
+  const compared = (format: 5 | 6) => {
+    const [base, other] = make().map((run, at) => (at === olderAt ? { ...run, format } : run))
+    return compareRuns(base as RunSummary, other as RunSummary)
+  }
+  const isWorse = (format: 5 | 6): boolean =>
+    compared(format).stages.some(({ measures }) =>
+      measures.some((one) => one.verdict === 'worse' && !one.mayBeOfFormat),
+    )
+
+  expect(compared(5).warnings.join()).toContain(rule)
+  expect([isWorse(5), isWorse(6)]).toEqual([false, true])
+})
+
+it('still finds a regression across formats, and lists a change that a rule may explain', () => {
+  const older = { ...ofTwo(gets(100), withoutB), format: 5 } as const
+  expect(judge(compareRuns(older, ofTwo(gets(10, 9))), 0.1).changes).toMatchObject([
+    { verdict: 'worse' },
+    { verdict: 'worse' },
+    { name: 'p99', verdict: 'unknown', mayBeOfFormat: true },
+  ])
+})
+
+it.each([
+  ['ops_above: 50', 'held', {}],
+  ['ops_above: 150', 'unchecked', {}],
+  ['ops_above: 500', 'broken', {}],
+  ['p99_below: 600ms', 'broken', {}],
+  ['p99_below: 600ms', 'unchecked', paced],
+  ['p99_below: 100ms', 'broken', paced],
+])('after a wait for a lease, %s is %s', (limit, result, more) => {
+  const waited = diagnosedWith([causeOf('WAITED_FOR_LEASE', { seconds: 0.5 })])
+  const run = summaryOf(stage(`expect: { ${limit} }`), [gets(100, 900, { ...more, ...waited })])
+  expect(checkOf(run, limit.split(':')[0] ?? '')?.result).toBe(result)
+})
+
+it('a curve that the wait for a lease may have ended leaves its limit unchecked', () => {
+  const yaml = stage('steps: { concurrency: [1, 2] }, stop_when: { p99_above: 5ms }')
+  const waited = diagnosedWith([causeOf('WAITED_FOR_LEASE', { seconds: 0.5 })])
+  const runs = [paced, { ...paced, ...waited }].map((more) => summaryOf(yaml, [gets(100, 400, more), gets(100, 400)]))
+  expect(runs.map((run) => checkOf(run, 'within_limit')?.result)).toEqual(['broken', 'unchecked'])
+})
+
+it('tables say "at least" for the latencies that a histogram has capped', () => {
+  expect(valueCell(3601e6, 'us').text).toBe('at least 3601 s')
+  for (let seconds = 3580; seconds < 3620; seconds++)
+    expect(valueCell(seconds * 1e6, 'us').text.startsWith('at least')).toBe(isCapped(seconds * 1e9))
+})
+
+it('corrects the rate of an older integrity stage whose last answer was slow', () => {
+  const run = (count: number, seconds: number) => ofTwo(gets(count, 1, { seconds, pauses: [] }))
+  const verdictAfter = (count: number) =>
+    compareRuns({ ...run(9000, 18), format: 5 }, run(count, 9))
+      .stages.flatMap(({ measures }) => measures)
+      .find(({ metric }) => metric === 'ops')?.verdict
+
+  expect([9000, 4500, 18_000].map(verdictAfter)).toEqual(['same', 'worse', 'better'])
+})
+
+it.each([
+  [5, 'tmpfs', 0, 'unknown'],
+  [5, 'ext4', 30_000, 'unknown'],
+  [5, 'ext4', 0, 'worse'],
+  [6, 'tmpfs', 30_000, 'worse'],
+] as const)(
+  'after a fio job of format %i on %s with a delay of %i ms, a loss is %s',
+  (format, type, delayMs, verdict) => {
+    const job = (count: number, fileSystem: string, afterMs: number): RunSummary => {
+      const run = ofTwo(gets(count))
+      for (const agent of run.stages.flatMap(({ agents }) => agents))
+        Object.assign(agent, { parts: [{ name: 'read', afterMs, ms: 1000 }], reach: { fileSystems: [fileSystem] } })
+      return run
+    }
+    const compared = compareRuns({ ...job(100, type, delayMs), format }, job(10, 'ext4', 0))
+    expect(judge(compared, 0.1).changes[0]?.verdict).toBe(verdict)
+  },
+)
