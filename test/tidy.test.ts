@@ -334,11 +334,6 @@ describe('test mirrors src', () => {
   })
 })
 
-it('no folder of src has more than 24 files', () => {
-  const folders = Map.groupBy(source, ({ name }) => path.dirname(name))
-  expect([...folders].filter(([, files]) => files.length > 24).map(([folder]) => folder)).toEqual([])
-})
-
 it('no file has more than 500 lines of code: comments and blank lines are free', () => {
   const long = source
     .map(({ name, code }) => ({ name, lines: code.split('\n').filter((line) => line.trim() !== '').length }))

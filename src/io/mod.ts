@@ -49,7 +49,7 @@ export {
 } from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
 export { skewFault } from './kinds/execute/skew-fault.ts'
-export { newFilesTopic } from './kinds/fio/cleaning/new-files.ts'
+export { newFilesTopic } from './kinds/fio/new-files.ts'
 export { describeFolder, workingFolder } from './kinds/fio/folder.ts'
 export {
   jobAmounts,

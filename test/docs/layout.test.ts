@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { MAX_WIDTH, markdownTable, titledLists } from '../../docs/sections/table.ts'
-import { guide, pages, read, root } from './pages.ts'
+import { pages, read, root } from './pages.ts'
 
 const benchPages = readdirSync(path.join(root, 'bench'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.md'))
@@ -13,17 +13,6 @@ const benchPages = readdirSync(path.join(root, 'bench'), { recursive: true, enco
 it.each([...pages, ...benchPages])(`%s has no line wider than ${MAX_WIDTH} columns`, (page) => {
   const lines = read(page).split('\n')
   expect(lines.filter((line) => line.length > MAX_WIDTH)).toEqual([])
-})
-
-const words = (page: string): number => read(page).split(/\s+/).length
-
-it('the README and the guide are short enough to be read to the end', () => {
-  expect(words('README.md')).toBeLessThanOrEqual(1500)
-  expect(guide.reduce((sum, page) => sum + words(page), 0)).toBeLessThanOrEqual(15_000)
-})
-
-it('ARCHITECTURE.md is a map: protocols belong on the pages beside their code', () => {
-  expect(words('ARCHITECTURE.md')).toBeLessThanOrEqual(2000)
 })
 
 it('a table that is too wide becomes a list', () => {

@@ -14,7 +14,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
-import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
+import { planOfProfile } from '../../src/cli/commands/profile/plan.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { describePlan, parsePlan } from '../../src/plan/mod.ts'
 import { hasProgram, hideClouds, startLog, startMinio } from '../io/stores/store-servers.ts'

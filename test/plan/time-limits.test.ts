@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
+import { planOfProfile } from '../../src/cli/commands/profile/plan.ts'
 import { type ExecuteWork, givenTimeoutMs } from '../../src/io/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 

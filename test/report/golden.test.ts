@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { PROFILE_STAGES } from '../../src/cli/arguments/planless-commands.ts'
-import { planOfProfile } from '../../src/cli/commands/profile-plan.ts'
+import { planOfProfile } from '../../src/cli/commands/profile/plan.ts'
 import { verdictLine } from '../../src/cli/terminal/say.ts'
 import { plainResult } from '../../src/io/mod.ts'
 import type { RunSummary } from '../../src/model/mod.ts'

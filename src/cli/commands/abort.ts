@@ -60,7 +60,7 @@ async function abortOnNodes(command: Options<'abort'>): Promise<AbortOutcome> {
     return await abortIn(await join(command), command.reason)
   } catch (error) {
     if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
-    const { nameSaved } = await import('../launch/remote/runs/name-runs.ts')
+    const { nameSaved } = await import('../launch/remote/name-runs.ts')
     const advice = 'For a run on other hosts, add --hosts, --slurm or --kubernetes'
     throw withLines(error, [advice, ...nameSaved(await openRuns())])
   }
@@ -72,7 +72,7 @@ async function abortByLogin(command: Options<'abort'>): Promise<AbortOutcome | n
   if (hosts === null && hostsFile === null && !slurm && !kubernetes) return null
 
   const { launcherOfRun } = await import('../launch/launchers.ts')
-  const { abortRun } = await import('../launch/remote/runs/abort-run.ts')
+  const { abortRun } = await import('../launch/remote/abort-run.ts')
   const launcher = await launcherOfRun({ ...command, ssh: false }, runId, (await loadRun(runId))?.site ?? null)
   const { events, mayGoOn } = await abortRun(launcher, runId, reason)
 

@@ -62,7 +62,7 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
     case 'load':
       return await (await import('./load/load.ts')).runLoad(command.options, argv)
     case 'profile':
-      return await (await import('./profile.ts')).profileTarget(command.options)
+      return await (await import('./profile/profile.ts')).profileTarget(command.options)
     case 'check':
       return await (await import('./check.ts')).checkTarget(command.options)
     case 'diagnose':

@@ -99,6 +99,6 @@ export async function launcherOfRun(command: Choice, runId: string, site: Site |
   const maker = (chosenBy(command) ?? LAUNCHERS[site?.kind ?? 'local']).maker
   if (maker !== null) return await (await maker()).forAttach(command, runId, site)
   const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes. For a run on this machine, give its result folder to "paceline report"`
-  const { nameSaved } = await import('./remote/runs/name-runs.ts')
+  const { nameSaved } = await import('./remote/name-runs.ts')
   throw withLines(new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 }), nameSaved(await openRuns()))
 }

@@ -2,7 +2,7 @@
 
 import type { IoError } from '../shared/errors.ts'
 import { onlyRaised, patienceOf } from '../shared/progress.ts'
-import { Persistence } from '../stores/http/bulk/persistence.ts'
+import { Persistence } from '../stores/http/persistence.ts'
 import { CONTROL } from './counters/board.ts'
 import type { Job } from './jobs.ts'
 import { beat, isStopped, type LaneContext } from './lane.ts'

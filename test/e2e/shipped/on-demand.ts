@@ -61,7 +61,7 @@ export const USES: readonly Use[] = [
   {
     script: 'paceline profile /mnt/x --hosts a',
     prints: /the mock refuses/,
-    loads: [...commands('profile'), ...launch('ssh/maker', 'remote/run-hosts')],
+    loads: [...commands('profile/profile'), ...launch('ssh/maker', 'remote/run-hosts')],
   },
   {
     script: 'paceline diagnose /mnt/x --slurm',

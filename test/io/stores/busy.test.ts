@@ -1,7 +1,7 @@
 /** Prepares and cleanups on a storage that says "busy". */
 
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Busy, Persistence } from '../../../src/io/stores/http/bulk/persistence.ts'
+import { Busy, Persistence } from '../../../src/io/stores/http/persistence.ts'
 import { sleep } from '../../../src/io/system/clock.ts'
 import { cleanup, context, objectSet, prepare, runStage, validation } from '../helpers.ts'
 import { SERVICES, startBucket } from './bucket.ts'

@@ -1,7 +1,7 @@
 /** What plans may do with raw devices. No device is opened. */
 
 import { expect, it } from 'vitest'
-import { planOfDevice } from '../../../src/cli/commands/profile-plan.ts'
+import { planOfDevice } from '../../../src/cli/commands/profile/plan.ts'
 import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
 
 const TARGET = 'target: /dev/none\n'

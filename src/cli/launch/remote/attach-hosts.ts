@@ -19,8 +19,8 @@ import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { shellVariables } from './remote-peer.ts'
 import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
-import { joined, listOn, listScheduled } from './runs/list-runs.ts'
-import { nameRuns } from './runs/name-runs.ts'
+import { joined, listOn, listScheduled } from './list-runs.ts'
+import { nameRuns } from './name-runs.ts'
 import { type HowStarted, startedText } from './started.ts'
 
 interface Attaching {

@@ -21,7 +21,7 @@ import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { localPath } from '../../shared/schemes.ts'
 import type { Containment, WorkloadOp } from '../../shared/types.ts'
 import { isRemote, parseUri } from '../../shared/uri.ts'
-import type { ListedPage } from '../../stores/http/bulk/listing.ts'
+import type { ListedPage } from '../../stores/http/listing.ts'
 import { pagesIn, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 

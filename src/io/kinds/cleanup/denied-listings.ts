@@ -5,7 +5,7 @@
 
 import { probeName } from '../../engine/targets/retention.ts'
 import type { CleanupWork, StageContext } from '../../shared/types.ts'
-import { DeniedListing } from '../../stores/http/bulk/listing.ts'
+import { DeniedListing } from '../../stores/http/listing.ts'
 import type { Store } from '../../stores/types.ts'
 
 /** `error`: why the uploads couldn't be listed or aborted. */

@@ -20,8 +20,8 @@ import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from './job-file.ts'
 import { jobsIn, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
-import { withOwnLogs } from './per-agent/logs.ts'
-import { sharedFileNotes, withFiles } from './per-agent/own-names.ts'
+import { withOwnLogs } from './logs.ts'
+import { sharedFileNotes, withFiles } from './own-names.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)

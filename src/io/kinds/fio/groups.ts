@@ -5,7 +5,7 @@ import { devicePath } from '../../shared/schemes.ts'
 import { datalessEngine } from './engines.ts'
 import { groupsOf, type JobSection, jobOfGroup, logsOf, optionOf, readJobFile, writes } from './job-file.ts'
 import { bytesIn, splitPaths, WITHOUT_FILES } from './paths.ts'
-import { takesPrefix } from './per-agent/own-names.ts'
+import { takesPrefix } from './own-names.ts'
 import { checkOptions } from './refused.ts'
 import { msIn } from './timing.ts'
 

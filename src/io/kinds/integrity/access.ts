@@ -15,7 +15,7 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import { settingsFor } from '../../stores/remote.ts'
 import type { Call, Store } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
-import { placeOf } from './device/regions.ts'
+import { placeOf } from './device-regions.ts'
 import type { FileCalls, FileSettings } from './file-worker.ts'
 import { folderOf, runIn, writerOf } from './ledger.ts'
 

@@ -2,7 +2,7 @@
 
 import { type Audited, EXAMPLES_MAX, type Finding, type Ledger, type LostWrites } from '../../shared/kinds/integrity.ts'
 import type { AuditNote } from './audit-notes.ts'
-import { onDevice } from './device/regions.ts'
+import { onDevice } from './device-regions.ts'
 import type { Wrong } from './judge.ts'
 import type { LaneTimes } from './lane-times.ts'
 import { type Acknowledged, folderOf, recordsOf, writerOf } from './ledger.ts'

@@ -11,7 +11,7 @@ import type { Containment } from '../../shared/types.ts'
 import { inFolder, namesIn, serve, tellProgress, withFile } from '../../stores/file-thread.ts'
 import { Folders, type HeldFolder } from '../../stores/folders.ts'
 import { pageAligned } from '../../system/direct-io.ts'
-import { deviceCalls } from './device/calls.ts'
+import { deviceCalls } from './device-calls.ts'
 import { hasMount, homeOf, isBack } from './disk.ts'
 
 export interface FileSettings {

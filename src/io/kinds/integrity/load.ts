@@ -18,9 +18,9 @@ import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf, type Writ
 import { Observed, type Read } from './observed.ts'
 import { mayBeApart } from './reach.ts'
 import { contentsOf } from './sectors.ts'
-import { Endpoints } from './turns/endpoints.ts'
-import { type Clock, Pace } from './turns/pace.ts'
-import { Retries } from './turns/retries.ts'
+import { Endpoints } from './endpoints.ts'
+import { type Clock, Pace } from './pace.ts'
+import { Retries } from './retries.ts'
 
 export type { Clock }
 

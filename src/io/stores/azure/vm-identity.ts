@@ -1,8 +1,8 @@
 /** The token of an Azure machine, pod or container app, without Azure's library. */
 
 import { readTextSync } from '../../shared/text.ts'
-import type { IssuerRequest, IssuerWay } from '../http/identity/issuer.ts'
-import { askForToken, noVmIdentity, type VmToken } from '../http/identity/vm-identity.ts'
+import type { IssuerRequest, IssuerWay } from '../http/issuer.ts'
+import { askForToken, noVmIdentity, type VmToken } from '../http/vm-identity.ts'
 import { queryOf } from '../http/keys.ts'
 import type { Variables } from '../http/variables.ts'
 

@@ -2,8 +2,8 @@
 
 import { IoError, messageOf, orElse } from '../../shared/errors.ts'
 import { readTextSync } from '../../shared/text.ts'
-import type { IssuerWay } from '../http/identity/issuer.ts'
-import { vmIdentityHint } from '../http/identity/vm-identity.ts'
+import type { IssuerWay } from '../http/issuer.ts'
+import { vmIdentityHint } from '../http/vm-identity.ts'
 import type { Variables } from '../http/variables.ts'
 import type { S3Credentials } from '../s3/credentials.ts'
 import { sectionsIn } from '../s3/profile.ts'

@@ -3,7 +3,7 @@
 import { sign } from 'node:crypto'
 import { z } from 'zod'
 import { readTextSync } from '../../shared/text.ts'
-import { askIssuer, type IssuerWay } from '../http/identity/issuer.ts'
+import { askIssuer, type IssuerWay } from '../http/issuer.ts'
 import { parse } from '../http/xml.ts'
 
 export interface Token {

@@ -1,6 +1,6 @@
 /** The token of the service account of a Google machine or pod. */
 
-import { askForToken, askPatiently, noVmIdentity } from '../http/identity/vm-identity.ts'
+import { askForToken, askPatiently, noVmIdentity } from '../http/vm-identity.ts'
 import type { Variables } from '../http/variables.ts'
 import type { Token } from './tokens.ts'
 

@@ -4,8 +4,8 @@ import type { OnReadOpts, Socket } from 'node:net'
 import { IoError } from '../../shared/errors.ts'
 import { AnswerParser, type AnswerSink } from './answer-parser.ts'
 import { HungUp, NO_ANSWER } from './faults.ts'
-import { portsKey } from './silence/send-queues.ts'
-import { SendOrder } from './wire/send-order.ts'
+import { portsKey } from './send-queues.ts'
+import { SendOrder } from './send-order.ts'
 
 const CONNECT_MS = 10_000
 /** Unused connections are closed after this time. */

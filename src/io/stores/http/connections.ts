@@ -9,7 +9,7 @@ import { Addresses } from './addresses.ts'
 import type { TlsOptions } from './certificates.ts'
 import { Connection, type Dial } from './connection.ts'
 import { openTunnel } from './proxy.ts'
-import { tlsUseOf } from './wire/ciphers.ts'
+import { tlsUseOf } from './ciphers.ts'
 
 /** How often the time limits of connections are checked, ms. */
 const TICK_MS = 500

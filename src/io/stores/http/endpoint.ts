@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { IoError } from '../../shared/errors.ts'
 import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
-import type { Persistence } from './bulk/persistence.ts'
+import type { Persistence } from './persistence.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'
@@ -11,7 +11,7 @@ import { bucketError } from './faults.ts'
 import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
 import { type ProxySettings, type Route, routeTo } from './proxy.ts'
 import { HeadWriter } from './request-head.ts'
-import { type Sign, SilenceWatch } from './silence/silence-watch.ts'
+import { type Sign, SilenceWatch } from './silence-watch.ts'
 import type { RequestKind } from './success.ts'
 
 /** How often deadlines are checked, at least and at most. */

@@ -2,7 +2,7 @@
 
 import { BUCKET_QUOTA, causeCodeOf, classOf, codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
-import { Busy } from './bulk/persistence.ts'
+import { Busy } from './persistence.ts'
 import { certificateError, type Trust } from './certificates.ts'
 import { NO_TUNNEL } from './proxy.ts'
 import { type Fault, parseFault } from './xml.ts'

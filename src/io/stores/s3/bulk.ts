@@ -2,7 +2,7 @@
 
 import { codeOf, type IoError, messageOf } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
-import { DeniedListing } from '../http/bulk/listing.ts'
+import { DeniedListing } from '../http/listing.ts'
 import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { answerError, isPassing } from '../http/faults.ts'

@@ -5,8 +5,8 @@
 
 import { stringify } from 'node:querystring'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/identity/issuer.ts'
-import { noVmIdentity, patiently, RefusedRequest, vmIdentityHint } from '../http/identity/vm-identity.ts'
+import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/issuer.ts'
+import { noVmIdentity, patiently, RefusedRequest, vmIdentityHint } from '../http/vm-identity.ts'
 import { type Environment, Variables } from '../http/variables.ts'
 import { Profile } from './profile.ts'
 

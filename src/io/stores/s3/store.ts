@@ -6,7 +6,7 @@ import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } 
 import type { Owned } from '../../shared/objects/ownership.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import type { OpOptions } from '../../shared/types.ts'
-import { type ListedPage, type Listing, pageSize } from '../http/bulk/listing.ts'
+import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import type { HttpResponse } from '../http/operation.ts'

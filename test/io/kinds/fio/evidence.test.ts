@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { busiestThread, syncsOf, waitOfRate } from '../../../../src/io/kinds/fio/evidence/watch-job.ts'
+import { busiestThread, syncsOf, waitOfRate } from '../../../../src/io/kinds/fio/watch-job.ts'
 import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 
 const job = (options: string) => readJobFile(`[a]\n${options.replaceAll(' ', '\n')}`)

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { describeNewFiles, reachedFiles } from '../../../../src/io/kinds/fio/cleaning/new-files.ts'
+import { describeNewFiles, reachedFiles } from '../../../../src/io/kinds/fio/new-files.ts'
 import { resolveContainment } from '../../../../src/io/shared/containment.ts'
 
 it('gives exactly the new files, and none without permission or in another folder with the same path', () => {

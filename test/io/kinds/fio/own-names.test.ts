@@ -3,7 +3,7 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { jobLeaves } from '../../../../src/io/kinds/fio/groups.ts'
 import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
-import { withFiles } from '../../../../src/io/kinds/fio/per-agent/own-names.ts'
+import { withFiles } from '../../../../src/io/kinds/fio/own-names.ts'
 import type { StageContext } from '../../../../src/io/mod.ts'
 import { context, tempFolder } from '../../helpers.ts'
 

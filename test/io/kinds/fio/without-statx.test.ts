@@ -3,7 +3,7 @@
 import { statSync, utimesSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { describeNewFiles, reachedFiles } from '../../../../src/io/kinds/fio/cleaning/new-files.ts'
+import { describeNewFiles, reachedFiles } from '../../../../src/io/kinds/fio/new-files.ts'
 import { allowing, tempFolder } from '../../helpers.ts'
 
 vi.mock('node:fs', async (original) => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Endpoints } from '../../../../src/io/kinds/integrity/turns/endpoints.ts'
+import { Endpoints } from '../../../../src/io/kinds/integrity/endpoints.ts'
 
 it('tells an endpoint that never answered from one that only answered reads, and from one that got no write', () => {
   const endpoints = new Endpoints(['works', 'dead', 'replica', 'unasked'], 0)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Pace } from '../../../../src/io/kinds/integrity/turns/pace.ts'
+import { Pace } from '../../../../src/io/kinds/integrity/pace.ts'
 import { plainResult } from '../../../../src/io/shared/results/result.ts'
 
 const { signal } = new AbortController()

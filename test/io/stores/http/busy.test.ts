@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { classOf } from '../../../../src/io/shared/errors.ts'
-import { Busy } from '../../../../src/io/stores/http/bulk/persistence.ts'
+import { Busy } from '../../../../src/io/stores/http/persistence.ts'
 import { answerError, isPassing } from '../../../../src/io/stores/http/faults.ts'
 
 it.each([

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { SendOrder } from '../../../../src/io/stores/http/wire/send-order.ts'
+import { SendOrder } from '../../../../src/io/stores/http/send-order.ts'
 
 it('runs one burst at a time, and one of each sender in each turn of the event loop', async () => {
   const order = new SendOrder()

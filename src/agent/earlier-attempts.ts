@@ -1,0 +1,83 @@
+/** Tells the engine what the earlier attempts of a resumed plan have left. Pure. */
+
+import { createHash } from 'node:crypto'
+import type { StartDecision } from '../barrier/mod.ts'
+import {
+  type Attempt,
+  effectsOf,
+  type Interruption,
+  isRemote,
+  type Resumption,
+  type StageWork,
+  type ValidationWork,
+} from '../io/mod.ts'
+import type { EndedAttempt } from '../model/mod.ts'
+import { attemptsBefore, type Past } from '../results/mod.ts'
+
+/** A folder may be resumed twice, so counting attempts wouldn't give new names. No run has a million plans. */
+function tagOf(id: string): number {
+  return 1_000_000 + (createHash('sha256').update(id).digest().readUInt32BE() % 9_000_000)
+}
+
+function putsUnsyncedFiles(work: StageWork): boolean {
+  const { ops = [] } = effectsOf(work).loads ?? {}
+  return ops.some(({ op, syncs, uris }) => op === 'put' && !syncs && !uris.every(isRemote))
+}
+
+/** All attempts with the present one; none unless the plan was resumed. `works`: from sequence 1 on. */
+export function attemptsOf({ spec, plan }: StartDecision, works: readonly StageWork[]): Attempt[] {
+  const ended = attemptsBefore(spec)
+  if (ended.length === 0) return []
+
+  const unsynced = works.flatMap((work, at) => (putsUnsyncedFiles(work) ? at + 1 : []))
+  return [...ended, { id: plan.uid, plan: plan.number }].map(({ id, plan: number }, at) => ({
+    id,
+    tag: at === 0 ? number : tagOf(id),
+    from: ended[at - 1]?.sequence ?? 1,
+    unsynced: ended.slice(at).every(({ isClean }) => isClean) ? [] : unsynced,
+  }))
+}
+
+function begunIn({ sequence, interrupted }: EndedAttempt): number[] {
+  const last = interrupted.at(-1)?.sequence ?? sequence
+  return Array.from({ length: last - sequence + 1 }, (_, at) => sequence + at)
+}
+
+/** `stageOf` gives null for a sequence that the plan doesn't have, or leaves out. */
+export function interruptionOf<Stage>(
+  ended: EndedAttempt,
+  { unsynced }: Attempt,
+  stageOf: (sequence: number) => Stage | null,
+): Interruption<Stage> {
+  const begun = begunIn(ended)
+  return {
+    sequence: ended.sequence,
+    begun: begun.flatMap((sequence) => stageOf(sequence) ?? []),
+    next: ended.mayHaveGoneOn ? stageOf(ended.sequence + begun.length) : null,
+    isClean: ended.isClean,
+    unsynced,
+  }
+}
+
+/** What the earlier attempts know about an agent's storage. `host`: where it is now. */
+export function formerStorageOf(
+  agent: string,
+  host: string,
+  { servers, mounts, removals }: Past,
+): Pick<Resumption, 'servers' | 'mounts' | 'isSameHost' | 'removals'> {
+  const own = mounts.find((one) => one.agent === agent)
+  return {
+    servers: servers.filter(({ agents }) => agents.includes(agent)),
+    mounts: own?.all ?? [],
+    isSameHost: own?.host === host,
+    removals,
+  }
+}
+
+/** The validation for the stages that are left. Only for prepared objects is it known how much of their space is in use already. */
+export function forRest(validation: ValidationWork, works: readonly StageWork[]): ValidationWork {
+  const { space } = validation
+  const prepares = works.some((work) => effectsOf(work).prepares !== undefined)
+  const sets = prepares ? {} : { objects: [], trees: [] }
+  return { ...validation, works, ...(space && { space: { ...space, ...sets, others: [] } }) }
+}

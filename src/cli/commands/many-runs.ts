@@ -1,0 +1,69 @@
+/** What `paceline report` does with many runs: it compares them, lists them, and writes their measurements as CSV. */
+
+import path from 'node:path'
+import { VERDICTS } from '../../model/mod.ts'
+import {
+  compareMany,
+  comparisonInMarkdown,
+  comparisonInTerminal,
+  judge,
+  type MeasuredRun,
+  measurementsInCsv,
+  runListLines,
+  verdictOfJudgement,
+  withJudgement,
+  writeComparison,
+} from '../../report/mod.ts'
+import { writeWhole } from '../../results/mod.ts'
+import { printable, shellWord } from '../../shared/width.ts'
+import type { Options } from '../arguments/command-table.ts'
+import { printJson } from '../terminal/json.ts'
+import { lookOf } from '../terminal/say.ts'
+import { readRuns } from './read-runs.ts'
+
+export async function compareFolders(dirs: readonly string[], options: Options<'report'>): Promise<number> {
+  const { runs, unread } = await readRuns(dirs, 2)
+  const comparison = compareMany(runs, { baseline: options.baseline, unread })
+  const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
+
+  const file = path.resolve(options.out ?? 'compare.html')
+  await writeComparison(file, comparison, judgement)
+  const written = [`comparison: ${printable(file)}`, ...(await writeCsv(runs, options))]
+
+  const exit = (judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit) || exitOfUnread(unread)
+  if (options.json)
+    printJson({ ...withJudgement(comparison, judgement), drawn: undefined, ...(judgement && { judgement }), exit })
+  else if (options.markdown) printLines([comparisonInMarkdown(comparison, judgement)])
+  else printLines([comparisonInTerminal(comparison, judgement, lookOf(process.stdout)), '', ...written])
+  return exit
+}
+
+export async function listFolders(dirs: readonly string[], options: Options<'report'>): Promise<number> {
+  const { runs, unread } = await readRuns(dirs, 1)
+  const listed = runs.map(({ about, answers }) => ({ ...about, answers }))
+  const last = await writeCsv(runs, options)
+  if (runs.length > 1 && options.csv === null) {
+    last.push(`To compare them: paceline report --compare ${shellWord(options.dir.replace(/(.)\/+$/, '$1'))}`)
+  }
+
+  const exit = exitOfUnread(unread)
+  if (options.json) printJson({ runs: listed, warnings: unread, exit })
+  else printLines([...runListLines(listed, lookOf(process.stdout)), ...last.flatMap((line) => ['', line])])
+  return exit
+}
+
+/** Returns the line that names the file, if there is one. */
+async function writeCsv(runs: readonly MeasuredRun[], { csv }: Options<'report'>): Promise<string[]> {
+  if (csv === null) return []
+
+  await writeWhole(path.resolve(csv), measurementsInCsv(runs))
+  return [`measurements: ${printable(path.resolve(csv))}`]
+}
+
+function exitOfUnread(unread: readonly string[]): number {
+  return unread.length > 0 ? VERDICTS.unfinished.exit : 0
+}
+
+function printLines(lines: readonly string[]): void {
+  process.stdout.write(`${lines.join('\n')}\n`)
+}

@@ -1,0 +1,63 @@
+/** What the user of `paceline profile` can change after a run. That user has flags, but no plan to edit. */
+
+import path from 'node:path'
+import { isFull } from '../../../io/mod.ts'
+import { formatBytes, withoutZeros } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { sizeText } from '../../../shared/quantities.ts'
+import { shellWord } from '../../../shared/width.ts'
+import type { Options } from '../../arguments/command-table.ts'
+import { flagWords } from '../../arguments/parse-arguments.ts'
+import { placeFlags } from '../../session/leftovers.ts'
+import type { SessionEnd } from '../../session/session.ts'
+
+const MIB = 2 ** 20
+/** The smallest `--size`. */
+export const BYTES_MIN = 4 * MIB
+
+/** The large files get at least three quarters of the space, so less than this share means that something else has ended their stage. */
+const USED_SHARE_MIN = 0.7
+
+/** A line if the profile has measured with less data than it has announced: a cache may hold that. `bytes`: as below. */
+export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: number): string[] {
+  const agents =
+    summary?.stages.find(({ name }) => name === 'create-large' || name === 'sequential-write')?.agents ?? []
+  if (agents.length === 0 || agents.some(({ status }) => status !== 'ok')) return []
+
+  const used = sum(agents.flatMap(({ ops }) => ops).map((one) => one.bytes)) / agents.length
+  if (used >= USED_SHARE_MIN * bytes) return []
+
+  const amounts = `${withoutZeros(formatBytes(used))} of the ${withoutZeros(formatBytes(bytes))}`
+  const who = agents.length === 1 ? 'The profile' : 'On average, each agent'
+  return [`${who} wrote and read only ${amounts} allowed. If a cache can hold that much, use a longer --time`]
+}
+
+/** The rows say which stages have ended early. `isChosen`: the user has named them with `--only`. */
+export function noteOnEarlyEnds({ summary }: SessionEnd, isChosen: boolean): string[] {
+  const measured = summary?.stages.filter(({ name }) => !name.startsWith('create-')) ?? []
+  if (!measured.some(({ causes }) => causes.some(({ code }) => code === 'WORK_ENDS_LOAD'))) return []
+
+  return [`A stage ends early when its space is full. For more, ${isChosen ? 'raise' : 'use --only and'} --size`]
+}
+
+/** Lines for people. `bytes`: the most that each agent was to store. */
+export function adviceOnProfile({ summary, results }: SessionEnd, command: Options<'run'>, bytes: number): string[] {
+  const agents = summary?.stages.flatMap((stage) => stage.agents) ?? []
+  if (results !== null && agents.some(({ code }) => code === 'NOT_DELETABLE')) {
+    const flags = flagWords({ noCleanup: true, ...placeFlags(command), agents: command.agents?.toString() ?? null })
+    const words = ['paceline', 'run', path.join(results.dir, 'plan.yaml'), ...flags]
+    const hasPeak = summary?.outline.stages.some(({ name }) => name === 'peak-write')
+    return [
+      ...(hasPeak ? ['A bucket with versions would also keep all that peak-write puts, which can exceed --size.'] : []),
+      'To measure anyway, and leave all data of the profile in the bucket:',
+      `  ${words.map(shellWord).join(' ')}`,
+    ]
+  }
+  const isRefused = summary?.stages.some(({ failures }) => failures.some((one) => one.isFull))
+  if (summary === null || !(isRefused || agents.some(({ cause }) => isFull(cause)))) return []
+  const stored = sum(agents.flatMap(({ ops }) => ops).map((one) => (one.op === 'put' ? one.bytes : 0)))
+  // Half of what did fit, because overwrites need room on file systems that copy on write.
+  const fitting = MIB * Math.floor(Math.min(bytes, stored / summary.agents.length) / 2 / MIB)
+  const size = sizeText(Math.max(BYTES_MIN, fitting))
+  return bytes > BYTES_MIN ? [`The profile can measure with less data: repeat it with --size ${size}`] : []
+}

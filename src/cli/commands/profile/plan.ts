@@ -1,0 +1,362 @@
+/** The plan of `paceline profile`. Pure. */
+
+import { isRemote, schemeOf } from '../../../io/mod.ts'
+import { objectsMax } from '../../../plan/language/schema-storage.ts'
+import { usageError } from '../../../shared/errors.ts'
+import { listed } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { durationText, sizeText } from '../../../shared/quantities.ts'
+import { CLEANUP, deviceFill, type Keys, planText } from '../own-plan.ts'
+import {
+  chosenStages,
+  depthsOf,
+  durationsOf,
+  isPeak,
+  onlyReads,
+  type ProfileLoad,
+  type StageName,
+  TIME_SHARES,
+  USUAL_LANES,
+} from './stages.ts'
+
+export interface ProfileSettings extends ProfileLoad {
+  /** The new folder, as a URI. */
+  readonly target: string
+  /** Most that one agent stores. */
+  readonly bytes: number
+  /** Most files that one agent creates; null: no limit. */
+  readonly files: number | null
+}
+
+export interface DeviceSettings extends ProfileLoad {
+  readonly target: string
+  /** How much of the device is used; null: all. */
+  readonly bytes: number | null
+  readonly writes: boolean
+}
+
+export interface ProfilePlan {
+  readonly text: string
+  /** What the user must know before the start. */
+  readonly notes: readonly string[]
+}
+
+const KIB = 2 ** 10
+const MIB = 2 ** 20
+const SECTOR_BYTES = 512
+/** Few enough to stay open during random I/O. */
+const LARGE_FILES_MAX = 256
+/**
+ * A large file has at most this many bytes for each second of its stage. The last files are finished after that stage's time, which then
+ * takes twice as long at worst if the four lanes together write 48 MiB/s. Smaller files would be more than LARGE_FILES_MAX at 6 GiB/s.
+ */
+const LARGE_BYTES_PER_SECOND = 24 * MIB
+/** Few enough to be deleted within seconds. A stage of `--only` has no such limit. */
+const SMALL_FILES_MAX = 20_000
+/** No time limit ends a prepare, so it creates only this many objects. */
+const PREPARED_MAX = 32
+/** More puts than one lane does in a step. */
+const PUTS_OF_ONE_NAME = 1_000_000
+/** A comparison estimates the noise from five rows of the log, so a plan with shorter steps logs more often. */
+const LOGGED_MS_MIN = 5000
+
+type Durations = ReadonlyMap<StageName, number>
+
+/** Objects that a stage puts until its time or its share of the space is used up. */
+interface Filling {
+  readonly path: string
+  readonly size: number
+  readonly share: number
+  readonly sync?: true
+  /** Of each call. */
+  readonly blockSize?: number | null | undefined
+}
+
+/**
+ * The first stage writes until its time or its space is used up, and the next ones use what it wrote. So the plan fits storage of any
+ * speed, and no read hits a part of a file that was never written. Throws PacelineError if the flags don't fit together.
+ */
+export function planOfProfile(settings: ProfileSettings): ProfilePlan {
+  const { target, timeMs } = settings
+  if (target.startsWith('direct:')) checkSectors(settings)
+
+  const chosen = chosenStages(settings)
+  const durations = durationsOf(chosen, settings, (names) => {
+    const setups = setupsFor(names, settings).length
+    return timeMs * (1 - TIME_SHARES.overhead - setups * TIME_SHARES.filling)
+  })
+  const notes = notesOnTime(chosen, durations)
+  if (durations.has('peak-write') && schemeOf(target) === 'az') {
+    notes.push(
+      'peak-write replaces its objects many times. Soft delete keeps all of them, on top of --size. --only can leave that stage out',
+    )
+  }
+
+  const stages = [
+    ...(isRemote(target) ? stagesOnObjects(durations, settings) : stagesInFolder(durations, settings)),
+    CLEANUP,
+  ]
+  return { text: profileText({ target }, stages, durations), notes }
+}
+
+/** If it may write, its reads use only the blocks that a sequential write has reached. Throws like `planOfProfile`. */
+export function planOfDevice(settings: DeviceSettings): ProfilePlan {
+  const { target, timeMs, bytes, writes, only } = settings
+  checkSectors(settings)
+  if (only?.includes('small-files')) throw usageError('A raw device has no small-files. Remove it from --only')
+
+  const writing = writes ? undefined : only?.find((name) => !onlyReads(name))
+  if (writing !== undefined) {
+    throw usageError(`${writing} destroys the data on the device. To permit that, name the device with --allow`)
+  }
+
+  const chosen = chosenStages(settings).filter((name) => name !== 'small-files' && (writes || onlyReads(name)))
+  const needsFill = writes && chosen.some(onlyReads) && !chosen.includes('sequential-write')
+  const fillMs = needsFill ? Math.round(TIME_SHARES.filling * timeMs) : 0
+  const durations = durationsOf(chosen, settings, () => timeMs - fillMs)
+  const notes = notesOnTime(chosen, durations)
+
+  const fill = deviceFill(sizeText(Math.max(MIB, settings.blockSize ?? 0)), { duration: durationText(fillMs) })
+  const measured = [...durations].map(([name, ms]) => ({
+    ...timed(name, ms, settings),
+    // Without a job, each lane would be a stream of its own, and a disk would seek between them.
+    ...(name.startsWith('sequential-') && { jobs: 1 }),
+    workload: [{ ...blockOp(name, settings), ...(writes && onlyReads(name) && { blocks: 'written' }) }],
+  }))
+  const stages = needsFill ? [fill, ...measured] : measured
+
+  return { text: profileText({ target, ...(bytes !== null && { size: sizeText(bytes) }) }, stages, durations), notes }
+}
+
+function stagesInFolder(durations: Durations, settings: ProfileSettings): Keys[] {
+  const { target, blockSize } = settings
+  const isBuffered = target.startsWith('file:')
+  const names = [...durations.keys()]
+  const largeShare = names.includes('small-files') ? 7 / 8 : 1
+  const smallShare = names.length > 1 ? 1 / 8 : 1
+
+  const large: Filling = { path: 'large/', size: largeFileSize(settings), share: largeShare, sync: true }
+  const small: Filling = {
+    path: 'small/',
+    size: blockSize ?? 4 * KIB,
+    share: smallShare,
+    ...(isBuffered && { sync: true }),
+  }
+  const setups = setupsFor(names, settings).map((name) => setupStage(name, large, settings))
+
+  const measured = [...durations].map(([name, ms]): Keys => {
+    const stage = timed(name, ms, settings)
+    if (name === 'small-files') return filling(stage, small, settings)
+    if (name === 'sequential-write') return filling(stage, { ...large, blockSize }, settings)
+
+    return {
+      ...stage,
+      ...(!isBuffered && hasJobs(name) && { jobs: 'auto' }),
+      ...(isBuffered && onlyReads(name) && { cache: 'drop' }),
+      // Each lane stays within its own blocks. If 256 lanes each opened all files, a short step would measure these opens.
+      ...(name === 'peak-iops' && { shift: 0 }),
+      workload: [{ ...blockOp(name, settings), path: 'large/*', ...syncOf(name, isBuffered) }],
+    }
+  })
+  return [...setups, ...measured]
+}
+
+/**
+ * Jobs keep to their own files, and their writes to one file don't wait for each other. The peaks of reads reach their depth without jobs,
+ * and their lanes can then share a few threads.
+ */
+function hasJobs(name: StageName): boolean {
+  return !isPeak(name) || !onlyReads(name)
+}
+
+function syncOf(name: StageName, isBuffered: boolean): Keys {
+  if (onlyReads(name)) return {}
+  // Large writes soon return to a block, and the page cache would join these writes before a sync at the end.
+  if (isBuffered) return { sync: name === 'random-write' ? 'end' : true }
+
+  // A disk's cache may hold all that a short step writes, and the next step would have to wait for it.
+  return name === 'peak-write' ? { sync: 'end' } : {}
+}
+
+function blockOp(name: StageName, { blockSize }: ProfileLoad): Keys {
+  return {
+    op: onlyReads(name) ? 'read' : 'write',
+    block_size: sizeText(blockSize ?? (isLarge(name) ? MIB : 4 * KIB)),
+    ...(isLarge(name) && { pattern: 'sequential' }),
+    ...(name === 'sync' && { sync: true }),
+  }
+}
+
+function isLarge(name: StageName): boolean {
+  return name.startsWith('sequential-') || name === 'peak-read' || name === 'peak-write'
+}
+
+function stagesOnObjects(durations: Durations, settings: ProfileSettings): Keys[] {
+  const names = [...durations.keys()]
+  const unmeasured = setupsFor(names, settings)
+  const fillings = objectsOf([...unmeasured, ...names], settings)
+  const setups = [...fillings].flatMap(([name, own]) =>
+    unmeasured.includes(name) ? [setupStage(name, own, settings)] : [],
+  )
+
+  const measured = [...durations].flatMap(([name, ms]): Keys[] => {
+    const stage = timed(name, ms, settings)
+    const own = fillings.get(name)
+    if (own !== undefined) return [filling(stage, own, settings)]
+
+    if (name === 'peak-write') {
+      // It is the last stage, and gets the space of all others.
+      const emptying = fillings.size > 0 ? [{ name: 'make-room', type: 'cleanup' }] : []
+      return [...emptying, ...peakOfPuts(stage, settings)]
+    }
+
+    const isRanged = name === 'peak-read' && settings.blockSize == null && largeSize(settings) > MIB
+    const path = isLarge(name) ? 'large/*' : 'random/*'
+    return [{ ...stage, workload: [{ op: 'get', path, ...(isRanged && { range_size: '1MiB' }) }] }]
+  })
+  return [...setups, ...measured]
+}
+
+/** What these stages put. They divide the whole space. */
+function objectsOf(names: readonly StageName[], settings: ProfileSettings): Map<StageName, Filling> {
+  const all: [StageName, Filling][] = [
+    ['sequential-write', { path: 'large/', size: largeSize(settings), share: 3 / 4 }],
+    ['random-write', { path: 'random/', size: 16 * KIB, share: 1 / 8 }],
+    // Object storage answers a put when the object is safe.
+    ['sync', { path: 'sync/', size: 4 * KIB, share: 1 / 16 }],
+    ['small-files', { path: 'small/', size: 4 * KIB, share: 1 / 16 }],
+  ]
+  const used = all.filter(([name]) => names.includes(name))
+  const shares = sum(used, ([, { share }]) => share)
+
+  return new Map(
+    used.map(([name, { path, size, share }]) => [
+      name,
+      { path, size: settings.blockSize ?? size, share: share / shares },
+    ]),
+  )
+}
+
+/** Google allows one write per second to each name, and that rule would be the peak. */
+function replacesObjects(target: string): boolean {
+  return isRemote(target) && schemeOf(target) !== 'gs'
+}
+
+function peakOfPuts(stage: Keys, settings: ProfileSettings): Keys[] {
+  const depths = depthsOf('peak-write', settings)
+  const objects = { path: 'peak/', size: settings.blockSize ?? MIB, share: 1 }
+  if (!replacesObjects(settings.target)) return [filling(stage, { ...objects, share: 1 / depths.length }, settings)]
+
+  const put = { op: 'put', path: objects.path, size: sizeText(objects.size) }
+  const fitting = countOf(objects, settings)
+  const bounded = (free: number): Keys => ({
+    ...stage,
+    type: 'hybrid',
+    versioned_tasks: Math.max(1, Math.floor(free / depths.length)),
+  })
+  // Some servers lock a name during a put, so each lane of each step has its own if the space allows that.
+  if (fitting >= sum(depths)) return [{ ...bounded(fitting), workload: [{ ...put, versions: PUTS_OF_ONE_NAME }] }]
+
+  // Puts into a prepared tree replace its objects.
+  const prepared = Math.min(Math.ceil(fitting / 2), PREPARED_MAX)
+  const tree = {
+    name: 'create-peak',
+    type: 'prepare',
+    ensure_objects: [{ base_uri: put.path, count: 0, size: put.size }],
+    directory_structure: { width: 1, depth: 1, files_per_dir: prepared },
+  }
+  return [tree, { ...bounded(fitting - prepared), workload: [put] }]
+}
+
+/** The stages whose data `names` need, and don't create themselves. */
+function setupsFor(names: readonly StageName[], { target }: ProfileSettings): StageName[] {
+  if (isRemote(target)) {
+    const makers = names.filter(onlyReads).map((name) => (isLarge(name) ? 'sequential-write' : 'random-write'))
+    return [...new Set(makers)].filter((name) => !names.includes(name))
+  }
+
+  return names.includes('sequential-write') || names.every((name) => name === 'small-files') ? [] : ['sequential-write']
+}
+
+/** Creates the data of the stage `maker`, without being a result. */
+function setupStage(maker: StageName, objects: Filling, settings: ProfileSettings): Keys {
+  const stage = {
+    name: `create-${objects.path.replace('/', '')}`,
+    setup: true,
+    duration: durationText(Math.round(TIME_SHARES.filling * settings.timeMs)),
+    concurrency: USUAL_LANES[objects.size < MIB ? maker : 'sequential-write'],
+  }
+  return filling(stage, objects, settings)
+}
+
+/** A stage without its workload. */
+function timed(name: StageName, ms: number, load: ProfileLoad): Keys {
+  const stage = { name, type: 'execute', duration: durationText(Math.round(ms)) }
+  if (!isPeak(name)) return { ...stage, concurrency: load.concurrency ?? USUAL_LANES[name] }
+
+  // Once the curve is flat, a deeper queue would only take longer to drain.
+  return { ...stage, steps: { concurrency: depthsOf(name, load) }, stop_when: { gain_below: '15%' }, answer: 'peak' }
+}
+
+function filling(stage: Keys, objects: Filling, settings: ProfileSettings): Keys {
+  const { path, size, sync, blockSize } = objects
+  const workload = [
+    {
+      op: 'put',
+      path,
+      size: sizeText(size),
+      ...(blockSize && { block_size: sizeText(blockSize) }),
+      ...(sync && { sync }),
+    },
+  ]
+  return { ...stage, type: 'hybrid', expected_tasks: countOf(objects, settings), workload }
+}
+
+/** How many of these objects one agent may create. */
+function countOf({ size, share }: Filling, { target, bytes, files, only }: ProfileSettings): number {
+  // A small file takes a whole block of its file system.
+  const fitting = (share * bytes) / (isRemote(target) ? size : Math.max(size, 4 * KIB))
+  if (fitting < 1) {
+    const needed = sizeText(MIB * Math.ceil(size / share / MIB))
+    throw usageError(
+      `This --block-size doesn't fit into the space. Use a smaller one, or a --size of ${needed} or more`,
+    )
+  }
+
+  const countMax = size < MIB && only == null ? SMALL_FILES_MAX : objectsMax
+  return Math.max(1, Math.floor(Math.min(fitting, countMax, (files ?? Number.POSITIVE_INFINITY) / 2)))
+}
+
+/** For example, 16 MiB with 4 GiB of space, and 1800 MiB with 2 TiB and a stage of 75 s. */
+function largeSize({ bytes, timeMs }: ProfileSettings): number {
+  const wanted = Math.min(bytes / LARGE_FILES_MAX, (LARGE_BYTES_PER_SECOND * TIME_SHARES.filling * timeMs) / 1000)
+  const fitting = Math.min(bytes / 16, Math.max(16 * MIB, wanted))
+  return MIB * Math.max(1, Math.floor(fitting / MIB))
+}
+
+/** A file holds at least one whole block. */
+function largeFileSize(settings: ProfileSettings): number {
+  return Math.max(largeSize(settings), settings.blockSize ?? 0)
+}
+
+function checkSectors(load: ProfileLoad): void {
+  const usesBlocks = chosenStages(load).some((name) => name !== 'small-files')
+  if (usesBlocks && (load.blockSize ?? 0) % SECTOR_BYTES !== 0) {
+    throw usageError(`Direct I/O needs a --block-size that is a multiple of ${SECTOR_BYTES} bytes, such as 8KiB`)
+  }
+}
+
+/** Throws if no stage is left. */
+function notesOnTime(chosen: readonly StageName[], durations: Durations): string[] {
+  const leftOut = chosen.filter((name) => !durations.has(name))
+  if (leftOut.length === 0) return []
+
+  const reason = `--time is too short for ${listed(leftOut)}`
+  if (durations.size === 0) throw usageError(`${reason}. Use a longer one, such as 30s`)
+  return [`the peaks are left out, because ${reason}. Use a longer one, such as 30s`]
+}
+
+function profileText(keys: Keys, stages: readonly Keys[], durations: Durations): string {
+  const hasShortSteps = [...durations].some(([name, ms]) => isPeak(name) && ms < LOGGED_MS_MIN)
+  return planText('profile', { ...keys, ...(hasShortSteps && { perf_log: { interval: '400ms' } }) }, stages)
+}

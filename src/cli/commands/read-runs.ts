@@ -1,0 +1,102 @@
+/** Reads many result folders into the table of measurements. It only reads, one folder at a time. */
+
+import { readdir, readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { comparedKeysOf } from '../../plan/compared-keys.ts'
+import {
+  answersOfRun,
+  identityOf,
+  type ListedRun,
+  type MeasuredRun,
+  measuredRun,
+  onePerRun,
+  type RunIdentity,
+} from '../../report/mod.ts'
+import { damageError, hasResultFiles, readDecisions, readInspected, readPerf, withLoads } from '../../results/mod.ts'
+import { describeFailure } from '../../shared/failure.ts'
+import { plural } from '../../shared/format.ts'
+import { printable } from '../../shared/width.ts'
+import { withProgress } from '../terminal/progress.ts'
+
+export interface ReadRun extends MeasuredRun, Pick<ListedRun, 'answers'> {
+  readonly identity: RunIdentity
+  /** When its agents began, or else when its start was agreed: UTC, ms. */
+  readonly time: number
+}
+
+export interface ReadRuns {
+  /** In order of time, each run once. */
+  readonly runs: readonly ReadRun[]
+  /** A sentence for each folder that is left out. */
+  readonly unread: readonly string[]
+}
+
+/** As in "nightly-1-20270115T080000Z". */
+const NAME_OF_RESULTS = /-\d+-\d{8}T\d{6}Z(-\d+)?$/
+
+/** The result folders in a folder that is no result itself. None if it is one, or can't be read: opening it then says why. */
+export async function runFoldersIn(parent: string): Promise<string[]> {
+  const names = await readdir(parent).catch(() => [])
+  if (hasResultFiles(names)) return []
+
+  // A folder that has lost its files must still be named.
+  const folders: string[] = []
+  for (const dir of names.sort().map((name) => path.join(parent, name))) {
+    if (NAME_OF_RESULTS.test(dir) || hasResultFiles(await readdir(dir).catch(() => []))) folders.push(dir)
+  }
+  return folders
+}
+
+/** `given`: result folders, or their parents. Throws the error of a folder only if none is whole, or if fewer than `least` are results. */
+export async function readRuns(given: readonly string[], least: number): Promise<ReadRuns> {
+  const folders: ReadRun[] = []
+  const failures: { dir: string; error: unknown }[] = []
+
+  for (const place of given) {
+    const inside = await runFoldersIn(place)
+    for (const dir of inside.length > 0 ? inside : [place]) {
+      try {
+        folders.push(await readRun(dir))
+      } catch (error) {
+        if (!describeFailure(error).expected) throw error
+        failures.push({ dir, error })
+      }
+    }
+  }
+
+  const damaged = failures.filter(({ error }) => describeFailure(error).code === 'RESULTS_DAMAGED')
+  const fatal = folders.length === 0 || folders.length + damaged.length < least ? failures.shift() : undefined
+  const unread = failures.map(({ dir, error }) => `${dir} is left out: ${describeFailure(error).message}`)
+  for (const text of unread) process.stderr.write(`warning: ${printable(text)}\n`)
+  if (fatal !== undefined) throw fatal.error
+
+  const runs = onePerRun(folders).sort((a, b) => a.time - b.time)
+  if (runs.length < folders.length) {
+    process.stderr.write(
+      `note: these ${folders.length} folders have ${plural(runs.length, 'run')}, and each run counts once\n`,
+    )
+  }
+  return { runs, unread }
+}
+
+async function readRun(dir: string): Promise<ReadRun> {
+  const summary = await withProgress((progress) => readInspected(dir, progress))
+  if (summary.damaged !== undefined) throw damageError(dir, summary.damaged)
+
+  const [start] = await readDecisions(dir)
+  const yaml = await readFile(path.join(dir, 'plan.yaml'), 'utf8')
+  const plan = comparedKeysOf(yaml, summary.agents)
+  const log = await readPerf(dir, summary)
+  const run = measuredRun(withLoads(summary, yaml), {
+    folder: path.basename(path.resolve(dir)),
+    log,
+    plan,
+  })
+
+  return {
+    ...run,
+    answers: answersOfRun(summary),
+    identity: identityOf(summary, start, log.length > 0),
+    time: run.about.startedAt ?? start?.startAt ?? 0,
+  }
+}

@@ -1,0 +1,125 @@
+/** Asks hosts which runs they have. It needs no run ID, no key and nothing that the machine of the start has saved. */
+
+import { plainName } from '../../../shared/names.ts'
+import { HOMES } from './home.ts'
+import type { Host } from './host.ts'
+import type { Launcher } from './launcher.ts'
+import { type PeerFolder, WORKS_IN } from './remote-peer.ts'
+import { type HowStarted, readStarted } from './started.ts'
+import { askHost } from './survey.ts'
+
+/**
+ * Prints a line for each folder of this host's peers. Slurm sets `every_host` if it reads a shared home in place of a node.
+ * The folders of other users are private, but their command lines have the run ID. Agents in containers have another network, and are left out.
+ */
+const LIST = `
+${HOMES}
+${WORKS_IN}
+list_in() {
+  for folder in "$1"/runs/*@*@*; do
+    [ -f "$folder/pid" ] && { read -r pid && read -r node; } < "$folder/pid" || continue
+    if [ -n "$every_host" ]; then life=elsewhere
+    elif [ "$node" != "$(uname -n)" ]; then continue
+    elif works_in "$folder"; then life=alive
+    else life=ended; fi
+    printf 'peer %s\\t%s\\t%s\\n' $life "$folder" "$(cat "$folder/started.json")"
+  done
+}
+each_home list_in
+for process in $(grep -ls 'stop-on-e[o]f.*--secret-file./dev/fd/3' -a /proc/[0-9]*/cmdline | cut -d / -f 1-3); do
+  [ ! -O $process ] && [ $process/net/tcp -ef /proc/self/net/tcp ] || continue
+  run=$(grep -aoE -e '--run-id.[A-Za-z0-9._-]+' $process/cmdline | head -n 1 | cut -b 10-)
+  ls -ld $process | { read -r _ _ user _ && echo "foreign $user $run"; }
+done
+echo 'listed yes'
+`
+
+const PEER = /^(alive|ended|elsewhere)\t(.*\/([^/@]+)@(\d{8}T\d{6}Z)@([^/@\t]+))\t(.*)$/
+const FOREIGN = /^(\w[\w.@-]*) (\S+)$/
+
+export interface ListedPeer {
+  readonly at: PeerFolder
+  readonly runId: string
+  /** As in 20270102T043000Z. */
+  readonly startedAt: string
+  readonly isAlive: boolean
+  /** Null for a run of an earlier release. */
+  readonly started: HowStarted | null
+}
+
+/** A running agent of another user. */
+export interface ForeignPeer {
+  readonly target: string
+  readonly user: string
+  readonly runId: string
+}
+
+export interface Listing {
+  readonly peers: readonly ListedPeer[]
+  readonly foreign: readonly ForeignPeer[]
+  /** Hosts that haven't answered. */
+  readonly silent: readonly string[]
+}
+
+/** Never rejects, and takes a bounded time. */
+export async function listOn(host: Host): Promise<Listing> {
+  const { target } = host
+  const all = await askHost(host, LIST, []).catch(() => null)
+  if (all === null || all('listed').length === 0) return unanswered(target)
+
+  const peers = all('peer').flatMap((line) => {
+    const [, life, folder = '', runId = '', startedAt = '', name = '', text = ''] = PEER.exec(line) ?? []
+    if (!plainName.pattern.test(runId)) return []
+    const started = readStarted(text, runId)
+    // Slurm can't say whether a run that was started over SSH has ended.
+    if (life === 'elsewhere' && started?.command.slurm !== true) return []
+    return { at: { host, name, folder }, runId, startedAt, isAlive: life === 'alive', started }
+  })
+  const foreign = all('foreign').flatMap((line) => {
+    const [, user = '', runId = ''] = FOREIGN.exec(line) ?? []
+    return plainName.pattern.test(runId) ? { target, user, runId } : []
+  })
+  return { peers, foreign, silent: [] }
+}
+
+/** Connects to a host for its listing. `use` may work on its peers before the connection is closed. Rejects if there is no connection. */
+export async function visit(
+  launcher: Launcher,
+  target: string,
+  use?: (listing: Listing) => Promise<unknown>,
+): Promise<Listing> {
+  const host = await launcher.connect(target)
+  try {
+    const listing = await listOn(host)
+    await use?.(listing)
+    return listing
+  } finally {
+    await host.close()
+  }
+}
+
+/** A scheduler gives each run its own hosts, so the hosts of a wrong ID show nothing. This asks those of all its runs. */
+export async function listScheduled(launcher: Launcher): Promise<Listing> {
+  const listings: Listing[] = []
+  try {
+    for (const other of (await launcher.ofAllRuns?.()) ?? []) {
+      const visits = (await other.find()).map((target) => visit(other, target).catch(() => unanswered(target)))
+      listings.push(...(await Promise.all(visits)))
+    }
+  } catch {
+    listings.push(unanswered('the scheduler'))
+  }
+  return joined(listings)
+}
+
+export function unanswered(target: string): Listing {
+  return { peers: [], foreign: [], silent: [target] }
+}
+
+export function joined(listings: readonly Listing[]): Listing {
+  return {
+    peers: listings.flatMap(({ peers }) => peers),
+    foreign: listings.flatMap(({ foreign }) => foreign),
+    silent: listings.flatMap(({ silent }) => silent),
+  }
+}

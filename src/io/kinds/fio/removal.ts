@@ -1,0 +1,104 @@
+/** Deletes files that fio has created. A large file can take minutes, so this doesn't block the thread. */
+
+import type { Stats } from 'node:fs'
+import { rmdir, stat, unlink } from 'node:fs/promises'
+import path from 'node:path'
+import { type Permit, permitOf, untilPermitted } from '../../engine/targets/permit.ts'
+import { codeOf, messageOf } from '../../shared/errors.ts'
+import type { NewFiles } from '../../shared/kinds/fio.ts'
+import type { Removed } from '../../shared/results/result.ts'
+import type { Containment } from '../../shared/types.ts'
+import { creationTimeOf } from '../../system/creation-time.ts'
+import type { Lease } from '../../system/lease.ts'
+import { type FioWatch, whileWorking } from './silence.ts'
+import { reachedFiles } from './new-files.ts'
+
+export class FileRemoval {
+  readonly #containment: Containment
+  readonly #lease: Lease
+  readonly #watch: Omit<FioWatch, 'uris'>
+  readonly #permit: Permit
+  #deleted = 0
+  #looks = 0
+
+  constructor(containment: Containment, lease: Lease, watch: Omit<FioWatch, 'uris'>) {
+    this.#containment = containment
+    this.#lease = lease
+    this.#watch = watch
+    this.#permit = permitOf(lease, watch.signal)
+  }
+
+  /** `act` calls the other methods. It fails if the storage of these folders hangs. */
+  async watched(folders: readonly string[], act: () => Promise<Omit<Removed, 'deleted'>>): Promise<Removed> {
+    const watch = { ...this.#watch, uris: [...new Set(folders)].map((folder) => `file://${folder}/`) }
+    // A wait for the lease isn't silence of the storage.
+    const progress = (): number => this.#looks + this.#lease.lapsedMs
+    const outcome = await whileWorking("Deleting fio's files", watch, progress, act).catch((error) => ({
+      failure: messageOf(error),
+    }))
+    return { ...outcome, deleted: this.#deleted }
+  }
+
+  /** Null if it is missing or out of reach. */
+  async look(file: string): Promise<Stats | null> {
+    await untilPermitted(this.#permit)
+    this.#looks += 1
+    return await stat(file).catch(() => null)
+  }
+
+  async reached(group: NewFiles): Promise<string[]> {
+    // A dead mount must hang here, where it doesn't block the thread.
+    return (await this.look(group.folder)) === null ? [] : reachedFiles(group, this.#containment)
+  }
+
+  /** Returns why something is left. `madeBefore`: files that were created later stay; wall clock, ms. */
+  async remove(
+    files: readonly string[],
+    folders: readonly string[],
+    madeBefore = Number.POSITIVE_INFINITY,
+  ): Promise<string | undefined> {
+    const failures: string[] = []
+    for (const file of files) {
+      const stats = await this.look(file)
+      // A device may have got this name since.
+      if (stats === null || stats.isBlockDevice() || stats.isCharacterDevice()) continue
+      // Some file systems, such as NFS, only tell the last change.
+      if ((creationTimeOf(stats) || stats.mtimeMs) > madeBefore) {
+        failures.push(`${file} is newer than the run. Check whose it is before you delete it`)
+        continue
+      }
+
+      await untilPermitted(this.#permit)
+      try {
+        // The engine dircreate makes folders in place of files.
+        await (stats.isDirectory() ? rmdir(file) : unlink(file))
+        this.#deleted += 1
+      } catch (error) {
+        // Another agent may have deleted it just now.
+        if (codeOf(error) !== 'ENOENT') failures.push(messageOf(error))
+      }
+    }
+
+    // Inner folders first.
+    for (const folder of folders.toSorted().reverse()) {
+      await untilPermitted(this.#permit)
+      try {
+        await rmdir(folder)
+      } catch (error) {
+        // Other agents may have files there, or have removed it just now.
+        if (!['ENOTEMPTY', 'EEXIST', 'ENOENT'].includes(codeOf(error))) failures.push(messageOf(error))
+      }
+    }
+    return failures[0] && `${failures.length} of fio's files could not be deleted: ${failures[0]}`
+  }
+}
+
+/** The folders of these files, up to `top` and without it. */
+export function foldersBetween(top: string, files: readonly string[]): string[] {
+  const { length } = path.resolve(top)
+  const folders = new Set<string>()
+  for (const file of files) {
+    for (let one = path.dirname(file); one.length > length; one = path.dirname(one)) folders.add(one)
+  }
+  return [...folders]
+}

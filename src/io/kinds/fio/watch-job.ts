@@ -1,0 +1,98 @@
+/** Watches whether the load of a fio job reaches the storage, and whether fio has the CPU time that it needs. */
+
+import path from 'node:path'
+import { z } from 'zod'
+import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
+import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../engine/meters/reach.ts'
+import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
+import type { MissingMounts } from '../../engine/targets/missing-mounts.ts'
+import { orElse } from '../../shared/errors.ts'
+import { causeOf, withCauses } from '../../shared/results/causes.ts'
+import type { WriteMode } from '../../shared/results/evidence.ts'
+import type { OpStats, Reach, StageResult } from '../../shared/types.ts'
+import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
+import { bytesIn, jobsOf, namesDevice, type PlacedJob } from './paths.ts'
+
+/** The devices and folders of a job. Sections without them use no storage, or reach it without the kernel's file systems. */
+export function placesOf({ sections }: PlacedJob): string[] {
+  const placeOf = (file: string): string => (namesDevice(file) ? file : path.dirname(file))
+  return [...new Set(sections.flatMap(({ files, folders }) => (files.length > 0 ? files.map(placeOf) : folders)))]
+}
+
+/** Call it when the job waits at the gate. It adds the evidence to a result that has `traffic` and `room`. */
+export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMounts): ReachWatch {
+  const sections = job.sections.filter((one) => !/^(null|cpp_null|cpuio|exec)$/.test(optionOf(one, 'ioengine') ?? ''))
+  const readers = sections.filter((one) => !/^(rand)?(write|trim|trimwrite)(:|$)/.test(optionOf(one, 'rw') ?? 'read'))
+  const load: LoadPath = {
+    on: sections.length === 0 ? 'nothing' : 'files',
+    uris: placesOf(job).map((place) => `file://${place}`),
+    reads: readers.every(isDirect) ? 'direct' : isDropped ? 'dropped' : 'cached',
+    syncs: syncsOf(sections.filter(writes)),
+    writes: sections.filter(writes).map(writeModeOf),
+    samples: [...new Set(readers.flatMap(({ files }) => files.slice(0, SAMPLES_MAX)))].slice(0, 4 * SAMPLES_MAX),
+  }
+  const reach = watchReach(load, mounts)
+  const withLimits = (measured: StageResult): StageResult => {
+    const result = withWait(measured, waitOfRate(job.sections, measured.stats))
+    const busy = busyPercent(result, busiestThread(sections, result.fioJson))
+    return withCauses(result, [...cpuLimits(result), busy && causeOf('FIO_THREAD_BUSY', busy)])
+  }
+  return {
+    soFar: (result) => withLimits(reach.soFar(result)),
+    finish: async (result) => withLimits(await reach.finish(result)),
+  }
+}
+
+export const isDirect = (section: JobSection): boolean =>
+  isOn(section, 'direct') || optionOf(section, 'buffered') === '0'
+
+function writeModeOf(section: JobSection): WriteMode {
+  return { isDirect: isDirect(section), sync: syncOf(section) }
+}
+
+function syncOf(section: JobSection): WriteMode['sync'] {
+  if (isOn(section, 'sync') && optionOf(section, 'sync') !== 'none') return 'each'
+  if (['fsync', 'fdatasync'].some((name) => optionOf(section, name) === '1')) return 'each'
+  return ['fsync', 'fdatasync', 'end_fsync', 'fsync_on_close'].some((name) => isOn(section, name)) ? 'later' : 'never'
+}
+
+export function syncsOf(writers: readonly JobSection[]): Reach['syncs'] {
+  const modes = writers.map(writeModeOf)
+  if (modes.every((mode) => !mode.isDirect && mode.sync === 'never')) return 'none'
+  return modes.every((mode) => mode.isDirect || mode.sync === 'each') ? 'each' : 'some'
+}
+
+/** If every section has reached a fixed rate: the longest latency in ms, because fio doesn't say how late operations began. */
+export function waitOfRate(sections: readonly JobSection[], stats: readonly OpStats[]): number | null {
+  const transfers = stats.filter(({ op }) => op !== 'sync')
+  const isReached = ({ op, job, count, bytes, seconds = 0 }: OpStats): boolean => {
+    const section = sections.find(({ name }) => name === job)
+    if (section === undefined) return false
+    const reaches = (name: string, done: number): boolean => {
+      // Up to three values: for reads, writes and trims. The last one also stands for the rest.
+      const values = (optionOf(section, name) ?? '').split(',')
+      const rate = bytesIn(values[['read', 'write', 'trim'].indexOf(op)] ?? values.at(-1) ?? null) ?? 0
+      return rate > 0 && done >= RATE_SHARE_MIN * rate * jobsOf(section) * seconds
+    }
+    return reaches('rate_iops', count) || reaches('rate', bytes)
+  }
+  if (transfers.length === 0 || !transfers.every(isReached)) return null
+  return Math.max(...transfers.map(({ maxNs = Number.MAX_SAFE_INTEGER }) => maxNs)) / 1e6
+}
+
+const cpuOfJobs = z.object({
+  jobs: z.array(z.object({ jobname: z.string(), usr_cpu: z.number(), sys_cpu: z.number() })),
+})
+
+/** How busy the threads were that keep several operations in flight, 0..1. Threads that poll are always busy, and don't count. */
+export function busiestThread(sections: readonly JobSection[], json = ''): number {
+  const sharing = sections.filter(
+    (one) =>
+      Number(optionOf(one, 'iodepth') ?? 1) > 1 &&
+      /aio|uring/.test(optionOf(one, 'ioengine') ?? '') &&
+      !['hipri', 'sqthread_poll', 'userspace_reap', 'thinktime', 'rate', 'rate_iops'].some((name) => isOn(one, name)),
+  )
+  const jobs = sharing.length === 0 ? [] : orElse(() => cpuOfJobs.parse(JSON.parse(json)).jobs, [])
+  const own = jobs.filter(({ jobname }) => sharing.some(({ name }) => name === jobname))
+  return Math.max(0, ...own.map(({ usr_cpu, sys_cpu }) => (usr_cpu + sys_cpu) / 100))
+}

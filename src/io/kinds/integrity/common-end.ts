@@ -1,0 +1,30 @@
+/** The load begins after the first objects are written, so only the ledgers say when it ends for an agent that is late. */
+
+import type { Channel } from '../../engine/channel/channel.ts'
+import type { PlanRuntime } from '../../engine/plan/runtime.ts'
+import type { RunOptions, StageContext } from '../../shared/types.ts'
+import { now } from '../../system/clock.ts'
+import { ledgerTopic } from './topic.ts'
+
+/** An agent that is less late does its whole load, ms. */
+const MISSED_MS = 2000
+
+/** How long after the start of the stage the first agent began its load, ms. Infinite if none has. */
+export function heardLoadAfterMs(channel: Channel, sequence: number): number {
+  const ledgers = channel.snapshot(ledgerTopic).filter((one) => one.sequence === sequence)
+  return Math.min(...ledgers.flatMap((one) => one.loadAfterMs ?? []))
+}
+
+/** For how long the load has run without this agent, ms; 0 if it is in time. `unheardMs`: its wait for its witnesses. */
+export async function missedMsOf(
+  { channel, handover }: Pick<PlanRuntime, 'channel' | 'handover'>,
+  context: StageContext,
+  { startAt, hasMissedStart, signal }: RunOptions,
+  unheardMs: number,
+): Promise<number> {
+  if (hasMissedStart !== true && unheardMs < MISSED_MS) return 0
+
+  await handover.askAgain(context, signal)
+  const missedMs = now() - startAt - heardLoadAfterMs(channel, context.sequence)
+  return missedMs < MISSED_MS ? 0 : missedMs
+}

@@ -1,0 +1,19 @@
+/** An audit reads only with a lease. Its clock stands still without one, or it would take its own wait for silent storage. */
+
+import { now, sleep } from '../../system/clock.ts'
+import type { Lease } from '../../system/lease.ts'
+import type { Clock, Measure } from './load.ts'
+
+export function leasedReads(lease: Lease, measure: Measure, signal: AbortSignal): { clock: Clock; measure: Measure } {
+  const before = lease.lapsedMs
+  return {
+    clock: { now: () => now() - (lease.lapsedMs - before), sleep },
+    measure: async (...read) => {
+      if (lease.hasLapsed) {
+        await lease.untilValid(signal)
+        signal.throwIfAborted()
+      }
+      return await measure(...read)
+    },
+  }
+}

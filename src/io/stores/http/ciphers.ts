@@ -1,0 +1,27 @@
+/** Which ciphers a connection offers, and which one it got. */
+
+import { constants } from 'node:crypto'
+import tls from 'node:tls'
+import { orElse } from '../../shared/errors.ts'
+import type { TlsUse } from '../../shared/results/evidence.ts'
+
+/** Go's clients, such as warp, ask for it first. Node asks for AES-256, which takes a third more CPU time. */
+const PREFERRED = 'TLS_AES_128_GCM_SHA256'
+
+/** A context that offers the runtime's ciphers, the cheapest first. A list from `--tls-cipher-list` keeps its order. */
+export function secureContext(options: tls.SecureContextOptions = {}): tls.SecureContext {
+  const offered = tls.DEFAULT_CIPHERS.split(':')
+  const isBuiltIn = tls.DEFAULT_CIPHERS === constants.defaultCoreCipherList
+  if (!isBuiltIn || !offered.includes(PREFERRED)) return tls.createSecureContext(options)
+
+  const ciphers = [PREFERRED, ...offered.filter((name) => name !== PREFERRED)].join(':')
+  return tls.createSecureContext({ ...options, ciphers })
+}
+
+/** Call it after the handshake. Older releases of Deno may not tell either name. */
+export function tlsUseOf(socket: tls.TLSSocket): TlsUse {
+  return {
+    version: orElse(() => socket.getProtocol(), null) || 'unknown',
+    cipher: orElse(() => socket.getCipher().standardName, null) || 'unknown',
+  }
+}
