@@ -28,7 +28,7 @@ export const GATE_SUITES = {
     'sim/editions.long',
     'results/folder/less-evidence.long',
     'report/compare/known-truth.long',
-    'results/figures/rate-change.long',
+    'results/figures/rates/rate-change.long',
     'lines/studies.long',
   ],
   clusters: ['hosts/readme', 'hosts/old-node', 'hosts/untidy-site'],
@@ -60,11 +60,11 @@ export const GATE_SUITES = {
     'e2e/partial-results',
     'e2e/resume/curve',
     'e2e/failed-operations',
-    'io/engine/late-start.long',
+    'io/engine/running/late-start.long',
     // Long listings, and which objects a path means.
     'e2e/common-start',
-    'io/engine/kept-listings.long',
-    'io/shared/matching.long',
+    'io/engine/plan/kept-listings.long',
+    'io/shared/objects/matching.long',
     'generated-plans/nodes/planted-faults.long',
     'generated-plans/pure/planted-faults.long',
     // The requests of each operation, and that all lanes work.

@@ -1,6 +1,6 @@
 /**
  * Rules by which AWS refuses requests that more forgiving servers accept. They are written from AWS's manual, apart from Paceline's own
- * signer. test/io/stores/aws-sdk.test.ts shows that the requests of AWS's SDK pass them.
+ * signer. test/io/stores/s3/aws-sdk.test.ts shows that the requests of AWS's SDK pass them.
  */
 
 import { createHmac, hash } from 'node:crypto'

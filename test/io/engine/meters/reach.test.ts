@@ -1,0 +1,72 @@
+/** What may keep a load from the storage: missing mounts, holes, memory. */
+
+import { execFileSync } from 'node:child_process'
+import { statfsSync, truncateSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { describe, expect, it } from 'vitest'
+import { devicesOf } from '../../../../src/io/engine/meters/devices.ts'
+import { findHollowFile } from '../../../../src/io/engine/meters/holes.ts'
+import { watchReach } from '../../../../src/io/engine/meters/reach.ts'
+import { MissingMounts, signOfMissingMount } from '../../../../src/io/engine/targets/missing-mounts.ts'
+import { plainResult } from '../../../../src/io/mod.ts'
+import { mountOf } from '../../../../src/io/stores/mounts.ts'
+import { tempFolder } from '../../helpers.ts'
+
+describe('a missing mount', () => {
+  const folders = ['/mnt/empty', '/mnt/used/file', '/mnt/nas', '/scratch', '/srv/db/file', '/srv/new', '/tmp', '/job']
+  const host = {
+    fstab:
+      '# /dev/x /srv/new ext4\nUUID=1 / ext4 rw\nnas:/a /mnt/nas nfs rw\n/dev/sdb\t/srv/db/ xfs rw\n/f none swap sw',
+    usual: ['/tmp', '/job'],
+    mountPointOf: (place: string) => (place.startsWith('/mnt/nas') ? '/mnt/nas' : '/'),
+    exists: (place: string) => folders.some((one) => `${one}/`.startsWith(`${place}/`)),
+    isEmptyFolder: (place: string) => folders.includes(place),
+  }
+
+  it.each([
+    ['/srv/db/bench', 'fstab', '/srv/db'],
+    ['/mnt/bench/a', 'created', '/mnt/bench'],
+    ['/mnt/empty/a', 'created', '/mnt/empty'],
+    ['/scratch/a', 'created', '/scratch'],
+    ['/data/a', 'created', '/data'],
+    ['/mnt/empty', 'empty', '/mnt/empty'],
+  ])('is suspected for %s', (folder, sign, mountPoint) => {
+    expect(signOfMissingMount(folder, host)).toEqual({ sign, folder, mountPoint })
+  })
+
+  it.each(['/mnt/nas/a', '/mnt/used/a', '/srv/new/a', '/srv/dbx', '/tmp/a/b', '/job/a'])(
+    'is not suspected for %s',
+    (folder) => {
+      expect(signOfMissingMount(folder, host)).toBeNull()
+    },
+  )
+})
+
+describe('holes', () => {
+  const SIZE = 1 << 20
+  const isOnExt4 = statfsSync(tmpdir()).type === 0xef53 && devicesOf([tmpdir()]) !== null
+
+  it('are found in a sparse file', async () => {
+    const [full, sparse] = [`${tempFolder()}/full`, `${tempFolder()}/sparse`]
+    writeFileSync(full, Buffer.alloc(SIZE, 1))
+    writeFileSync(sparse, '')
+    truncateSync(sparse, SIZE)
+    expect(await findHollowFile([`${full}.gone`, full, sparse], false)).toBe(sparse)
+  })
+
+  it.skipIf(!isOnExt4)('are found in an allocated file, but not in zeros that were written', async () => {
+    const [zeros, allocated] = [`${tempFolder()}/zeros`, `${tempFolder()}/allocated`]
+    writeFileSync(zeros, Buffer.alloc(SIZE))
+    execFileSync('fallocate', ['-l', String(SIZE), allocated])
+    expect(await findHollowFile([zeros, allocated], true)).toBe(allocated)
+  })
+})
+
+it.skipIf(mountOf('/dev/shm')?.fileSystem !== 'tmpfs')('a target in memory is named', async () => {
+  const addReach = watchReach(
+    { uris: ['file:///dev/shm/a/'], reads: 'cached', syncs: 'none' },
+    new MissingMounts(),
+  ).finish
+  const { reach } = await addReach(plainResult({ startedAt: 0, endedAt: 1 }))
+  expect(reach).toMatchObject({ on: 'files', inMemory: { folder: '/dev/shm/a', fileSystem: 'tmpfs' } })
+})
