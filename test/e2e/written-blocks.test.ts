@@ -40,7 +40,7 @@ const filesIn = (folder: string): string[] =>
   readdirSync(folder)
     .filter((name) => name.endsWith('.dat'))
     .map((name) => `${folder}/${name}`)
-const hollow = (count: number, size: string) => ({ type: 'prepare', ensure_objects: [{ count, size, fill: 'none' }] })
+const sparse = (count: number, size: string) => ({ type: 'prepare', ensure_objects: [{ count, size, fill: 'none' }] })
 const writing = (name: string, entry: object, keys: object = {}) => ({
   name,
   type: 'execute',
@@ -64,7 +64,7 @@ describe.each([
     const target = tempFolder()
     const damage = `printf wrong | dd of=${target}/prepared-00000000.dat bs=1 seek=2000 conv=notrunc`
     const stages = [
-      hollow(3, '12MiB'),
+      sparse(3, '12MiB'),
       writing('first', { block_size: '8KiB' }, { warmup_period: '100ms' }),
       writing('second', { block_size: '12KiB', pattern: 'interleaved' }),
       reading('shifted', { pattern: 'interleaved' }, { epochs: 1, shift: 1, concurrency: 2 }),
@@ -86,7 +86,7 @@ describe.each([
     const target = mountSmall(4 * 2 ** 20)
     const stages = [
       { type: 'validation' },
-      hollow(2, '32MiB'),
+      sparse(2, '32MiB'),
       writing('write', {}, { io_rate: undefined, duration: '2s', optional: true }),
       reading('read'),
     ]

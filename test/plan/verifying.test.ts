@@ -6,7 +6,7 @@ import { gets, summaryOf } from '../results/runs.ts'
 
 const PUT = '{ name: put, type: execute, workload: [{ op: put, path: new/, size: 1KiB }] }'
 const GET = '{ name: get, type: execute, workload: [{ op: get, path: "new/*" }] }'
-const HOLLOW = 'prepare: { ensure_objects: [{ base_uri: new/, count: 1, size: 1MiB, fill: none }] }'
+const SPARSE = 'prepare: { ensure_objects: [{ base_uri: new/, count: 1, size: 1MiB, fill: none }] }'
 const FILL = '{ name: fill, type: execute, epochs: 1, workload: [{ op: write, path: "new/*", block_size: 4KiB }] }'
 
 const planOf = (stages: readonly string[], keys = '', target = '/tmp/x'): string =>
@@ -14,16 +14,16 @@ const planOf = (stages: readonly string[], keys = '', target = '/tmp/x'): string
 
 it.each([
   ['only writes', planOf([PUT]), true],
-  ['only prepares', planOf(['{ type: prepare }'], HOLLOW), true],
+  ['only prepares', planOf(['{ type: prepare }'], SPARSE), true],
   ['replays a log', planOf(['{ type: replay, log: /log }']), true],
   ['reads from nowhere', planOf([GET], '', 'null://x/'), true],
-  ['reads files that were never written', planOf(['{ type: prepare }', GET], HOLLOW), true],
-  ['fills these files first', planOf(['{ type: prepare }', FILL, GET], HOLLOW), false],
+  ['reads files that were never written', planOf(['{ type: prepare }', GET], SPARSE), true],
+  ['fills these files first', planOf(['{ type: prepare }', FILL, GET], SPARSE), false],
   ['reads its writes', planOf([PUT, GET]), false],
   ['reads checkpoints', planOf(['{ type: checkpoint, size: 1MiB }']), false],
   ['reads the blocks of a KV cache', planOf(['{ type: replay, log: /log, cache_blocks: 5 }']), false],
   ['audits its writes', planOf(['{ type: integrity }']), false],
-  ['skips its load', planOf(['{ type: prepare }', GET], `${HOLLOW}\nskip: [execute]`), false],
+  ['skips its load', planOf(['{ type: prepare }', GET], `${SPARSE}\nskip: [execute]`), false],
 ])('if a plan %s', (_, yaml, isWarned) => {
   const { notices } = parsePlan(yaml)
   expect(notices.some(({ message }) => /^plan.yaml:2:.*Nothing will be verified/.test(message))).toBe(isWarned)

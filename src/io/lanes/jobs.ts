@@ -86,7 +86,7 @@ export type Source =
       readonly prepared: readonly PreparedPart[]
       readonly listed: readonly ListedPart[]
       /** Parts of the files may never have been written, so that reads can't be verified. */
-      readonly isHollow: boolean
+      readonly isSparse: boolean
     }
   | ({ readonly kind: 'fresh' } & Omit<Expected, 'forms'>)
   | { readonly kind: 'folders' }

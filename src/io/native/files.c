@@ -197,7 +197,7 @@ static void pick_block(Row *r, const File *f) {
 }
 
 Piece first_piece(Files *io, Row *r) {
-  if (r->kind == PUT && !(r->flags & HOLLOW)) return piece_at(io, r, 0, 0, r->size);
+  if (r->kind == PUT && !(r->flags & SPARSE)) return piece_at(io, r, 0, 0, r->size);
   if (r->kind != WRITE) return (Piece){0};
 
   const File *f = held_file(io, r);
@@ -315,12 +315,12 @@ static bool is_there(Files *io, const Row *r, const char *name) {
   if (failed) return false;
   if (S_ISBLK(s.stx_mode)) return device_size(&s) == r->size;
   if (s.stx_size != r->size) return false;
-  if ((r->flags & (HOLLOW | RESERVE)) == HOLLOW) return true;
+  if ((r->flags & (SPARSE | RESERVE)) == SPARSE) return true;
   if (s.stx_blocks * SECTOR < s.stx_size) return !has_holes(r, name);
 
   // An open costs too much for each of millions of small files, and a mounted bucket may download the file.
   enum { SMALL_FILE = 64 << 10 };
-  return r->flags & HOLLOW || r->size <= SMALL_FILE || io->is_on_fuse || !has_unwritten_blocks(r, name);
+  return r->flags & SPARSE || r->size <= SMALL_FILE || io->is_on_fuse || !has_unwritten_blocks(r, name);
 }
 
 /** A mounted bucket only replaces a file if the open empties it. That leaves no time to check the open file, so this checks its name. */
@@ -346,7 +346,7 @@ static int64_t open_to_put(Files *io, const Row *r, const char *name) {
 }
 
 /** A mounted bucket may report success, and keep the old size. */
-static int64_t make_hollow(Files *io, int fd, int64_t size) {
+static int64_t make_sparse(Files *io, int fd, int64_t size) {
   int64_t failed = call_on(io, size > CHUNK, SYS_ftruncate, fd, size, 0, 0);
   if (failed || !io->is_on_fuse) return failed;
   int64_t found = size_of(fd);
@@ -354,9 +354,9 @@ static int64_t make_hollow(Files *io, int fd, int64_t size) {
 }
 
 static int64_t write_file(Files *io, const Row *r, int fd) {
-  if (r->flags & HOLLOW) {
+  if (r->flags & SPARSE) {
     if (r->flags & RESERVE && call_on(io, r->length > CHUNK, SYS_fallocate, fd, 0, 0, r->length) == 0) return 0;
-    return make_hollow(io, fd, r->length);
+    return make_sparse(io, fd, r->length);
   }
   // Direct I/O writes whole pages, or whole blocks of the plan.
   uint64_t size = r->size;
@@ -397,7 +397,7 @@ static int64_t put(Files *io, Row *r, const char *name) {
   // An incomplete file would be read as a good one later. But while this agent stood still, the others may have taken over its share.
   bool is_made_up = failed == CANCELLED && is_there(io, r, name);
   if (failed && !is_made_up && gets_lease(io)) unlinkat(r->folder, name, 0);
-  return failed ? failed : r->flags & HOLLOW ? 0 : (int64_t)r->size;
+  return failed ? failed : r->flags & SPARSE ? 0 : (int64_t)r->size;
 }
 
 /** Whether a folder was removed, or replaced by a file or a link. If another host has done that, network file systems answer ESTALE. */
@@ -473,7 +473,7 @@ int64_t make_ready(Files *io, Row *r, const char *name) {
   } else if (r->kind == PUT) {
     // While files are missing, creating them shows that too. Looking first would take the folder's lock twice, and halve the rate.
     if (r->flags & KEEP && !io->was_missing && is_there(io, r, name)) return KEPT;
-    if (!(r->flags & HOLLOW)) fill(io, r, 0, r->size);
+    if (!(r->flags & SPARSE)) fill(io, r, 0, r->size);
   } else if (RARELY(io->filler)) {
     order_piece(io->filler, io->upcoming);
   } else return 0;

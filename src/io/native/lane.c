@@ -159,7 +159,7 @@ __attribute__((noinline, cold)) static Row *end_load(Lane *l, double t) {
 static void pretend(Row *r) {
   bool is_block = r->kind == RANGE || r->kind == WRITE, has_answer = r->kind == GET || r->kind == STAT || r->kind == PUT;
   if (!is_block) r->length = has_answer && r->size > 0 ? r->size : 0;
-  if (r->kind == PUT || r->kind == WRITE) r->size = r->flags & HOLLOW ? 0 : r->length;
+  if (r->kind == PUT || r->kind == WRITE) r->size = r->flags & SPARSE ? 0 : r->length;
   else r->size = 0;
   r->kind = NOTHING;
 }

@@ -38,8 +38,8 @@ enum Kind {
 enum Flag {
   DIRECT = 1,    // O_DIRECT
   VERIFY = 2,    // compares the data with what it should be
-  HOLLOW = 4,    // PUT: gives the file `length` bytes without writing them
-  RESERVE = 8,   // HOLLOW: allocates these bytes if the file system can
+  SPARSE = 4,    // PUT: gives the file `length` bytes without writing them
+  RESERVE = 8,   // SPARSE: allocates these bytes if the file system can
   KEEP = 16,     // PUT: leaves a file that has the right size, unless it has holes that this row would fill
   SYNC = 32,     // PUT: fsync before the file is closed. WRITE: fdatasync afterwards
   SYNC_END = 64, // WRITE: fdatasync before the file is closed

@@ -67,7 +67,7 @@ interface Prepared {
   readonly baseUris: readonly string[]
   readonly size: SizeSpec
   readonly data: DataSpec
-  /** Files get their size without being written. Default: no. */
+  /** Sparse files: they get their size without being written. Default: no. */
   readonly isHollow?: boolean
   /** They are in a data set (objects/data-sets.ts), so the plan's cleanups leave them. Default: no. */
   readonly isKept?: boolean

@@ -76,9 +76,9 @@ export class FileStore implements RowStore {
       this.#writeBlock(op, queue, at)
       // Direct I/O can't write the end of a file that isn't a whole page.
       if (op.isPiece && range % PAGE_BYTES !== 0) flags &= ~FLAG.DIRECT
-    } else if (step === 'put' && op.hollow >= 0) {
-      times[at + ROW.LENGTH] = op.hollow
-      flags |= FLAG.HOLLOW | (op.isPiece ? FLAG.RESERVE : 0)
+    } else if (step === 'put' && op.sparseBytes >= 0) {
+      times[at + ROW.LENGTH] = op.sparseBytes
+      flags |= FLAG.SPARSE | (op.isPiece ? FLAG.RESERVE : 0)
     } else times[at + ROW.LENGTH] = op.callBytes
     if (op.verifies && op.variant !== UNKNOWN_VARIANT) flags |= FLAG.EXACT
     if (op.verifies || step === 'put' || step === 'write') writeContents(op, this.base, words, word)

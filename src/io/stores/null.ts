@@ -20,7 +20,7 @@ export class NullStore implements RowStore {
     const size = step === 'put' ? op.size : ref.size
     const hasAnswer = step === 'get' || step === 'stat' || step === 'put' || step === 'write'
     const length = !hasAnswer ? 0 : range > 0 && (size < 0 || size > range) ? range : Math.max(0, size)
-    const isWritten = (step === 'put' && op.hollow < 0) || step === 'write'
+    const isWritten = (step === 'put' && op.sparseBytes < 0) || step === 'write'
     times[at + ROW.SIZE] = isWritten ? length : 0
     times[at + ROW.LENGTH] = length
     if (isWritten) writeContents(op, this.base, words, 2 * at)

@@ -76,7 +76,7 @@ export class Operation {
   /** See WorkloadOp. 0: the default. */
   callBytes = 0
   /** A put gives the file this size without writing it; -1: it writes. */
-  hollow = -1
+  sparseBytes = -1
   /** It is one of several operations that put a large file. */
   isPiece = false
   /** `rename`: the file's other name, and whether it has that name now. */
@@ -137,7 +137,7 @@ export class Operation {
     this.error = undefined
     this.offset = -1
     this.region = null
-    this.hollow = -1
+    this.sparseBytes = -1
     this.isPiece = false
     this.hasNewFolder = false
   }

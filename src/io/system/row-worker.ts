@@ -330,7 +330,7 @@ function openExisting(path: Buffer, flags: number): number {
 }
 
 /** A mounted bucket may report success, and keep the old size. */
-function makeHollow(fd: number, size: number): void {
+function makeSparse(fd: number, size: number): void {
   progress.call(size > CHUNK_BYTES, () => ftruncateSync(fd, size))
   if (isOnFuse && fstatSync(fd).size < size) throw new Refusal(-os.constants.errno.ENOTSUP)
 }
@@ -368,7 +368,7 @@ function put(row: Row): number {
   const fd = openToWrite(row)
   const isMuch = row.size > PROGRESS_BYTES
   try {
-    if (row.has(FLAG.HOLLOW)) makeHollow(fd, row.time(ROW.LENGTH))
+    if (row.has(FLAG.SPARSE)) makeSparse(fd, row.time(ROW.LENGTH))
     else writeFile(row, fd)
     if (row.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
   } catch (error) {
@@ -379,7 +379,7 @@ function put(row: Row): number {
     throw error
   }
   progress.call(isMuch, () => closeSync(fd))
-  return row.has(FLAG.HOLLOW) ? 0 : row.size
+  return row.has(FLAG.SPARSE) ? 0 : row.size
 }
 
 /** Makes the contents of up to one chunk at `offset` of a file of `size` bytes, and returns them. */
@@ -480,8 +480,8 @@ function isThere(row: Row): boolean {
   progress.begin(clock())
   try {
     const { size, blocks } = lstatSync(row.path)
-    const mayBeHollow = row.has(FLAG.HOLLOW) && !row.has(FLAG.RESERVE)
-    return size === row.size && (mayBeHollow || blocks * 512 >= size || !hasHoles(row.path, size))
+    const mayBeSparse = row.has(FLAG.SPARSE) && !row.has(FLAG.RESERVE)
+    return size === row.size && (mayBeSparse || blocks * 512 >= size || !hasHoles(row.path, size))
   } catch {
     return false
   } finally {

@@ -21,7 +21,7 @@ export const KIND = {
 export const FLAG = {
   DIRECT: 1,
   VERIFY: 2,
-  HOLLOW: 4,
+  SPARSE: 4,
   RESERVE: 8,
   KEEP: 16,
   SYNC: 32,

@@ -1,4 +1,4 @@
-/** Draws plans that write parts of hollow files, and read them with `blocks: written`. */
+/** Draws plans that write parts of sparse files, and read them with `blocks: written`. */
 
 import type { Prng } from '../../sim/prng.ts'
 import { agentsOf, type Case, type Entry, type Stage } from '../case.ts'

@@ -137,17 +137,17 @@ describe.each([
     expect(reads[1]?.diagnostics).toContainEqual(leftOut(2 * 165))
   })
 
-  it('a prepare writes the files that an earlier one has left hollow', () => {
+  it('a prepare writes the files that an earlier one has left sparse', () => {
     const folder = tempFolder()
     const sets = (isHollow: boolean) => [
       objectSet(`file://${folder}/small/`, { count: 4, size: fixed(100_000), isHollow }),
       objectSet(`file://${folder}/large/`, { count: 1, size: fixed(64 * 2 ** 20), isHollow }),
     ]
-    const hollow = prepare(sets(true))
+    const sparse = prepare(sets(true))
     const full = prepare(sets(false), { concurrency: 2 })
     const some = operations([op('write', `file://${folder}/small/*`)], 20, { prepared: sets(true) })
     const get = epoch([op('get', `file://${folder}/*/*`)], { prepared: sets(false), verify: true })
-    const results = run(folder, ['a'], [hollow, hollow, some, full, full, hollow, get]).flat()
+    const results = run(folder, ['a'], [sparse, sparse, some, full, full, sparse, get]).flat()
     expect(results.map(({ objects }) => objects.existed)).toEqual([0, 5, 0, 0, 5, 5, 0])
     expect(results.at(-1)?.verified?.reads).toBe(5)
   })

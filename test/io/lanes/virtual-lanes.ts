@@ -61,7 +61,7 @@ function jobFor(work: ExecuteWork): Job {
         variant: -1,
       })),
       listed: [],
-      isHollow: false,
+      isSparse: false,
     })),
     listings: [],
     replay: null,

@@ -140,7 +140,7 @@ static Example *new_jobs(int direct, Entry entry, Int kept_max) {
 
 /** The reads find the right contents only if the jobs have written every block of the empty files. */
 static void test_jobs(int direct, uint32_t lanes_each, Int kept_max) {
-  run_load(new_load(1, direct, -1, 1, &(Entry){.kind = PUT, .flags = HOLLOW, .order = ONCE, .shuffle = -1}), 1, 0);
+  run_load(new_load(1, direct, -1, 1, &(Entry){.kind = PUT, .flags = SPARSE, .order = ONCE, .shuffle = -1}), 1, 0);
   Outcome o = run_load(new_jobs(direct, (Entry){.kind = WRITE, .shuffle = 3}, kept_max), lanes_each, 0);
   CHECK(o.counted == FILES * BLOCKS && o.told == 0);
 
@@ -158,7 +158,7 @@ static void test_jobs(int direct, uint32_t lanes_each, Int kept_max) {
 
 static void test_loads(int direct, uint32_t lanes_each) {
   enum { ALL = 8, OPS = 2000 };
-  Entry put = {.kind = PUT, .flags = HOLLOW, .order = ONCE, .shuffle = 7};
+  Entry put = {.kind = PUT, .flags = SPARSE, .order = ONCE, .shuffle = 7};
   Outcome o = run_load(new_load(ALL, direct, -1, 1, &put), 1, 0);
   CHECK(o.counted == FILES && o.bytes == 0 && o.told == 0 && exists("item-00") && exists("item-49"));
 

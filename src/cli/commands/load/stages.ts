@@ -173,20 +173,20 @@ class StageWriter {
     const { notShared, duration, size } = this.#line
     const { agents, places } = this.#site
     const isKept = origin === 'kept'
-    const isHollow = !isKept && this.#writesNewFiles(at)
+    const isSparse = !isKept && this.#writesNewFiles(at)
     const count = notShared ? this.#countOfAgent : (this.#line.count ?? 0)
 
     // A phase uses all objects in its folder, so a larger stock is of no use.
     const key = `${origin} ${size}`
-    const shelved = isHollow ? undefined : this.#shelf.get(key)
+    const shelved = isSparse ? undefined : this.#shelf.get(key)
     const earlier = shelved !== undefined && shelved.count <= count ? shelved : undefined
     if (earlier?.count === count) return earlier
 
     const folder = earlier?.folder ?? (isKept ? keptFolderOf(this.#line) : this.#newFolder('data'))
     const stock = { folder, origin, count }
-    if (!isHollow) this.#shelf.set(key, stock)
+    if (!isSparse) this.#shelf.set(key, stock)
 
-    const set = { count, ...this.#size(), ...(isHollow && { fill: 'none' }) }
+    const set = { count, ...this.#size(), ...(isSparse && { fill: 'none' }) }
     this.stages.push({
       keys: {
         ...this.#named('prepare'),
@@ -197,7 +197,7 @@ class StageWriter {
         ensure_objects: places.map((place) => ({ base_uri: pathIn(place, stock), ...set })),
       },
       stores: this.#amountOf((count - (earlier?.count ?? 0)) * (notShared ? agents : 1)),
-      mayStoreLess: isHollow && duration !== null,
+      mayStoreLess: isSparse && duration !== null,
       isKept,
     })
     return stock

@@ -30,7 +30,7 @@ export interface Lot {
   readonly forms: readonly DataSpec[]
   /** Sizes that they may have instead of those of the set. */
   readonly otherSizes: readonly SizeSpec[]
-  /** `hollow`: nothing was written to the files. `patchy`: some blocks may lack contents. */
+  /** `hollow`: the files are sparse, and nothing was written to them. `patchy`: some blocks may lack contents. */
   readonly filling: 'whole' | 'patchy' | 'hollow'
   /** See shared/contents/variants.ts. It is only known for data that was written once, completely. */
   readonly variant: number

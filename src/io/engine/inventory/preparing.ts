@@ -101,12 +101,12 @@ function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Mak
   return shareOf({ agentIndex, agents: agents.length }, rotation, 0, collectionOf(set).count)
 }
 
-/** A hollow file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
+/** A sparse file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
 export function mustOverwrite({ lots }: Inventory, work: Preparation): boolean {
   if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
 
-  const hollow = lots.filter((lot) => !isGone(lot) && lot.filling !== 'whole')
-  return setsIn(work).some((set) => set.isHollow !== true && hollow.some((lot) => alsoIn(set, lot).count > 0))
+  const sparse = lots.filter((lot) => !isGone(lot) && lot.filling !== 'whole')
+  return setsIn(work).some((set) => set.isHollow !== true && sparse.some((lot) => alsoIn(set, lot).count > 0))
 }
 
 export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {

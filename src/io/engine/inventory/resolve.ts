@@ -116,7 +116,7 @@ class Resolver {
     if (op.blocks === 'written') return this.#writtenBlocks(op, choices)
     if (choices.length === 0) {
       if (!needsNames(op, this.#work)) return this.#newNames(op)
-      return { kind: 'objects', prepared: [], listed: [this.#listedPath(op, false)], isHollow: false }
+      return { kind: 'objects', prepared: [], listed: [this.#listedPath(op, false)], isSparse: false }
     }
 
     const own = this.#sharesOf(op, choices).filter(({ numbers }) => numbers.count > 0)
@@ -130,11 +130,11 @@ class Resolver {
     const hasPuts = (): boolean => makersFor(op, this.#inventory, this.#crew).some(({ agents }) => agents.length > 0)
     if (mayBeEmpty && hasPuts()) listed.push(this.#listedPath(op, true))
 
-    return { kind: 'objects', prepared, listed, isHollow: own.some(({ lot }) => lot.filling !== 'whole') }
+    return { kind: 'objects', prepared, listed, isSparse: own.some(({ lot }) => lot.filling !== 'whole') }
   }
 
   #writtenBlocks(op: WorkloadOp, choices: readonly Choice[]): Source {
-    const none = { kind: 'objects', prepared: [], listed: [], isHollow: false } as const
+    const none = { kind: 'objects', prepared: [], listed: [], isSparse: false } as const
     if (performersAmong([this.#crew.agent], op).length === 0) return none
 
     const known = choices.filter(({ lot, numbers }) => numbers.count > 0 && !this.#needsListing(op, lot))

@@ -9,34 +9,34 @@ declare const WebAssembly: { readonly Memory: new (size: { initial: number }) =>
 
 /** Blocks that are looked at in each file, evenly spread. */
 const BLOCKS = 8
-/** A file counts as hollow if this many of them are holes. */
+/** A file counts as sparse if this many of them are holes. */
 const HOLES_MIN = 2
 const SECTOR_BYTES = 512
 
 /**
- * The first of these files that is hollow. `isOnDisk`: the kernel counts what this process reads from their device. That also shows
+ * The first of these files that is sparse. `isOnDisk`: the kernel counts what this process reads from their device. That also shows
  * blocks which were only allocated, as by fallocate.
  */
-export async function findHollowFile(files: readonly string[], isOnDisk: boolean): Promise<string | null> {
+export async function findSparseFile(files: readonly string[], isOnDisk: boolean): Promise<string | null> {
   for (const file of files) {
     // The stage may have deleted it.
-    if (await isHollow(file, isOnDisk).catch(() => false)) return file
+    if (await isSparse(file, isOnDisk).catch(() => false)) return file
   }
   return null
 }
 
-async function isHollow(file: string, isOnDisk: boolean): Promise<boolean> {
+async function isSparse(file: string, isOnDisk: boolean): Promise<boolean> {
   const stats = await stat(file)
   const pages = Math.floor(stats.size / PAGE_BYTES)
-  const isSparse = stats.blocks * SECTOR_BYTES < stats.size / 2
+  const hasFewBlocks = stats.blocks * SECTOR_BYTES < stats.size / 2
   if (!stats.isFile() || pages === 0 || !(isSparse || isOnDisk)) return false
   const offsets = Array.from({ length: BLOCKS }, (_, at) => Math.floor(((at + 0.5) * pages) / BLOCKS) * PAGE_BYTES)
-  // A compressed file looks sparse too, but doesn't consist of zeros.
+  // A compressed file has few blocks too, but doesn't consist of zeros.
   const zeros = await blocksOf(file, 0, offsets, async (handle, offset) => {
     const { buffer } = await handle.read(Buffer.alloc(PAGE_BYTES), 0, PAGE_BYTES, offset)
     return buffer.every((byte) => byte === 0)
   })
-  if (zeros.length < HOLES_MIN || isSparse) return zeros.length >= HOLES_MIN
+  if (zeros.length < HOLES_MIN || hasFewBlocks) return zeros.length >= HOLES_MIN
   // Zeros that were written come from the device. Direct I/O needs aligned memory, and that of WebAssembly is.
   const page = new Uint8Array(new WebAssembly.Memory({ initial: 1 }).buffer, 0, PAGE_BYTES)
   const holes = await blocksOf(file, constants.O_DIRECT, zeros, async (handle, offset) => {

@@ -14,7 +14,7 @@ import { within } from '../../system/clock.ts'
 import { amending } from '../running/editor.ts'
 import type { MissingMounts } from '../targets/missing-mounts.ts'
 import { devicesOf } from './devices.ts'
-import { findHollowFile } from './holes.ts'
+import { findSparseFile } from './holes.ts'
 import { measureTraffic } from './traffic.ts'
 
 export interface LoadPath extends Pick<Reach, 'reads' | 'syncs' | 'writes'> {
@@ -63,7 +63,7 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
   return {
     soFar: (result) => withSoFar({ ...result, reach }, { unknown: suspects(result).length > 0 ? ['holes'] : [] }),
     async finish(result) {
-      const search = findHollowFile(suspects(result), readFromDisks(result) !== null)
+      const search = findSparseFile(suspects(result), readFromDisks(result) !== null)
       const hollowFile = await within(SEARCH_MS, search).catch(() => null)
       return { ...result, reach: { ...reach, hollowFile } }
     },

@@ -41,7 +41,7 @@ export function checkSpace(
     const isTimed = isFilledForATime(set, works)
     for (const collection of all) {
       const bytes = collection.count * meanBytes(set)
-      // The size of a hollow file doesn't say how much space it has taken.
+      // The size of a sparse file doesn't say how much space it has taken.
       const needs = isTimed
         ? spread(collection.bases, bytes).map((need) => ({ ...need, isTimed }))
         : spread(collection.bases, bytes, (base) => existingShare(collection, base))
@@ -63,7 +63,7 @@ export function checkSpaceForRepairs(repairs: readonly Repair[], folder: string)
   checkFreeSpace(needs, 'free some space')
 }
 
-/** Whether its files are hollow, and all stages that write to them have a duration. */
+/** Whether its files are sparse, and all stages that write to them have a duration. */
 function isFilledForATime(set: PreparedSet, works: readonly StageWork[]): boolean {
   if (set.isHollow !== true) return false
 

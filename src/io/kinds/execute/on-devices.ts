@@ -94,7 +94,7 @@ export async function loadOnDevices(
   const sources = work.ops.map((op, listing): Source => {
     const forms = op.op === 'write' ? [op.data] : deviceForms(op, inventory, work)
     const listed = [{ listing, forms, variant, sharers: op.device?.sharers, written: shares.get(op)?.blocks[0] }]
-    return { kind: 'objects', prepared: [], listed, isHollow: unwritten.some((used) => used.op === op) }
+    return { kind: 'objects', prepared: [], listed, isSparse: unwritten.some((used) => used.op === op) }
   })
   const listings = await Promise.all(all.map((used) => (used === null ? packNames([], []) : listingOf(used, context))))
   const ops = work.ops.map((op, at) =>

@@ -185,7 +185,7 @@ class Workload {
     }
     if (
       work.verify &&
-      resolved?.sources.some((one, at) => one.kind === 'objects' && one.isHollow && isRead(work.ops[at]))
+      resolved?.sources.some((one, at) => one.kind === 'objects' && one.isSparse && isRead(work.ops[at]))
     ) {
       warnings.push(causeOf('HOLLOW_NOT_VERIFIED', {}))
     }

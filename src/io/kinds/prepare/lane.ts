@@ -177,8 +177,8 @@ export class PrepareLane implements Script {
       op.variant = this.#lane.job.variant ?? 0
       op.turn = turn
       op.range = 0
-      if (op.ref.collection?.isHollow === true) op.hollow = op.size
-      op.syncs = this.#lane.job.syncsFiles === true && op.size > 0 && op.hollow < 0
+      if (op.ref.collection?.isSparse === true) op.sparseBytes = op.size
+      op.syncs = this.#lane.job.syncsFiles === true && op.size > 0 && op.sparseBytes < 0
       return 'ready'
     }
     return 'over'

@@ -16,9 +16,9 @@ const LARGE_BYTES = 64 * 1024 * 1024
 
 /** Whether lanes would be idle if each file were written by one of them. */
 export function isLarge({ collection, count }: Pick<OwnPart, 'collection' | 'count'>, lanes: number): boolean {
-  const { size, bases, isHollow } = collection
+  const { size, bases, isSparse } = collection
   const areFiles = bases.every((base) => kindOf(base) === 'files')
-  return areFiles && !isHollow && size.kind === 'fixed' && size.bytes >= LARGE_BYTES && count < lanes
+  return areFiles && !isSparse && size.kind === 'fixed' && size.bytes >= LARGE_BYTES && count < lanes
 }
 
 interface LargeFile {
@@ -86,7 +86,7 @@ export class LargeFiles {
     file.running++
     if (file.state === 'new') {
       file.state = 'creating'
-      Object.assign(op, { step: 'put', hollow: file.tail, range: 0, syncs: false })
+      Object.assign(op, { step: 'put', sparseBytes: file.tail, range: 0, syncs: false })
       return true
     }
     if (file.taken === file.tail) file.state = 'finishing'

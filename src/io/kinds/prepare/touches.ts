@@ -39,10 +39,10 @@ function touchesOfShare(collection: Collection, share: Share, caches: CachePlace
     order: 'sequential',
     files: share.count,
     count: share.count,
-    bytes: collection.isHollow ? 0 : share.count * meanBytes(collection),
+    bytes: collection.isSparse ? 0 : share.count * meanBytes(collection),
     passes: 1,
     warmPasses: 0,
-    skipsCache: place.skipsCache || collection.isHollow,
+    skipsCache: place.skipsCache || collection.isSparse,
     isDropped: false,
   }))
 }

@@ -241,7 +241,7 @@ export class LoadMemory {
       size_range_count: sizeRanges.length,
       forms: writer.integers(forms.map(({ copies, filled }) => copies + filled * 2 ** 16)),
       form_count: forms.length,
-      flags: (part.isHollow ? FLAG.HOLLOW : 0) | (region === null ? 0 : FLAG.DEVICE) | (isExact ? FLAG.EXACT : 0),
+      flags: (part.isSparse ? FLAG.SPARSE : 0) | (region === null ? 0 : FLAG.DEVICE) | (isExact ? FLAG.EXACT : 0),
       variant: isExact ? part.variant : 0,
       origin: region?.offset ?? 0,
       key: region?.key ?? 0,

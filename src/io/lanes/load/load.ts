@@ -46,7 +46,7 @@ export interface LoadPart extends Partition {
   /** See `Expected`. */
   readonly possibleSizes?: readonly SizeSpec[] | undefined
   /** Puts give the files their size without writing them. */
-  readonly isHollow: boolean
+  readonly isSparse: boolean
   readonly turns: number
   /** Positions are shuffled among `all` with this seed; -1: they aren't. */
   readonly shuffle: number
@@ -106,7 +106,7 @@ export function newPart(
   more: Partial<LoadPart> = {},
 ): LoadPart {
   const { first, step, count } = share
-  const plain = { isHollow: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null }
+  const plain = { isSparse: false, shuffle: -1, all: 0, blocks: 0, starts: null, numbers: null }
   const end = first + count * step
   return {
     naming,

@@ -48,9 +48,9 @@ export function loadParts(collections: readonly Collection[], shares: readonly S
   return shares.map(({ index, table = null, ...share }) => {
     const collection = collections[index] as Collection
     const naming = { kind: 'numbered', collection, index, isSized: true } as const
-    const { data, isHollow } = collection
-    if (table === null) return newPart(naming, [data], share, { isHollow })
-    return newPart(naming, [data], allBelow(share.count), { isHollow, numbers: { ...share, table } })
+    const { data, isSparse } = collection
+    if (table === null) return newPart(naming, [data], share, { isSparse })
+    return newPart(naming, [data], allBelow(share.count), { isSparse, numbers: { ...share, table } })
   })
 }
 

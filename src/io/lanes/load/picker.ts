@@ -289,7 +289,7 @@ export class Picker {
     op.data = op.forms[0] ?? null
     op.variant = entry.verifies ? (this.#part?.variant ?? UNKNOWN_VARIANT) : variantAt(own.rewrites, own.written++)
     op.keeps = entry.keeps
-    op.hollow = this.#part?.isHollow === true ? op.size : -1
+    op.sparseBytes = this.#part?.isSparse === true ? op.size : -1
     op.syncs = spec?.syncs ?? false
     op.callBytes = spec?.callBytes ?? 0
     op.options = spec?.options

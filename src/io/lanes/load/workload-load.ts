@@ -70,7 +70,7 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       block,
       isEpoch: work.isEpoch === true,
       limit: spec.concurrency !== null && spec.concurrency < lanesFor(position) ? spec.concurrency : 0,
-      verifies: work.verify && transferOf(spec.op) === 'get' && !(source.kind === 'objects' && source.isHollow),
+      verifies: work.verify && transferOf(spec.op) === 'get' && !(source.kind === 'objects' && source.isSparse),
       ...choice,
     })
   })

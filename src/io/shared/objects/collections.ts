@@ -37,7 +37,7 @@ export abstract class Collection {
   /** See `ObjectSet`. */
   readonly sharers: readonly string[] | undefined
   /** A prepare gives the files their size without writing them. */
-  readonly isHollow: boolean
+  readonly isSparse: boolean
   /** It is in a data set. */
   readonly isKept: boolean
   /** Tells it from collections with other places or names. */
@@ -56,7 +56,7 @@ export abstract class Collection {
     this.data = spec.data
     this.size = spec.size
     this.sharers = spec.sharers
-    this.isHollow = spec.isHollow === true
+    this.isSparse = spec.isHollow === true
     this.isKept = spec.isKept === true
     this.id = `${this.logicalBases.join(' ')} ${subfolder}${kind}${mask}`
     this.#seed = hashText(mask)

@@ -8,7 +8,7 @@ import { amount, count, type Data, share, text } from './result-values.ts'
 /**
  * - `figures`: the stage measures nothing before its end, as with a custom command. Its zeros mean nothing.
  * - `findings`: the field of its kind is missing, or has only what was found wrong.
- * - `holes`: the files that it reads may be hollow. Only the end of a stage searches them.
+ * - `holes`: the files that it reads may be sparse. Only the end of a stage searches them.
  * - `samples`: the receiver has missed some. Their time has the mean rate, and no latencies.
  */
 const UNKNOWN_FACTS = ['figures', 'findings', 'holes', 'samples'] as const

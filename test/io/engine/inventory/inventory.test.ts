@@ -7,7 +7,14 @@ import { sharedNames } from '../../../../src/io/engine/inventory/places.ts'
 import { mustOverwrite } from '../../../../src/io/engine/inventory/preparing.ts'
 import { type Resolved, resolve } from '../../../../src/io/engine/inventory/resolve.ts'
 import { checkSupply } from '../../../../src/io/kinds/execute/supply.ts'
-import { after, EMPTY_INVENTORY, effectsOf, type Inventory, type Receipt, type StageWork } from '../../../../src/io/mod.ts'
+import {
+  after,
+  EMPTY_INVENTORY,
+  effectsOf,
+  type Inventory,
+  type Receipt,
+  type StageWork,
+} from '../../../../src/io/mod.ts'
 import { collectionOf } from '../../../../src/io/shared/objects/collections.ts'
 import {
   allBelow,
@@ -177,9 +184,9 @@ it('sets with 2 and 4 shards have half of their objects in common', () => {
   expect(leftoversOf(inventory, cleanup(sets), agentOf(['a'], 0)).map(({ there }) => there.count)).toEqual([100, 50])
 })
 
-it('a prepare of contents keeps no hollow file', () => {
-  const hollow = play(EMPTY_INVENTORY, prepare([objectSet(BASE, { count: 300, isHollow: true })]))
-  expect([hollow, ofTwo].map((inventory) => mustOverwrite(inventory, prepare(prepared)))).toEqual([true, false])
+it('a prepare of contents keeps no sparse file', () => {
+  const sparse = play(EMPTY_INVENTORY, prepare([objectSet(BASE, { count: 300, isHollow: true })]))
+  expect([sparse, ofTwo].map((inventory) => mustOverwrite(inventory, prepare(prepared)))).toEqual([true, false])
 })
 
 it('a cleanup gives each agent what it has made, unless all have seen the lock and none is late', () => {

@@ -5,7 +5,7 @@ import { statfsSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { devicesOf } from '../../../../src/io/engine/meters/devices.ts'
-import { findHollowFile } from '../../../../src/io/engine/meters/holes.ts'
+import { findSparseFile } from '../../../../src/io/engine/meters/holes.ts'
 import { watchReach } from '../../../../src/io/engine/meters/reach.ts'
 import { MissingMounts, signOfMissingMount } from '../../../../src/io/engine/targets/missing-mounts.ts'
 import { plainResult } from '../../../../src/io/mod.ts'
@@ -51,14 +51,14 @@ describe('holes', () => {
     writeFileSync(full, Buffer.alloc(SIZE, 1))
     writeFileSync(sparse, '')
     truncateSync(sparse, SIZE)
-    expect(await findHollowFile([`${full}.gone`, full, sparse], false)).toBe(sparse)
+    expect(await findSparseFile([`${full}.gone`, full, sparse], false)).toBe(sparse)
   })
 
   it.skipIf(!isOnExt4)('are found in an allocated file, but not in zeros that were written', async () => {
     const [zeros, allocated] = [`${tempFolder()}/zeros`, `${tempFolder()}/allocated`]
     writeFileSync(zeros, Buffer.alloc(SIZE))
     execFileSync('fallocate', ['-l', String(SIZE), allocated])
-    expect(await findHollowFile([zeros, allocated], true)).toBe(allocated)
+    expect(await findSparseFile([zeros, allocated], true)).toBe(allocated)
   })
 })
 

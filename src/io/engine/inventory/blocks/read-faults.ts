@@ -55,7 +55,7 @@ function mayBeDeviceElsewhere({ uris: [uri = ''], pattern }: WorkloadOp, { writt
   return hasOnlyWrites && pattern === '' && supports(uri, 'direct') && isMissingHere(localPath(uri) ?? '')
 }
 
-/** For any other entry. Null unless it reads hollow files that a timed or counted stage has begun to fill. */
+/** For any other entry. Null unless it reads sparse files that a timed or counted stage has begun to fill. */
 export function holesNotice(op: WorkloadOp, { lots, openWrites }: Inventory, choices: () => Choice[]): string | null {
   if (transferOf(op.op) !== 'get' || !lots.some(({ filling }) => filling === 'patchy')) return null
 

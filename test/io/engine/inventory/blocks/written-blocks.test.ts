@@ -225,7 +225,7 @@ describe('validate', () => {
   })
 })
 
-it('only warns about the space of hollow files if all their writes are timed', () => {
+it('only warns about the space of sparse files if all their writes are timed', () => {
   const base = `file://${tempFolder()}/`
   const timed = execute([op('write', `${base}*`)])
   const check = (isHollow: boolean, ...works: ExecuteWork[]) => {
