@@ -15,7 +15,7 @@ import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
 import { hasHugeBuffers } from './lanes/huge-pages.ts'
-import type { FromThread, Job, LaneSeat, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
+import type { FromThread, Job, LaneAssignment, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
 import { blockUntilLeased, lacksLease } from './lanes/lane-lease.ts'
 import { hasJobs, isWorkload } from './lanes/lane-plan.ts'
@@ -92,14 +92,14 @@ type Common =
 interface JobState extends Pick<LaneContext, Common> {
   entries: readonly LoadEntry[]
   load: RunningLoad | null
-  /** One for each seat. */
+  /** One for each lane. */
   readonly boards: readonly Board[]
   readonly outcome: Outcome
   readonly stores: Stores
   readonly errors: ErrorCounter[]
 }
 
-interface Seated {
+interface CreatedLane {
   readonly lane: LaneContext
   readonly script: Script
 }
@@ -146,14 +146,14 @@ async function runJob(job: Job): Promise<void> {
   running = state
   try {
     state.entries = kindOf(job).describe(job, job.work)
-    const lanes = job.seats.map((seat, at) => createLane(state, seat, state.boards[at] as Board))
+    const lanes = job.assignments.map((assignment, at) => createLane(state, assignment, state.boards[at] as Board))
     if (job.usesRows) {
       state.load = startLoad(state)
       if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
       const rings = state.load === null ? [] : job.kept.rings
       // Without a load, lanes can't borrow files from their jobs.
       const files = state.load !== null && hasJobs(job.work) ? 1 : job.kept.files
-      const schedules = job.seats.map(({ schedule }) => schedule)
+      const schedules = job.assignments.map(({ schedule }) => schedule)
       threads = openLanes({ lanes: lanes.length, ...job.kept, rings, files, schedules })
     }
     // With thousands of lanes, this would delay the start.
@@ -212,7 +212,7 @@ async function renewUntilStart({ job, control }: JobState, remote: Remote): Prom
 function openJob(job: Job, stores: Stores): JobState {
   const timing: Timing = { startAt: 0, toEngineClock: 0 }
   const sendRows = (text: string): void => send({ kind: 'rows', id: job.id, text })
-  const boards = job.seats.map((seat) => openBoard(seat, job.slots))
+  const boards = job.assignments.map((assignment) => openBoard(assignment, job.slots))
   const successesOf = (op: string): number => {
     const at = HEAD.SUCCEEDED + (OPS as readonly string[]).indexOf(op)
     return boards.reduce((sum, { head }) => sum + (head[at] ?? 0), 0)
@@ -252,8 +252,8 @@ function giveUp({ message }: Error): void {
 
 /** The client is only loaded if it is needed. */
 async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | null> {
-  const { remote, seats, slots, work } = job
-  const [first] = seats
+  const { remote, assignments, slots, work } = job
+  const [first] = assignments
   if (remote === null || first === undefined) return null
   const recorder = new Recorder(openBoard(first, slots), slots)
   const signs = new Int32Array(job.control)
@@ -282,7 +282,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
 
 /** `rowLanes`: null if some lanes send requests. `threads`: null if all do. */
 interface ArmedLanes {
-  readonly lanes: readonly Seated[]
+  readonly lanes: readonly CreatedLane[]
   readonly rowLanes: readonly RowLane[] | null
   readonly threads: LaneThreads | null
 }
@@ -290,7 +290,7 @@ interface ArmedLanes {
 async function runLanes(state: JobState, { lanes, rowLanes, threads }: ArmedLanes, news: NewsClock): Promise<void> {
   const { job, timing } = state
   const clock = new Float64Array(job.clock)
-  timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.seats[0]?.index ?? 0)] ?? 0)
+  timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.assignments[0]?.index ?? 0)] ?? 0)
   timing.startAt = (clock[0] ?? 0) - timing.toEngineClock
   const [first] = lanes
   if (first === undefined) return
@@ -303,8 +303,8 @@ async function runLanes(state: JobState, { lanes, rowLanes, threads }: ArmedLane
   await kindOf(job).end?.(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }
 
-function rowLanesOf({ load }: JobState, seated: readonly Seated[], { queues }: LaneThreads): RowLane[] {
-  return seated.flatMap(({ lane, script }, at) => {
+function rowLanesOf({ load }: JobState, created: readonly CreatedLane[], { queues }: LaneThreads): RowLane[] {
+  return created.flatMap(({ lane, script }, at) => {
     const queue = queues[at]
     lane.recorder.set(HEAD.IN_RING, Number(queue?.isInRing === true))
     return queue === undefined ? [] : [new RowLane(lane, script, queue, load)]
@@ -349,7 +349,7 @@ function startLoad({ job, entries }: JobState): RunningLoad | null {
   return new RunningLoad(new LoadMemory(job, entries, (bytes) => library.newLoad(bytes)), library)
 }
 
-async function runTogether(state: JobState, lanes: readonly Seated[], threads: LaneThreads | null): Promise<void> {
+async function runTogether(state: JobState, lanes: readonly CreatedLane[], threads: LaneThreads | null): Promise<void> {
   const { control, timing, outcome } = state
   waitFor(timing.startAt, control)
   if (Atomics.load(control, CONTROL.STOP) !== 0) return
@@ -373,14 +373,14 @@ async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, n
   notes.push(...(await leftovers(lane, work, owned)))
 }
 
-function createLane(state: JobState, seat: LaneSeat, board: Board): Seated {
+function createLane(state: JobState, assignment: LaneAssignment, board: Board): CreatedLane {
   const { job, control, outcome, stores } = state
   const { work, context, slots } = job
-  const counter = new ErrorCounter((error) => send({ kind: 'error', id: job.id, lane: seat.index, error }))
+  const counter = new ErrorCounter((error) => send({ kind: 'error', id: job.id, lane: assignment.index, error }))
   state.errors.push(counter)
   const lane: LaneContext = {
     job,
-    seat,
+    assignment,
     entries: state.entries,
     board,
     recorder: new Recorder(board, slots),
@@ -388,14 +388,14 @@ function createLane(state: JobState, seat: LaneSeat, board: Board): Seated {
     cursors: state.cursors,
     errors: counter,
     outages: state.outages,
-    random: new Random(laneSeed(context, seat.index)),
+    random: new Random(laneSeed(context, assignment.index)),
     pools: state.pools,
     walks: state.walks,
     rows: state.rows,
     endpoints: state.endpoints,
     firstBytes: state.firstBytes,
     timing: state.timing,
-    openStore: (base) => stores.open(base, profileOfLane(job, seat, base)),
+    openStore: (base) => stores.open(base, profileOfLane(job, assignment, base)),
     alternativesTo: (store) => stores.alternativesTo(store),
     warn: (found) => outcome.diagnostics.push(found),
     fail: (code, message, stop) => {

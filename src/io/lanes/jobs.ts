@@ -26,7 +26,7 @@ import type { Allowance } from './counters/allowances.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 import type { WriteProgress } from './counters/write-progress.ts'
-import type { JobSeat } from './job-seats.ts'
+import type { JobPosition } from './job-positions.ts'
 import type { WrittenBlocks } from './load/block-runs.ts'
 
 /** Stages that need lanes: all but validation and commands. */
@@ -148,7 +148,8 @@ export interface ReplayPart {
 /** Numbers for each operation in `ReplayPart.times`. */
 export const NOTED_LENGTH = 3
 
-export interface LaneSeat extends BoardMemory {
+/** What one lane does in a stage, and where it counts. */
+export interface LaneAssignment extends BoardMemory {
   /** Undefined without a limit of operations. */
   readonly allowance?: Allowance | undefined
   /** Position among the lanes of the stage. */
@@ -157,7 +158,7 @@ export interface LaneSeat extends BoardMemory {
   readonly ops: readonly number[]
   /** Its position among the lanes that perform the same ops, and their number. They share the schedule. */
   readonly peers: { readonly index: number; readonly count: number }
-  readonly inJob: JobSeat
+  readonly inJob: JobPosition
   /** Missing without a fixed rate. */
   readonly schedule?: SharedSchedule | undefined
   /** Its number among the lanes of its tenant on all agents, which use the tenant's profiles in turn. */
@@ -212,7 +213,7 @@ export interface Job {
   /** Threads that plan the whole stage. A lane belongs to thread `index % threads`. */
   readonly threads: number
   /** The lanes of this thread. */
-  readonly seats: readonly LaneSeat[]
+  readonly assignments: readonly LaneAssignment[]
   readonly slots: number
   /** True if threads of the C module work on files. */
   readonly usesRows: boolean

@@ -13,8 +13,8 @@ import { total } from '../shared/total.ts'
 import type { ExecuteWork, RateSpec, StageContext, StageWork, WorkloadOp } from '../shared/types.ts'
 import { asFolder, isRemote } from '../shared/uri.ts'
 import { type Allowance, newAllowances } from './counters/allowances.ts'
-import { jobSeats } from './job-seats.ts'
-import type { LaneSeat, LaneWork } from './jobs.ts'
+import { jobPositions } from './job-positions.ts'
+import type { LaneAssignment, LaneWork } from './jobs.ts'
 
 export function isLaneWork(work: StageWork): work is LaneWork {
   return 'trees' in work && 'concurrency' in work
@@ -80,7 +80,7 @@ export function isOwnOp({ agents }: WorkloadOp, { agent }: { readonly agent: str
 const NO_RATE: RateSpec = { opsPerSecond: null, arrivals: 'fixed' }
 
 /** Lanes that perform the same ops. */
-export interface LaneGroup extends Pick<LaneSeat, 'ops'> {
+export interface LaneGroup extends Pick<LaneAssignment, 'ops'> {
   readonly rate: RateSpec
   readonly lanes: number
   readonly credentials?: readonly string[] | undefined
@@ -146,15 +146,15 @@ export function lanesOf(
   context: StageContext,
   possible: number,
   jobs?: number,
-): Pick<LaneSeat, 'ops' | 'schedule' | 'allowance' | 'peers' | 'inJob' | 'turn'>[] {
+): Pick<LaneAssignment, 'ops' | 'schedule' | 'allowance' | 'peers' | 'inJob' | 'turn'>[] {
   const groups = laneGroups(work, context)
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
   const allowances = allowancesOf(work, groups)
-  const seats = groups.flatMap(({ ops, rate, lanes, credentials }, group) => {
+  const assignments = groups.flatMap(({ ops, rate, lanes, credentials }, group) => {
     const allowance = allowances[group]
     const schedule = isWorkload(work) ? scheduleOf({ ops, rate }, group, context, work) : undefined
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
-    return jobSeats(count, jobs).map((inJob, index) => ({
+    return jobPositions(count, jobs).map((inJob, index) => ({
       ops,
       schedule,
       allowance,
@@ -165,8 +165,8 @@ export function lanesOf(
   })
 
   // With the profiles a, b, c and two lanes each, the first agent uses a and b, and the second c and a.
-  return byTenant(seats).flatMap((own) =>
-    own.map(({ credentials: _, ...seat }, at) => ({ ...seat, turn: context.agentIndex * own.length + at })),
+  return byTenant(assignments).flatMap((own) =>
+    own.map(({ credentials: _, ...assignment }, at) => ({ ...assignment, turn: context.agentIndex * own.length + at })),
   )
 }
 

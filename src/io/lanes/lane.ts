@@ -14,7 +14,7 @@ import { type Board, CONTROL, HEAD, type Recorder } from './counters/board.ts'
 import type { EndpointCounts, FirstBytes } from './counters/details.ts'
 import type { ErrorCounter } from './counters/error-counts.ts'
 import type { OpRows } from './counters/op-rows.ts'
-import type { Job, LaneSeat, Timing } from './jobs.ts'
+import type { Job, LaneAssignment, Timing } from './jobs.ts'
 import type { LoadEntry } from './load/load.ts'
 import type { CollectionStores } from './load/parts.ts'
 import type { SharedWalks } from './shared-walk.ts'
@@ -68,7 +68,7 @@ export interface Script {
 
 export interface LaneContext {
   readonly job: Job
-  readonly seat: LaneSeat
+  readonly assignment: LaneAssignment
   /** The load of the stage on this agent. */
   readonly entries: readonly LoadEntry[]
   readonly board: Board
@@ -160,10 +160,21 @@ export function forEachDeleted(op: Operation, record: () => void): void {
 
 /** Adds an operation to the log, if there is one. `name`: what it counts as. */
 export function logOperation(lane: LaneContext, op: Operation, name: OpName, from: number, warm: boolean): void {
-  const { rows, seat } = lane
+  const { rows, assignment } = lane
   if (rows === null) return
   const { ref, endedAt: to, firstByteAt, error } = op
-  rows.add({ lane: seat.index, op: name, store: op.at, ref, from, to, firstByteAt, answer: op.answer, error, warm })
+  rows.add({
+    lane: assignment.index,
+    op: name,
+    store: op.at,
+    ref,
+    from,
+    to,
+    firstByteAt,
+    answer: op.answer,
+    error,
+    warm,
+  })
 }
 
 /** Whether an operation timed out, or still waited when its stage was stopped. */

@@ -2,17 +2,17 @@
 
 import { now } from '../system/clock.ts'
 import { type Board, CONTROL, openBoard } from './counters/board.ts'
-import type { ErrorCount, Job, LaneSeat, ThreadFacts } from './jobs.ts'
+import type { ErrorCount, Job, LaneAssignment, ThreadFacts } from './jobs.ts'
 import type { OpLog } from './op-log.ts'
 import type { LaneThread } from './pool.ts'
 import { noteStop } from './stop-time.ts'
 
-export type LaunchedJob = Omit<Job, 'seats' | 'sentAt' | 'opLog'>
+export type LaunchedJob = Omit<Job, 'assignments' | 'sentAt' | 'opLog'>
 
 /** Lanes that have received their job and wait for the start. */
 export class Launched {
   readonly job: LaunchedJob
-  readonly seats: readonly LaneSeat[]
+  readonly assignments: readonly LaneAssignment[]
   readonly threads: readonly LaneThread[]
   readonly boards: readonly Board[]
   readonly control: Int32Array
@@ -21,17 +21,22 @@ export class Launched {
   onError: (lane: number, error: ErrorCount) => void = () => {}
   onNews: (thread: number, facts: ThreadFacts) => void = () => {}
 
-  constructor(job: LaunchedJob, seats: readonly LaneSeat[], threads: readonly LaneThread[], opLog: OpLog | null) {
+  constructor(
+    job: LaunchedJob,
+    assignments: readonly LaneAssignment[],
+    threads: readonly LaneThread[],
+    opLog: OpLog | null,
+  ) {
     this.job = job
-    this.seats = seats
+    this.assignments = assignments
     this.threads = threads
-    this.boards = seats.map((seat) => openBoard(seat, job.slots))
+    this.boards = assignments.map((assignment) => openBoard(assignment, job.slots))
     this.control = new Int32Array(job.control)
     const begun = threads.map((thread, i) => {
-      const own = seats.filter((seat) => seat.index % threads.length === i)
+      const own = assignments.filter((assignment) => assignment.index % threads.length === i)
       const link = opLog?.link() ?? null
       return thread.begin(
-        { ...job, seats: own, sentAt: now(), opLog: link },
+        { ...job, assignments: own, sentAt: now(), opLog: link },
         {
           onError: (lane, error) => this.onError(lane, error),
           onNews: (facts) => this.onNews(i, facts),
@@ -51,7 +56,7 @@ export class Launched {
   start(startAt: number): void {
     const clock = new Float64Array(this.job.clock)
     clock[0] = startAt
-    for (const { index } of this.seats) {
+    for (const { index } of this.assignments) {
       clock[1 + index] = this.threads[index % this.threads.length]?.toEngineClock ?? 0
     }
     this.#go(1)

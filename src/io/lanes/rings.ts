@@ -9,8 +9,8 @@ import type { ExecuteWork } from '../shared/types.ts'
 import { parseUri } from '../shared/uri.ts'
 import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
 import type { RingPlan } from '../system/queue.ts'
-import { type JobSeat, jobSeats } from './job-seats.ts'
-import type { LaneSeat, LaneWork } from './jobs.ts'
+import { type JobPosition, jobPositions } from './job-positions.ts'
+import type { LaneAssignment, LaneWork } from './jobs.ts'
 import { isPaced, isWorkload, transferBytes, urisOf } from './lane-plan.ts'
 
 /** From this many lanes per core, a disk with one queue is as fast with a thread on every core. */
@@ -26,17 +26,17 @@ const RING_CONTENTS_MAX = 65_536
 
 const isOneQueueDisk = (uri: string): boolean => hasOneQueue(parseUri(uri).path)
 export const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
-const depthsOf = (seats: readonly JobSeat[]): number[] =>
-  seats.filter(({ lane }) => lane === 0).map(({ depth }) => depth)
+const depthsOf = (positions: readonly JobPosition[]): number[] =>
+  positions.filter(({ lane }) => lane === 0).map(({ depth }) => depth)
 
 /** In the order of the lanes. None if each lane makes blocking calls in a thread of its own. */
-export function ringsOf(work: LaneWork, seats: readonly Pick<LaneSeat, 'inJob' | 'peers'>[]): RingPlan[] {
-  if (!isWorkload(work) || seats.length < 2) return []
+export function ringsOf(work: LaneWork, assignments: readonly Pick<LaneAssignment, 'inJob' | 'peers'>[]): RingPlan[] {
+  if (!isWorkload(work) || assignments.length < 2) return []
 
-  const hasDepth = seats.some(({ inJob }) => inJob.depth > 1)
+  const hasDepth = assignments.some(({ inJob }) => inJob.depth > 1)
   const isCheap = savesCpuTime(work)
   if (isCheap && !hasDepth && !isPaced(work)) {
-    const groups = seats.filter(({ peers }) => peers.index === 0).map(({ peers }) => peers.count)
+    const groups = assignments.filter(({ peers }) => peers.index === 0).map(({ peers }) => peers.count)
     return sharedRings(work, groups)
   }
   if (work.jobs === undefined || !urisOf(work).every((uri) => supports(uri, 'direct'))) return []
@@ -45,7 +45,7 @@ export function ringsOf(work: LaneWork, seats: readonly Pick<LaneSeat, 'inJob' |
 
   // io_uring leaves a request that may block to a pool of threads, in which later ones overtake it. On FUSE and NFS, each request may block.
   const prefersUring = isCheap && work.ops.every(({ order = 'random' }) => order === 'random')
-  const depths = depthsOf(seats.map(({ inJob }) => inJob))
+  const depths = depthsOf(assignments.map(({ inJob }) => inJob))
   return depths.map((lanes) => ({ lanes, interfaces: prefersUring ? ['uring', 'aio'] : ['aio', 'uring'] }))
 }
 
@@ -59,7 +59,7 @@ function sharedRings(work: ExecuteWork, groups: readonly number[]): RingPlan[] {
   const interfaces: RingPlan['interfaces'] = work.jobs === undefined && all <= LANES_MAX ? ['uring'] : ['uring', 'aio']
 
   return groups
-    .flatMap((lanes) => depthsOf(jobSeats(lanes, Math.max(1, Math.floor((threads * lanes) / all)))))
+    .flatMap((lanes) => depthsOf(jobPositions(lanes, Math.max(1, Math.floor((threads * lanes) / all)))))
     .map((lanes) => ({ lanes, interfaces: lanes > 1 ? interfaces : [] }))
 }
 

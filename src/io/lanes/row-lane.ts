@@ -161,7 +161,7 @@ export class RowLane {
   /** Chooses how many rows to write ahead. `ms`: the time that each of the last ones took. */
   #adapt(ms: number): void {
     // At a fixed rate, the lane also sleeps between its rows.
-    const { schedule, peers } = this.lane.seat
+    const { schedule, peers } = this.lane.assignment
     const gapMs = schedule === undefined ? 0 : (1000 * peers.count) / schedule.perSecond
     const enough = Math.ceil(Math.min(AHEAD_MS / Math.max(ms, Number.EPSILON), PACED_AHEAD_MS / gapMs))
     // A lane that had to wait seems slower than it is.

@@ -3,7 +3,7 @@
 import { placesOf } from '../shared/objects/glob.ts'
 import { credentialsIn, signedBy } from '../shared/store-options.ts'
 import type { StoreOptions } from '../shared/types.ts'
-import type { Job, LaneSeat, LaneWork } from './jobs.ts'
+import type { Job, LaneAssignment, LaneWork } from './jobs.ts'
 import { byTenant, isWorkload, urisOf } from './lane-plan.ts'
 
 /** Folders, and the settings with which a stage reaches them. */
@@ -24,7 +24,7 @@ export function storeUsesOf(work: LaneWork): StoreUse[] {
 }
 
 /** The profile with which a lane works in a folder; null for the agent's usual credentials. */
-export function profileOfLane({ work }: Job, { ops, turn = 0 }: LaneSeat, folder: string): string | null {
+export function profileOfLane({ work }: Job, { ops, turn = 0 }: LaneAssignment, folder: string): string | null {
   const [position = 0] = ops
   const options = isWorkload(work) ? signedBy(work.store, work.ops[position]?.credentials) : work.store
   const profiles = credentialsIn(options, folder)

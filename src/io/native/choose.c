@@ -40,8 +40,8 @@ static Int shuffled(Int index, Int count, Int seed) {
 }
 
 Chooser new_chooser(Load *load, Int lane) {
-  const Seat *seat = AT(Seat, load, load->seats) + lane;
-  Chooser c = {load, AT(Progress, load, seat->progress), 0, seat->seed, false};
+  const LaneAssignment *assignment = AT(LaneAssignment, load, load->assignments) + lane;
+  Chooser c = {load, AT(Progress, load, assignment->progress), 0, assignment->seed, false};
   c.random = random_bits(&c.random);
   for (Int i = 0; i < load->entry_count; i++) c.weights += c.progress[i].weight;
   return c;

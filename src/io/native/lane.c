@@ -22,10 +22,10 @@ static bool join_load(Lane *l, Load *load, Int index) {
   l->load = load;
   l->marks->loading = 1;
   l->chooser = new_chooser(load, index);
-  const Seat *seat = AT(Seat, load, load->seats) + index;
-  l->schedule = seat->schedule ? AT(Schedule, load, seat->schedule) : 0;
-  l->allowance = seat->allowance ? AT(Allowance, load, seat->allowance) : 0;
-  l->io.job = seat->job_files ? AT(JobFiles, load, seat->job_files) : 0;
+  const LaneAssignment *assignment = AT(LaneAssignment, load, load->assignments) + index;
+  l->schedule = assignment->schedule ? AT(Schedule, load, assignment->schedule) : 0;
+  l->allowance = assignment->allowance ? AT(Allowance, load, assignment->allowance) : 0;
+  l->io.job = assignment->job_files ? AT(JobFiles, load, assignment->job_files) : 0;
   l->folders = (Folders){.load = load, .lane = index, .held = calloc(load->held_folders, sizeof(Folder))};
   return l->folders.held && open_tallies(&l->tallies, keys_of(load));
 }

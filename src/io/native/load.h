@@ -124,13 +124,13 @@ typedef struct {
 typedef struct { _Atomic Int taken; Int most; } Allowance;
 
 /** `schedule`: 0 without a fixed rate. `job_files`: 0 without jobs. `allowance`: 0 without a limit of operations. */
-typedef struct { At schedule; Int seed; At progress, job_files, allowance; } Seat;
+typedef struct { At schedule; Int seed; At progress, job_files, allowance; } LaneAssignment;
 
 typedef struct {
   _Atomic Int owners;
   At entries; Int entry_count;
   At parts;
-  At seats; Int lanes;
+  At assignments; Int lanes;
   At allowed; Int allowed_count;
   Int endpoints, tells_all, held_folders;
   double slow_ms;

@@ -144,7 +144,7 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
   const lane = {
     job,
     random,
-    seat: { index: 0, ops, peers: { index: 0, count: 1 }, inJob: { index: 0, count: 1, depth: 1, lane: 0 } },
+    assignment: { index: 0, ops, peers: { index: 0, count: 1 }, inJob: { index: 0, count: 1, depth: 1, lane: 0 } },
     entries: describeWorkload(job, work),
     cursors: new Int32Array(cursors),
     openStore: (base: string) => stores.get(base) ?? stores.set(base, { base }).get(base),

@@ -30,7 +30,7 @@ function figuresOf(played: ReturnType<typeof play>, atMs = Number.POSITIVE_INFIN
 
 it.each(CASES)('lanes are one queue with $name and $arrivals gaps, and all that was due counts', (one) => {
   const played = play(workOf(one.lanes, one), one)
-  const times = timesOf(played.seats[0]?.schedule)
+  const times = timesOf(played.assignments[0]?.schedule)
   const truth = oneQueue(times, one)
   expectSame(played.sent, truth, headSum(played.boards, HEAD.QUEUED), headSum(played.boards, HEAD.QUEUED_MS))
 

@@ -3,7 +3,7 @@
 import { ExecuteLane } from '../../../src/io/kinds/execute/lane.ts'
 import { CONTROL, newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
 import { ErrorCounter } from '../../../src/io/lanes/counters/error-counts.ts'
-import type { Job, LaneSeat } from '../../../src/io/lanes/jobs.ts'
+import type { Job, LaneAssignment } from '../../../src/io/lanes/jobs.ts'
 import { type LaneContext, startLane } from '../../../src/io/lanes/lane.ts'
 import { lanesOf } from '../../../src/io/lanes/lane-plan.ts'
 import { newCursors } from '../../../src/io/lanes/load/piles.ts'
@@ -25,13 +25,13 @@ export const START = 1_000_000
 
 function jobFor(work: ExecuteWork): Job {
   const counts = newCounts(BUCKETS)
-  const seats = lanesOf(work, context(), 64).map((seat, index) => ({
-    ...seat,
+  const assignments = lanesOf(work, context(), 64).map((assignment, index) => ({
+    ...assignment,
     index,
     board: newBoard(BUCKETS),
     counts,
   }))
-  const clock = new SharedArrayBuffer(8 * (2 + seats.length))
+  const clock = new SharedArrayBuffer(8 * (2 + assignments.length))
   new Float64Array(clock)[0] = START
   return {
     kind: 'job',
@@ -39,15 +39,15 @@ function jobFor(work: ExecuteWork): Job {
     work,
     context: context(),
     containment: { allow: [BASE], allowExec: false },
-    lanes: seats.length,
+    lanes: assignments.length,
     threads: 1,
-    seats,
+    assignments,
     slots: BUCKETS,
     usesRows: true,
     remote: null,
     control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
     clock,
-    cursors: newCursors(work.ops.length, seats.length),
+    cursors: newCursors(work.ops.length, assignments.length),
     sources: work.ops.map(() => ({
       kind: 'objects',
       prepared: work.prepared.slice(0, 1).map((set) => ({
@@ -82,12 +82,12 @@ function jobFor(work: ExecuteWork): Job {
   }
 }
 
-function laneFor(job: Job, work: ExecuteWork, seat: LaneSeat): LaneContext {
-  const board = openBoard(seat, BUCKETS)
+function laneFor(job: Job, work: ExecuteWork, assignment: LaneAssignment): LaneContext {
+  const board = openBoard(assignment, BUCKETS)
   const store = new NullStore(BASE)
   return {
     job,
-    seat,
+    assignment,
     entries: describeWorkload(job, work),
     board,
     recorder: new Recorder(board, BUCKETS),
@@ -125,7 +125,7 @@ interface World {
 function* runLane(lane: LaneContext, work: ExecuteWork, world: World, sent: Sent[]): Generator<number, void> {
   const script = new ExecuteLane(lane, work)
   const op = new Operation()
-  yield START + (world.beginsMs?.(lane.seat.index) ?? 0)
+  yield START + (world.beginsMs?.(lane.assignment.index) ?? 0)
   script.begin()
   startLane(lane, performance.now(), script.measuredFrom)
 
@@ -157,8 +157,8 @@ function* runLane(lane: LaneContext, work: ExecuteWork, world: World, sent: Sent
 /** Runs all lanes to their end. */
 export function play(work: ExecuteWork, world: World) {
   const job = jobFor(work)
-  job.seats[0]?.allowance?.taken.fill(BigInt(world.taken ?? 0))
-  const lanes = job.seats.map((seat) => laneFor(job, work, seat))
+  job.assignments[0]?.allowance?.taken.fill(BigInt(world.taken ?? 0))
+  const lanes = job.assignments.map((assignment) => laneFor(job, work, assignment))
   const sent: Sent[] = []
   const sleeping = lanes.map((lane) => ({ until: START, steps: runLane(lane, work, world, sent) }))
 
@@ -177,7 +177,7 @@ export function play(work: ExecuteWork, world: World) {
   }
   return {
     job,
-    seats: job.seats,
+    assignments: job.assignments,
     lanes,
     boards: lanes.map(({ board }) => board),
     control: new Int32Array(job.control),

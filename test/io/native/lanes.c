@@ -50,7 +50,7 @@ typedef struct {
   Base base;
   Schedule schedule;
   Allowance allowance;
-  Seat seats[LANES];
+  LaneAssignment assignments[LANES];
   Progress progress[LANES][3];
   struct { JobFiles files; void *buckets[4]; Int cursor; } jobs[2];
   Int form, root;
@@ -63,7 +63,7 @@ enum { FILES = 50, BLOCKS = 8 };
 static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_count, const Entry *entries) {
   Example *x = calloc(1, sizeof *x);
   *x = (Example){
-    .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .seats = PLACE(seats), .lanes = lanes,
+    .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .assignments = PLACE(assignments), .lanes = lanes,
       .allowed = PLACE(root), .allowed_count = 1, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
     .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE, .number_step = 1,
       .forms = PLACE(form), .form_count = 1, .turns = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
@@ -74,8 +74,8 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
     e->part_count = 1, e->turns = FILES, e->batch = 4, e->tag = PLACE(prefix);
   }
   for (uint32_t n = 0; n < lanes; n++) {
-    x->seats[n] = (Seat){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};
-    x->seats[n].allowance = ops_max < 0 ? 0 : PLACE(allowance);
+    x->assignments[n] = (LaneAssignment){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};
+    x->assignments[n].allowance = ops_max < 0 ? 0 : PLACE(allowance);
     for (int i = 0; i < 3; i++) x->progress[n][i] = (Progress){.weight = 1, .first = n, .step = lanes};
   }
   return x;
@@ -83,7 +83,7 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
 
 static void set_rate(Example *x, double per_second, enum Arrivals arrivals) {
   x->schedule = (Schedule){.per_second = per_second, .arrivals = arrivals};
-  for (Int n = 0; n < x->load.lanes; n++) x->seats[n].schedule = PLACE(schedule);
+  for (Int n = 0; n < x->load.lanes; n++) x->assignments[n].schedule = PLACE(schedule);
 }
 
 typedef struct { double counted, bytes, in_histograms, told; } Outcome;
@@ -132,7 +132,7 @@ static Example *new_jobs(int direct, Entry entry, Int kept_max) {
     int job = n / DEPTH;
     At after_first = job * sizeof x->jobs[0];
     x->jobs[job].files = (JobFiles){.kept_max = kept_max, .buckets = 4};
-    x->seats[n].job_files = PLACE(jobs) + after_first;
+    x->assignments[n].job_files = PLACE(jobs) + after_first;
     x->progress[n][0] = (Progress){.weight = 1, .first = job * OF_JOB, .step = 1, .count = OF_JOB, .cursor = PLACE(jobs[0].cursor) + after_first};
   }
   return x;

@@ -28,7 +28,7 @@ static struct Example {
   Part part;
   Base base;
   Schedule schedule;
-  Seat seats[LANES_MAX];
+  LaneAssignment assignments[LANES_MAX];
   Progress progress[LANES_MAX];
   Int form;
 } x;
@@ -37,7 +37,7 @@ static struct Example {
 
 static Lane *open_lane(int number, double duration_ms) {
   x.progress[number].weight = 1;
-  x.seats[number] = (Seat){.schedule = PLACE(schedule), .progress = PLACE(progress) + number * sizeof(Progress)};
+  x.assignments[number] = (LaneAssignment){.schedule = PLACE(schedule), .progress = PLACE(progress) + number * sizeof(Progress)};
   Lane *l = new_lane((Sizes){.rows = 16, .files = 1, .buffer_bytes = 2 * PAGE}, &x.load, number);
   l->marks->start = START_MS;
   l->marks->deadline = START_MS + duration_ms;
@@ -51,7 +51,7 @@ int main(void) {
   double duration_ms;
   if (scanf("%d %lf %lf %lf %ld %ld", &count, &duration_ms, &s->per_second, &s->first_ms, &s->arrivals, &s->seed) != 6) return 1;
 
-  x.load = (Load){.owners = 1, .entries = PLACE(entry), .entry_count = 1, .parts = PLACE(part), .seats = PLACE(seats), .lanes = count,
+  x.load = (Load){.owners = 1, .entries = PLACE(entry), .entry_count = 1, .parts = PLACE(part), .assignments = PLACE(assignments), .lanes = count,
     .endpoints = 1, .held_folders = 1, .slow_ms = INFINITY};
   x.entry = (Entry){.kind = STAT, .part_count = 1, .turns = 1};
   x.part = (Part){.bases = PLACE(base), .base_count = 1, .forms = PLACE(form), .form_count = 1, .turns = 1, .end = 1, .foreign = 1};

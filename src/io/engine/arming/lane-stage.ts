@@ -149,7 +149,7 @@ export class LaneStage {
     const threads = await pool.take(threadsFor(work, lanes.length, this.context, host))
     const counts = threads.map(() => newCounts(slots, rows.length))
     const board = newBoard(slots, lanes.length)
-    const seats = lanes.map((lane, index) => ({
+    const assignments = lanes.map((lane, index) => ({
       ...lane,
       index,
       rows,
@@ -186,7 +186,7 @@ export class LaneStage {
       },
       ...own(lanes.length),
     }
-    const launched = new Launched(job, seats, threads, opLog)
+    const launched = new Launched(job, assignments, threads, opLog)
     await launched.ready()
     this.#launched = launched
     return launched

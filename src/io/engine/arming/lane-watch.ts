@@ -319,7 +319,7 @@ export class LaneWatch {
 
   /** The operations in which lanes were given up, with their waits in the measured time. Each gets the likeliest of `rows`. */
   #waiting(boards: readonly Board[], startAt: number, rows: readonly OpStats[]): Waiting[] {
-    const { seats, job } = this.#launched
+    const { assignments, job } = this.#launched
     const entries = 'ops' in job.work ? job.work.ops : []
     const byCount = rows.toSorted((a, b) => b.count - a.count)
     const countsFromDue = isPaced(job.work)
@@ -331,19 +331,19 @@ export class LaneWatch {
       if (since === 0 || ms <= 0) return []
 
       const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#usualOp
-      const names = seats[lane]?.ops.flatMap((at) => (entries[at]?.op === op ? [entries[at].name] : [])) ?? []
+      const names = assignments[lane]?.ops.flatMap((at) => (entries[at]?.op === op ? [entries[at].name] : [])) ?? []
       return { op, ms, row: byCount.find((row) => row.op === op && (names.length === 0 || names.includes(row.job))) }
     })
   }
 
   /** The measured time of a named row's lane groups; null if it has none. In an epoch, a fast drive ends long before a slow one. */
   #secondsOfRow({ op, job: name }: OpStats, boards: readonly Board[]): number | null {
-    const { seats, job } = this.#launched
+    const { assignments, job } = this.#launched
     const entries = 'ops' in job.work ? job.work.ops : []
     const isOfRow = entries.map((entry) => entry.op === op && entry.name === name)
     if (!entries.some(({ laneGroup }, at) => isOfRow[at] && laneGroup !== undefined)) return null
 
-    const own = boards.filter((_, lane) => seats[lane]?.ops.some((at) => isOfRow[at]))
+    const own = boards.filter((_, lane) => assignments[lane]?.ops.some((at) => isOfRow[at]))
     return measuredSeconds(own, this.#load.durationMs)
   }
 
@@ -380,7 +380,7 @@ export class LaneWatch {
         threads: this.#launched.job.remote !== null || sum(HEAD.IN_RING) > 0 ? 'shared' : 'own',
         ...(this.#launched.job.remote === null ? {} : { requestThreads: this.#launched.job.threads }),
         ...(hasJobs(this.#launched.job.work) && {
-          jobs: this.#launched.seats.filter(({ inJob }) => inJob.lane === 0).length,
+          jobs: this.#launched.assignments.filter(({ inJob }) => inJob.lane === 0).length,
         }),
         clockReadNs: clockReadNs(),
         stalledMs: 0,

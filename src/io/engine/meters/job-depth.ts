@@ -12,12 +12,16 @@ import { busyShareOf } from './warnings.ts'
 /** On a fast disk, a job's thread needs up to a third of the time to replace the requests that have ended. */
 const DEPTH_SHARE_MIN = 0.6
 
-export function depthNote(work: ExecuteWork, { seats, boards }: Launched, result: StageResult): AgentCause | null {
+export function depthNote(
+  work: ExecuteWork,
+  { assignments, boards }: Launched,
+  result: StageResult,
+): AgentCause | null {
   const { stats, seconds, measuring, status } = result
   const uris = urisOf(work).filter((uri) => kindOf(uri) === 'files')
   if (work.jobs === undefined || uris.length === 0 || stats.every(({ count }) => count === 0)) return null
 
-  if (seats.some(({ inJob }, lane) => inJob.depth > 1 && boards[lane]?.head[HEAD.IN_RING] !== 1)) {
+  if (assignments.some(({ inJob }, lane) => inJob.depth > 1 && boards[lane]?.head[HEAD.IN_RING] !== 1)) {
     return causeOf(uris.every((uri) => supports(uri, 'direct')) ? 'DEPTH_BY_THREADS' : 'DEPTH_INTO_CACHE', {})
   }
 

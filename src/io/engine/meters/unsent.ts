@@ -5,7 +5,7 @@
 
 import { takenBy } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
-import type { LaneSeat, ReplayPart } from '../../lanes/jobs.ts'
+import type { LaneAssignment, ReplayPart } from '../../lanes/jobs.ts'
 import { isWorkload } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
@@ -18,7 +18,7 @@ import { BACKLOG_STEPS, type Due, Schedule } from '../../shared/schedule.ts'
 import type { OpStats, WorkloadOp } from '../../shared/types.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
-type Lanes = Pick<Launched, 'job' | 'seats' | 'boards'>
+type Lanes = Pick<Launched, 'job' | 'assignments' | 'boards'>
 type WeightedOp = Pick<WorkloadOp, 'op' | 'name' | 'weight' | 'batch'>
 
 /** The unsent operations of one entry. They have waited until `untilMs`, which counts from the start of the stage. */
@@ -30,7 +30,7 @@ export interface Unsent {
 
 /** What is unsent at `at` (the engine's clock, ms), or was at the end of the stage's time or at its stop. It changes nothing. */
 export function unsentOf(lanes: Lanes, at: number): Unsent[] {
-  const { job, seats, boards } = lanes
+  const { job, assignments, boards } = lanes
   const { work } = job
   if (!isWorkload(work)) return []
 
@@ -39,19 +39,19 @@ export function unsentOf(lanes: Lanes, at: number): Unsent[] {
   const untilMs = Math.min(endMs, Math.min(at, stoppedAt(job)) - startAt)
   if (untilMs <= work.warmupMs) return []
 
-  const withWork = seats.filter(({ index }) => boards[index]?.head[HEAD.RAN_OUT] === 0)
-  const groups = new Map(withWork.map((seat) => [seat.schedule, seat]))
+  const withWork = assignments.filter(({ index }) => boards[index]?.head[HEAD.RAN_OUT] === 0)
+  const groups = new Map(withWork.map((assignment) => [assignment.schedule, assignment]))
   // Schedules with the same allowance share what is left of it.
-  const lefts = new Map<LaneSeat['allowance'], number>()
-  return [...groups.values()].flatMap((seat) => {
-    const { schedule, ops, allowance } = seat
+  const lefts = new Map<LaneAssignment['allowance'], number>()
+  return [...groups.values()].flatMap((assignment) => {
+    const { schedule, ops, allowance } = assignment
     if (schedule === undefined) return []
     if (job.replay !== null) {
       const taken = Atomics.load(new Int32Array(job.cursors), 0)
       return unsentOfLog(job.replay, taken, work.replay?.speed ?? 1, untilMs)
     }
 
-    const left = lefts.get(allowance) ?? workLeft(lanes, seat)
+    const left = lefts.get(allowance) ?? workLeft(lanes, assignment)
     const due = new Schedule(schedule).backlog(untilMs, left)
     lefts.set(allowance, left - countOf(due))
     return dealOut(
@@ -67,7 +67,7 @@ export function countOf(due: readonly Due[]): number {
 }
 
 /** No more operations can be due than the lane's group, or its epoch, still has to do. */
-function workLeft({ job, boards }: Lanes, { allowance }: LaneSeat): number {
+function workLeft({ job, boards }: Lanes, { allowance }: LaneAssignment): number {
   if (allowance !== undefined) return Math.max(0, allowance.most - takenBy([{ allowance }]))
   if (job.epochLength === undefined) return Number.POSITIVE_INFINITY
 

@@ -1,7 +1,7 @@
 /** Warnings for results that don't show what the plan asked for, or that show the engine instead of the storage. Pure. */
 
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
-import type { LaneSeat } from '../../lanes/jobs.ts'
+import type { LaneAssignment } from '../../lanes/jobs.ts'
 import { isPaced, isWorkload, laneGroups } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { OPS, transferOf } from '../../shared/operations.ts'
@@ -68,8 +68,8 @@ export function isOnlyBehind(result: StageResult): boolean {
 
 /** For the first schedule whose operations had to wait. */
 function waitWarnings(launched: Launched, at: number): AgentCause[] {
-  for (const { seats, boards } of pacedGroups(launched)) {
-    const warning = waitWarning(boards, unsentOf({ ...launched, seats }, at))
+  for (const { assignments, boards } of pacedGroups(launched)) {
+    const warning = waitWarning(boards, unsentOf({ ...launched, assignments }, at))
     if (warning !== null) return [warning]
   }
   return []
@@ -77,7 +77,7 @@ function waitWarnings(launched: Launched, at: number): AgentCause[] {
 
 /** The lanes of one schedule. Each is judged by itself: an entry with 10 of 20 ops/s would vanish beside one with 1,000. */
 interface PacedGroup {
-  readonly seats: readonly LaneSeat[]
+  readonly assignments: readonly LaneAssignment[]
   readonly boards: readonly Board[]
   /** Null for a rate in bytes, and for a replay. */
   readonly opsPerSecond: number | null
@@ -85,12 +85,12 @@ interface PacedGroup {
   readonly throughput: ByteRate | undefined
 }
 
-export function pacedGroups({ job: { work, context }, boards, seats }: Launched): PacedGroup[] {
+export function pacedGroups({ job: { work, context }, boards, assignments }: Launched): PacedGroup[] {
   const groups = laneGroups(work, context)
-  const paced = seats.filter(({ schedule }) => schedule !== undefined)
+  const paced = assignments.filter(({ schedule }) => schedule !== undefined)
   return [...Map.groupBy(paced, ({ schedule }) => schedule).values()].map((own) => {
     const { throughput, opsPerSecond = null } = groups.find(({ ops }) => ops[0] === own[0]?.ops[0])?.rate ?? {}
-    return { seats: own, boards: own.flatMap(({ index }) => boards[index] ?? []), opsPerSecond, throughput }
+    return { assignments: own, boards: own.flatMap(({ index }) => boards[index] ?? []), opsPerSecond, throughput }
   })
 }
 
@@ -129,17 +129,21 @@ export function errorShareFault({ stats, failures }: StageResult, max = 1, allow
 }
 
 /** The operations of these lanes that were due in the measured time, until `at`. */
-function plannedFor(launched: Launched, { seats, boards }: Pick<PacedGroup, 'seats' | 'boards'>, at: number): number {
+function plannedFor(
+  launched: Launched,
+  { assignments, boards }: Pick<PacedGroup, 'assignments' | 'boards'>,
+  at: number,
+): number {
   const { work } = launched.job
   const warmupMs = isWorkload(work) ? work.warmupMs : 0
-  const unsent = unsentOf({ ...launched, seats }, at).flatMap(({ due }) => due)
+  const unsent = unsentOf({ ...launched, assignments }, at).flatMap(({ due }) => due)
   return headSum(boards, HEAD.PLANNED) + countOf(unsent.filter(([dueMs]) => dueMs >= warmupMs))
 }
 
 /** Gaps between operations are random by default, so the number of operations that were planned counts, not the plan's rate. */
 function rateWarnings(
   launched: Launched,
-  { seats, boards, opsPerSecond, throughput }: PacedGroup,
+  { assignments, boards, opsPerSecond, throughput }: PacedGroup,
   result: StageResult,
   half: Halfway | null,
   isExplained: boolean,
@@ -148,7 +152,7 @@ function rateWarnings(
   const { lagMs } = measuring
   const { work } = launched.job
   const durationMs = (isWorkload(work) ? work.durationMs : null) ?? Number.POSITIVE_INFINITY
-  const planned = plannedFor(launched, { seats, boards }, result.endedAt)
+  const planned = plannedFor(launched, { assignments, boards }, result.endedAt)
   const totals = totalsOf(boards)
   // The rate counts a delete of many objects once, and the totals count each object.
   const hasBatches = isWorkload(work) && work.ops.some(({ batch }) => batch !== undefined)
@@ -156,7 +160,7 @@ function rateWarnings(
   if (seconds < JUDGED_SECONDS_MIN || ops === 0) return []
 
   // A short queue at the end of the stage may be chance.
-  const isShort = ops + seats.length < planned && ops < planned * RATE_SHARE_MIN
+  const isShort = ops + assignments.length < planned && ops < planned * RATE_SHARE_MIN
   // Empty objects take no time of a rate in bytes, so no backlog may show that they miss it.
   const isEmpty = throughput !== undefined && totals.bytes === 0 && totals.errors === 0
   const reached = isShort || isEmpty ? ops / seconds : half && rateBehind(half, progressIn(boards), planned, durationMs)
@@ -272,9 +276,9 @@ export function withWait(result: StageResult, waitedMs: number | null): StageRes
 }
 
 /** The longest wait of a workload whose lanes all had a fixed rate and reached it, ms. Otherwise null. */
-export function waitOfLanes({ seats }: Launched, { diagnostics = [], measuring }: StageResult): number | null {
+export function waitOfLanes({ assignments }: Launched, { diagnostics = [], measuring }: StageResult): number | null {
   const isReached = !diagnostics.some(({ code }) => MISSED_CODES.includes(code))
-  return isReached && seats.every(({ schedule }) => schedule !== undefined) ? measuring.lagMs : null
+  return isReached && assignments.every(({ schedule }) => schedule !== undefined) ? measuring.lagMs : null
 }
 
 /** Whether the load may use the page cache, and the devices have transferred less than half of the data. */

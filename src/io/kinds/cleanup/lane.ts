@@ -158,9 +158,9 @@ export class CleanupLane implements Script {
     yield* this.#removeUnsure()
     yield* this.#removeDataSets()
 
-    const { job, seat } = this.#lane
+    const { job, assignment } = this.#lane
     for (const { puts, ranges } of this.#deletes.places) {
-      const own = ranges.filter(({ group }) => group % job.threads === seat.index % job.threads)
+      const own = ranges.filter(({ group }) => group % job.threads === assignment.index % job.threads)
       for (const same of Map.groupBy(own, ({ kind }) => kind).values()) {
         for (const range of this.#fromOwnStart(same)) yield* this.#removePuts(puts, range)
       }
@@ -229,11 +229,11 @@ export class CleanupLane implements Script {
 
   /** Threads take different sections. */
   *#removeUnsure(): Generator<Next> {
-    const { job, seat } = this.#lane
+    const { job, assignment } = this.#lane
     for (const from of this.#stores) {
       const unsure = job.leftovers[from.index]?.unsure ?? NO_NUMBERS
       const sections = unsure.count === 0 ? [] : (this.#deletes.sections[from.index] ?? [])
-      const own = sections.filter((_, at) => at % job.threads === seat.index % job.threads)
+      const own = sections.filter((_, at) => at % job.threads === assignment.index % job.threads)
 
       for (const section of this.#fromOwnStart(own)) {
         for (const [at, store] of from.stores.entries()) {
@@ -247,8 +247,8 @@ export class CleanupLane implements Script {
   /** Threads take different sets. */
   *#removeDataSets(): Generator<Next> {
     const lane = this.#lane
-    const { job, seat } = lane
-    const own = ownDataSets(this.#work, job).filter((_, at) => at % job.threads === seat.index % job.threads)
+    const { job, assignment } = lane
+    const own = ownDataSets(this.#work, job).filter((_, at) => at % job.threads === assignment.index % job.threads)
 
     for (const folder of this.#fromOwnStart(own)) {
       const store = lane.openStore(folder)
@@ -258,7 +258,7 @@ export class CleanupLane implements Script {
 
   /** Lanes begin at different ranges, so that these are listed at the same time. Then they help with the others. */
   #fromOwnStart<Range>(ranges: readonly Range[]): Range[] {
-    const first = Math.floor((this.#lane.seat.index * ranges.length) / this.#lane.job.lanes)
+    const first = Math.floor((this.#lane.assignment.index * ranges.length) / this.#lane.job.lanes)
     return [...ranges.slice(first), ...ranges.slice(0, first)]
   }
 
@@ -359,7 +359,7 @@ export class CleanupLane implements Script {
     const { walks, job } = this.#lane
     while (!this.#isAlone) yield 'later'
     walks.end(key)
-    while (walks.endedBy(key) < job.seats.length) {
+    while (walks.endedBy(key) < job.assignments.length) {
       if (job.remote !== null) this.wait = sleep(MEET_MS)
       yield 'later'
     }

@@ -34,20 +34,20 @@ export class LanePace {
   #takenBytes = 0
 
   constructor(lane: LaneContext, work: ExecuteWork, window: Window, replay: ReplayScript | null) {
-    const { job, seat, entries } = lane
+    const { job, assignment, entries } = lane
     this.#lane = lane
     this.#window = window
     this.#replay = replay
-    this.#schedule = seat.schedule === undefined || replay !== null ? null : new Schedule(seat.schedule)
+    this.#schedule = assignment.schedule === undefined || replay !== null ? null : new Schedule(assignment.schedule)
     this.#waits = new LaneWaits(lane.recorder)
 
     // If the work is limited, a slow lane would keep its last operations from the free lanes.
     const isEndless = work.opsMax === null && work.isEpoch !== true
-    const isIndependent = seat.ops.every((at) => entries[at]?.order !== 'once' && entries[at]?.limit === 0)
+    const isIndependent = assignment.ops.every((at) => entries[at]?.order !== 'once' && entries[at]?.limit === 0)
     const hasWorker = job.remote === null && native() === null
     // A rate in bytes must learn what each operation has moved before the next one.
     this.choosesAhead =
-      this.#schedule?.isInBytes === false && hasWorker && isEndless && isIndependent && seat.inJob.depth === 1
+      this.#schedule?.isInBytes === false && hasWorker && isEndless && isIndependent && assignment.inJob.depth === 1
   }
 
   /** When the first operation that no lane has taken is due. In a replay: not before this time. */

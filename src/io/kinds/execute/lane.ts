@@ -89,7 +89,7 @@ export class ExecuteLane implements Script {
     const { pace } = work
     this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
     this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
-    this.#pace = lane.seat.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
+    this.#pace = lane.assignment.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
     this.takesOne = this.#isStepped || keepsOrder(lane) || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
@@ -206,7 +206,7 @@ export class ExecuteLane implements Script {
 
   /** Counts an operation against `opsMax`, unless it belongs to the warm-up. False if no more are allowed. */
   #admit(op: Operation, dueAt?: number): boolean {
-    const { allowance } = this.#lane.seat
+    const { allowance } = this.#lane.assignment
     if (allowance === undefined) return true
 
     op.isWarm = this.#isInWarmup(dueAt ?? this.#pace?.nextDue ?? 0, performance.now())
@@ -215,7 +215,7 @@ export class ExecuteLane implements Script {
 
   /** Undoes `#admit` for an operation that isn't performed. */
   #giveBack({ isWarm }: Operation): void {
-    const { allowance } = this.#lane.seat
+    const { allowance } = this.#lane.assignment
     if (allowance !== undefined && !isWarm) Atomics.sub(allowance.taken, 0, 1n)
   }
 
@@ -223,7 +223,7 @@ export class ExecuteLane implements Script {
     op.action?.gate?.leave(op)
     this.#pace?.noteUnsent(op)
     // Other lanes of its job may have written later blocks.
-    if (op.step === 'write' && this.#lane.seat.inJob.depth > 1)
+    if (op.step === 'write' && this.#lane.assignment.inJob.depth > 1)
       noteFailedWrite(this.#lane, op.action?.position, op.turn)
     this.#giveBack(op)
   }
@@ -245,8 +245,8 @@ export class ExecuteLane implements Script {
    * those that it has read: it may have thousands, and NFS can't delete an open file in the next stage.
    */
   #close(op: Operation): boolean {
-    const { entries, seat } = this.#lane
-    const own = entries.filter((_, position) => seat.ops.includes(position))
+    const { entries, assignment } = this.#lane
+    const own = entries.filter((_, position) => assignment.ops.includes(position))
     const writes = own.filter(({ step }) => step === 'write')
     const read = this.#work.jobs === undefined ? undefined : own[0]
     const entry = writes.find(({ spec }) => spec?.syncs === 'end') ?? writes[0] ?? read
@@ -269,7 +269,7 @@ export class ExecuteLane implements Script {
     if (op.syncs !== 'end') return 0
     this.#syncedAt = op.endedAt
     // One lane syncs for all lanes of its job.
-    this.#lane.recorder.set(HEAD.SYNC_MS, (op.endedAt - op.begunAt) * this.#lane.seat.inJob.depth)
+    this.#lane.recorder.set(HEAD.SYNC_MS, (op.endedAt - op.begunAt) * this.#lane.assignment.inJob.depth)
     return 0
   }
 
@@ -443,8 +443,8 @@ export class ExecuteLane implements Script {
 }
 
 /** If the lanes of a job took their blocks ahead, they would send them out of order. */
-function keepsOrder({ seat, entries }: LaneContext): boolean {
-  return seat.inJob.depth > 1 && entries.some(({ order }) => order === 'stretch')
+function keepsOrder({ assignment, entries }: LaneContext): boolean {
+  return assignment.inJob.depth > 1 && entries.some(({ order }) => order === 'stretch')
 }
 
 /** Its time is without waiting for the intended start, which isn't the storage's fault. */

@@ -70,7 +70,7 @@ class Action implements LaneAction {
 }
 
 export function buildActions(lane: LaneContext, work: ExecuteWork, picker: Picker): LaneAction[] {
-  return lane.seat.ops.flatMap((position) => {
+  return lane.assignment.ops.flatMap((position) => {
     const entry = lane.entries[position]
     return entry?.spec == null ? [] : [new Action(entry, entry.spec, position, picker, lane, work)]
   })

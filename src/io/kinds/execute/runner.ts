@@ -36,7 +36,7 @@ import { takenBy } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { leavesTrail, newWriteProgress } from '../../lanes/counters/write-progress.ts'
-import { jobsFault } from '../../lanes/job-seats.ts'
+import { jobsFault } from '../../lanes/job-positions.ts'
 import type { Listing, ReplayPart, Source } from '../../lanes/jobs.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../lanes/lane-plan.ts'
 import type { Launched, LaunchedJob } from '../../lanes/launched.ts'
@@ -450,7 +450,7 @@ class Workload {
     }
     result = { ...result, ...quotaOf(work, job) }
     const limits = this.#script?.isBurst ? [] : engineLimits(work, result)
-    const versions = noteOnVersions(work, takenBy(launched.seats))
+    const versions = noteOnVersions(work, takenBy(launched.assignments))
     return withCauses(result, [
       ...limits,
       ...emptyListings(result, work, job),
@@ -475,7 +475,7 @@ function checkEntries(work: ExecuteWork): void {
 /** The share of the stage that is done after some seconds, 0..1. Null if it has no end. */
 function progressOf(
   work: ExecuteWork,
-  { job, boards, seats }: Launched,
+  { job, boards, assignments }: Launched,
   epochLength: number,
 ): (seconds: number) => number | null {
   const { durationMs, warmupMs, opsMax, isEpoch } = work
@@ -486,7 +486,7 @@ function progressOf(
       const length = job.replay === null ? epochLength : job.replay.own.byteLength / 4
       return length === 0 ? 1 : Math.min(1, Math.max(byTime, (ops + errors) / length))
     }
-    const taken = opsMax === null ? 0 : takenBy(seats) / opsMax
+    const taken = opsMax === null ? 0 : takenBy(assignments) / opsMax
     const measuredMs = seconds * 1000 - warmupMs
     const byOps = taken === 0 || measuredMs <= 0 ? 0 : (seconds * 1000) / (warmupMs + measuredMs / taken)
     return durationMs === null && opsMax === null ? null : Math.min(1, Math.max(byTime, byOps))

@@ -213,7 +213,7 @@ export class PrepareLane implements Script {
 
   /** An incomplete file would be read as a good one later. But if this agent was stopped by its exclusion, others may have made it whole. */
   tidy(): void {
-    if (this.#lane.seat.index > 0) return
+    if (this.#lane.assignment.index > 0) return
 
     const mayBeMadeUp = this.#lane.job.context.mayFallBehind === true && this.#work.sharing !== 'isolated'
     for (const { store, ref, error } of this.#large.incomplete) {

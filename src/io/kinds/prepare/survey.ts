@@ -79,9 +79,9 @@ export class Survey {
     const { threads } = lane.job
 
     const all = [...this.#areas()]
-    const own = all.filter((_, at) => at % threads === lane.seat.index % threads)
+    const own = all.filter((_, at) => at % threads === lane.assignment.index % threads)
     const unlisted: Area[] = []
-    await atOnce(lane, own, Math.min(lane.job.seats.length, LISTINGS_MAX), async (area) => {
+    await atOnce(lane, own, Math.min(lane.job.assignments.length, LISTINGS_MAX), async (area) => {
       if (area.part.count <= FEW || !(await this.#list(area))) unlisted.push(area)
     })
 

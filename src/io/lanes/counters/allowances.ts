@@ -36,7 +36,7 @@ export function takeOne({ taken, most }: Allowance): boolean {
 }
 
 /** Of all lanes together. */
-export function takenBy(seats: readonly { readonly allowance?: Allowance | undefined }[]): number {
-  const all = new Set(seats.flatMap(({ allowance }) => allowance ?? []))
+export function takenBy(assignments: readonly { readonly allowance?: Allowance | undefined }[]): number {
+  const all = new Set(assignments.flatMap(({ allowance }) => allowance ?? []))
   return total([...all], ({ taken }) => Number(Atomics.load(taken, 0)))
 }

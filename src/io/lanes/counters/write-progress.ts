@@ -6,7 +6,7 @@
 
 import type { Share } from '../../shared/objects/shares.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
-import type { JobSeat } from '../job-seats.ts'
+import type { JobPosition } from '../job-positions.ts'
 
 /** In shared memory, so that a lane that hangs keeps nothing back. */
 export interface WriteProgress {
@@ -25,7 +25,7 @@ const LANE_GAPS_MIN = 4
 
 interface Writer {
   readonly job: { readonly writeProgress?: WriteProgress | undefined }
-  readonly seat: { readonly inJob: Pick<JobSeat, 'index' | 'depth'> }
+  readonly assignment: { readonly inJob: Pick<JobPosition, 'index' | 'depth'> }
 }
 
 export function leavesTrail(op: WorkloadOp | null, { tracksWrites }: ExecuteWork): boolean {
@@ -41,8 +41,8 @@ export function newWriteProgress(work: ExecuteWork, lanes: number): WriteProgres
   return ofEntries.some((one) => one !== null) ? { length, ofEntries } : undefined
 }
 
-function numbersOf({ job: { writeProgress }, seat }: Writer, entry = -1): Float64Array | undefined {
-  const { index } = seat.inJob
+function numbersOf({ job: { writeProgress }, assignment }: Writer, entry = -1): Float64Array | undefined {
+  const { index } = assignment.inJob
   return writeProgress?.ofEntries[entry]?.subarray(index * writeProgress.length, (index + 1) * writeProgress.length)
 }
 
@@ -61,7 +61,7 @@ export function noteFailedWrite(lane: Writer, entry: number | undefined, turn: n
   if (own === undefined) return
 
   const ended = own[AT.ENDED] as number
-  addGap(own, lane.seat.inJob.depth > 1 ? turn : ended)
+  addGap(own, lane.assignment.inJob.depth > 1 ? turn : ended)
   own[AT.ENDED] = ended + 1
 }
 

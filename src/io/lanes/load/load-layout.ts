@@ -24,9 +24,9 @@ export const LAYOUT = {
   Schedule: words('ticks drawn per_second first_ms arrivals seed bytes guess'),
   JobFiles: words('kept_max buckets listed lock'),
   Allowance: words('taken most'),
-  Seat: words('schedule seed progress job_files allowance'),
+  LaneAssignment: words('schedule seed progress job_files allowance'),
   Load: [
-    ...words('owners entries entry_count parts seats lanes allowed allowed_count'),
+    ...words('owners entries entry_count parts assignments lanes allowed allowed_count'),
     ...words('endpoints tells_all held_folders slow_ms watching watched'),
   ],
 } as const

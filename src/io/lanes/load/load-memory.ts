@@ -17,8 +17,8 @@ import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
 import { FLAG } from '../../system/rows.ts'
 import type { Allowance } from '../counters/allowances.ts'
-import type { JobSeat } from '../job-seats.ts'
-import type { Job, LaneSeat } from '../jobs.ts'
+import type { JobPosition } from '../job-positions.ts'
+import type { Job, LaneAssignment } from '../jobs.ts'
 import { hasJobs, isWorkload } from '../lane-plan.ts'
 import type { WrittenBlocks } from './block-runs.ts'
 import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, sharedCursorOf, turnsOf } from './load.ts'
@@ -68,7 +68,7 @@ export class LoadMemory {
 
   /** `allocate`: returns empty memory that the lanes will read. */
   constructor(job: Job, entries: readonly LoadEntry[], allocate: (bytes: number) => ArrayBuffer) {
-    const { work, containment, seats } = job
+    const { work, containment, assignments } = job
     const workload = isWorkload(work) ? work : null
     this.#job = job
     this.entries = entries
@@ -79,7 +79,7 @@ export class LoadMemory {
       'Entry',
       entries.map((entry) => this.#entry(entry)),
     )
-    this.#progressAt = seats.map((seat) => this.#progress(seat))
+    this.#progressAt = assignments.map((assignment) => this.#progress(assignment))
     this.#partsAt = writer.records(
       'Part',
       this.parts.map((part) => this.#part(part)),
@@ -92,11 +92,11 @@ export class LoadMemory {
       entries: this.#entriesAt,
       entry_count: entries.length,
       parts: this.#partsAt,
-      seats: writer.records(
-        'Seat',
-        seats.map((seat) => this.#seat(seat)),
+      assignments: writer.records(
+        'LaneAssignment',
+        assignments.map((assignment) => this.#assignment(assignment)),
       ),
-      lanes: seats.length,
+      lanes: assignments.length,
       allowed: this.#texts(roots),
       allowed_count: roots.length,
       endpoints: this.endpoints.length + 1,
@@ -309,20 +309,20 @@ export class LoadMemory {
     return { ...names, sizes: writer.table(sizes) }
   }
 
-  #progress(seat: LaneSeat): number {
-    const { ops, peers, inJob } = seat
+  #progress(assignment: LaneAssignment): number {
+    const { ops, peers, inJob } = assignment
     const all = this.entries.map((entry, position): Values<'Progress'> => {
       if (entry.spec !== null && !ops.includes(position)) return NOT_PERFORMED
 
       const { context } = this.#job
-      const laneNumber = seat.index * this.entries.length + position
+      const laneNumber = assignment.index * this.entries.length + position
       return {
         weight: entry.spec?.weight ?? 1,
         pile: peers.index,
         piles: peers.count,
         ...entry.stretchOf(inJob.index, inJob.count),
         cursor: this.#cursor(position, sharedCursorOf(entry, inJob)),
-        ...rewritesOf(entry, this.#job, seat),
+        ...rewritesOf(entry, this.#job, assignment),
         size_seed: entry.spec?.size == null ? 0 : sizeSeedOf(context, laneTag(context, laneNumber)),
       }
     })
@@ -341,7 +341,7 @@ export class LoadMemory {
     return at
   }
 
-  #jobFiles({ depth }: JobSeat): number {
+  #jobFiles({ depth }: JobPosition): number {
     const { kept, lanes } = this.#job
     const keptMax = Math.ceil((kept.filesOfJobs * depth) / lanes)
     const files = total(this.parts, ({ count }) => count)
@@ -359,7 +359,7 @@ export class LoadMemory {
   }
 
   /** The lanes of a group follow each other, and the first one adds their schedule. So does a job's first lane with its files. */
-  #seat({ index, schedule, allowance, peers, inJob }: LaneSeat): Values<'Seat'> {
+  #assignment({ index, schedule, allowance, peers, inJob }: LaneAssignment): Values<'LaneAssignment'> {
     if (hasJobs(this.#job.work) && inJob.lane === 0) this.#jobFilesAt = this.#jobFiles(inJob)
     if (schedule !== undefined && peers.index === 0) {
       const { perSecond, firstMs, arrivals, seed, meanBytes: guess = 0 } = schedule

@@ -17,7 +17,7 @@ import type { Partition, Share } from '../../shared/objects/shares.ts'
 import type { Skew } from '../../shared/objects/skew.ts'
 import type { DataSpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
-import type { JobSeat } from '../job-seats.ts'
+import type { JobPosition } from '../job-positions.ts'
 import type { Listing } from '../jobs.ts'
 import type { WrittenBlocks } from './block-runs.ts'
 
@@ -149,7 +149,7 @@ export function newEntry(
 }
 
 /** Which of the entry's shared cursors a lane takes its turns from. Null if it has its stretch to itself. */
-export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, depth }: JobSeat): number | null {
+export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, depth }: JobPosition): number | null {
   if (sharesStretch) return 0
   return order === 'stretch' && depth > 1 ? index : null
 }

@@ -56,7 +56,7 @@ export class Picker {
 
   constructor(lane: LaneContext) {
     this.#lane = lane
-    for (const position of lane.seat.ops) {
+    for (const position of lane.assignment.ops) {
       const entry = lane.entries[position]
       if (entry === undefined) continue
 
@@ -89,7 +89,7 @@ export class Picker {
     const entry = lane.entries[position]
     if (entry === undefined) throw new RangeError(`LoadEntry ${position} is missing`)
 
-    const { inJob } = lane.seat
+    const { inJob } = lane.assignment
     const [turns, stretch] = [turnsOf(entry), entry.stretchOf(inJob.index, inJob.count)]
     const shared = sharedCursorOf(entry, inJob)
     return {
@@ -99,7 +99,7 @@ export class Picker {
       cursor: shared === null ? null : pileCounts(lane, position).subarray(shared),
       order: entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle),
       piles: pilesOf(lane, entry, position),
-      rewrites: rewritesOf(entry, lane.job, lane.seat),
+      rewrites: rewritesOf(entry, lane.job, lane.assignment),
       made: 0,
       removed: 0,
       written: 0,
@@ -108,7 +108,7 @@ export class Picker {
 
   /** Whether this lane creates more objects for the entry. */
   refills(position: number): boolean {
-    return this.#at(position).entry.own.some((maker) => this.#lane.seat.ops.includes(maker))
+    return this.#at(position).entry.own.some((maker) => this.#lane.assignment.ops.includes(maker))
   }
 
   /** Points `ref` to the next object of an entry and returns its store, or null if none is left. */
@@ -226,7 +226,7 @@ export class Picker {
     }
     if (naming.kind === 'folders') {
       ref.name('', '')
-      return stores[(this.#lane.seat.index + number) % stores.length] ?? null
+      return stores[(this.#lane.assignment.index + number) % stores.length] ?? null
     }
     const base = (this.laneNumber(naming.maker) + number) % stores.length
     const start = (naming.places[base]?.prefix ?? '') + this.#tagOf(naming.maker)
@@ -236,7 +236,7 @@ export class Picker {
 
   /** Each entry has a number of its own in each lane, so that their new names differ. */
   laneNumber(position: number): number {
-    return this.#lane.seat.index * this.#lane.entries.length + position
+    return this.#lane.assignment.index * this.#lane.entries.length + position
   }
 
   #tagOf(position: number): string {
@@ -345,8 +345,8 @@ function turnInStretch({ stretch, order }: Progress, visit: number): number {
 
 function pilesOf(lane: LaneContext, entry: LoadEntry, position: number): Piles | null {
   const part = entry.parts.find(({ hasPiles }) => hasPiles)
-  if (part === undefined || !lane.seat.ops.includes(position)) return null
-  return new Piles(pileCounts(lane, position), lane.seat.peers, part.turns, entry.shuffle)
+  if (part === undefined || !lane.assignment.ops.includes(position)) return null
+  return new Piles(pileCounts(lane, position), lane.assignment.peers, part.turns, entry.shuffle)
 }
 
 /** Exchanges a turn of the cursor for one from the piles, if its part has them. */

@@ -11,7 +11,7 @@
 import { Permutation } from '../../shared/objects/permutation.ts'
 import { allBelow } from '../../shared/objects/selection.ts'
 import { type Share, stretchOf } from '../../shared/objects/shares.ts'
-import type { LaneSeat } from '../jobs.ts'
+import type { LaneAssignment } from '../jobs.ts'
 
 /** Each entry has a cursor, and a count of the lanes that perform it. The counts of the piles follow those of all entries. */
 const COUNTS_PER_ENTRY = 2
@@ -36,13 +36,13 @@ export function pileCounts({ cursors, entries, job }: Stage, position: number): 
 /** The piles of one part, as one lane uses them. As `take_from_piles` in native/choose.c. */
 export class Piles {
   readonly #counts: Int32Array
-  readonly #peers: LaneSeat['peers']
+  readonly #peers: LaneAssignment['peers']
   readonly #turns: Share
   readonly #shuffle: number
   #current: number
 
   /** `shuffle`: the seed of the order within each pile; -1: the names stay sorted. */
-  constructor(counts: Int32Array, peers: LaneSeat['peers'], turns: number, shuffle: number) {
+  constructor(counts: Int32Array, peers: LaneAssignment['peers'], turns: number, shuffle: number) {
     this.#counts = counts
     this.#peers = peers
     this.#turns = allBelow(turns)

@@ -4,7 +4,7 @@ import { planTagOf } from '../../shared/attempts.ts'
 import { formOf } from '../../shared/contents/content.ts'
 import { anyVariant } from '../../shared/contents/variants.ts'
 import { hashNumbers, hashText, mix32 } from '../../shared/random.ts'
-import type { Job, LaneSeat } from '../jobs.ts'
+import type { Job, LaneAssignment } from '../jobs.ts'
 import type { LoadEntry, LoadPart } from './load.ts'
 
 /** `period` writes in a row get the same variant. 0: all get `seed` as their variant. */
@@ -21,7 +21,11 @@ export function variantAt({ seed, period }: Rewrites, written: number): number {
   return period === 0 ? seed : mix32(seed + Math.floor(written / period))
 }
 
-export function rewritesOf(entry: LoadEntry, { context, work, variant }: Job, { peers, inJob }: LaneSeat): Rewrites {
+export function rewritesOf(
+  entry: LoadEntry,
+  { context, work, variant }: Job,
+  { peers, inJob }: LaneAssignment,
+): Rewrites {
   const { step, order, parts, keeps, spec } = entry
   const replaces = step === 'put' && !keeps && (order !== 'fresh' || spec?.versions !== undefined)
   if (step !== 'write' && !replaces) return { seed: 0, period: 0 }

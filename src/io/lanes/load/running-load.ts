@@ -59,9 +59,9 @@ export class RunningLoad {
 
   /** Adds the successes of a lane since the last call to its board. */
   collectSums(lane: LaneContext): void {
-    const { job, seat, recorder, endpoints } = lane
+    const { job, assignment, recorder, endpoints } = lane
     const news = this.#news
-    const length = this.#library.sums(seat.index, news)
+    const length = this.#library.sums(assignment.index, news)
     for (let at = 0; at < length; at += SUMS) {
       const key = news[at] as number
       const counted = { count: news[at + 1] as number, bytes: news[at + 2] as number, ns: news[at + 3] as number }
@@ -168,7 +168,7 @@ export class LoadReader {
 
   /** Call it once the load has ended. */
   end(): LoadEnd {
-    const { index } = this.#lane.seat
+    const { index } = this.#lane.assignment
     const { memory } = this.#load
     memory.copySchedules(performance.now() - this.#lane.timing.startAt)
 

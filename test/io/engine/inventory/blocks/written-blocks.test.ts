@@ -85,7 +85,7 @@ describe('a receipt', () => {
 
     const written = new Set<number>()
     for (const index of upTo(lanes)) {
-      const lane = { job, seat: { inJob: { index, depth: 1 } } }
+      const lane = { job, assignment: { inJob: { index, depth: 1 } } }
       const stretch = stretchOf(own, index, lanes, isInterleaved)
       noteStretch(lane, 0, stretch)
       for (const at of upTo(writes())) {
@@ -116,7 +116,7 @@ describe('a receipt', () => {
       const work = execute([WRITE], { tracksWrites: true, jobs: 1 })
       // With 500 jobs, each has room for only four gaps.
       const job = { writeProgress: newWriteProgress(work, seed % 2 === 0 ? 1 : 500), context: context() }
-      const lane = { job, seat: { inJob: { index: 0, depth: 8 } } }
+      const lane = { job, assignment: { inJob: { index: 0, depth: 8 } } }
       const written = upTo(40).filter(() => random.chance(0.7))
 
       noteStretch(lane, 0, allBelow(50))

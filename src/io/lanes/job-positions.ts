@@ -7,7 +7,7 @@ import type { WorkloadOp } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 
 /** A lane's job. In a stage without jobs, each lane counts as one. */
-export interface JobSeat {
+export interface JobPosition {
   /** Among the jobs that perform the same entries. */
   readonly index: number
   readonly count: number
@@ -17,8 +17,8 @@ export interface JobSeat {
   readonly lane: number
 }
 
-/** One seat for each lane. 8 lanes give 3 jobs the depths 3, 3 and 2. */
-export function jobSeats(lanes: number, jobs = lanes): JobSeat[] {
+/** One position for each lane. 8 lanes give 3 jobs the depths 3, 3 and 2. */
+export function jobPositions(lanes: number, jobs = lanes): JobPosition[] {
   const count = Math.min(jobs, lanes)
 
   return Array.from({ length: count }, (_, index) => {
