@@ -99,7 +99,7 @@ function readerOf(writer: string | undefined, scene: Scene, entry: Entry): strin
   if (stage.shift === undefined) return undefined
 
   const readers = scene.performersOf(entry)
-  return readers.find((_, seat) => readers[(seat + Number(stage.shift)) % readers.length] === writer)
+  return readers.find((_, rank) => readers[(rank + Number(stage.shift)) % readers.length] === writer)
 }
 
 /** The operation logs of real nodes have no offsets, and that of a lost one may lack its end. */

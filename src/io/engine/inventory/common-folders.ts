@@ -16,8 +16,8 @@ import { foldersOfTwins } from './twins.ts'
 const NEIGHBOURS = 16
 
 export function neighboursOf({ agent, agents }: Crew): string[] {
-  const seat = agents.indexOf(agent)
-  return agents.slice(Math.max(0, seat - NEIGHBOURS), seat + NEIGHBOURS + 1).filter((other) => other !== agent)
+  const rank = agents.indexOf(agent)
+  return agents.slice(Math.max(0, rank - NEIGHBOURS), rank + NEIGHBOURS + 1).filter((other) => other !== agent)
 }
 
 /** The agents that are proven to reach a place. None without a proof. */

@@ -55,14 +55,14 @@ function dealByMaker(choice: Choice, shift: number): Deal {
 /** Whether each agent gets what it needs, or at least what an even deal would give it. */
 function isEnough(deals: readonly Deal[], needed: number): boolean {
   return [...Map.groupBy(deals, ({ performers }) => performers.join()).values()].every((same) => {
-    const counts = same.map(countsOf).reduce((sums, more) => sums.map((sum, seat) => sum + (more[seat] ?? 0)))
+    const counts = same.map(countsOf).reduce((sums, more) => sums.map((sum, rank) => sum + (more[rank] ?? 0)))
     const even = Math.floor(counts.reduce((sum, count) => sum + count) / counts.length)
     const isEven = counts.every((count) => count === even || count === even + 1)
     return isEven || counts.every((count) => count >= needed)
   })
 }
 
-function seatOf({ by, rotation, performers }: Deal, number: number, position: number): number {
+function rankOf({ by, rotation, performers }: Deal, number: number, position: number): number {
   return modulo((by === 'number' ? number : position) - rotation, performers.length)
 }
 
@@ -74,7 +74,7 @@ export function countsOf(deal: Deal): number[] {
     return performers.map((_, agentIndex) => shareOf({ agentIndex, agents }, rotation, 0, numbers.count).count)
 
   const counts = countsByRemainder(numbers, agents)
-  return performers.map((_, seat) => counts[modulo(seat + rotation, agents)] ?? 0)
+  return performers.map((_, rank) => counts[modulo(rank + rotation, agents)] ?? 0)
 }
 
 export function dealtTo(agent: string, { by, set, numbers, performers, rotation }: Deal): Selection {
@@ -89,9 +89,9 @@ export function dealtTo(agent: string, { by, set, numbers, performers, rotation 
 /** How many objects of a deal each performer has taken. `left`: its count for this deal and the later ones, which is lowered. Default: all. */
 export function takeFrom(deal: Deal, left: Map<string, number | undefined>): number[] {
   const counts = countsOf(deal)
-  return deal.performers.map((agent, seat) => {
+  return deal.performers.map((agent, rank) => {
     const untold = left.get(agent) ?? Number.POSITIVE_INFINITY
-    const count = Math.min(untold, counts[seat] ?? 0)
+    const count = Math.min(untold, counts[rank] ?? 0)
     left.set(agent, untold - count)
     return count
   })
@@ -102,7 +102,7 @@ export function firstOf(deal: Deal, taken: readonly number[]): Selection {
   const { numbers, performers } = deal
   const total = taken.reduce((sum, count) => sum + count, 0)
   const isShort = (some: Selection): boolean =>
-    some.count < numbers.count && countsOf({ ...deal, numbers: some }).some((count, seat) => count < (taken[seat] ?? 0))
+    some.count < numbers.count && countsOf({ ...deal, numbers: some }).some((count, rank) => count < (taken[rank] ?? 0))
 
   let reached = slice(numbers, 0, Math.max(...taken) * performers.length)
   while (isShort(reached)) reached = slice(numbers, 0, 2 * reached.count)
@@ -110,8 +110,8 @@ export function firstOf(deal: Deal, taken: readonly number[]): Selection {
 
   const left = [...taken]
   return filtered(reached, (number, position) => {
-    const seat = seatOf(deal, number, position)
-    left[seat] = (left[seat] ?? 0) - 1
-    return left[seat] >= 0
+    const rank = rankOf(deal, number, position)
+    left[rank] = (left[rank] ?? 0) - 1
+    return left[rank] >= 0
   })
 }

@@ -125,6 +125,6 @@ function shareOfLot(lot: Lot, agent: string, agents: readonly string[]): Selecti
 }
 
 function dealtTo(agent: string, agents: readonly string[], numbers: Selection): Selection {
-  const seat = { agentIndex: agents.indexOf(agent), agents: agents.length }
-  return atPositions(numbers, shareOf(seat, 0, 0, numbers.count))
+  const rank = { agentIndex: agents.indexOf(agent), agents: agents.length }
+  return atPositions(numbers, shareOf(rank, 0, 0, numbers.count))
 }

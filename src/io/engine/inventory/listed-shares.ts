@@ -183,10 +183,10 @@ function evenly(
   needed: number,
   inRows = false,
 ): string[] {
-  const hands = agents.map((agent, seat) => ({
+  const hands = agents.map((agent, rank) => ({
     agent,
     made: 0,
-    room: Math.ceil((makers.length - seat) / agents.length),
+    room: Math.ceil((makers.length - rank) / agents.length),
   }))
   const byAgent = new Map<string | undefined, (typeof hands)[number]>(hands.map((hand) => [hand.agent, hand]))
   const ofMakers = makers.map((maker) => byAgent.get(maker))

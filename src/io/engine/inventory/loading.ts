@@ -110,7 +110,7 @@ function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Ch
       continue
     }
 
-    const taken = takeFrom(deal, left).map((count, seat) => ({ count, isSure: isSure(performers[seat] as string) }))
+    const taken = takeFrom(deal, left).map((count, rank) => ({ count, isSure: isSure(performers[rank] as string) }))
     const deleted = taken.map(({ count, isSure }) => (isSure ? count : 0))
     const tried = taken.map(({ count, isSure }) => (isSure ? 0 : count))
     yield { lot, numbers: firstOf(deal, deleted), to: toDeleted }

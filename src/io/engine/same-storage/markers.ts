@@ -1,7 +1,7 @@
 /** Finds out who has one storage, and which URIs are one folder: a marker that is written in one place shows in the other. */
 
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { seatAmong } from '../../shared/objects/shares.ts'
+import { rankAmong } from '../../shared/objects/shares.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { StageContext, StoreOptions } from '../../shared/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
@@ -24,7 +24,7 @@ export class Markers {
   async findOthers(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
     const { files, sharers } = folder
     const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
-    if (seatAmong(sharers, context).agents === 1) return
+    if (rankAmong(sharers, context).agents === 1) return
     await this.#signed.write(folder, markerOf(context.agent))
     const giveUpAt = now() + FOUND_MS
     for (;;) {

@@ -7,7 +7,7 @@ import { urisOf } from '../../lanes/lane-plan.ts'
 import { describeOpError, IoError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { dataSetOf } from '../../shared/objects/data-sets.ts'
-import { seatAmong } from '../../shared/objects/shares.ts'
+import { rankAmong } from '../../shared/objects/shares.ts'
 import { patienceOf } from '../../shared/progress.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { CleanupWork, PrepareWork, StageContext, StageWork, ValidationWork } from '../../shared/types.ts'
@@ -178,7 +178,7 @@ export class Locks {
 
   /** A keeper may be lost long before the next stage, so the second agent watches its lock. */
   #watch(folder: Folder, context: StageContext): void {
-    if (folder.lock !== LOCK || this.#signed.isKept(folder.base) || seatAmong(folder.sharers, context).agentIndex !== 1)
+    if (folder.lock !== LOCK || this.#signed.isKept(folder.base) || rankAmong(folder.sharers, context).agentIndex !== 1)
       return
     if (!this.#watched.has(folder)) this.#watched.set(folder, { stamp: '', since: now() })
     this.#keepAlive()
@@ -259,7 +259,7 @@ function levelsToRemove(base: string, work: CleanupWork, context: StageContext):
 
 /** The first agent keeps the lock of shared objects. */
 function isKeeper({ lock, sharers }: Folder, context: StageContext): boolean {
-  return lock !== LOCK || seatAmong(sharers, context).agentIndex === 0
+  return lock !== LOCK || rankAmong(sharers, context).agentIndex === 0
 }
 
 /** Null if the folder is free. `signature` is null while the lock is being written, or if another user hides it. */

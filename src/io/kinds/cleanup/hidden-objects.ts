@@ -10,7 +10,7 @@ import { describeOpError } from '../../shared/errors.ts'
 import { collectionsIn } from '../../shared/objects/collections.ts'
 import { KEPT } from '../../shared/objects/data-sets.ts'
 import { type Owned, type Ownership, ownedPrepared } from '../../shared/objects/ownership.ts'
-import { seatAmong } from '../../shared/objects/shares.ts'
+import { rankAmong } from '../../shared/objects/shares.ts'
 import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import type { CleanupWork } from '../../shared/types.ts'
 import { asFolder, isRemote, levelsBelow } from '../../shared/uri.ts'
@@ -48,9 +48,9 @@ export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Own
 
   const { context } = lane.job
   const collections = collectionsIn(work, context)
-  const puts = seatAmong(work.putSharers, context).agentIndex === 0 ? owned.puts : []
+  const puts = rankAmong(work.putSharers, context).agentIndex === 0 ? owned.puts : []
   const bases = collections.flatMap(({ bases, sharers }) =>
-    work.sharing === 'isolated' || seatAmong(sharers, context).agentIndex === 0 ? bases : [],
+    work.sharing === 'isolated' || rankAmong(sharers, context).agentIndex === 0 ? bases : [],
   )
   const folders = [...new Set([...bases, ...puts.map(({ folder }) => folder)])]
   const outermost = folders.filter((folder) => !folders.some((other) => other !== folder && folder.startsWith(other)))
@@ -67,7 +67,7 @@ function preparedPlaces(lane: LaneContext, work: CleanupWork): Place[] {
   const { sections } = preparedShareOf(work, lane.job)
 
   return storesOf(lane).flatMap(({ collection, index, stores }) => {
-    const { agentIndex, agents } = seatAmong(collection.sharers, lane.job.context)
+    const { agentIndex, agents } = rankAmong(collection.sharers, lane.job.context)
     const { all } = lane.job.leftovers[index] as Leftovers
     const abortsUploads = work.sharing === 'isolated' || index % agents === agentIndex
 

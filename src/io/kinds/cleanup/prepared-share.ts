@@ -5,7 +5,7 @@ import { type Collection, collectionsIn } from '../../shared/objects/collections
 import { type Owned, ownedPrepared } from '../../shared/objects/ownership.ts'
 import { commonStart, type Section, sectionsOf } from '../../shared/objects/sections.ts'
 import { has, type Selection } from '../../shared/objects/selection.ts'
-import { isIn, objectsIn, type Seat, type Share, seatAmong, stretchOf } from '../../shared/objects/shares.ts'
+import { isIn, objectsIn, type Rank, rankAmong, type Share, stretchOf } from '../../shared/objects/shares.ts'
 import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
 import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -58,17 +58,17 @@ export function rangeOf(collection: Collection, at: number, { start, shares }: S
 /** The agent's stretch of the collection number `at`, or in a make-up its piece of the stretch of each lost agent. */
 function stretchesOf({ count, sharers }: Collection, at: number, context: StageContext): Share[] {
   // With the same order for each collection, the first agent would get the objects of all that have only one.
-  const pieceOf = (whole: Share, { agentIndex, agents }: Seat): Share =>
+  const pieceOf = (whole: Share, { agentIndex, agents }: Rank): Share =>
     stretchOf(whole, (agentIndex + at) % agents, agents, false)
 
   const { makeUp } = context
   const all = { first: 0, step: 1, count }
-  const seat = seatAmong(sharers, context)
-  if (makeUp === undefined) return [pieceOf(all, seat)]
+  const rank = rankAmong(sharers, context)
+  if (makeUp === undefined) return [pieceOf(all, rank)]
 
   const began = makeUp.began.filter((agent) => sharers?.includes(agent) ?? true)
   return began.flatMap((agent, agentIndex) =>
-    makeUp.lost.includes(agent) ? pieceOf(pieceOf(all, { agentIndex, agents: began.length }), seat) : [],
+    makeUp.lost.includes(agent) ? pieceOf(pieceOf(all, { agentIndex, agents: began.length }), rank) : [],
   )
 }
 

@@ -5,7 +5,7 @@
 
 import { putNames, shardFolders } from '../../shared/objects/collections.ts'
 import { type Owned, type OwnedPuts, Ownership } from '../../shared/objects/ownership.ts'
-import { type Seat, seatAmong } from '../../shared/objects/shares.ts'
+import { type Rank, rankAmong } from '../../shared/objects/shares.ts'
 import { hashText } from '../../shared/random.ts'
 import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -49,7 +49,7 @@ export class PutShare {
   /** The same for all members that put into these folders, and for the lost agents whose puts those delete. */
   readonly #tags: ReadonlySet<string>
   /** This agent's position among those that see the same puts. */
-  readonly #seat: Seat
+  readonly #rank: Rank
   /** The folders in which each agent lists its own tag. */
   readonly #dirs: ReadonlySet<string>
   readonly #hasManyShards: boolean
@@ -65,7 +65,7 @@ export class PutShare {
     const members = context.agents.filter((agent) => sharers.has(agent))
     const skipped = [...members, ...inheritedByOthers(work, context)]
     this.#tags = new Set([this.#ownTag, ...skipped.map((agent) => putNames(context, agent).agentTag)])
-    this.#seat = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : seatAmong(work.putSharers, context)
+    this.#rank = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : rankAmong(work.putSharers, context)
 
     this.#hasManyShards = (work.putShards ?? 1) > LISTED_SHARDS_MAX
     this.#dirs = new Set(['', ...(this.#hasManyShards ? [] : shardFolders(work.putShards))])
@@ -85,7 +85,7 @@ export class PutShare {
 
   /** Whether this agent does the task with this number, which one agent does for all. */
   isDealt(task: number): boolean {
-    return task % this.#seat.agents === this.#seat.agentIndex
+    return task % this.#rank.agents === this.#rank.agentIndex
   }
 
   #ofFiles(puts: OwnedPuts): PutRange {
@@ -112,7 +112,7 @@ export class PutShare {
       }
       const includes = (path: string): boolean => skips(path) === null && this.#taggedStart(puts, path) !== null
 
-      const digits = dir === '' && this.#seat.agents > 1 ? HEX_DIGITS : ['']
+      const digits = dir === '' && this.#rank.agents > 1 ? HEX_DIGITS : ['']
       return digits.map((digit) =>
         this.#range(puts, { kind: 'orphans', group, start: dir + puts.nameStart + digit, skips }, includes),
       )
@@ -187,7 +187,7 @@ export class PutShare {
 function inheritedByOthers(work: CleanupWork, context: StageContext): readonly string[] {
   if (work.sharing !== 'isolated' || !work.putUris.some(isRemote)) return []
 
-  const { agentIndex, agents } = seatAmong(work.putSharers, context)
+  const { agentIndex, agents } = rankAmong(work.putSharers, context)
   return (context.gone ?? []).filter((_, at) => at % agents !== agentIndex)
 }
 

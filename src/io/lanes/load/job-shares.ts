@@ -1,7 +1,7 @@
 /** Divides the files or blocks of an entry among the agents, and then among the jobs of this agent. Pure. */
 
 import { allBelow } from '../../shared/objects/selection.ts'
-import { type Seat, type Share, stretchOf } from '../../shared/objects/shares.ts'
+import { type Rank, type Share, stretchOf } from '../../shared/objects/shares.ts'
 import { total } from '../../shared/total.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import { type LoadPart, turnsOf } from './load.ts'
@@ -12,17 +12,17 @@ export type JobShares = (job: number, jobs: number) => Share
 type Jobs = Pick<ExecuteWork, 'jobs' | 'filesPerJob'>
 
 /** For timed random jobs, whose turns are files. With 2 files and 4 jobs, the first two jobs share the first file. */
-export function sharedFiles(parts: readonly LoadPart[], seat: Seat, work: Jobs): JobShares {
-  const own = filesOfAgent(parts, seat, work)
+export function sharedFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): JobShares {
+  const own = filesOfAgent(parts, rank, work)
   return (job, jobs) => atLeastOne(own, job, jobs)
 }
 
 /** For jobs that go through their blocks. Null if the agents have more jobs than files, so that they must divide the blocks. */
-export function wholeFiles(parts: readonly LoadPart[], seat: Seat, work: Jobs): JobShares | null {
+export function wholeFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): JobShares | null {
   // All agents must decide alike, so the number in the plan counts, even if this agent has fewer lanes.
-  if (filesIn(parts) < seat.agents * plannedJobs(work)) return null
+  if (filesIn(parts) < rank.agents * plannedJobs(work)) return null
 
-  const own = filesOfAgent(parts, seat, work)
+  const own = filesOfAgent(parts, rank, work)
   return (job, jobs) => {
     const files = stretchOf(own, job, jobs, false)
     const first = firstTurnOf(parts, files.first)
@@ -39,7 +39,7 @@ function filesIn(parts: readonly LoadPart[]): number {
   return total(parts, ({ count }) => count)
 }
 
-function filesOfAgent(parts: readonly LoadPart[], { agentIndex, agents }: Seat, work: Jobs): Share {
+function filesOfAgent(parts: readonly LoadPart[], { agentIndex, agents }: Rank, work: Jobs): Share {
   const own = atLeastOne(allBelow(filesIn(parts)), agentIndex, agents)
   if (work.filesPerJob === undefined) return own
 

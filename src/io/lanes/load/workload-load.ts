@@ -7,9 +7,9 @@ import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
 import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
 import {
   partitionOf,
-  type Seat,
+  type Rank,
+  rankAmong,
   type Share,
-  seatAmong,
   shareOf,
   stretchOf,
   weightedShare,
@@ -27,7 +27,7 @@ import { isOwnOp, laneGroups, needsRequests } from '../lane-plan.ts'
 import { sharedFiles, wholeFiles } from './job-shares.ts'
 import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf, turnsOf } from './load.ts'
 
-const ALONE: Seat = { agentIndex: 0, agents: 1 }
+const ALONE: Rank = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
 
 type Given = Pick<Job, 'context' | 'sources' | 'listings' | 'lanes'>
@@ -37,7 +37,7 @@ interface Group extends Expected {
   readonly naming: Naming
   readonly count: number
   /** This agent among those that perform the op on these objects. With a shift: the agent whose share it works on. */
-  readonly seat: Seat
+  readonly rank: Rank
   /** The first position in the share of the first agent. */
   readonly rotation: number
   readonly run: number
@@ -173,8 +173,8 @@ class Describer {
   }
 
   countOwnFiles(source: Objects): number {
-    const { parts, seat } = this.#toDivide(this.#groupsOf(source), (_, part) => [part])
-    return stretchOf(allBelow(total(parts, ({ count }) => count)), seat.agentIndex, seat.agents, false).count
+    const { parts, rank } = this.#toDivide(this.#groupsOf(source), (_, part) => [part])
+    return stretchOf(allBelow(total(parts, ({ count }) => count)), rank.agentIndex, rank.agents, false).count
   }
 
   /** The inventory counts on a delete taking its prepared objects first. */
@@ -200,7 +200,7 @@ class Describer {
   #preparedGroup({ set, index, isSized, ...part }: PreparedPart): Group {
     const collection = collectionOf(set, agentFolder(this.#work.sharing, this.#job.context.agent))
     const naming = { kind: 'numbered', collection, index, isSized } as const
-    return { ...part, naming, seat: this.#seatAmong(set.sharers), count: part.numbers.count }
+    return { ...part, naming, rank: this.#rankAmong(set.sharers), count: part.numbers.count }
   }
 
   #listedGroup({ listing: index, sharers, forms, variant, possibleSizes, written }: ListedPart): Group {
@@ -213,7 +213,7 @@ class Describer {
       variant: listing.mayBeForeign === true ? UNKNOWN_VARIANT : variant,
       possibleSizes,
       written,
-      seat: listing.isDealt === true ? ALONE : this.#seatAmong(sharers),
+      rank: listing.isDealt === true ? ALONE : this.#rankAmong(sharers),
       count: listing.count,
       rotation: 0,
       run: 1,
@@ -221,19 +221,19 @@ class Describer {
     }
   }
 
-  #seatAmong(sharers: readonly string[] | undefined): Seat {
+  #rankAmong(sharers: readonly string[] | undefined): Rank {
     const { sharing, shift = 0, pace } = this.#work
     if (sharing === 'isolated') return ALONE
     const { context } = this.#job
     const performers = (sharers ?? context.agents).filter((agent) => isOwnOp(this.#spec, { agent }))
-    const { agentIndex, agents } = seatAmong(performers, context)
-    const seat = { agentIndex: (agentIndex + shift) % agents, agents }
-    if (pace?.ofAgents === undefined) return seat
+    const { agentIndex, agents } = rankAmong(performers, context)
+    const rank = { agentIndex: (agentIndex + shift) % agents, agents }
+    if (pace?.ofAgents === undefined) return rank
 
     const { own, usual } = pace.ofAgents
     const accelerators = new Map(own)
     const present = context.agents.filter((agent) => agent === context.agent || performers.includes(agent))
-    return { ...seat, weights: present.map((agent) => accelerators.get(agent) ?? usual) }
+    return { ...rank, weights: present.map((agent) => accelerators.get(agent) ?? usual) }
   }
 
   #partOf(
@@ -244,9 +244,9 @@ class Describer {
     return newPart(naming, forms, share, { numbers, variant, possibleSizes, ...more })
   }
 
-  /** What the agent of the group's seat has created in the prepare. */
+  /** What the agent of the group's rank has created in the prepare. */
   #sharePart(group: Group): LoadPart {
-    return this.#partOf(group, shareOf(group.seat, group.rotation, 0, group.count))
+    return this.#partOf(group, shareOf(group.rank, group.rotation, 0, group.count))
   }
 
   #wholePart(group: Group): LoadPart {
@@ -263,7 +263,7 @@ class Describer {
     const shifted = shift === undefined ? null : this.#sharePart(group)
     if (shifted !== null && shifted.count > 0) return shifted
     const selection = regionOf(group.naming) === null ? pathSelection : 'random'
-    const rule = { selection, overlap: partitionOverlap, ...group.seat }
+    const rule = { selection, overlap: partitionOverlap, ...group.rank }
     return { ...this.#wholePart(group), ...partitionOf(group.run, { first: 0, end: group.count }, rule) }
   }
 
@@ -281,10 +281,10 @@ class Describer {
       if (isSpread(group)) return { ...this.#sharePart(group), hasPiles: true }
       if (this.#work.shift !== undefined) return this.#sharePart(group)
 
-      const { weights, agentIndex } = group.seat
+      const { weights, agentIndex } = group.rank
       const share =
         weights === undefined
-          ? shareOf(group.seat, -before, 0, group.count)
+          ? shareOf(group.rank, -before, 0, group.count)
           : weightedShare(weights, agentIndex, before, group.count)
       before += group.count
       return this.#partOf(group, share, { all: group.count, shuffle: hashNumbers(this.#seed, at) })
@@ -313,27 +313,27 @@ class Describer {
     })
   }
 
-  /** The parts, and this agent's seat among those that still have to divide them. `turnsIn` gets a part whose turns are files. */
+  /** The parts, and this agent's rank among those that still have to divide them. `turnsIn` gets a part whose turns are files. */
   #toDivide(
     groups: readonly Group[],
     turnsIn: (group: Group, files: LoadPart) => LoadPart[],
-  ): { parts: LoadPart[]; seat: Seat } {
+  ): { parts: LoadPart[]; rank: Rank } {
     const { order, blocks } = this.#spec
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
-    const isEven = order !== 'interleaved' && groups.every(({ count, seat }) => count % seat.agents === 0)
+    const isEven = order !== 'interleaved' && groups.every(({ count, rank }) => count % rank.agents === 0)
     // One stretch can't go through files that different agents share.
-    const isDealt = isEven || blocks === 'written' || groups.some(({ seat }) => seat.agents !== groups[0]?.seat.agents)
+    const isDealt = isEven || blocks === 'written' || groups.some(({ rank }) => rank.agents !== groups[0]?.rank.agents)
 
     return {
       parts: groups.flatMap((group) => turnsIn(group, isDealt ? this.#sharePart(group) : this.#wholePart(group))),
-      seat: isDealt ? ALONE : (groups[0]?.seat ?? ALONE),
+      rank: isDealt ? ALONE : (groups[0]?.rank ?? ALONE),
     }
   }
 
   /** A timed random job chooses one of its files, and then a block. So it needs no sizes ahead. */
   #drawn(groups: readonly Group[]): Choice {
-    const { parts, seat } = this.#toDivide(groups, (group, files) => [files.count > 0 ? files : this.#wholePart(group)])
-    return { order: 'drawn', parts, stretchOf: sharedFiles(parts, seat, this.#work) }
+    const { parts, rank } = this.#toDivide(groups, (group, files) => [files.count > 0 ? files : this.#wholePart(group)])
+    return { order: 'drawn', parts, stretchOf: sharedFiles(parts, rank, this.#work) }
   }
 
   /** Agents divide the turns first, then each divides its own among its jobs or lanes: so shares don't depend on the number of lanes. */
@@ -342,15 +342,15 @@ class Describer {
     const { isEpoch = false, sharesAsJobs = false } = this.#work
     const hasJobs = this.#work.jobs !== undefined
     const isInterleaved = order === 'interleaved'
-    const { parts, seat } = this.#toDivide(
+    const { parts, rank } = this.#toDivide(
       groups,
       (group, files) => this.#writtenParts(group) ?? [this.#inBlocks(files)],
     )
 
     const all = { first: 0, step: 1, count: turnsOf({ parts }) }
     const wantsWholeFiles = (hasJobs || sharesAsJobs) && !isInterleaved && blocks !== 'written'
-    const filesOfJob = wantsWholeFiles ? wholeFiles(parts, seat, this.#work) : null
-    const own = filesOfJob?.(0, 1) ?? stretchOf(all, seat.agentIndex, seat.agents, isInterleaved)
+    const filesOfJob = wantsWholeFiles ? wholeFiles(parts, rank, this.#work) : null
+    const own = filesOfJob?.(0, 1) ?? stretchOf(all, rank.agentIndex, rank.agents, isInterleaved)
 
     // At a fixed rate, the last blocks of a slow lane would wait for it while the others have ended. A sequential stretch stays with
     // its lane, whose open file reads ahead, and so do renames, which the lane takes back. If writes may end early, only the

@@ -12,7 +12,7 @@ export interface Share {
 }
 
 /** The position of an agent among those that share objects, and the number of these agents. */
-export interface Seat {
+export interface Rank {
   readonly agentIndex: number
   readonly agents: number
   /** How much of an epoch each of them reads. Default: the same. */
@@ -22,7 +22,7 @@ export interface Seat {
 type Shared = Pick<Collection, 'count' | 'sharers'>
 
 /** `sharers`: the agents that see the same objects; undefined means all. */
-export function seatAmong(sharers: readonly string[] | undefined, context: Members): Seat {
+export function rankAmong(sharers: readonly string[] | undefined, context: Members): Rank {
   const { agent, agentIndex, agents } = context
   if (sharers === undefined) return { agentIndex, agents: agents.length }
   const known = new Set(sharers)
@@ -38,7 +38,7 @@ export function deletionShares(sharing: SharingMode, collections: readonly Share
   return collections.map(({ count, sharers }) => {
     if (sharing === 'isolated') return { first: 0, step: 1, count }
     // Continues where the previous collection ended; otherwise the first agent would get all objects of many small ones.
-    const share = shareOf(seatAmong(sharers, context), -before, 0, count)
+    const share = shareOf(rankAmong(sharers, context), -before, 0, count)
     before += count
     return share
   })
@@ -47,7 +47,7 @@ export function deletionShares(sharing: SharingMode, collections: readonly Share
 export const modulo = (value: number, by: number): number => ((value % by) + by) % by
 
 /** An agent's share of the numbers from `low` to before `end`. The first agent has the number `rotation`, the next one the next. */
-export function shareOf({ agentIndex, agents }: Seat, rotation: number, low: number, end: number): Share {
+export function shareOf({ agentIndex, agents }: Rank, rotation: number, low: number, end: number): Share {
   const first = low + modulo(agentIndex + rotation - low, agents)
   return { first, step: agents, count: Math.max(0, Math.ceil((end - first) / agents)) }
 }
@@ -99,7 +99,7 @@ export interface NumberRange {
   readonly end: number
 }
 
-export interface SelectionRule extends Seat {
+export interface SelectionRule extends Rank {
   readonly selection: PathSelection
   /** Share of choices outside the agent's own partition. */
   readonly overlap: number

@@ -5,7 +5,7 @@
 
 import type { SharingMode, StageContext } from '../types.ts'
 import { type Collection, Tree } from './collections.ts'
-import { deletionShares, objectsIn, type Seat, type Share, seatAmong } from './shares.ts'
+import { deletionShares, objectsIn, type Rank, rankAmong, type Share } from './shares.ts'
 
 /** Enough for all lanes of an agent to finish at about the same time. */
 const SUBTREES_PER_AGENT = 64
@@ -80,10 +80,10 @@ export interface Deletion {
 type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
 
 export function deletionOf(sharing: SharingMode, collections: readonly Collection[], context: Members): Deletion {
-  const seatOf = ({ sharers }: Collection): Seat =>
-    sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : seatAmong(sharers, context)
+  const rankOf = ({ sharers }: Collection): Rank =>
+    sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : rankAmong(sharers, context)
   const trees = collections.flatMap((collection, at): TreeShare[] => {
-    const { agentIndex, agents } = seatOf(collection)
+    const { agentIndex, agents } = rankOf(collection)
     const subtrees = Subtrees.of(collection, agents)
     if (subtrees === null) return []
     const count = Math.max(0, Math.ceil((subtrees.count - agentIndex) / agents))

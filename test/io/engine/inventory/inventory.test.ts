@@ -258,5 +258,5 @@ it('knows the names that any two layouts in one folder share', () => {
 it.each([1, 3, 199])('counts the numbers of %i agents in a large set with holes', (agents) => {
   const numbers = filtered(allBelow(450_000), (number) => number % 10 !== 7 && number > 1234)
   const counts = Map.groupBy(numbersOf(numbers), (number) => number % agents)
-  expect(countsByRemainder(numbers, agents)).toEqual(range(0, agents).map((seat) => counts.get(seat)?.length))
+  expect(countsByRemainder(numbers, agents)).toEqual(range(0, agents).map((rank) => counts.get(rank)?.length))
 })

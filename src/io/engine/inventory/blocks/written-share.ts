@@ -88,7 +88,7 @@ interface ShareOfFiles {
 
 function shareOfFiles(files: ReadFiles, op: WorkloadOp, work: ExecuteWork, agent: string): ShareOfFiles {
   const { numbers, readers, trails } = files
-  const seat = (readers.indexOf(agent) + (work.shift ?? 0)) % readers.length
+  const rank = (readers.indexOf(agent) + (work.shift ?? 0)) % readers.length
   const hasOwners = readers.length > 1 && (work.shift !== undefined || mirrorsLastWrite(files, op))
   const walks = trails.flatMap((trail) => walksOf(trail, files, op, hasOwners ? readers.indexOf(trail.agent) : NOBODY))
 
@@ -103,7 +103,7 @@ function shareOfFiles(files: ReadFiles, op: WorkloadOp, work: ExecuteWork, agent
     const block = Math.min(size, blockOf(op))
     const { patches, bytes, isPartial } = coverOf(stripes, block, size)
     for (const patch of patches) {
-      if (patch.owner === seat) own.add(position, patch)
+      if (patch.owner === rank) own.add(position, patch)
       if (patch.owner === NOBODY) common.add(position, patch)
     }
 
@@ -115,8 +115,8 @@ function shareOfFiles(files: ReadFiles, op: WorkloadOp, work: ExecuteWork, agent
 
   const ofAll = common.finish()
   const blocks = [
-    { ...own.finish(), writer: readers[seat] },
-    { ...ofAll, share: stretchOf(ofAll.share, seat, readers.length, op.order === 'interleaved') },
+    { ...own.finish(), writer: readers[rank] },
+    { ...ofAll, share: stretchOf(ofAll.share, rank, readers.length, op.order === 'interleaved') },
   ]
   return { ...totals, blocks: blocks.filter(({ share }) => share.count > 0) }
 }
