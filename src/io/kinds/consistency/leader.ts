@@ -18,7 +18,7 @@ import { readAfterWrite } from './promises/read-after-write.ts'
 import { LATE_MS, NAME_REST_MS, Round, type Rule, type Table } from './round.ts'
 import { Score } from './score.ts'
 import { Sharing } from './sharing.ts'
-import { isDone, type Reply, type Seat } from './verdict.ts'
+import { isDone, type Participant, type Reply } from './verdict.ts'
 
 const RULES: Record<PromiseName, () => Rule> = {
   exclusive_create: () => exclusiveCreate,
@@ -37,7 +37,7 @@ const RULES: Record<PromiseName, () => Rule> = {
   delete_stays: deleteStays,
 }
 
-const SEATS_MAX = 4
+const PARTICIPANTS_MAX = 4
 /** A leader plays with the same few agents for this long, so that it needs few connections. */
 const PARTNERS_MS = 1000
 /** The pause after a round without a verdict doubles up to this, so that a dead storage isn't flooded. */
@@ -217,12 +217,12 @@ export class Leader {
         nextAt = began + PING_MS
         if (kind === undefined) continue
 
-        const round = new Round(newTable(kind), number++, this.#seats())
+        const round = new Round(newTable(kind), number++, this.#participants())
         open.set(round, began)
         await rule.play(round, kind)
         const { remover } = round
         if (remover !== null && !score.evidence.has(String(round.number)))
-          await round.call(round.seats[0], { op: remover })
+          await round.call(round.participants[0], { op: remover })
         lastCalls = round.calls
         if (!open.delete(round)) return
         nextAt = Math.max(began + round.calls * this.#callMs(lanes), restMs === 0 ? 0 : clock.now() + restMs)
@@ -252,9 +252,11 @@ export class Leader {
   }
 
   /** A round gives up its lane while it waits for its name, or for a way that hangs while this agent has another. */
-  #mayOvertake({ seats, isResting }: Round): boolean {
+  #mayOvertake({ participants, isResting }: Round): boolean {
     const { agent, peers } = this.#options
-    return isResting || (seats.some((seat) => peers.hangs(seat)) && peers.freeWay(agent) !== undefined)
+    return (
+      isResting || (participants.some((participant) => peers.hangs(participant)) && peers.freeWay(agent) !== undefined)
+    )
   }
 
   #table(folder: Table['folder'], scoring: Pick<Table, 'judge' | 'took'>): Table {
@@ -284,25 +286,27 @@ export class Leader {
     return !this.#isOver
   }
 
-  /** This agent and some of its present partners, in any order and through any of their ways that don't hang. Alone, it takes all seats. */
-  #seats(): Round['seats'] {
+  /** This agent and some of its present partners, in any order and through any of their ways that don't hang. Alone, it plays all participants. */
+  #participants(): Round['participants'] {
     const { agent, peers, clock } = this.#options
     const random = this.#random
     const others = peers.others().filter((name) => peers.freeWay(name) !== undefined)
-    const from = Math.floor((clock.now() - this.#startedAt) / PARTNERS_MS) * (SEATS_MAX - 1)
-    const partners = others.slice(0, SEATS_MAX - 1).map((_, index) => others[(from + index) % others.length] as string)
+    const from = Math.floor((clock.now() - this.#startedAt) / PARTNERS_MS) * (PARTICIPANTS_MAX - 1)
+    const partners = others
+      .slice(0, PARTICIPANTS_MAX - 1)
+      .map((_, index) => others[(from + index) % others.length] as string)
     const left = partners.length === 0 ? [agent, agent] : partners
     const agents = [agent]
     for (let more = 1 + random.below(left.length); more > 0; more--)
       agents.splice(random.below(agents.length + 1), 0, ...left.splice(random.below(left.length), 1))
 
-    // Only rounds between different mounts or endpoints count. So in the extra time, each seat takes the way after that of the one before.
+    // Only rounds between different mounts or endpoints count. So in the extra time, each participant takes the way after that of the one before.
     const firstWay = this.extendedMs > 0 ? random.next() : undefined
-    const seats = agents.map((name, index): Seat => {
+    const participants = agents.map((name, index): Participant => {
       const wanted = firstWay === undefined ? random.next() : firstWay + index
       return { agent: name, way: peers.freeWay(name, wanted) ?? 0 }
     })
-    return seats as [Seat, ...Seat[]]
+    return participants as [Participant, ...Participant[]]
   }
 
   /** At once if another promise is broken, and otherwise at most once a second. */

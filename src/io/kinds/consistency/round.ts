@@ -1,4 +1,4 @@
-/** One round of one promise, as its leader plays it: a fresh name, a few seats, and calls in the order that the promise needs. */
+/** One round of one promise, as its leader plays it: a fresh name, a few participants, and calls in the order that the promise needs. */
 
 import type { RoundKind } from '../../shared/kinds/consistency.ts'
 import type { Clock } from './caller.ts'
@@ -10,9 +10,9 @@ import {
   isAnswered,
   isDone,
   isLost,
+  type Participant,
   pairsOf,
   type Reply,
-  type Seat,
   undecided,
   type Verdict,
 } from './verdict.ts'
@@ -43,7 +43,7 @@ export interface Rule {
   /** Gives the round one verdict. The round's name is deleted afterwards, unless `round.remover` is changed. */
   play(round: Round, kind: RoundKind): Promise<void>
   /**
-   * The last look, which held rounds need in order to count. It has one seat for each way of this agent, and may add broken verdicts.
+   * The last look, which held rounds need in order to count. It has one participant for each way of this agent, and may add broken verdicts.
    * Gives the call that left it incomplete, or null.
    */
   finish?(round: Round): Promise<Reply | null>
@@ -71,7 +71,7 @@ export class Round {
   readonly table: Table
   readonly number: number
   /** At least two. */
-  readonly seats: readonly [Seat, ...Seat[]]
+  readonly participants: readonly [Participant, ...Participant[]]
   calls = 0
   /** Null if nothing is left to remove. */
   remover: 'delete' | 'rmdir' | null = 'delete'
@@ -82,10 +82,10 @@ export class Round {
   /** What the name had before the round deleted it. Reads that still find this are marked. */
   deletedContents: string | null = null
 
-  constructor(table: Table, number: number, seats: Round['seats']) {
+  constructor(table: Table, number: number, participants: Round['participants']) {
     this.table = table
     this.number = number
-    this.seats = seats
+    this.participants = participants
   }
 
   /** Lines that no other round, and no other label, has. Labels of one length give contents of one length. */
@@ -93,18 +93,18 @@ export class Round {
     return `${this.table.folder} round ${this.number} ${label}\n`.repeat(lines)
   }
 
-  async call(seat: Seat, request: Request): Promise<Reply> {
-    if (!WRITES.includes(request.op)) return await this.#ask(seat, request)
+  async call(participant: Participant, request: Request): Promise<Reply> {
+    if (!WRITES.includes(request.op)) return await this.#ask(participant, request)
     await this.#rest()
     const isCrowded = this.table.clock.now() < this.#wroteAt + NAME_REST_MS
-    return await this.#settle(await this.#ask(seat, { ...request, isCrowded }), request)
+    return await this.#settle(await this.#ask(participant, { ...request, isCrowded }), request)
   }
 
   /** Repeats a call that has met another write, once, as the services advise. A call that then loses has lost at its first try. */
   async #settle(first: Reply, request: Request): Promise<Reply> {
     if (!first.isConflict) return first
     await this.#rest()
-    const second = await this.#ask(first.seat, request)
+    const second = await this.#ask(first.participant, request)
     return isLost(second) ? { ...second, began: first.began, ended: first.ended } : second
   }
 
@@ -117,19 +117,19 @@ export class Round {
     this.isResting = false
   }
 
-  async #ask(seat: Seat, request: Request & Pick<Ask, 'isCrowded'>): Promise<Reply> {
+  async #ask(participant: Participant, request: Request & Pick<Ask, 'isCrowded'>): Promise<Reply> {
     const { peers, folder, deadline, clock, names } = this.table
-    const ask = { name: String(this.number), ...request, way: seat.way, folder }
+    const ask = { name: String(this.number), ...request, way: participant.way, folder }
     this.calls++
-    const answer = await peers.ask(seat.agent, ask, deadline)
+    const answer = await peers.ask(participant.agent, ask, deadline)
     if (WRITES.includes(ask.op) && answer.is === 'done') this.#wroteAt = clock.now()
     names.areLimited ||= answer.isThrottled === true && answer.isConflict === true
-    const reply = { ...answer, seat, op: ask.op, name: ask.name, sent: ask.contents ?? '' }
+    const reply = { ...answer, participant, op: ask.op, name: ask.name, sent: ask.contents ?? '' }
     return answer.contents === this.deletedContents ? { ...reply, isOfDeleted: true } : reply
   }
 
   /** Repeats a read or a listing until one is answered, also while earlier ones hang. At the deadline, gives the first failure. */
-  insist(seat: Seat, request: Request): Promise<Reply> {
+  insist(participant: Participant, request: Request): Promise<Reply> {
     const { clock, peers, deadline } = this.table
     const { promise, resolve } = Promise.withResolvers<Reply>()
     let failure: Reply | undefined
@@ -140,27 +140,28 @@ export class Round {
       if (isSettled) resolve(hasSeen(look) ? look : (failure ?? look))
     }
     const repeat = async (): Promise<void> => {
-      for (; !isSettled; await clock.sleep(AGAIN_MS)) void this.call(seat, request).then(take)
+      for (; !isSettled; await clock.sleep(AGAIN_MS)) void this.call(participant, request).then(take)
     }
     void repeat()
     return promise
   }
 
-  /** A moment at which all seats can begin a call, also a write. */
+  /** A moment at which all participants can begin a call, also a write. */
   async moment(): Promise<number> {
     await this.#rest()
-    return this.table.peers.momentFor(this.seats.map(({ agent }) => agent))
+    return this.table.peers.momentFor(this.participants.map(({ agent }) => agent))
   }
 
-  /** All seats try at the same moment. In some rounds they take turns, which finds a storage that ignores the condition for sure. */
+  /** All participants try at the same moment. In some rounds they take turns, which finds a storage that ignores the condition for sure. */
   async race(requestOf: (index: number) => Request): Promise<Reply[]> {
     const at = await this.moment()
-    const attempt = (seat: Seat, index: number) => this.#ask(seat, { ...requestOf(index), at, isCrowded: true })
-    const firsts = this.number % 7 === 0 ? [] : await Promise.all(this.seats.map(attempt))
+    const attempt = (participant: Participant, index: number) =>
+      this.#ask(participant, { ...requestOf(index), at, isCrowded: true })
+    const firsts = this.number % 7 === 0 ? [] : await Promise.all(this.participants.map(attempt))
     const replies: Reply[] = []
-    for (const [index, seat] of this.seats.entries()) {
+    for (const [index, participant] of this.participants.entries()) {
       const [first, request] = [firsts[index], requestOf(index)]
-      replies.push(await (first === undefined ? this.call(seat, request) : this.#settle(first, request)))
+      replies.push(await (first === undefined ? this.call(participant, request) : this.#settle(first, request)))
     }
     return replies
   }
@@ -177,16 +178,16 @@ export class Round {
   }
 
   /**
-   * Writes the round's name, and waits until all seats have read it, so that a late name breaks no other promise. Gives their reads,
+   * Writes the round's name, and waits until all participants have read it, so that a late name breaks no other promise. Gives their reads,
    * or null after it has given the round its verdict.
    */
   async setUp(contents: string): Promise<Reply[] | null> {
-    const write = await this.call(this.seats[0], { op: 'write', contents })
+    const write = await this.call(this.participants[0], { op: 'write', contents })
     // A file may get its size before its data, and read as zeros until then.
     const isCorrupt = (read: Reply): boolean =>
       isDone(read) && [...(read.contents ?? '')].some((letter, at) => letter !== contents[at] && letter !== '\0')
-    const see = async (seat: Seat): Promise<Reply> => {
-      const look = () => this.call(seat, { op: 'read' })
+    const see = async (participant: Participant): Promise<Reply> => {
+      const look = () => this.call(participant, { op: 'read' })
       const [read, ms] = await this.until(
         look,
         (one) => one.contents === contents || !isAnswered(one) || isCorrupt(one),
@@ -194,34 +195,34 @@ export class Round {
       this.table.saw(write, read, ms)
       return read
     }
-    const reads = isDone(write) ? await Promise.all(this.seats.map(see)) : []
+    const reads = isDone(write) ? await Promise.all(this.participants.map(see)) : []
     if (isDone(write) && reads.every((read) => read.contents === contents)) return reads
     const wrong = reads.find(isCorrupt)
-    const what = `${wrong?.seat.agent} read data that nobody had written`
+    const what = `${wrong?.participant.agent} read data that nobody had written`
     this.table.judge(wrong === undefined ? undecided([write, ...reads]) : broken(what, [write, wrong]))
     return null
   }
 
-  /** Reads the name through the seat of an attempt. It waits while the read may be stale: it finds nothing, or the `old` contents. */
+  /** Reads the name through the participant of an attempt. It waits while the read may be stale: it finds nothing, or the `old` contents. */
   async readBack(attempt: Reply, old?: string): Promise<Reply> {
-    const { seat } = attempt
+    const { participant } = attempt
     const isStale = (read: Reply): boolean => read.is === 'missing' || (isDone(read) && read.contents === old)
-    const look = () => this.call(seat, { op: 'read' })
+    const look = () => this.call(participant, { op: 'read' })
     const [read] = await this.until(look, (one) => !isStale(one), isDone(attempt) ? SETTLE_MS : LATE_MS)
     return read
   }
 
-  /** Fills the other seats' caches. An NFS client only trusts what it knows of a folder once it has found it unchanged, so they look twice. */
+  /** Fills the other participants' caches. An NFS client only trusts what it knows of a folder once it has found it unchanged, so they look twice. */
   async lookEarly(op: 'read' | 'list'): Promise<void> {
     await this.#look(op)
     await this.#look(op)
   }
 
   #look(op: 'read' | 'list'): Promise<Reply[]> {
-    return Promise.all(this.seats.slice(1).map((seat) => this.call(seat, { op })))
+    return Promise.all(this.participants.slice(1).map((participant) => this.call(participant, { op })))
   }
 
-  /** Judges whether the other seats see the first one's change at once, and measures how long that takes. Gives the verdict. */
+  /** Judges whether the other participants see the first one's change at once, and measures how long that takes. Gives the verdict. */
   async watch(change: Reply, op: 'read' | 'list', faultOf: (look: Reply) => string | null): Promise<Verdict> {
     const { clock, judge, took } = this.table
     const since = clock.now()
@@ -230,12 +231,12 @@ export class Round {
     judge(verdict)
     if (verdict.is === 'held') took(0, true)
     if (verdict.is !== 'broken') return verdict
-    const { seat } = verdict.calls[1] as Reply
+    const { participant } = verdict.calls[1] as Reply
     // An error ends the wait, or an outage would count as lateness.
     const isWrong = (look: Reply): boolean => hasSeen(look) && faultOf(look) !== null
     const firstMs = clock.now() - since
     const [last, ms] = await this.until(
-      () => this.call(seat, { op }),
+      () => this.call(participant, { op }),
       (look) => !isWrong(look),
       VISIBLE_MS_MAX,
     )
@@ -254,10 +255,10 @@ function judgeLooks(change: Reply, looks: readonly Reply[], faultOf: (look: Repl
   for (const look of seen) {
     const fault = faultOf(look)
     if (fault === null) continue
-    return broken(`${look.seat.agent} ${fault} after it had heard of the ${change.op} by ${change.seat.agent}`, [
-      change,
-      look,
-    ])
+    return broken(
+      `${look.participant.agent} ${fault} after it had heard of the ${change.op} by ${change.participant.agent}`,
+      [change, look],
+    )
   }
   return seen.length === 0 ? undecided([change, ...looks]) : held(pairsOf([change], seen))
 }

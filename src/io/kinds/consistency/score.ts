@@ -141,9 +141,15 @@ export class Score {
     return { ...tally, visible: { typicalMs, longestMs, never } }
   }
 
-  #callOf({ seat, way, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
+  #callOf({ participant, way, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
     const uri = way.base + this.#prefix + name
-    const call = { agent: seat.agent, uri, what: `${op}: ${ANSWERS[is]}`, at, ...(requestId ? { requestId } : {}) }
+    const call = {
+      agent: participant.agent,
+      uri,
+      what: `${op}: ${ANSWERS[is]}`,
+      at,
+      ...(requestId ? { requestId } : {}),
+    }
     if (isOfDeleted) return { ...call, isOfDeleted }
     return is === 'missing' ? { ...call, isMiss: true } : call
   }
@@ -151,7 +157,7 @@ export class Score {
 
 function whyUndecided(calls: readonly Reply[]): string {
   const failed = calls.find(({ reason }) => reason !== undefined)
-  if (failed !== undefined) return `${failed.op} by ${failed.seat.agent}: ${failed.reason}`
+  if (failed !== undefined) return `${failed.op} by ${failed.participant.agent}: ${failed.reason}`
   if (calls.some(({ op }) => op === 'read')) return 'a reader did not see in time what the round had written'
   return `the answers decide nothing: ${calls.map(({ op, is }) => `${op} ${ANSWERS[is]}`).join(', ')}`
 }

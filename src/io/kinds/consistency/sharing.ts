@@ -2,7 +2,7 @@
 
 import { keyOfWay, type Report, type Way } from '../../shared/kinds/consistency.ts'
 import { LATE_MS, Round, type Table } from './round.ts'
-import { isDone, type Reply, type Seat } from './verdict.ts'
+import { isDone, type Participant, type Reply } from './verdict.ts'
 
 /** Of each sort, in one report. */
 const PAIRS_MAX = 16
@@ -36,12 +36,12 @@ export class Sharing {
     const { clock, peers } = table
     const endsAt = Math.max(table.endsAt, clock.now() + LATE_MS)
     const writer = { agent, way: 0 }
-    const keyOf = (seat: Seat): string => `${seat.way} ${seat.agent}`
+    const keyOf = (participant: Participant): string => `${participant.way} ${participant.agent}`
     const linked = new Set([keyOf(writer)])
-    const unlinked = (): Seat[] => {
+    const unlinked = (): Participant[] => {
       const own = Array.from({ length: ways }, (_, way) => ({ agent, way }))
       const next = peers.others().map((name) => ({ agent: name, way: 0 }))
-      return [...own, ...next.slice(0, 1)].filter((seat) => !linked.has(keyOf(seat)))
+      return [...own, ...next.slice(0, 1)].filter((participant) => !linked.has(keyOf(participant)))
     }
     for (let [number, delayMs] = [0, 0]; clock.now() < endsAt; delayMs = Math.max(DELAY_MS_MIN, 2 * delayMs)) {
       const readers = unlinked()
@@ -49,9 +49,9 @@ export class Sharing {
       const round = new Round(table, number++, [writer, ...readers])
       const write = await round.call(writer, { op: 'write', contents: round.contents('shared') })
       if (!(await sleepUntil(Math.min(endsAt, clock.now() + delayMs)))) return
-      const look = async (seat: Seat): Promise<void> => {
-        const read = await round.call(seat, { op: 'read' })
-        if (isDone(read)) linked.add(keyOf(seat))
+      const look = async (participant: Participant): Promise<void> => {
+        const read = await round.call(participant, { op: 'read' })
+        if (isDone(read)) linked.add(keyOf(participant))
         if (isDone(read) || read.is === 'missing') this.note(write, read, isDone(read))
       }
       if (isDone(write)) await Promise.all(readers.map(look))

@@ -6,15 +6,15 @@ import type { Ask } from './topic.ts'
 /** Calls that begin within this time count as simultaneous: the clocks of two agents can't be compared more precisely. */
 const PRECISION_MS = 1
 
-/** An agent and one of its ways. One agent may have several seats in a round. */
-export interface Seat {
+/** An agent and one of its ways. One agent may be several participants of a round. */
+export interface Participant {
   readonly agent: string
   readonly way: number
 }
 
 /** A call and its answer. */
 export interface Reply extends Timed {
-  readonly seat: Seat
+  readonly participant: Participant
   readonly op: Ask['op']
   readonly name: string
   /** The contents that the call was to write. */
@@ -50,9 +50,9 @@ export function overlap([one, other]: Pair): boolean {
 
 /** `a and b`, or `two calls of a`. */
 export function both(one: Reply, other: Reply): string {
-  return one.seat.agent === other.seat.agent
-    ? `two calls of ${one.seat.agent}`
-    : `${one.seat.agent} and ${other.seat.agent}`
+  return one.participant.agent === other.participant.agent
+    ? `two calls of ${one.participant.agent}`
+    : `${one.participant.agent} and ${other.participant.agent}`
 }
 
 /** For attempts of which at most one may win. No winner is no fault: a gateway's retry may have met its own first attempt. */

@@ -10,21 +10,21 @@ export const append: Rule = {
   async play(round) {
     const first = round.contents('first')
     if ((await round.setUp(first)) === null) return
-    const recordsOf = (seat: number) =>
-      Array.from({ length: RECORDS }, (_, n) => round.contents(`seat ${seat} record ${n}`))
+    const recordsOf = (participant: number) =>
+      Array.from({ length: RECORDS }, (_, n) => round.contents(`seat ${participant} record ${n}`))
     const appends = await round.race((index) => ({ op: 'append', contents: recordsOf(index).join('') }))
     if (!appends.every(isDone)) return round.table.judge(undecided(appends))
-    const last = await round.call(round.seats[0], { op: 'append', contents: round.contents('last') })
+    const last = await round.call(round.participants[0], { op: 'append', contents: round.contents('last') })
     if (!isDone(last)) return round.table.judge(undecided([last]))
     const [reads] = await round.until(
-      () => Promise.all(round.seats.map((seat) => round.call(seat, { op: 'read' }))),
+      () => Promise.all(round.participants.map((participant) => round.call(participant, { op: 'read' }))),
       (seen) => !seen.every(isDone) || judge(first, appends, last, seen).is !== 'undecided',
     )
     round.table.judge(judge(first, appends, last, reads))
   },
 }
 
-/** A wrong read may come from a cache. It only counts if all seats read the same, and it has the record that was appended last. */
+/** A wrong read may come from a cache. It only counts if all participants read the same, and it has the record that was appended last. */
 function judge(first: string, appends: readonly Reply[], last: Reply, reads: readonly Reply[]): Verdict {
   const records = linesOf([first, ...appends.map(({ sent }) => sent), last.sent].join(''))
   const faults = reads.filter(isDone).map(({ contents = '' }) => faultOf(records, linesOf(contents)))

@@ -7,9 +7,9 @@ import {
   isAnswered,
   isDone,
   overlap,
+  type Participant,
   pairsOf,
   type Reply,
-  type Seat,
   undecided,
   type Verdict,
 } from '../verdict.ts'
@@ -25,12 +25,12 @@ export const atomicReplace: Rule = {
     const lines = Math.ceil(BYTES / round.contents('old').length)
     const old = round.contents('old', lines)
     if ((await round.setUp(old)) === null) return
-    const [writer, ...readers] = round.seats
+    const [writer, ...readers] = round.participants
     const at = await round.moment()
     let isOver = false
     const reads: Reply[] = []
-    const keepReading = async (seat: Seat): Promise<void> => {
-      for (let n = 0; n < READS_MAX && !isOver; n++) reads.push(await round.call(seat, { op: 'read', at }))
+    const keepReading = async (participant: Participant): Promise<void> => {
+      for (let n = 0; n < READS_MAX && !isOver; n++) reads.push(await round.call(participant, { op: 'read', at }))
     }
     const replacing = round.call(writer, { op: 'replace', contents: round.contents('new', lines), at })
     const reading = Promise.all(readers.map(keepReading))
@@ -50,5 +50,5 @@ function judge(old: string, replace: Reply, reads: readonly Reply[]): Verdict {
   const found = isDone(wrong)
     ? `read ${wrong.contents?.length} bytes that were neither the old nor the new contents`
     : 'found nothing'
-  return broken(`${wrong.seat.agent} ${found} while ${replace.seat.agent} replaced it`, [replace, wrong])
+  return broken(`${wrong.participant.agent} ${found} while ${replace.participant.agent} replaced it`, [replace, wrong])
 }

@@ -24,16 +24,16 @@ export const compareAndSwap: Rule = {
   },
 }
 
-/** `before`: the first seat's read of the version. If that has changed, a gateway may have repeated a request whose first attempt had won. */
+/** `before`: the first participant's read of the version. If that has changed, a gateway may have repeated a request whose first attempt had won. */
 async function judgeRefusal(round: Round, attempts: readonly Reply[], before: Reply): Promise<Verdict> {
   const read = await round.readBack(attempts[0] as Reply, before.contents)
   if (read.contents !== before.contents) return undecided(isDone(read) ? attempts : [read])
-  const { seat, version = '' } = before
+  const { participant, version = '' } = before
   const what = `every swap of the current version ${version} was refused, and the contents stayed the same`
   const calls = [...attempts, read]
   if (read.version !== version) return broken(`${what}: the version became ${read.version} without a write`, calls)
   if (!version.includes('"')) return broken(what, calls)
-  const bare = await round.call(seat, {
+  const bare = await round.call(participant, {
     op: 'swap',
     version: version.replaceAll('"', ''),
     contents: round.contents('second'),
@@ -48,6 +48,10 @@ function judge(attempts: readonly Reply[], read: Reply | undefined): Verdict {
   if (!winner || !read || read.contents === winner.sent) return judgeRace(attempts, 'replaced the same version')
   const loser = attempts.find((one) => isLost(one) && one.sent === read.contents)
   if (loser === undefined) return undecided([read, ...attempts])
-  const whose = `those of ${loser.seat.agent}, which was told that the version had changed`
-  return broken(`${winner.seat.agent} replaced the version, but the contents are ${whose}`, [winner, loser, read])
+  const whose = `those of ${loser.participant.agent}, which was told that the version had changed`
+  return broken(`${winner.participant.agent} replaced the version, but the contents are ${whose}`, [
+    winner,
+    loser,
+    read,
+  ])
 }

@@ -1,7 +1,7 @@
 /** A deleted name is gone for whoever has heard of that, and it is still gone at the end of the stage. */
 
 import { AGAIN_MS, type Round, type Rule } from '../round.ts'
-import { broken, isAnswered, isDone, type Reply, type Seat } from '../verdict.ts'
+import { broken, isAnswered, isDone, type Participant, type Reply } from '../verdict.ts'
 
 /** At the end, a listing finds the names that have returned. Up to this many are also read, in case the listing is wrong. */
 const SAMPLES_MAX = 32
@@ -25,17 +25,17 @@ export function deleteStays(): Rule {
     if (excused.has(look.name)) return
     excused.add(look.name)
     const remove = samples.get(look.name)
-    round.table.judge(broken(`${look.seat.agent} ${what}`, remove ? [remove, look] : [look]))
+    round.table.judge(broken(`${look.participant.agent} ${what}`, remove ? [remove, look] : [look]))
   }
   /** Gives a call that got no answer, or null. */
-  const lookAgain = async (round: Round, seat: Seat): Promise<Reply | null> => {
+  const lookAgain = async (round: Round, participant: Participant): Promise<Reply | null> => {
     const { clock } = round.table
-    const list = () => round.insist(seat, { op: 'list', name: '' })
+    const list = () => round.insist(participant, { op: 'list', name: '' })
     let listing = await list()
     if (!isDone(listing)) return listing
     const lateUntil = clock.now() + LISTED_MS
     const names = [...new Set([...samples.keys(), ...(listing.names ?? [])])].filter((name) => !excused.has(name))
-    const reads = await Promise.all(names.map((name) => round.insist(seat, { op: 'read', name })))
+    const reads = await Promise.all(names.map((name) => round.insist(participant, { op: 'read', name })))
     for (const read of reads.filter(isDone))
       blame(round, read, 'read the name at the end of the stage, although it had been deleted and gone')
     const listed = () => names.filter((name) => !excused.has(name) && listing.names?.includes(name))
@@ -53,7 +53,7 @@ export function deleteStays(): Rule {
     async play(round) {
       excused.add(String(round.number))
       if ((await round.setUp(round.contents('deleted'))) === null) return
-      const remove = await round.call(round.seats[0], { op: 'delete' })
+      const remove = await round.call(round.participants[0], { op: 'delete' })
       const verdict = await round.watch(remove, 'read', (read) => (isDone(read) ? 'still read the name' : null))
       if (verdict.is !== 'held') return
       // A second delete would hide a name that returns.
@@ -62,7 +62,7 @@ export function deleteStays(): Rule {
       remember(remove)
     },
     async finish(round) {
-      const failures = await Promise.all(round.seats.map((seat) => lookAgain(round, seat)))
+      const failures = await Promise.all(round.participants.map((participant) => lookAgain(round, participant)))
       // One way is enough: a test may have killed a gateway for good.
       return failures.includes(null) ? null : (failures[0] ?? null)
     },

@@ -13,7 +13,7 @@ export const exclusiveCreate: Rule = {
     const old = kind === 'deleted_name' ? round.contents('former') : undefined
     if (old !== undefined) {
       if ((await round.setUp(old)) === null) return
-      const remove = await round.call(round.seats[0], { op: 'delete' })
+      const remove = await round.call(round.participants[0], { op: 'delete' })
       if (!isDone(remove)) return round.table.judge(undecided([remove]))
     }
     const attempts = await round.race((index) =>
@@ -43,8 +43,8 @@ function judge(attempts: readonly Reply[], read: Reply | undefined): Verdict {
   if (!winner || !read || attempts.some((one) => !isLost(one) && one.sent.startsWith(found)))
     return judgeRace(attempts, 'created the same name')
   const loser = attempts.find(({ sent }) => sent === found)
-  const whose = loser ? `those of ${loser.seat.agent}, which was told that the name exists` : 'not what it wrote'
-  return broken(`${winner.seat.agent} created the name, but the contents are ${whose}`, [
+  const whose = loser ? `those of ${loser.participant.agent}, which was told that the name exists` : 'not what it wrote'
+  return broken(`${winner.participant.agent} created the name, but the contents are ${whose}`, [
     winner,
     ...(loser ? [loser] : []),
     read,

@@ -12,24 +12,24 @@ export function lockRule(op: LockKind): Rule {
       const attempts = await round.race(() => ({ op }))
       if (attempts.every(isLost)) return round.table.judge(await judgeRefusal(round, op, attempts))
       const withEachLock = (op: 'write under lock' | 'unlock') =>
-        Promise.all(attempts.filter(isDone).map(({ seat, id }) => round.call(seat, { op, lock: id })))
+        Promise.all(attempts.filter(isDone).map(({ participant, id }) => round.call(participant, { op, lock: id })))
       round.table.judge(judge(attempts, await withEachLock('write under lock')))
       await withEachLock('unlock')
     },
   }
 }
 
-/** Attempts that meet may all lose. So one seat tries alone for a while. */
+/** Attempts that meet may all lose. So one participant tries alone for a while. */
 async function judgeRefusal(round: Round, op: LockKind, attempts: readonly Reply[]): Promise<Verdict> {
-  const [seat] = round.seats
+  const [participant] = round.participants
   const [alone] = await round.until(
-    () => round.call(seat, { op }),
+    () => round.call(participant, { op }),
     (one) => !isLost(one),
     LATE_MS,
   )
-  if (isDone(alone)) await round.call(seat, { op: 'unlock', lock: alone.id })
+  if (isDone(alone)) await round.call(participant, { op: 'unlock', lock: alone.id })
   if (!isLost(alone)) return undecided([...attempts, alone])
-  return broken(`${seat.agent} was refused the lock for ${LATE_MS / 1000} s, although nobody held it`, [
+  return broken(`${participant.agent} was refused the lock for ${LATE_MS / 1000} s, although nobody held it`, [
     ...attempts,
     alone,
   ])
@@ -38,7 +38,7 @@ async function judgeRefusal(round: Round, op: LockKind, attempts: readonly Reply
 /** The writes began after all attempts had ended. A winner whose write fails may have lost its lease, and left the lock to another. */
 function judge(attempts: readonly Reply[], writes: readonly Reply[]): Verdict {
   const proofs = writes.filter(isDone)
-  const holders = attempts.filter(({ seat }) => proofs.some((write) => write.seat === seat))
+  const holders = attempts.filter(({ participant }) => proofs.some((write) => write.participant === participant))
   const [first, second] = holders
   if (first !== undefined && second !== undefined)
     return broken(`${both(first, second)} held the same lock, and both could write through it`, [...holders, ...proofs])

@@ -14,14 +14,14 @@ export const readAfterWrite: Rule = {
 
     // The record of a deletion may hide the name when it returns.
     if (kind === 'deleted_name') {
-      const remove = await round.call(round.seats[0], { op: 'delete' })
+      const remove = await round.call(round.participants[0], { op: 'delete' })
       if (!isDone(remove)) return round.table.judge(undecided([remove]))
       round.deletedContents = old
     }
 
     // A cache that only compares sizes misses a version of equal size, and one that keeps sizes cuts a longer version short.
     const contents = round.contents(kind === 'longer' ? 'newer' : 'new')
-    const write = await round.call(round.seats[0], { op: 'write', contents })
+    const write = await round.call(round.participants[0], { op: 'write', contents })
     await round.watch(write, 'read', ({ contents }) => faultOf(contents, write.sent, old))
   },
 }
