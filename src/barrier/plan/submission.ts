@@ -244,7 +244,7 @@ export function wantedPeers(
   const unheard =
     state.crowd.connectMs === 0 ? [] : (members ?? []).filter(({ peer }) => state.peers.get(peer)?.hasSpoken === false)
   if (unheard.length > 0) return { kind: 'missing', detail: () => unheardText(unheard) }
-  if (members !== undefined) return { kind: 'roster', members: seated(uniquelyNamed(members), seats) }
+  if (members !== undefined) return { kind: 'roster', members: withFormerNames(uniquelyNamed(members), seats) }
   const busy = () => here.flatMap(({ member, plan }) => (plan === null ? [] : [member.name]))
   return { kind: 'missing', detail: () => missingText(wanted, present, busy()) }
 }
@@ -285,7 +285,7 @@ function uniquelyNamed(members: readonly Member[]): Member[] {
   })
 }
 
-function seated(members: Member[], seats: PlanSpec['seats']): Member[] {
+function withFormerNames(members: Member[], seats: PlanSpec['seats']): Member[] {
   const names = new Set(seats)
   if (names.size !== members.length) return members
 

@@ -11,7 +11,7 @@ import type { Evidence, Iteration } from '../oracle/evidence.ts'
 import { MemoryStorage, objectsBefore } from '../storage.ts'
 import { iterationsOf, validate } from '../validate.ts'
 import { Client } from './client.ts'
-import { type Armed, armCleanup, armLoad, armPrepare, NOTHING_DONE, type Seat } from './stages.ts'
+import { type Armed, armCleanup, armLoad, armPrepare, NOTHING_DONE, type PureAgent } from './stages.ts'
 import { checkFolders } from './validation.ts'
 
 const REQUESTS_BEFORE_LOSS = { 'before its work': 0, 'during its work': 3, 'after its work': Number.POSITIVE_INFINITY }
@@ -48,7 +48,7 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
     storage.iteration = iteration.sequence
     checkFolders(given, planned, members, before)
 
-    const seats = members.map((agent) => {
+    const players = members.map((agent) => {
       const requests = agent === lost?.agent ? REQUESTS_BEFORE_LOSS[lost.moment] : Number.POSITIVE_INFINITY
       return {
         client: new Client(agent, given, storage, requests),
@@ -58,30 +58,30 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
       }
     })
     const armed = await Promise.all(
-      seats.map((seat) =>
-        arm(effectsOf(withCommonFolders(planned.workFor(seat.context.agent, members), seat.inventory)), seat),
+      players.map((player) =>
+        arm(effectsOf(withCommonFolders(planned.workFor(player.context.agent, members), player.inventory)), player),
       ),
     )
 
     const isOneStorage = !hasStorageOnEachHost(given.site)
     const receipts = new Map<string, Receipt>(
-      seats.map((seat, at) => {
-        const { context, effects } = seat
+      players.map((player, at) => {
+        const { context, effects } = player
         const receipt = receiptOf((armed[at] as Armed)())
         // An agent only finds the markers of those that were quicker.
         const sees = members.slice(0, at).filter((agent) => agent !== lost?.agent)
         const proof = isOneStorage && { seesLocks: planned.validates === true, sees }
-        const sameFolders = effects.prepares === undefined ? [] : sameFoldersOf(effects, seat)
+        const sameFolders = effects.prepares === undefined ? [] : sameFoldersOf(effects, player)
         return [context.agent, { ...receipt, forInventory: { ...receipt.forInventory, ...proof, sameFolders } }]
       }),
     )
     receipts.delete(lost?.agent ?? '')
-    if (lost !== undefined && planned.spec.isMadeUp) await makeUpFor(lost, planned, seats, receipts)
-    for (const { context, effects, inventory } of seats) {
+    if (lost !== undefined && planned.spec.isMadeUp) await makeUpFor(lost, planned, players, receipts)
+    for (const { context, effects, inventory } of players) {
       inventories.set(context.agent, fold(inventory, effects, { crew: context, receipts, late: [], variant: 1 }))
     }
 
-    yield { ...iteration, members, before, reported: seats.map(({ client }) => client.report) }
+    yield { ...iteration, members, before, reported: players.map(({ client }) => client.report) }
     if (loss !== undefined && !loss.comesBack) members = members.filter((agent) => agent !== loss.agent)
   }
 }
@@ -90,24 +90,24 @@ async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeo
 async function makeUpFor(
   loss: Loss,
   planned: PlanStage,
-  seats: readonly Seat[],
+  players: readonly PureAgent[],
   receipts: Map<string, Receipt>,
 ): Promise<void> {
-  const began = seats.map(({ context }) => context.agent)
+  const began = players.map(({ context }) => context.agent)
   const helpers = began.filter((agent) => agent !== loss.agent)
   const makeUp = { began, helpers, lost: [loss.agent], hadFinished: loss.moment === 'after its work' }
 
   const armed = new Map<string, Armed>()
-  for (const seat of seats.filter(({ context }) => context.agent !== loss.agent)) {
-    const { agent } = seat.context
+  for (const player of players.filter(({ context }) => context.agent !== loss.agent)) {
+    const { agent } = player.context
     const context = crewOf({
-      ...seat.context,
+      ...player.context,
       makeUp,
       gone: makeUp.lost,
       heirOf: planned.cleans && agent === helpers[0] ? makeUp.lost : [],
     })
-    const work = withCommonFolders(planned.workFor(agent, began), seat.inventory)
-    armed.set(agent, await arm(effectsOf(work), { ...seat, context }))
+    const work = withCommonFolders(planned.workFor(agent, began), player.inventory)
+    armed.set(agent, await arm(effectsOf(work), { ...player, context }))
   }
 
   for (const [agent, run] of armed) {
@@ -136,15 +136,18 @@ function contextOf(agent: string, agents: readonly string[], given: Case, plan: 
   })
 }
 
-function arm({ prepares, loads, cleans }: ReturnType<typeof effectsOf>, seat: Seat): Armed | Promise<Armed> {
-  if (!seat.context.agents.includes(seat.context.agent)) return () => NOTHING_DONE
-  if (prepares !== undefined) return armPrepare(prepares, seat)
-  if (loads !== undefined) return armLoad(loads, seat)
+function arm({ prepares, loads, cleans }: ReturnType<typeof effectsOf>, player: PureAgent): Armed | Promise<Armed> {
+  if (!player.context.agents.includes(player.context.agent)) return () => NOTHING_DONE
+  if (prepares !== undefined) return armPrepare(prepares, player)
+  if (loads !== undefined) return armLoad(loads, player)
   if (cleans === undefined) return () => NOTHING_DONE
-  return armCleanup(cleans, { ...seat, inventory: withSameFolders(seat.inventory, sameFoldersOf({ cleans }, seat)) })
+  return armCleanup(cleans, {
+    ...player,
+    inventory: withSameFolders(player.inventory, sameFoldersOf({ cleans }, player)),
+  })
 }
 
 /** What the markers show. Only sites whose endpoints lead to one storage have twins. */
-function sameFoldersOf(effects: ReturnType<typeof effectsOf>, { inventory, context }: Seat): string[][] {
+function sameFoldersOf(effects: ReturnType<typeof effectsOf>, { inventory, context }: PureAgent): string[][] {
   return [...Map.groupBy(foldersOfTwins(inventory, effects, context), belowTarget).values()]
 }

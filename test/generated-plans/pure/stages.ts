@@ -39,7 +39,7 @@ import { MKDIR_FOLDER } from '../case.ts'
 import { belowTarget } from '../names.ts'
 import type { Client } from './client.ts'
 
-export interface Seat {
+export interface PureAgent {
   readonly client: Client
   readonly context: StageContext
   readonly inventory: Inventory
@@ -56,7 +56,7 @@ const ANYWHERE = { allow: [], allowExec: false }
 const numbersIn = (share: Share): number[] =>
   Array.from({ length: share.count }, (_, at) => numberAt({ ...share, table: null }, at))
 
-export function armPrepare(work: PrepareWork, { client, context, inventory }: Seat): Armed {
+export function armPrepare(work: PrepareWork, { client, context, inventory }: PureAgent): Armed {
   const collections = collectionsIn(work, context)
   const shares = sharesToCreate(inventory, work, context)
   const overwrites = mustOverwrite(inventory, work) && context.makeUp?.hadFinished !== true
@@ -81,7 +81,7 @@ export function armPrepare(work: PrepareWork, { client, context, inventory }: Se
   }
 }
 
-export function armCleanup(work: CleanupWork, { client, context, inventory }: Seat): Armed {
+export function armCleanup(work: CleanupWork, { client, context, inventory }: PureAgent): Armed {
   const leftovers = leftoversOf(inventory, work, context)
   const { sections } = preparedShareOf(work, { context, leftovers })
 
@@ -108,7 +108,7 @@ export function armCleanup(work: CleanupWork, { client, context, inventory }: Se
   }
 }
 
-export async function armLoad(work: ExecuteWork, { client, context, inventory }: Seat): Promise<Armed> {
+export async function armLoad(work: ExecuteWork, { client, context, inventory }: PureAgent): Promise<Armed> {
   const ops = laneGroups(work, context).flatMap((group) => group.ops)
   if (ops.length === 0) return () => NOTHING_DONE
 

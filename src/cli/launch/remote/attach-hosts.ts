@@ -17,10 +17,10 @@ import { nothingFound } from './collect-results.ts'
 import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
-import { shellVariables } from './remote-peer.ts'
-import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
 import { joined, listOn, listScheduled } from './list-runs.ts'
 import { nameRuns } from './name-runs.ts'
+import { shellVariables } from './remote-peer.ts'
+import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
 import { type HowStarted, startedText } from './started.ts'
 
 interface Attaching {
@@ -162,7 +162,7 @@ async function keepPeers(
   mesh: Mesh,
 ): Promise<void> {
   if (started === null) return
-  const seats = state.hosts.flatMap((saved) => {
+  const agents = state.hosts.flatMap((saved) => {
     const atStart = state.atStart?.[saved.name]
     if (atStart === undefined) return []
     const host = found.hosts.find(({ target }) => target === saved.target) ?? null
@@ -183,7 +183,7 @@ async function keepPeers(
       secret: state.secret,
       started: startedText(started),
     }
-    run.keepPeers(seats, { settings, mesh })
+    run.keepPeers(agents, { settings, mesh })
   } catch (error) {
     say(`warning: lost peers won't be started again: ${describeFailure(error).message}`)
   }

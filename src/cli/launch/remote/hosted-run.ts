@@ -23,7 +23,7 @@ import { abortCommand, attachCommand } from './launcher.ts'
 import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
 import { GIVE_UP_MS, Lookout, type Outcome } from './lookout.ts'
 import type { RemotePeer } from './remote-peer.ts'
-import { type RestartOptions, Restarts, type Seat } from './restarts.ts'
+import { type HostedAgent, type RestartOptions, Restarts } from './restarts.ts'
 import { forgetPeers, noteEnd } from './run-state.ts'
 
 /** The results don't wait longer for a scheduler. */
@@ -123,11 +123,11 @@ export class HostedRun {
   }
 
   /** Starts lost peers again, until the plan ends. */
-  keepPeers(seats: readonly Seat[], options: Omit<RestartOptions, 'launcher' | 'isInTouch'>): void {
+  keepPeers(agents: readonly HostedAgent[], options: Omit<RestartOptions, 'launcher' | 'isInTouch'>): void {
     const { launcher } = this.#options
     const isInTouch = () => this.#lookout.isInTouch
     const onWorking = (agent: string) => this.#ended?.foundWorking(agent)
-    this.#restarts ??= new Restarts(seats, { ...options, launcher, isInTouch, onWorking }, (peer) => this.#adopt(peer))
+    this.#restarts ??= new Restarts(agents, { ...options, launcher, isInTouch, onWorking }, (peer) => this.#adopt(peer))
   }
 
   #adopt(process: RemotePeer): void {

@@ -23,8 +23,8 @@ const FAILED_PAUSE_MAX_MS = 60_000
 /** A new peer looks as if it had ended until its script has begun. So its host isn't examined for this long, unless it does end. */
 const STARTING_MS = 10_000
 
-/** The place of one agent. */
-export interface Seat extends PlannedHost {
+/** One agent on its host. It has a new peer after each restart. */
+export interface HostedAgent extends PlannedHost {
   /** Of its peer, on the host. */
   readonly folder: string
   readonly atStart: AtStart
@@ -34,7 +34,7 @@ export interface Seat extends PlannedHost {
   readonly peer: RemotePeer | null
 }
 
-/** The last peer of a seat. */
+/** The last peer of an agent. */
 interface Watched {
   readonly peer: RemotePeer | null
   /** It has been in the mesh. */
@@ -68,13 +68,13 @@ export class Restarts {
   #isStopped = false
 
   /** `onPeer` gets each new peer. It has the folder of the one that it replaces. */
-  constructor(seats: readonly Seat[], options: RestartOptions, onPeer: (peer: RemotePeer) => void) {
+  constructor(agents: readonly HostedAgent[], options: RestartOptions, onPeer: (peer: RemotePeer) => void) {
     this.#options = options
     this.#onPeer = onPeer
-    this.#addresses = new Map(seats.map(({ name, atStart }) => [name, atStart.addresses]))
+    this.#addresses = new Map(agents.map(({ name, atStart }) => [name, atStart.addresses]))
     this.#needs = needsOf(options.settings.plan, options.settings.command, [...this.#addresses.keys()])
     // Only other agents can admit a new peer.
-    if (seats.length > 1) for (const seat of seats) void this.#keep(seat)
+    if (agents.length > 1) for (const agent of agents) void this.#keep(agent)
   }
 
   see({ agents }: Pick<PlanView, 'agents'>): void {
@@ -97,18 +97,18 @@ export class Restarts {
     await Promise.all([...this.#opened].map((host) => host.close()))
   }
 
-  async #keep(seat: Seat): Promise<void> {
-    let { host } = seat
-    for (let watched: Watched = { peer: seat.peer, wasSeen: true, failedMs: 0 }; ; ) {
-      const ready = await this.#awaitReturn(seat, watched)
+  async #keep(agent: HostedAgent): Promise<void> {
+    let { host } = agent
+    for (let watched: Watched = { peer: agent.peer, wasSeen: true, failedMs: 0 }; ; ) {
+      const ready = await this.#awaitReturn(agent, watched)
       if (ready === null || this.#isStopped) return
       watched.peer?.hangUp()
       // The first host stays open, because the client's connections go through its tunnel.
-      if (host === seat.host) host?.hangUp()
+      if (host === agent.host) host?.hangUp()
       else if (host !== null) void this.#close(host)
       host = ready.host
       const failedMs = watched.wasSeen ? 0 : Math.min(FAILED_PAUSE_MAX_MS, 2 * watched.failedMs + PAUSE_MS)
-      watched = { peer: this.#start(ready, seat.folder), wasSeen: false, failedMs }
+      watched = { peer: this.#start(ready, agent.folder), wasSeen: false, failedMs }
     }
   }
 
@@ -135,7 +135,7 @@ export class Restarts {
    * Resolves when the peer has ended and its host can run another one, or to null after `stop`. After a power cut a connection may hang
    * silently, so the host is also examined if only the mesh misses its peer.
    */
-  async #awaitReturn(seat: Seat, watched: Watched): Promise<ReadyHost | null> {
+  async #awaitReturn(agent: HostedAgent, watched: Watched): Promise<ReadyHost | null> {
     void watched.peer?.isCutOff().then(async () => {
       if (!watched.wasSeen && !this.#isStopped) tell(`warning: ${(await watched.peer?.failure())?.message}`)
     })
@@ -150,13 +150,13 @@ export class Restarts {
       if (!this.#options.isInTouch()) continue
 
       const hasEnded = watched.peer?.hasEnded === true
-      if (this.#isThere(seat.name) && !hasEnded) {
+      if (this.#isThere(agent.name) && !hasEnded) {
         watched.wasSeen = true
         seenAt = performance.now()
         told.clear()
       } else if (performance.now() - seenAt >= this.#leastAwayMs(watched, hasEnded)) {
-        const ready = await this.#look(seat, tell).catch((error: unknown) => {
-          tell(`waiting for ${seat.target}: ${describeFailure(error).message.replace(`${seat.target}: `, '')}`)
+        const ready = await this.#look(agent, tell).catch((error: unknown) => {
+          tell(`waiting for ${agent.target}: ${describeFailure(error).message.replace(`${agent.target}: `, '')}`)
           return null
         })
         if (ready !== null) return ready
@@ -170,9 +170,9 @@ export class Restarts {
   }
 
   /** Null while the old peer runs. Throws why no peer can start yet. A connection of its own leaves a peer alone that is only cut off. */
-  async #look(seat: Seat, tell: (text: string) => void): Promise<ReadyHost | null> {
+  async #look(agent: HostedAgent, tell: (text: string) => void): Promise<ReadyHost | null> {
     const { launcher } = this.#options
-    const { target } = seat
+    const { target } = agent
     if ((await launcher.goneOf([target])).length > 0) {
       if (this.#isStopped) return null
       const why = this.#emptied.has(target) ? null : await launcher.whyEnded([target])
@@ -185,14 +185,14 @@ export class Restarts {
     this.#opened.add(host)
     let ready: ReadyHost | null = null
     try {
-      if (!this.#isStopped) ready = await this.#prepare(seat, host)
+      if (!this.#isStopped) ready = await this.#prepare(agent, host)
       return ready
     } finally {
       if (ready === null) await this.#close(host)
     }
   }
 
-  async #prepare({ target, name, folder, atStart }: Seat, host: Host): Promise<ReadyHost | null> {
+  async #prepare({ target, name, folder, atStart }: HostedAgent, host: Host): Promise<ReadyHost | null> {
     const state = await stateOf({ host, name, folder })
     if (state === 'working') this.#options.onWorking?.(name)
     // After a power cut the folder may be damaged or gone. The check of the port then shows whether the old peer runs.

@@ -85,15 +85,15 @@ export class HostPeers implements PeerSet {
       ownFolders: this.#ownFolders,
       started: startedText({ command: { ...this.#command, ...this.flags() }, ownFolders: this.#ownFolders }),
     }
-    const seats = this.#hosts.map((ready) => {
+    const agents = this.#hosts.map((ready) => {
       const others = this.#hosts.filter((other) => other !== ready).map(({ facts }) => facts.addresses)
       const folder = peerFolder(ready.facts.home, this.#runId, this.#startedAt, ready.name)
       return { ...ready, folder, atStart: atStartOf(ready), peer: startPeer(ready, settings, { folder, others, kill }) }
     })
-    const failure = Promise.race(seats.map(({ peer }) => failureOf(peer, () => this.#run?.isWatched === true)))
+    const failure = Promise.race(agents.map(({ peer }) => failureOf(peer, () => this.#run?.isWatched === true)))
     failure.catch(() => {})
 
-    const peers = seats.map(({ peer }) => new HostedPeer(peer.at, this.#launcher, peer))
+    const peers = agents.map(({ peer }) => new HostedPeer(peer.at, this.#launcher, peer))
     const run = new HostedRun(peers, {
       runId: this.#runId,
       launcher: this.#launcher,
@@ -122,10 +122,10 @@ export class HostPeers implements PeerSet {
         run.watch()
         run.tellEnds(
           mesh,
-          seats.flatMap(({ peer }) => peer ?? []),
+          agents.flatMap(({ peer }) => peer ?? []),
         )
         void stopWanted.then(() => run.wantStop())
-        if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(seats, { settings, mesh, pauseMs: backAfter })
+        if (hasRejoin(this.#plan) || backAfter !== null) run.keepPeers(agents, { settings, mesh, pauseMs: backAfter })
       },
       conclude: async (end, quit) => {
         if (end.status === 'accepted') return await this.#save(run).then(() => end)

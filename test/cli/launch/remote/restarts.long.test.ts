@@ -45,17 +45,17 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
   const planned = TARGETS.map((target) => ({ target, name: target }))
   const hosts = await checkHosts(planned, launcher, needsOf(plan, command, TARGETS))
   for (const { host, facts, program } of hosts) await installProgram(host, facts, program)
-  const seats = hosts.map((ready, at) => {
+  const agents = hosts.map((ready, at) => {
     const folder = `${ready.facts.home}/runs/run@now@${ready.name}`
     const atStart = { addresses: [`10.0.0.${at + 1}`], isBetweenBoots: false, mounts: mounts ?? ready.mounts }
     return { ...ready, folder, atStart, peer: startPeer(ready, settings, { folder, others: [], kill: 'leader@1' }) }
   })
-  const peers = seats.map(({ peer }) => peer)
+  const peers = agents.map(({ peer }) => peer)
   const mesh = {
     peerId: '',
     peers: () => TARGETS.map((name) => ({ name, peerId: name, role: 'agent', connected: true }) as PeerInfo),
   }
-  const logFile = `${seats[1]?.folder}/log.jsonl`
+  const logFile = `${agents[1]?.folder}/log.jsonl`
   /** What the second host's peer has printed, once it is another than `before`. The file is missing while a peer starts. */
   const nextLog = (before = '') =>
     vi.waitUntil(async () => {
@@ -64,7 +64,7 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
     }, WAIT)
   // As in a real run, the first peer runs before its host is watched.
   const first = await nextLog()
-  const restarts = new Restarts(seats, { launcher, settings, mesh, isInTouch: () => true }, (peer) =>
+  const restarts = new Restarts(agents, { launcher, settings, mesh, isInTouch: () => true }, (peer) =>
     peers.splice(1, 1, peer),
   )
   restarts.see({ agents: [{ peer: 'agent-2', name: 'agent-2', state: 'dead', progress: null }] })
