@@ -157,8 +157,8 @@ export async function armLoad(work: ExecuteWork, { client, context, inventory }:
 
     while (left > 0 && actions.length > 0) {
       // Generated weights are multiples of 0.5.
-      const lots = actions.flatMap((action) => Array.from({ length: 2 * action.weight }, () => action))
-      const action = lots[random.below(lots.length)] as (typeof lots)[number]
+      const weighted = actions.flatMap((action) => Array.from({ length: 2 * action.weight }, () => action))
+      const action = weighted[random.below(weighted.length)] as (typeof weighted)[number]
       const op = new Operation()
       if (action.next(op)) {
         perform(op, action.name, client)

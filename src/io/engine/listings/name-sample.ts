@@ -1,6 +1,6 @@
 /**
- * Collects the names of a listing as bytes, and keeps an even sample if there are too many. Each name draws a lot from its own text, and
- * the lowest lots stay. So all agents keep the same names, in whatever order and in whichever stage they list them. Pure.
+ * Collects the names of a listing as bytes, and keeps an even sample if there are too many. Each name gets a hash of its own text, and
+ * the lowest hashes stay. So all agents keep the same names, in whatever order and in whichever stage they list them. Pure.
  */
 
 import type { Listing } from '../../lanes/jobs.ts'
@@ -8,24 +8,24 @@ import { IoError } from '../../shared/errors.ts'
 import { mix32 } from '../../shared/random.ts'
 import { encodeName } from '../../system/names.ts'
 
-/** The sample grows to this many times its size before the highest lots are thrown out. */
+/** The sample grows to this many times its size before the highest hashes are thrown out. */
 const SLACK = 1.25
 const TEXT_BYTES_MAX = 2 ** 31
 /** Positions in the row of a name. */
-const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, LOT: 4, LENGTH: 5 } as const
+const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, HASH: 4, LENGTH: 5 } as const
 
 export class NameSample {
   readonly #most: number
   readonly #seed: number
   readonly #isDistinct: boolean
-  /** By base: the names that it has shown, and the sum of their lots in 32 bits. */
+  /** By base: the names that it has shown, and the sum of their hashes in 32 bits. */
   readonly #added: { count: number; checksum: number }[] = []
   #text = Buffer.alloc(1024)
   #textBytes = 0
   #rows = new Float64Array(64 * ROW.LENGTH)
   #count = 0
-  /** Names with this lot or a higher one have lost already. */
-  #losingLot = Number.POSITIVE_INFINITY
+  /** Names with this hash or a higher one have lost already. */
+  #losingHash = Number.POSITIVE_INFINITY
 
   /**
    * `isDistinct`: a name that several bases show counts once, and the result is sorted by names alone. So a name has the same position on
@@ -39,7 +39,7 @@ export class NameSample {
 
   /** The number of names. If only a sample is left, bases count once if they have shown exactly the same names. */
   get found(): number {
-    if (!Number.isFinite(this.#losingLot)) return this.#count
+    if (!Number.isFinite(this.#losingHash)) return this.#count
 
     const counts = new Map<string | number, number>()
     this.#added.forEach(({ count, checksum }, base) => {
@@ -55,12 +55,12 @@ export class NameSample {
 
   /** `size`: -1 if it isn't known. Throws IoError BAD_WORK. */
   add(path: string, base: number, size: number): void {
-    const lot = lotOf(path, this.#isDistinct ? this.#seed : this.#seed + base)
+    const hash = hashOf(path, this.#isDistinct ? this.#seed : this.#seed + base)
     this.#added[base] ??= { count: 0, checksum: 0 }
     const added = this.#added[base]
     added.count++
-    added.checksum = (added.checksum + lot) | 0
-    if (lot >= this.#losingLot) return
+    added.checksum = (added.checksum + hash) | 0
+    if (hash >= this.#losingHash) return
 
     this.#makeRoom(3 * path.length)
     const start = this.#textBytes
@@ -71,7 +71,7 @@ export class NameSample {
     this.#rows[row + ROW.END] = this.#textBytes
     this.#rows[row + ROW.BASE] = base
     this.#rows[row + ROW.SIZE] = size
-    this.#rows[row + ROW.LOT] = lot
+    this.#rows[row + ROW.HASH] = hash
     if (this.#count > SLACK * this.#most) this.#thin()
   }
 
@@ -100,19 +100,19 @@ export class NameSample {
     return this.#rows[ROW.LENGTH * index + field] as number
   }
 
-  /** Throws out the highest lots. The others keep their order. */
+  /** Throws out the highest hashes. The others keep their order. */
   #thin(): void {
     const count = this.#count
     if (this.#isDistinct) this.#markRepeats()
     else if (count <= this.#most) return
 
-    const lots = new Float64Array(count).map((_, index) => this.#field(index, ROW.LOT))
-    this.#losingLot = Math.min(this.#losingLot, lots.sort()[this.#most] ?? Number.POSITIVE_INFINITY)
+    const hashes = new Float64Array(count).map((_, index) => this.#field(index, ROW.HASH))
+    this.#losingHash = Math.min(this.#losingHash, hashes.sort()[this.#most] ?? Number.POSITIVE_INFINITY)
     this.#count = 0
     this.#textBytes = 0
 
     for (let index = 0; index < count; index++) {
-      if (this.#field(index, ROW.LOT) >= this.#losingLot) continue
+      if (this.#field(index, ROW.HASH) >= this.#losingHash) continue
       const start = this.#textBytes
       this.#textBytes = this.#copyName(index, this.#text, start)
 
@@ -123,21 +123,21 @@ export class NameSample {
     }
   }
 
-  /** Of equal names, all but one get a lot that always loses. A hash chooses that one, so each base keeps about as many names. */
+  /** Of equal names, all but one get a hash that always loses. A second hash chooses that one, so each base keeps about as many names. */
   #markRepeats(): void {
     const winners = new Map<number, number>()
     for (let index = 0; index < this.#count; index++) {
-      const lot = this.#field(index, ROW.LOT)
-      const rival = winners.get(lot)
+      const hash = this.#field(index, ROW.HASH)
+      const rival = winners.get(hash)
       if (rival === undefined || this.#compare(rival, index) !== 0) {
-        winners.set(lot, index)
+        winners.set(hash, index)
         continue
       }
 
-      const wins = mix32(lot + this.#field(index, ROW.BASE)) < mix32(lot + this.#field(rival, ROW.BASE))
-      if (wins) winners.set(lot, index)
+      const wins = mix32(hash + this.#field(index, ROW.BASE)) < mix32(hash + this.#field(rival, ROW.BASE))
+      if (wins) winners.set(hash, index)
       const loser = wins ? rival : index
-      this.#rows[ROW.LENGTH * loser + ROW.LOT] = Number.POSITIVE_INFINITY
+      this.#rows[ROW.LENGTH * loser + ROW.HASH] = Number.POSITIVE_INFINITY
     }
   }
 
@@ -191,8 +191,8 @@ export class NameSample {
   }
 }
 
-/** 52 bits, so that two of 100 million names hardly ever draw the same lot at the edge of the sample. */
-function lotOf(path: string, seed: number): number {
+/** 52 bits, so that two of 100 million names hardly ever have the same hash at the edge of the sample. */
+function hashOf(path: string, seed: number): number {
   let high = mix32(seed) | 0
   let low = ~high
   for (let at = 0; at < path.length; at++) {
