@@ -20,7 +20,7 @@ export { type Damage, damageOf } from './engine/inventory/damage.ts'
 export { type Receipt, receiptOf, receiptSchema } from './engine/inventory/effects.ts'
 export { entryFaults, idealOutcome, prepareFault } from './engine/inventory/foresight.ts'
 export type { Interruption, StageEffects } from './engine/inventory/interruption.ts'
-export { EMPTY_INVENTORY, type Inventory, isGone, type Lot } from './engine/inventory/inventory.ts'
+export { EMPTY_INVENTORY, type Inventory, isGone, type ObjectRange } from './engine/inventory/inventory.ts'
 export { possibleSources } from './engine/inventory/outlook.ts'
 export {
   afterEarlierLoads,

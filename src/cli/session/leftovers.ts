@@ -106,16 +106,16 @@ function alsoDeleted(plan: Plan, end: SessionEnd): string {
   if (plan.cleanupRun !== undefined) return ''
 
   const stages = end.summary?.stages ?? []
-  const lots = preparedByOthers(plan, stages, agentsIn(end) ?? [''])
-  if (lots.length === 0) return ''
+  const ranges = preparedByOthers(plan, stages, agentsIn(end) ?? [''])
+  if (ranges.length === 0) return ''
 
   const objects = plural(
-    sum(lots, ({ numbers }) => numbers.count),
+    sum(ranges, ({ numbers }) => numbers.count),
     'object',
   )
-  const places = someOf([...new Set(lots.flatMap(({ set }) => set.baseUris))])
+  const places = someOf([...new Set(ranges.flatMap(({ set }) => set.baseUris))])
   const hasDeleted = stages.some(({ ops }) => ops.some(({ op }) => op === 'delete'))
-  if (!hasDeleted && lots.every(({ state, author }) => state === 'there' && author === 'another')) {
+  if (!hasDeleted && ranges.every(({ state, author }) => state === 'there' && author === 'another')) {
     return ` The command below also deletes the ${objects} that an earlier run has prepared in ${places}.`
   }
   return ` The command below also deletes up to ${objects} of the plan's prepare in ${places}, even if they were there before.`

@@ -9,7 +9,7 @@ import {
   type Inventory,
   idealOutcome,
   isGone,
-  type Lot,
+  type ObjectRange,
   type Receipt,
   type StageEffects,
   setsIn,
@@ -56,7 +56,11 @@ function receiptsIn({ agents }: StageSummary): Map<string, Receipt> {
 }
 
 /** The prepared objects that a cleanup deletes, although this run isn't known to have created them. Those of later prepares are unsure. */
-export function preparedByOthers(plan: Plan, stages: readonly StageSummary[], agents: readonly string[]): Lot[] {
+export function preparedByOthers(
+  plan: Plan,
+  stages: readonly StageSummary[],
+  agents: readonly string[],
+): ObjectRange[] {
   const isIsolated = plan.claimFor(agents[0] ?? '').sharing === 'isolated'
   const viewers = isIsolated ? agents : plan.alike(agents).flatMap((same) => same.slice(0, 1))
 
@@ -66,16 +70,16 @@ export function preparedByOthers(plan: Plan, stages: readonly StageSummary[], ag
     return (prepares ?? cleans) !== undefined
   })
 
-  const byPlace = new Map<string, Lot[]>()
+  const byPlace = new Map<string, ObjectRange[]>()
   for (const agent of viewers) {
     const inventory = inventoryAfter(plan, making, { agent, agents })
-    const { lots } = assuming(inventory, setsIn(plan.claimFor(agent)), 'unsure')
-    const left = lots.filter(
-      (lot) => (!isGone(lot) || lot.mayRemain) && lot.set.baseUris.some(isStored) && lot.set.isKept !== true,
+    const { lots: ranges } = assuming(inventory, setsIn(plan.claimFor(agent)), 'unsure')
+    const left = ranges.filter(
+      (range) => (!isGone(range) || range.mayRemain) && range.set.baseUris.some(isStored) && range.set.isKept !== true,
     )
 
     const others = left.filter(({ author }) => author !== 'this run')
-    const placeOf = ({ set }: Lot): string => `${isIsolated ? agent : ''} ${set.baseUris}`
+    const placeOf = ({ set }: ObjectRange): string => `${isIsolated ? agent : ''} ${set.baseUris}`
     for (const [place, same] of Map.groupBy(others, placeOf)) byPlace.set(place, same)
   }
   return [...byPlace.values()].flat()

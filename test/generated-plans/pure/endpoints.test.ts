@@ -58,15 +58,15 @@ it('a get accepts the size that a later set has left through another endpoint', 
 it('two sets on separate storages stay two after a cleanup has removed a set on all endpoints', async () => {
   const twoSets = caseOf({ first: 12, second: 6 }).plan.stages
   const given = caseOf({ all: 12 }, { name: 'early', type: 'cleanup' }, ...twoSets)
-  let lots: Inventory['lots'] = []
+  let ranges: Inventory['lots'] = []
   await playPure(given, (before, effects, outcome) => {
     const withoutMarkers = new Map([['agent-1', { isFinished: true }]])
     const inventory = after(before, effects, { ...outcome, receipts: withoutMarkers })
-    lots = inventory.lots
+    ranges = inventory.lots
     return inventory
   })
 
-  expect(lots.map(({ set, numbers }) => [set.baseUris, numbers.count])).toEqual([
+  expect(ranges.map(({ set, numbers }) => [set.baseUris, numbers.count])).toEqual([
     [[`${endpoints[0]}data/`], 12],
     [[`${endpoints[1]}data/`], 6],
   ])

@@ -8,13 +8,13 @@ import { playPure } from './play.ts'
 
 const SEEDS_MAX = 1500
 
-type Lot = ReturnType<typeof after>['lots'][number]
+type ObjectRange = ReturnType<typeof after>['lots'][number]
 
 const withLots =
-  (change: (lot: Lot) => Partial<Lot>): typeof after =>
+  (change: (range: ObjectRange) => Partial<ObjectRange>): typeof after =>
   (...given) => {
     const next = after(...given)
-    return { ...next, lots: next.lots.map((lot) => ({ ...lot, ...change(lot) })) }
+    return { ...next, lots: next.lots.map((range) => ({ ...range, ...change(range) })) }
   }
 
 const FAULTS: Record<string, typeof after> = {

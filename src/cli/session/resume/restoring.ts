@@ -1,6 +1,6 @@
 /** Says ahead what the agents of a resumed plan will restore, and what they can't. They know more, and have the last word. Pure. */
 
-import { type Damage, damageOf, type Lot } from '../../../io/mod.ts'
+import { type Damage, damageOf, type ObjectRange } from '../../../io/mod.ts'
 import type { EndedAttempt, RunSummary } from '../../../model/mod.ts'
 import { isStored, placesText } from '../../../plan/kinds/mod.ts'
 import type { Plan } from '../../../plan/mod.ts'
@@ -32,9 +32,11 @@ export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   return viewersOf(plan, run).map((viewer) => {
     // Only the agents know how far a timed delete has come.
     const known = inventoryAfter(plan, released, viewer)
-    const lots = known.lots.map((lot): Lot => (lot.state === 'unsure' ? { ...lot, state: 'there' } : lot))
+    const ranges = known.lots.map(
+      (range): ObjectRange => (range.state === 'unsure' ? { ...range, state: 'there' } : range),
+    )
     const begun = interrupted.map((sequence) => effectsIn(plan, sequence, viewer))
-    return damageOf({ ...known, lots }, { begun, isClean: hasEndedCleanly(run) }, removals)
+    return damageOf({ ...known, lots: ranges }, { begun, isClean: hasEndedCleanly(run) }, removals)
   })
 }
 
@@ -50,7 +52,7 @@ export function describeRestoring(plan: Plan, run: RunSummary, { mayHaveGoneOn }
     .filter(isStored)
 
   const damages = damagesOf(plan, run)
-  const removed = damages.flatMap(({ pieces }) => pieces.flatMap(({ lot }) => lot.set.baseUris))
+  const removed = damages.flatMap(({ pieces }) => pieces.flatMap(({ range }) => range.set.baseUris))
   const short = damages.flatMap(({ maybeShort }) => maybeShort.flatMap(({ set }) => set.baseUris))
 
   const deeds = [

@@ -30,8 +30,8 @@ export function after(inventory: Inventory, effects: Effects, outcome: Outcome):
 
 /** Prepared objects stay expected: finding missing or wrong ones is the purpose of a failover test. */
 function afterCommand(inventory: Inventory): Inventory {
-  const lots = joined(inventory.lots.map((lot) => ({ ...lot, mayRemain: isGone(lot) })))
-  return withTallies({ ...inventory, lots }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
+  const ranges = joined(inventory.lots.map((range) => ({ ...range, mayRemain: isGone(range) })))
+  return withTallies({ ...inventory, lots: ranges }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
 }
 
 function afterWork(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {

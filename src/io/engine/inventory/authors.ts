@@ -2,10 +2,10 @@
 
 import { isRemote } from '../../shared/uri.ts'
 import type { Outcome, Receipt } from './effects.ts'
-import type { Inventory, Lot } from './inventory.ts'
+import type { Inventory, ObjectRange } from './inventory.ts'
 
 /** How many objects of a set its makers have kept. Null if that is unknown. `at`, `sets`: its position in the prepare, and their number. */
-export function keptOf({ set, makers }: Lot, at: number, sets: number, { receipts }: Outcome): number | null {
+export function keptOf({ set, makers }: ObjectRange, at: number, sets: number, { receipts }: Outcome): number | null {
   const keptBy = ({ hasKeptObjects, forInventory }: Receipt): number | undefined => {
     if (hasKeptObjects === false) return 0
     return hasKeptObjects === true && forInventory?.kept?.length === sets ? forInventory.kept[at] : undefined
@@ -20,13 +20,16 @@ export function keptOf({ set, makers }: Lot, at: number, sets: number, { receipt
 }
 
 /** For the objects of a set that weren't known to exist. `known`: how many of its `count` objects were, and are among the `kept`. */
-export function authorOfNew(kept: number | null, known: number, count: number): Lot['author'] {
+export function authorOfNew(kept: number | null, known: number, count: number): ObjectRange['author'] {
   if (kept === known) return 'this run'
   return kept === count ? 'another' : 'unknown'
 }
 
 /** After something that may have changed any file, such as a power cut. */
 export function withoutOwnFiles(inventory: Inventory): Inventory {
-  const isOwnFile = ({ author, set }: Lot): boolean => author === 'this run' && !set.baseUris.every(isRemote)
-  return { ...inventory, lots: inventory.lots.map((lot) => (isOwnFile(lot) ? { ...lot, author: 'unknown' } : lot)) }
+  const isOwnFile = ({ author, set }: ObjectRange): boolean => author === 'this run' && !set.baseUris.every(isRemote)
+  return {
+    ...inventory,
+    lots: inventory.lots.map((range) => (isOwnFile(range) ? { ...range, author: 'unknown' } : range)),
+  }
 }

@@ -17,7 +17,7 @@ import { effectOf, OPERATIONS } from '../../shared/operations.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { placeOf } from '../../shared/uri.ts'
-import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
+import { type Crew, type Inventory, isGone, type ObjectRange } from './inventory.ts'
 import {
   alsoIn,
   areNear,
@@ -30,10 +30,10 @@ import {
 } from './places.ts'
 import { isTwin, provenWays } from './twins.ts'
 
-/** How one entry uses one lot. */
+/** How one entry uses one range. */
 export interface Choice {
-  readonly lot: Lot
-  /** The lot's set with the endpoints and sharers of this stage. */
+  readonly range: ObjectRange
+  /** The range's set with the endpoints and sharers of this stage. */
   readonly set: PreparedSet
   readonly performers: readonly string[]
   /** All numbers of the set that the path matches, whether they exist or not. */
@@ -57,45 +57,49 @@ export function setsInUse(work: Parameters<typeof setsIn>[0]): PreparedSet[] {
   return setsIn(work).filter(({ isRepeat }) => isRepeat !== true)
 }
 
-/** For each entry: the lots in which its path matches objects, also deleted ones. Without any, it isn't a path of prepared objects. */
+/** For each entry: the ranges in which its path matches objects, also deleted ones. Without any, it isn't a path of prepared objects. */
 export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): Choice[][] {
   const sets = setsInUse(work)
-  const visible = inventory.lots.flatMap((lot) => {
-    const near = lot.state === 'cleaned' ? [] : sets.filter((set) => haveOnePlace(set, lot.set))
-    const seen = near.find(({ baseUris }) => baseUris.join() === lot.set.baseUris.join()) ?? near[0]
+  const visible = inventory.lots.flatMap((range) => {
+    const near = range.state === 'cleaned' ? [] : sets.filter((set) => haveOnePlace(set, range.set))
+    const seen = near.find(({ baseUris }) => baseUris.join() === range.set.baseUris.join()) ?? near[0]
     if (seen === undefined) return []
 
     // A program may name only some of the objects that it has prepared.
-    const named = near.map((set) => alsoIn(set, lot)).reduce(union)
-    return { lot, named, set: { ...lot.set, baseUris: seen.baseUris, ...(seen.sharers && { sharers: seen.sharers }) } }
+    const named = near.map((set) => alsoIn(set, range)).reduce(union)
+    return {
+      range,
+      named,
+      set: { ...range.set, baseUris: seen.baseUris, ...(seen.sharers && { sharers: seen.sharers }) },
+    }
   })
 
   const wishes = work.ops.map((op) => {
     const folders = foldersOfOp(op)
-    const matching = visible.flatMap(({ lot, named, set: prepared }): Wish[] => {
+    const matching = visible.flatMap(({ range, named, set: prepared }): Wish[] => {
       const set = reachedBy(op, prepared, inventory, work)
       if (!canUse(op, set) || !areNear(folders, foldersOfSet({ ...set, subfolder: '' }))) return []
 
       const matches = matchesOf(op, set)
       const numbers = intersection(named, matches)
       const performers = performersAmong(sharersIn(crew, work.sharing, set.sharers), op)
-      return numbers.count === 0 ? [] : [{ op, lot, set, performers, matches, numbers }]
+      return numbers.count === 0 ? [] : [{ op, range, set, performers, matches, numbers }]
     })
 
     // A put into a tree that has no files left gives its objects new names.
-    const isAllGone = matching.every(({ lot }) => isGone(lot))
+    const isAllGone = matching.every(({ range }) => isGone(range))
     if (isAllGone && op.op === 'put') return []
 
-    const isUsable = ({ state, mayRemain }: Lot): boolean =>
+    const isUsable = ({ state, mayRemain }: ObjectRange): boolean =>
       // A late agent may still be writing or deleting what it has left unsure.
       state === 'there' || (state === 'unsure' ? inventory.late.length === 0 : isAllGone && mayRemain)
     return matching.map((one) =>
-      isUsable(one.lot) && one.performers.length > 0 ? one : { ...one, numbers: NO_NUMBERS },
+      isUsable(one.range) && one.performers.length > 0 ? one : { ...one, numbers: NO_NUMBERS },
     )
   })
 
-  const byLot = Map.groupBy(wishes.flat(), ({ lot }) => lot)
-  const given = new Map([...byLot.values()].flatMap((rivals) => [...divided(rivals, work)]))
+  const byRange = Map.groupBy(wishes.flat(), ({ range }) => range)
+  const given = new Map([...byRange.values()].flatMap((rivals) => [...divided(rivals, work)]))
   return wishes.map((own) => own.map((wish) => ({ ...wish, numbers: given.get(wish) ?? NO_NUMBERS })))
 }
 
@@ -105,7 +109,7 @@ function reachedBy(op: WorkloadOp, set: PreparedSet, inventory: Inventory, work:
   if (proven.length > 0) return { ...set, baseUris: proven }
 
   const moved = throughEndpointOf(op, set, work)
-  return moved === set || inventory.lots.some((lot) => isTwin(set, moved, lot)) ? set : moved
+  return moved === set || inventory.lots.some((range) => isTwin(set, moved, range)) ? set : moved
 }
 
 /** A pattern that picks single folders among 100 million takes seconds, and each step of a curve asks again. */
@@ -123,7 +127,7 @@ interface Wish extends Choice {
 }
 
 /**
- * Divides the objects of one lot among the entries. They are cut in groups that the same entries want: with gets in `d1_1/` and `d1_9/`
+ * Divides the objects of one range among the entries. They are cut in groups that the same entries want: with gets in `d1_1/` and `d1_9/`
  * and a delete of `*`, one cut through all of them would leave nothing in `d1_9/`.
  */
 function divided(wishes: readonly Wish[], work: ExecuteWork): Map<Wish, Selection> {

@@ -47,7 +47,7 @@ export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects,
   const sets = prepares === undefined || prepares.sharing === 'isolated' ? [] : setsIn(prepares)
   const twins = prepares === undefined ? [] : foldersOfTwins(inventory, { prepares }, crew)
   const isDealtAnew = (set: PreparedSet): boolean =>
-    set.baseUris.some((base) => twins.includes(asFolder(base))) || ofLost.some((lot) => alsoIn(set, lot).count > 0)
+    set.baseUris.some((base) => twins.includes(asFolder(base))) || ofLost.some((range) => alsoIn(set, range).count > 0)
   const ofSets = sets
     .filter((set) => set.sharers !== undefined || isDealtAnew(set))
     .flatMap(({ baseUris, sharers }) =>

@@ -11,14 +11,14 @@ import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { withCommonFolders } from './common-folders.ts'
 import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { type Interruption, type Need, needsOf, type StageEffects } from './interruption.ts'
-import { type Crew, hasSizesOfSet, type Inventory, type Lot } from './inventory.ts'
+import { type Crew, hasSizesOfSet, type Inventory, type ObjectRange } from './inventory.ts'
 import { alsoIn, areNear, foldersOfOp, foldersOfSet, performersAmong } from './places.ts'
 import { assuming, madeBy } from './preparing.ts'
 import { isFed, makersFor } from './puts.ts'
 
-/** Some objects of a lot. */
+/** Some objects of a range. */
 interface Piece {
-  readonly lot: Lot
+  readonly range: ObjectRange
   readonly numbers: Selection
 }
 
@@ -26,7 +26,7 @@ export interface Damage {
   /** These may be missing or incomplete, and a prepare brings them back. */
   readonly pieces: readonly Piece[]
   /** The same for files that a power cut may have left short. None of them may be missing. */
-  readonly maybeShort: readonly Lot[]
+  readonly maybeShort: readonly ObjectRange[]
   /** What nothing brings back. Each continues "the interrupted stage". */
   readonly losses: readonly string[]
 }
@@ -63,7 +63,7 @@ export function damageOf(before: Inventory, { begun, isClean }: Ended, removals:
   const isIntact = isClean || begun[0]?.effects.cleans !== undefined
   return {
     pieces: all.filter((one) => typeof one !== 'string'),
-    maybeShort: isIntact ? [] : before.lots.filter((lot) => mayBeLeftShort(lot, before)),
+    maybeShort: isIntact ? [] : before.lots.filter((range) => mayBeLeftShort(range, before)),
     losses: all.filter((one) => typeof one === 'string'),
   }
 }
@@ -94,15 +94,15 @@ function ofRemoval(entry: Entry): (Piece | string)[] {
       : [`${removals.seen === 'some' ? 'has' : 'may have'} removed some of ${op.uris[0]}, ${why}`]
 
   // A delete only turns to objects that may be missing when it has used up the others.
-  const deals = dealsOf(op, choices, work).filter(({ lot }) => lot.state === 'there')
+  const deals = dealsOf(op, choices, work).filter(({ range }) => range.state === 'there')
   if (deals.length > 0) {
     const left = new Map(crew.agents.map((agent) => [agent, takenMax(agent, entry)]))
     return deals.flatMap((deal): (Piece | string)[] => {
       const numbers = firstOf(deal, takeFrom(deal, left))
       if (numbers.count === 0) return []
 
-      const why = whyNotPreparable(deal.lot)
-      return why === null ? [{ lot: deal.lot, numbers }] : lost(why)
+      const why = whyNotPreparable(deal.range)
+      return why === null ? [{ range: deal.range, numbers }] : lost(why)
     })
   }
 
@@ -126,28 +126,28 @@ function takenMax(agent: string, { op, position, work, removals: { taken } }: En
 /** A put empties the file that it replaces. */
 function ofReplacement({ op, choices, isClean }: Entry): (Piece | string)[] {
   return choices
-    .filter(({ lot, numbers }) => lot.state === 'there' && numbers.count > 0)
-    .flatMap(({ lot, numbers }): (Piece | string)[] => {
-      const why = whyNotPreparable(lot)
-      if (why === null) return [{ lot, numbers }]
+    .filter(({ range, numbers }) => range.state === 'there' && numbers.count > 0)
+    .flatMap(({ range, numbers }): (Piece | string)[] => {
+      const why = whyNotPreparable(range)
+      if (why === null) return [{ range, numbers }]
       return isClean ? [] : [`may have cut short some files in ${op.uris[0]}, ${why}`]
     })
 }
 
 /** Null if a prepare gives these objects the sizes and contents that the inventory expects. */
-function whyNotPreparable(lot: Lot): string | null {
-  if (lot.makers.arePresumed) return "which this run hasn't prepared"
-  return hasSizesOfSet(lot) && lot.filling !== 'patchy' ? null : 'which earlier workloads had changed'
+function whyNotPreparable(range: ObjectRange): string | null {
+  if (range.makers.arePresumed) return "which this run hasn't prepared"
+  return hasSizesOfSet(range) && range.filling !== 'patchy' ? null : 'which earlier workloads had changed'
 }
 
 /** Whether a power cut may have left its files short, and a prepare mends that. What was synced, the storage must still have. */
-function mayBeLeftShort(lot: Lot, { written }: Inventory): boolean {
-  if (lot.state !== 'there' || lot.author === 'another' || whyNotPreparable(lot) !== null) return false
+function mayBeLeftShort(range: ObjectRange, { written }: Inventory): boolean {
+  if (range.state !== 'there' || range.author === 'another' || whyNotPreparable(range) !== null) return false
 
   const isSynced = written.some(
-    ({ op, agents }) => op.syncs && agents.length === 0 && areNear(foldersOfOp(op), foldersOfSet(lot.set)),
+    ({ op, agents }) => op.syncs && agents.length === 0 && areNear(foldersOfOp(op), foldersOfSet(range.set)),
   )
-  return !isSynced && lot.set.baseUris.every((uri) => kindOf(uri) === 'files')
+  return !isSynced && range.set.baseUris.every((uri) => kindOf(uri) === 'files')
 }
 
 /** Objects that are written again unless they have their sizes. */
@@ -182,24 +182,24 @@ export function restorationOf(
 ): Restoration {
   const { pieces, maybeShort, losses } = damageOf(before, interruption, removals)
 
-  const repairs = before.lots.flatMap((lot) => {
-    const all = maybeShort.includes(lot) ? lot.numbers : numbersIn(lot, pieces)
-    const own = madeBy(agent, { ...lot, numbers: all })
-    const set = { ...lot.set, data: lot.forms[0] ?? lot.set.data, isHollow: lot.filling === 'hollow' }
-    return own.count === 0 ? [] : { set, all, own, variant: Math.max(0, lot.variant) }
+  const repairs = before.lots.flatMap((range) => {
+    const all = maybeShort.includes(range) ? range.numbers : numbersIn(range, pieces)
+    const own = madeBy(agent, { ...range, numbers: all })
+    const set = { ...range.set, data: range.forms[0] ?? range.set.data, isHollow: range.filling === 'hollow' }
+    return own.count === 0 ? [] : { set, all, own, variant: Math.max(0, range.variant) }
   })
 
   const undamaged = needsOf(inventory, later).flatMap((need) => {
-    const { lot, wanted } = need
-    if (lot === undefined || !('all' in wanted)) return need
+    const { range, wanted } = need
+    if (range === undefined || !('all' in wanted)) return need
 
-    const all = without(wanted.all, numbersIn(lot, pieces))
+    const all = without(wanted.all, numbersIn(range, pieces))
     return all.count === 0 ? [] : { ...need, wanted: { ...wanted, all } }
   })
   return { losses, needs: undamaged, repairs }
 }
 
-/** The pieces may be of another inventory, whose lots are cut in another way. */
-function numbersIn(lot: Lot, pieces: readonly Piece[]): Selection {
-  return pieces.map((piece) => intersection(piece.numbers, alsoIn(piece.lot.set, lot))).reduce(union, NO_NUMBERS)
+/** The pieces may be of another inventory, whose ranges are cut in another way. */
+function numbersIn(range: ObjectRange, pieces: readonly Piece[]): Selection {
+  return pieces.map((piece) => intersection(piece.numbers, alsoIn(piece.range.set, range))).reduce(union, NO_NUMBERS)
 }

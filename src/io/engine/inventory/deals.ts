@@ -30,7 +30,7 @@ export interface Deal extends Choice {
 export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0, opsMax }: ExecuteWork): Deal[] {
   const some = choices.filter(({ numbers }) => numbers.count > 0)
   const followsMakers = some.every(
-    ({ lot, performers, matches }) => matches.table === null && lot.makers.agents.join() === performers.join(),
+    ({ range, performers, matches }) => matches.table === null && range.makers.agents.join() === performers.join(),
   )
   const byMaker = some.map((choice) => dealByMaker(choice, shift))
   if (followsMakers && isEnough(byMaker, opsMax === null ? 1 : opsMax * (op.batch ?? 1))) return byMaker
@@ -44,8 +44,8 @@ export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0,
 }
 
 function dealByMaker(choice: Choice, shift: number): Deal {
-  const { numbers, lot } = choice
-  const rotation = lot.makers.rotation + shift
+  const { numbers, range } = choice
+  const rotation = range.makers.rotation + shift
   const isRange = numbers.table === null && numbers.step === 1
   // Positions need no look at each object.
   if (isRange) return { ...choice, by: 'position', rotation: rotation - numberAt(numbers, 0) }

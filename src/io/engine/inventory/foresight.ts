@@ -42,14 +42,14 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
 }
 
 /** Continues "this stage". Null if the prepare can work. */
-export function prepareFault({ lots }: Inventory, work: PrepareWork): string | null {
+export function prepareFault({ lots: ranges }: Inventory, work: PrepareWork): string | null {
   const sets = setsIn(work)
   const clash = clashAmong(sets)
   if (clash !== undefined) {
     return `prepares two different sets in ${clash.baseUris[0]}, whose objects would have the same names. Give each its own base_uri`
   }
 
-  const large = sets.find((set) => lots.some((lot) => !isGone(lot) && sharedNames(set, lot.set) === null))
+  const large = sets.find((set) => ranges.some((range) => !isGone(range) && sharedNames(set, range.set) === null))
   if (large === undefined) return null
 
   return `prepares a large set in ${large.baseUris[0]} over one with other shards or folders. Add a cleanup before it, or use another base_uri`
@@ -118,7 +118,7 @@ function readsMix(op: WorkloadOp, { written }: Inventory, { verify }: ExecuteWor
 
   return (
     choices().length === 0 ||
-    choices().some(({ lot, numbers }) => numbers.count > 0 && lot.forms.length + lot.otherSizes.length > 1)
+    choices().some(({ range, numbers }) => numbers.count > 0 && range.forms.length + range.otherSizes.length > 1)
   )
 }
 
@@ -134,7 +134,7 @@ function lackOf(
   const deleted = certain(
     'earlier stages or iterations remove all that the path matches. Remove fewer, or create more before it',
   )
-  if (choices.some(({ lot }) => !isGone(lot) || lot.mayRemain)) return null
+  if (choices.some(({ range }) => !isGone(range) || range.mayRemain)) return null
 
   const mayUseFolders = op.op !== 'rmdir' && makersFor(op, inventory, crew).some((one) => one.op.op === 'mkdir')
   if (!mayUseFolders && inventory.removals.some((one) => one.isEmptied && covers(one.op, op))) return deleted
@@ -153,10 +153,10 @@ function lackOf(
   const named = setsIn(work).filter((set) => canUse(op, set) && matchesAny(collectionOf(set), paths) === true)
   // A path with `**` also lists the sets of steps.
   const exists = inventory.lots.some(
-    (lot) => !isGone(lot) && lot.set.subfolder !== undefined && areNear(foldersOfOp(op), foldersOfSet(lot.set)),
+    (range) => !isGone(range) && range.set.subfolder !== undefined && areNear(foldersOfOp(op), foldersOfSet(range.set)),
   )
   if (named.length > 0 && !exists) {
-    const wasCleaned = named.some((set) => inventory.lots.some((lot) => alsoIn(set, lot).count > 0))
+    const wasCleaned = named.some((set) => inventory.lots.some((range) => alsoIn(set, range).count > 0))
     return certain(
       wasCleaned
         ? 'an earlier cleanup deletes those objects. Prepare them again before it'

@@ -12,11 +12,11 @@ import { withoutOwnFiles } from './authors.ts'
 import { afterCrash } from './blocks/trails.ts'
 import { type Choice, choicesOf, takesAway } from './choices.ts'
 import type { Effects } from './effects.ts'
-import { type Crew, distinct, type Inventory, type Lot, NO_TALLY } from './inventory.ts'
+import { type Crew, distinct, type Inventory, NO_TALLY, type ObjectRange } from './inventory.ts'
 import { needsNames } from './outlook.ts'
 import { alsoIn } from './places.ts'
 import { madeBy } from './preparing.ts'
-import type { LotToList, ToList } from './resolve.ts'
+import type { RangeToList, ToList } from './resolve.ts'
 import { countIn, tallyFor, withTallies } from './tallies.ts'
 
 export interface StageEffects {
@@ -74,14 +74,16 @@ function afterPossibleWrites(inventory: Inventory, { effects: { loads }, crew }:
   if (loads === undefined || loads.replay != null) return inventory
 
   const effects = { loads: { ...loads, ops: loads.ops.filter((op) => !takesAway(op)) } }
-  const { lots, putsVariant } = afterRestored(inventory, { effects, crew })
-  return { ...inventory, lots, putsVariant }
+  const { lots: ranges, putsVariant } = afterRestored(inventory, { effects, crew })
+  return { ...inventory, lots: ranges, putsVariant }
 }
 
 /** Object storage has all that it has acknowledged. Files and devices may have lost what wasn't synced. */
 function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inventory {
-  const lots = inventory.lots.map((lot) =>
-    lot.set.baseUris.every(isRemote) ? lot : { ...lot, variant: UNKNOWN_VARIANT, trails: afterCrash(lot.trails) },
+  const ranges = inventory.lots.map((range) =>
+    range.set.baseUris.every(isRemote)
+      ? range
+      : { ...range, variant: UNKNOWN_VARIANT, trails: afterCrash(range.trails) },
   )
   const devices = {
     fills: inventory.devices.fills.filter(({ op }) => op.syncs),
@@ -89,7 +91,7 @@ function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inven
     variant: UNKNOWN_VARIANT,
   }
 
-  return withTallies({ ...inventory, lots, devices }, ({ sizes, tally }) =>
+  return withTallies({ ...inventory, lots: ranges, devices }, ({ sizes, tally }) =>
     unsynced.some((sequence) => sequence in sizes) ? NO_TALLY : tally,
   )
 }
@@ -101,21 +103,21 @@ export interface Need<Wanted extends ToList = ToList> {
   /** How many it must find. Default: what the inventory says. */
   readonly count?: number
   /** Only for prepared objects. */
-  readonly lot?: Lot
+  readonly range?: ObjectRange
 }
 
 /** The objects that these stages use and don't make themselves. Each agent looks for the prepared ones that it has made. */
 export function needsOf(inventory: Inventory, later: readonly StageEffects[]): Need[] {
-  const ofLots = new Map<Lot, Need<LotToList>>()
+  const ofRanges = new Map<ObjectRange, Need<RangeToList>>()
   const ofPuts = new Map<string, Need>()
   const remade: PreparedSet[] = []
 
-  const addLot = (work: ExecuteWork, op: WorkloadOp, { lot, set, numbers }: Choice, { agent }: Crew): void => {
-    const own = lot.makers.agents.length === 0 ? numbers : intersection(numbers, madeBy(agent, lot))
-    const needed = remade.reduce((left, one) => without(left, alsoIn(one, lot)), own)
-    const all = union(ofLots.get(lot)?.wanted.all ?? NO_NUMBERS, needed)
+  const addRange = (work: ExecuteWork, op: WorkloadOp, { range, set, numbers }: Choice, { agent }: Crew): void => {
+    const own = range.makers.agents.length === 0 ? numbers : intersection(numbers, madeBy(agent, range))
+    const needed = remade.reduce((left, one) => without(left, alsoIn(one, range)), own)
+    const all = union(ofRanges.get(range)?.wanted.all ?? NO_NUMBERS, needed)
     const wanted = { op, set, all, numbers: NO_NUMBERS, missingMax: 0, otherSizes: null }
-    if (lot.state === 'there' && all.count > 0) ofLots.set(lot, { work, wanted, lot })
+    if (range.state === 'there' && all.count > 0) ofRanges.set(range, { work, wanted, range })
   }
 
   for (const { effects, crew } of distinct(later.map((one) => ({ ...one, crew: crewOnly(one.crew) })))) {
@@ -131,7 +133,7 @@ export function needsOf(inventory: Inventory, later: readonly StageEffects[]): N
 
       const op = lookLike(entry)
       const work = { ...loads, ops: [op], isEpoch: false }
-      for (const choice of choices) addLot(work, op, choice, crew)
+      for (const choice of choices) addRange(work, op, choice, crew)
 
       const usesPuts = choices.length === 0 && needsNames(entry, loads)
       if (usesPuts && countIn(tallyFor(entry, inventory.written, loads)) > 0) {
@@ -139,7 +141,7 @@ export function needsOf(inventory: Inventory, later: readonly StageEffects[]): N
       }
     }
   }
-  return [...ofLots.values(), ...ofPuts.values()]
+  return [...ofRanges.values(), ...ofPuts.values()]
 }
 
 /** Without the sequence, so that the runs and rounds of a stage are equal. */

@@ -8,8 +8,8 @@ import { intersection, type Selection, union, without } from '../../shared/objec
 import type { Reached } from '../../shared/results/result-schema.ts'
 import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/types.ts'
 
-/** Prepared objects of one set, about which the same is known. No object is in two lots. */
-export interface Lot {
+/** Prepared objects of one set, about which the same is known. Their numbers may have gaps. No object is in two ranges. */
+export interface ObjectRange {
   /** Their places, names and sizes. */
   readonly set: PreparedSet
   /** Folders that `set` lacks, but that lead to them too. An earlier set on all endpoints has said so, or a marker has proved it. */
@@ -121,7 +121,8 @@ export interface CommonFolder {
 }
 
 export interface Inventory {
-  readonly lots: readonly Lot[]
+  /** All prepared objects. The name is released, through `EngineOptions`. */
+  readonly lots: readonly ObjectRange[]
   readonly written: readonly Written[]
   readonly removals: readonly Removal[]
   /** Writes of blocks outside of epochs, which may have stopped anywhere. */
@@ -163,35 +164,39 @@ export const EMPTY_INVENTORY: Inventory = {
 export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
   Partial<Pick<StageContext, 'sequence' | 'makeUp' | 'gone' | 'incarnations'>>
 
-export function isGone({ state }: Lot): boolean {
+export function isGone({ state }: ObjectRange): boolean {
   return state === 'deleted' || state === 'cleaned'
 }
 
 /** A put with the distribution of the set draws other sizes than the prepare. */
-export function hasSizesOfSet({ set: { size }, otherSizes }: Lot): boolean {
+export function hasSizesOfSet({ set: { size }, otherSizes }: ObjectRange): boolean {
   return otherSizes.every((other) => other.kind === 'fixed' && size.kind === 'fixed' && other.bytes === size.bytes)
 }
 
-/** Splits a lot, and changes the piece with these numbers. */
-export function changed(lot: Lot, numbers: Selection, change: (piece: Lot) => Partial<Lot>): Lot[] {
-  const piece = { ...lot, numbers: intersection(lot.numbers, numbers) }
-  if (piece.numbers.count === 0) return [lot]
-  if (piece.numbers.count === lot.numbers.count) return [{ ...lot, ...change(lot) }]
+/** Splits a range, and changes the piece with these numbers. */
+export function changed(
+  range: ObjectRange,
+  numbers: Selection,
+  change: (piece: ObjectRange) => Partial<ObjectRange>,
+): ObjectRange[] {
+  const piece = { ...range, numbers: intersection(range.numbers, numbers) }
+  if (piece.numbers.count === 0) return [range]
+  if (piece.numbers.count === range.numbers.count) return [{ ...range, ...change(range) }]
 
   return [
     { ...piece, ...change(piece) },
-    { ...lot, numbers: without(lot.numbers, numbers) },
+    { ...range, numbers: without(range.numbers, numbers) },
   ]
 }
 
-/** Joins lots that differ only in their numbers, so that their count doesn't grow with the stages. */
-export function joined(lots: readonly Lot[]): Lot[] {
+/** Joins ranges that differ only in their numbers, so that their count doesn't grow with the stages. */
+export function joined(ranges: readonly ObjectRange[]): ObjectRange[] {
   const alike = Map.groupBy(
-    lots.filter(({ numbers }) => numbers.count > 0),
-    (lot) => JSON.stringify({ ...lot, numbers: null }),
+    ranges.filter(({ numbers }) => numbers.count > 0),
+    (range) => JSON.stringify({ ...range, numbers: null }),
   )
   return [...alike.values()].map((same) => ({
-    ...(same[0] as Lot),
+    ...(same[0] as ObjectRange),
     numbers: same.map(({ numbers }) => numbers).reduce(union),
   }))
 }

@@ -9,7 +9,7 @@ import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { setsInUse } from './choices.ts'
 import { isCommon } from './common-folders.ts'
-import { type Crew, type Inventory, isGone, type Lot } from './inventory.ts'
+import { type Crew, type Inventory, isGone, type ObjectRange } from './inventory.ts'
 import { alsoIn, sharersIn } from './places.ts'
 import { assuming, madeBy } from './preparing.ts'
 import { withoutProvenTwins } from './twins.ts'
@@ -24,24 +24,24 @@ export function leftoversOf(
   const sets = setsIn(work)
   const goneLast = inventory.lots.toSorted((a, b) => Number(isGone(a)) - Number(isGone(b)))
   // An earlier run may have left the objects that a later stage will prepare.
-  const { lots } = assuming(assuming({ ...inventory, lots: goneLast }, setsInUse(work)), sets, 'unsure')
-  const bySet = lotsBySet(withoutProvenTwins(lots, inventory), sets)
+  const { lots: ranges } = assuming(assuming({ ...inventory, lots: goneLast }, setsInUse(work)), sets, 'unsure')
+  const bySet = rangesBySet(withoutProvenTwins(ranges, inventory), sets)
 
   const own = sets.map((set): Leftovers => {
     const all = bySet.get(set) ?? []
     const agents = sharersIn({ ...crew, agents: makeUp?.began ?? crew.agents }, work.sharing, set.sharers)
     const isShared = isOneStorage(set, all, agents, inventory, work)
-    const ownPart = (lot: Lot): Selection => {
-      if (makeUp === undefined) return shareOfLot(lot, crew.agent, agents)
+    const ownPart = (range: ObjectRange): Selection => {
+      if (makeUp === undefined) return shareOfRange(range, crew.agent, agents)
 
       const lost = makeUp.lost.filter((agent) => agents.includes(agent))
-      const orphans = lost.map((agent) => shareOfLot(lot, agent, agents)).reduce(union, NO_NUMBERS)
+      const orphans = lost.map((agent) => shareOfRange(range, agent, agents)).reduce(union, NO_NUMBERS)
       return dealtTo(crew.agent, sharersIn(crew, work.sharing, set.sharers), orphans)
     }
-    const shares = isShared ? all : all.map((lot) => ({ ...lot, numbers: ownPart(lot) }))
+    const shares = isShared ? all : all.map((range) => ({ ...range, numbers: ownPart(range) }))
 
     const there = numbersOf(shares.filter(({ state }) => state === 'there'))
-    const unsure = numbersOf(shares.filter((lot) => (isGone(lot) ? lot.mayRemain : lot.state === 'unsure')))
+    const unsure = numbersOf(shares.filter((range) => (isGone(range) ? range.mayRemain : range.state === 'unsure')))
     // Nobody knows how far the lost agents have come.
     if (makeUp !== undefined)
       return { isShared, all: numbersOf(shares), there: NO_NUMBERS, unsure: union(there, unsure) }
@@ -68,23 +68,24 @@ export function leftoversOf(
 
 const NOTHING_LEFT: Leftovers = { isShared: true, all: NO_NUMBERS, there: NO_NUMBERS, unsure: NO_NUMBERS }
 
-const numbersOf = (lots: readonly Lot[]): Selection => lots.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
+const numbersOf = (ranges: readonly ObjectRange[]): Selection =>
+  ranges.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
 
-function copiesOf(lots: readonly Lot[], agent: string): Selection {
-  const made = lots.flatMap((lot) => lot.formerMakers.map((makers) => madeBy(agent, { ...lot, makers })))
+function copiesOf(ranges: readonly ObjectRange[], agent: string): Selection {
+  const made = ranges.flatMap((range) => range.formerMakers.map((makers) => madeBy(agent, { ...range, makers })))
   return made.reduce(union, NO_NUMBERS)
 }
 
-/** A lot goes to a set with its own endpoints if there is one, because they may lead to different storage. */
-function lotsBySet(lots: readonly Lot[], sets: readonly PreparedSet[]): Map<PreparedSet, Lot[]> {
-  const bySet = new Map<PreparedSet, Lot[]>(sets.map((set) => [set, []]))
+/** A range goes to a set with its own endpoints if there is one, because they may lead to different storage. */
+function rangesBySet(ranges: readonly ObjectRange[], sets: readonly PreparedSet[]): Map<PreparedSet, ObjectRange[]> {
+  const bySet = new Map<PreparedSet, ObjectRange[]>(sets.map((set) => [set, []]))
   const byBases = Map.groupBy(sets, ({ baseUris }) => baseUris.join())
 
-  for (const lot of lots) {
-    let left = lot
-    for (const set of [...(byBases.get(lot.set.baseUris.join()) ?? []), ...sets]) {
+  for (const range of ranges) {
+    let left = range
+    for (const set of [...(byBases.get(range.set.baseUris.join()) ?? []), ...sets]) {
       const numbers = alsoIn(set, left)
-      if (numbers.count > 0) bySet.get(set)?.push({ ...lot, numbers })
+      if (numbers.count > 0) bySet.get(set)?.push({ ...range, numbers })
       left = { ...left, numbers: without(left.numbers, numbers) }
       if (left.numbers.count === 0) break
     }
@@ -95,15 +96,15 @@ function lotsBySet(lots: readonly Lot[], sets: readonly PreparedSet[]): Map<Prep
 /** Whether any agent may delete any of these objects. Otherwise each host may have a storage of its own under the same URI. */
 function isOneStorage(
   set: PreparedSet,
-  lots: readonly Lot[],
+  ranges: readonly ObjectRange[],
   agents: readonly string[],
   inventory: Inventory,
   work: CleanupWork,
 ): boolean {
   const { seeingLocks, late } = inventory
-  if (agents.length === 1 || lots.every(({ makers }) => makers.agents.length === 0)) return true
+  if (agents.length === 1 || ranges.every(({ makers }) => makers.agents.length === 0)) return true
   // A late agent may create objects after the others have deleted them.
-  if (late.length > 0 && lots.some(({ state }) => state === 'unsure')) return false
+  if (late.length > 0 && ranges.some(({ state }) => state === 'unsure')) return false
 
   const seeing = new Set(seeingLocks)
   if (work.isShared === true || work.sharing === 'coordinator') return true
@@ -111,17 +112,19 @@ function isOneStorage(
 
   // Each agent would try all folders of a large tree. A guess at the makers isn't worth that.
   const isLargeTree = !set.baseUris.some(isRemote) && Subtrees.of(collectionOf(set), agents.length) !== null
-  return isLargeTree && lots.every(({ makers }) => makers.arePresumed)
+  return isLargeTree && ranges.every(({ makers }) => makers.arePresumed)
 }
 
 /** What the agent has made itself, and its part of what lost or unknown agents have made. */
-function shareOfLot(lot: Lot, agent: string, agents: readonly string[]): Selection {
+function shareOfRange(range: ObjectRange, agent: string, agents: readonly string[]): Selection {
   const present = new Set(agents)
-  const lost = lot.makers.agents.filter((maker) => !present.has(maker))
+  const lost = range.makers.agents.filter((maker) => !present.has(maker))
   const orphans =
-    lot.makers.agents.length === 0 ? lot.numbers : lost.map((maker) => madeBy(maker, lot)).reduce(union, NO_NUMBERS)
+    range.makers.agents.length === 0
+      ? range.numbers
+      : lost.map((maker) => madeBy(maker, range)).reduce(union, NO_NUMBERS)
 
-  return union(madeBy(agent, lot), dealtTo(agent, agents, orphans))
+  return union(madeBy(agent, range), dealtTo(agent, agents, orphans))
 }
 
 function dealtTo(agent: string, agents: readonly string[], numbers: Selection): Selection {

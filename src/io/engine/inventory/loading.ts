@@ -15,18 +15,18 @@ import { trailsInFiles, trailsOnDevices } from './blocks/trails.ts'
 import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choices.ts'
 import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
-import { changed, distinct, type Inventory, isGone, joined, type Lot, NO_TALLY } from './inventory.ts'
+import { changed, distinct, type Inventory, isGone, joined, NO_TALLY, type ObjectRange } from './inventory.ts'
 import { alsoIn, areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
 import { tallyAfter, withTallies } from './tallies.ts'
 
-/** Something that has happened to some objects of a lot. */
+/** Something that has happened to some objects of a range. */
 interface Change {
-  readonly lot: Lot
+  readonly range: ObjectRange
   readonly numbers: Selection
-  to(piece: Lot): Partial<Lot>
+  to(piece: ObjectRange): Partial<ObjectRange>
 }
 
 /** One entry of a stage that has ended. */
@@ -38,8 +38,14 @@ interface Ended {
   readonly outcome: Outcome
 }
 
-const toUnsure = (lot: Lot): Partial<Lot> => (isGone(lot) ? {} : { state: 'unsure', missingMax: null })
-const toDeleted = (): Partial<Lot> => ({ state: 'deleted', mayRemain: false, unfinished: [], variant: UNKNOWN_VARIANT })
+const toUnsure = (range: ObjectRange): Partial<ObjectRange> =>
+  isGone(range) ? {} : { state: 'unsure', missingMax: null }
+const toDeleted = (): Partial<ObjectRange> => ({
+  state: 'deleted',
+  mayRemain: false,
+  unfinished: [],
+  variant: UNKNOWN_VARIANT,
+})
 
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
   const inventory = assuming(before, setsInUse(work))
@@ -53,21 +59,21 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   )
   const changes = Map.groupBy(
     entries.flatMap((entry) => [...changesOf(entry, inventory)]),
-    ({ lot }) => lot,
+    ({ range }) => range,
   )
 
   const rewritten = rewrittenBy(work, choices)
-  const lots = inventory.lots.flatMap((lot) =>
-    (changes.get(lot) ?? []).reduce(
+  const ranges = inventory.lots.flatMap((range) =>
+    (changes.get(range) ?? []).reduce(
       (pieces, { numbers, to }) => pieces.flatMap((piece) => changed(piece, numbers, to)),
-      [rewritten.has(lot) ? { ...lot, variant: UNKNOWN_VARIANT } : lot],
+      [rewritten.has(range) ? { ...range, variant: UNKNOWN_VARIANT } : range],
     ),
   )
 
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
   const open = work.ops.filter((op) => effectOf(op) === 'rewrite' && op.weight > 0 && !isWholeEpoch(work))
   const openWrites = distinct([...inventory.openWrites, ...open])
-  const next: Inventory = { ...inventory, lots: joined(lots), putsVariant, openWrites }
+  const next: Inventory = { ...inventory, lots: joined(ranges), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
   return withTallies(noted, (one) => tallyAfter(one, work, choices, outcome))
 }
@@ -89,7 +95,7 @@ function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
     case 'rename':
       return choices
         .filter(({ performers }) => troubledAmong(performers, outcome).length > 0)
-        .map(({ lot, numbers }) => ({ lot, numbers, to: toUnsure }))
+        .map(({ range, numbers }) => ({ range, numbers, to: toUnsure }))
   }
 }
 
@@ -100,70 +106,70 @@ function* ofDelete({ op, position, choices, work, outcome }: Ended): Iterable<Ch
   const isSure = (agent: string): boolean => receipts.get(agent)?.forInventory?.hasDeletedAllTaken === true
 
   for (const deal of dealsOf(op, choices, work)) {
-    const { lot, performers } = deal
+    const { range, performers } = deal
     if (performers.every((agent) => isSure(agent) && left.get(agent) === Number.POSITIVE_INFINITY)) {
-      yield { lot, numbers: deal.numbers, to: toDeleted }
+      yield { range, numbers: deal.numbers, to: toDeleted }
       continue
     }
-    if (lot.state !== 'there') {
-      yield { lot, numbers: deal.numbers, to: toUnsure }
+    if (range.state !== 'there') {
+      yield { range, numbers: deal.numbers, to: toUnsure }
       continue
     }
 
     const taken = takeFrom(deal, left).map((count, rank) => ({ count, isSure: isSure(performers[rank] as string) }))
     const deleted = taken.map(({ count, isSure }) => (isSure ? count : 0))
     const tried = taken.map(({ count, isSure }) => (isSure ? 0 : count))
-    yield { lot, numbers: firstOf(deal, deleted), to: toDeleted }
-    yield { lot, numbers: firstOf(deal, tried), to: toUnsure }
+    yield { range, numbers: firstOf(deal, deleted), to: toDeleted }
+    yield { range, numbers: firstOf(deal, tried), to: toUnsure }
   }
 }
 
 /** Puts choose at random, so each object may be the old or the new one. */
-function ofPut({ op, outcome }: Ended, { lot, numbers, performers }: Choice): Change {
+function ofPut({ op, outcome }: Ended, { range, numbers, performers }: Choice): Change {
   // A put that fails may remove the file that it has begun.
   const troubled = troubledAmong(performers, outcome)
-  const to = (piece: Lot): Partial<Lot> => ({
+  const to = (piece: ObjectRange): Partial<ObjectRange> => ({
     forms: distinctForms([...piece.forms, op.data]),
     otherSizes: distinct([...piece.otherSizes, op.size ?? piece.set.size]),
     filling: piece.filling === 'whole' ? 'whole' : 'patchy',
     ...(troubled.length > 0 && !op.uris.every(isRemote) && toUnsure(piece)),
   })
-  return { lot, numbers, to }
+  return { range, numbers, to }
 }
 
-function ofWrite({ op, work, outcome }: Ended, { lot, numbers, performers }: Choice): Change {
+function ofWrite({ op, work, outcome }: Ended, { range, numbers, performers }: Choice): Change {
   const block = blockOf(op)
   const isInBlocks = (size: SizeSpec): boolean => size.kind === 'fixed' && size.bytes % block === 0
   const isComplete = isWholeEpoch(work) && troubledAmong(performers, outcome).length === 0
-  if (!isComplete || ![lot.set.size, ...lot.otherSizes].every(isInBlocks)) {
-    return { lot, numbers, to: ({ filling }) => (filling === 'hollow' ? { filling: 'patchy' } : {}) }
+  if (!isComplete || ![range.set.size, ...range.otherSizes].every(isInBlocks)) {
+    return { range, numbers, to: ({ filling }) => (filling === 'hollow' ? { filling: 'patchy' } : {}) }
   }
 
   // Agents may see a file under different paths, which give it different contents. A page must then have one writer.
   const sharesPages = performers.length > 1 && block % PAGE_BYTES !== 0
-  const isExact = lot.filling === 'hollow' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
+  const isExact = range.filling === 'hollow' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
   const variant = isExact ? outcome.variant : UNKNOWN_VARIANT
-  return { lot, numbers, to: () => ({ filling: 'whole', variant, author: 'this run' }) }
+  return { range, numbers, to: () => ({ filling: 'whole', variant, author: 'this run' }) }
 }
 
-/** The whole lot gets them, because its pieces would be dealt to the agents in another way. */
+/** The whole range gets them, because its pieces would be dealt to the agents in another way. */
 function ofTrails(entry: Ended, choice: Choice): Change {
-  const { lot } = choice
+  const { range } = choice
   const added = trailsInFiles(entry, choice)
-  const numbers = added.length === 0 ? NO_NUMBERS : lot.numbers
-  return { lot, numbers, to: ({ trails }) => ({ trails: [...trails, ...added] }) }
+  const numbers = added.length === 0 ? NO_NUMBERS : range.numbers
+  return { range, numbers, to: ({ trails }) => ({ trails: [...trails, ...added] }) }
 }
 
 /** A listing may find prepared objects by another way, such as `data/size-4KiB/*`, or another endpoint. */
-function* ofListed({ op, work, outcome }: Ended, { lots }: Inventory): Iterable<Change> {
+function* ofListed({ op, work, outcome }: Ended, { lots: ranges }: Inventory): Iterable<Change> {
   const { crew } = outcome
   const performers = performersAmong(crew.agents, op)
   const mayRemove = effectOf(op) === 'rename' ? troubledAmong(performers, outcome) : performers
   if (!takesAway(op) || mayRemove.length === 0) return
 
-  for (const lot of lots.filter((one) => !isGone(one))) {
-    const { bases } = collectionOf(lot.set, agentFolder(work.sharing, crew.agent))
-    yield { lot, numbers: matchesOf(onAllWays(op, crew), { ...lot.set, baseUris: bases }), to: toUnsure }
+  for (const range of ranges.filter((one) => !isGone(one))) {
+    const { bases } = collectionOf(range.set, agentFolder(work.sharing, crew.agent))
+    yield { range, numbers: matchesOf(onAllWays(op, crew), { ...range.set, baseUris: bases }), to: toUnsure }
   }
 }
 
@@ -175,7 +181,7 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
 
   const neighbours = all.filter((other) => other.op.weight > 0 && areNear(foldersOfOp(op), foldersOfOp(other.op)))
   if (effectOf(op) === 'rewrite') {
-    const forms = choices.length > 0 ? choices.map(({ lot }) => lot.forms) : [putForms(op, inventory, crew)]
+    const forms = choices.length > 0 ? choices.map(({ range }) => range.forms) : [putForms(op, inventory, crew)]
     const hasSeveralForms = forms.some(({ length }) => length > 1)
     return withWritten(inventory, op, [], hasSeveralForms)
   }
@@ -186,7 +192,7 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
   if (effectOf(op) === 'create') {
     return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: all.map(sizeOfNew) })
   }
-  if (effectOf(op) !== 'remove' || choices.some(({ lot }) => lot.state === 'there')) return inventory
+  if (effectOf(op) !== 'remove' || choices.some(({ range }) => range.state === 'there')) return inventory
 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
   const isComplete = isWholeEpoch(work) && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
@@ -213,29 +219,30 @@ function afterReplay(inventory: Inventory, work: ExecuteWork, outcome: Outcome):
 
   const isTroubled = troubledAmong(crew.agents, outcome).length > 0
 
-  let { lots } = known
+  let { lots: ranges } = known
   for (const [at, set] of setsIn(work).entries()) {
     for (const change of changes.filter((one) => one.set === at)) {
       const named = change.ranges.map(({ first, end }) => slice(allBelow(end), first)).reduce(union, NO_NUMBERS)
-      const to = (piece: Lot): Partial<Lot> => afterLogged(piece, isTroubled ? { ...change, ...ANY_SIZE } : change)
-      lots = joined(lots.flatMap((lot) => changed(lot, intersection(alsoIn(set, lot), named), to)))
+      const to = (piece: ObjectRange): Partial<ObjectRange> =>
+        afterLogged(piece, isTroubled ? { ...change, ...ANY_SIZE } : change)
+      ranges = joined(ranges.flatMap((range) => changed(range, intersection(alsoIn(set, range), named), to)))
     }
   }
   // The log of an earlier run with the same ID may name the objects of puts.
-  return withTallies({ ...known, lots }, () => NO_TALLY)
+  return withTallies({ ...known, lots: ranges }, () => NO_TALLY)
 }
 
-function afterLogged(lot: Lot, { op, objects, min, max }: LoggedChange): Partial<Lot> {
+function afterLogged(range: ObjectRange, { op, objects, min, max }: LoggedChange): Partial<ObjectRange> {
   if (op === 'put') {
     return {
-      forms: distinctForms([...lot.forms, LOGGED_DATA]),
-      otherSizes: distinct([...lot.otherSizes, { kind: 'uniform', min, max }]),
-      mayRemain: isGone(lot),
+      forms: distinctForms([...range.forms, LOGGED_DATA]),
+      otherSizes: distinct([...range.otherSizes, { kind: 'uniform', min, max }]),
+      mayRemain: isGone(range),
     }
   }
 
-  const before = lot.state === 'there' ? 0 : lot.missingMax
-  return isGone(lot) ? {} : { state: 'unsure', missingMax: before === null ? null : before + objects }
+  const before = range.state === 'there' ? 0 : range.missingMax
+  return isGone(range) ? {} : { state: 'unsure', missingMax: before === null ? null : before + objects }
 }
 
 /** An unknown log may name any object below its target. */

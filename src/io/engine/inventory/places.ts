@@ -6,7 +6,7 @@ import { patternsOf } from '../../shared/objects/glob.ts'
 import { allBelow, filtered, intersection, NO_NUMBERS, type Selection } from '../../shared/objects/selection.ts'
 import type { ExecuteWork, SharingMode, WorkloadOp } from '../../shared/types.ts'
 import { asFolder, belowAllEndpoints, placeOf } from '../../shared/uri.ts'
-import type { Crew, Lot } from './inventory.ts'
+import type { Crew, ObjectRange } from './inventory.ts'
 
 /** Sets with different layouts are compared name by name, up to this many. */
 const COMPARED_MAX = 100_000
@@ -48,9 +48,9 @@ export function onOtherWays(set: PreparedSet, crew: Crew): PreparedSet | null {
   return baseUris.length === 0 ? null : { ...set, baseUris }
 }
 
-/** Whether one of the set's folders is known to lead to the lot. */
-export function leadsTo(set: PreparedSet, lot: Lot): boolean {
-  return haveOnePlace(set, lot.set) || lot.otherWays.some((folder) => foldersOfSet(set).includes(folder))
+/** Whether one of the set's folders is known to lead to the range. */
+export function leadsTo(set: PreparedSet, range: ObjectRange): boolean {
+  return haveOnePlace(set, range.set) || range.otherWays.some((folder) => foldersOfSet(set).includes(folder))
 }
 
 /** In the turn of an endpoint, a path below the target also means the objects that were prepared through another one only. */
@@ -84,9 +84,9 @@ function equalNames(one: PreparedSet, other: PreparedSet): Selection | null {
   return common.count > COMPARED_MAX ? null : filtered(common, (number) => a.pathOf(number) === b.pathOf(number))
 }
 
-/** The numbers of a lot whose objects this set has too. */
-export function alsoIn(set: PreparedSet, lot: Lot): Selection {
-  return leadsTo(set, lot) ? intersection(lot.numbers, equalNames(set, lot.set) ?? NO_NUMBERS) : NO_NUMBERS
+/** The numbers of a range whose objects this set has too. */
+export function alsoIn(set: PreparedSet, range: ObjectRange): Selection {
+  return leadsTo(set, range) ? intersection(range.numbers, equalNames(set, range.set) ?? NO_NUMBERS) : NO_NUMBERS
 }
 
 /** Names contain their numbers, so the first ones show the masks. `d1_1/f0` and `d1_1/d2_1/f0` meet later if both have files on level 2. */

@@ -26,9 +26,9 @@ import {
   type Inventory,
   isGone,
   joined,
-  type Lot,
   type Makers,
   NO_TALLY,
+  type ObjectRange,
 } from './inventory.ts'
 import { alsoIn, foldersOfSet, leadsTo, onOtherWays, sharersIn } from './places.ts'
 import { haveCompared, mayBeTwin, ONLY_FINISHED, withProvenWays } from './twins.ts'
@@ -37,7 +37,7 @@ type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOve
 
 const UNKNOWN_MAKERS: Makers = { agents: [], rotation: 0, arePresumed: true }
 
-function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Makers): Lot {
+function newRange({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Makers): ObjectRange {
   return {
     set,
     otherWays: [],
@@ -59,10 +59,10 @@ function newLot({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Maker
 }
 
 /** Whether all names of a set were prepared, and some of them still have its size. */
-export function hasObjectsOf({ lots }: Inventory, set: PreparedSet): boolean {
-  if (unknownIn(set, lots).count > 0) return false
-  return lots.some(
-    (lot) => !isGone(lot) && alsoIn(set, lot).count > 0 && distinct([set.size, lot.set.size]).length === 1,
+export function hasObjectsOf({ lots: ranges }: Inventory, set: PreparedSet): boolean {
+  if (unknownIn(set, ranges).count > 0) return false
+  return ranges.some(
+    (range) => !isGone(range) && alsoIn(set, range).count > 0 && distinct([set.size, range.set.size]).length === 1,
   )
 }
 
@@ -75,22 +75,29 @@ export function distinctSets(sets: readonly ObjectSet[]): ObjectSet[] {
 }
 
 /** The objects of a set about which the inventory knows nothing. */
-function unknownIn(set: PreparedSet, lots: readonly Lot[]): Selection {
-  return lots.reduce((left, lot) => without(left, alsoIn(set, lot)), allBelow(collectionOf(set).count))
+function unknownIn(set: PreparedSet, ranges: readonly ObjectRange[]): Selection {
+  return ranges.reduce((left, range) => without(left, alsoIn(set, range)), allBelow(collectionOf(set).count))
 }
 
 /** Adds the objects of these sets that no stage has touched yet, in this state. */
-export function assuming(inventory: Inventory, sets: readonly PreparedSet[], state: Lot['state'] = 'there'): Inventory {
-  const lots = [...inventory.lots]
+export function assuming(
+  inventory: Inventory,
+  sets: readonly PreparedSet[],
+  state: ObjectRange['state'] = 'there',
+): Inventory {
+  const ranges = [...inventory.lots]
   for (const set of sets) {
-    const numbers = unknownIn(set, lots)
-    if (numbers.count > 0) lots.push({ ...newLot(set, UNKNOWN_MAKERS), numbers, state })
+    const numbers = unknownIn(set, ranges)
+    if (numbers.count > 0) ranges.push({ ...newRange(set, UNKNOWN_MAKERS), numbers, state })
   }
-  return { ...inventory, lots }
+  return { ...inventory, lots: ranges }
 }
 
-/** The numbers of a lot that one of its makers has created. */
-export function madeBy(agent: string, { set, numbers, makers }: Pick<Lot, 'set' | 'numbers' | 'makers'>): Selection {
+/** The numbers of a range that one of its makers has created. */
+export function madeBy(
+  agent: string,
+  { set, numbers, makers }: Pick<ObjectRange, 'set' | 'numbers' | 'makers'>,
+): Selection {
   const share = shareOfMaker(agent, set, makers)
   return share.count === 0 ? NO_NUMBERS : intersection(numbers, { ...share, table: null })
 }
@@ -102,11 +109,11 @@ function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Mak
 }
 
 /** A sparse file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
-export function mustOverwrite({ lots }: Inventory, work: Preparation): boolean {
+export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): boolean {
   if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
 
-  const sparse = lots.filter((lot) => !isGone(lot) && lot.filling !== 'whole')
-  return setsIn(work).some((set) => set.isHollow !== true && sparse.some((lot) => alsoIn(set, lot).count > 0))
+  const sparse = ranges.filter((range) => !isGone(range) && range.filling !== 'whole')
+  return setsIn(work).some((set) => set.isHollow !== true && sparse.some((range) => alsoIn(set, range).count > 0))
 }
 
 export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {
@@ -114,24 +121,26 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   if (work.skipVerification && !overwrites) return assuming(inventory, setsIn(work))
 
   // Another set may be the same files, seen through another mount.
-  let lots = inventory.lots.map((lot) => (overwrites || lot.variant !== 0 ? { ...lot, variant: UNKNOWN_VARIANT } : lot))
+  let ranges = inventory.lots.map((range) =>
+    overwrites || range.variant !== 0 ? { ...range, variant: UNKNOWN_VARIANT } : range,
+  )
   const makers = makersIn(inventory, work, outcome.crew)
-  const withWays = (all: readonly Lot[]): Lot[] => all.map((lot) => withProvenWays(lot, inventory))
+  const withWays = (all: readonly ObjectRange[]): ObjectRange[] => all.map((range) => withProvenWays(range, inventory))
   for (const [at, set] of setsIn(work).entries()) {
     const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
-    const made = newLot(set, makers[at] as Makers)
-    const before = withWays(lots)
-    const known = before.reduce((sum, lot) => sum + (isKeptForSure(lot, set) ? alsoIn(set, lot).count : 0), 0)
+    const made = newRange(set, makers[at] as Makers)
+    const before = withWays(ranges)
+    const known = before.reduce((sum, range) => sum + (isKeptForSure(range, set) ? alsoIn(set, range).count : 0), 0)
     const kept = keptOf(made, at, makers.length, outcome)
     const author = overwrites ? 'this run' : authorOfNew(kept, known, made.numbers.count)
-    lots = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
+    ranges = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
   }
-  const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withWays(lots))
+  const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withWays(ranges))
   return { ...inventory, lots: joined(replaced) }
 }
 
 /** Who creates the objects of each set. An agent gets those that it has made before, because each host may have its own storage. */
-export function makersIn({ lots }: Inventory, work: Preparation, crew: Crew): Makers[] {
+export function makersIn({ lots: ranges }: Inventory, work: Preparation, crew: Crew): Makers[] {
   const { sharing } = work
   let before = 0
 
@@ -139,7 +148,7 @@ export function makersIn({ lots }: Inventory, work: Preparation, crew: Crew): Ma
     const all = sharing === 'isolated' ? [crew.agent] : sharersIn(crew, sharing, set.sharers)
     // If all agents of a place were away, the objects count as this one's unfinished work.
     const agents = all.length === 0 ? [crew.agent] : all.slice(0, sharing === 'coordinator' ? 1 : undefined)
-    const earlier = lots.find((lot) => alsoIn(set, lot).count > 0 && lot.makers.agents.join() === agents.join())
+    const earlier = ranges.find((range) => alsoIn(set, range).count > 0 && range.makers.agents.join() === agents.join())
 
     // A new set continues where the one before has ended. Otherwise the first agent would get all objects of many small ones.
     const rotation = earlier?.makers.rotation ?? modulo(-before, agents.length)
@@ -175,18 +184,18 @@ export function sharesToCreate(inventory: Inventory, work: Preparation, crew: Cr
 
 /** `madeUp`: the makers whose shares the others have finished. */
 function withMade(
-  lots: readonly Lot[],
-  made: Lot,
+  ranges: readonly ObjectRange[],
+  made: ObjectRange,
   overwrites: boolean,
   outcome: Outcome,
   madeUp: readonly string[],
-): Lot[] {
+): ObjectRange[] {
   const { set, makers } = made
   const isWritten = haveWrittenAll(makers.agents, outcome)
   const variant = overwrites ? outcome.variant : 0
   const troubled = troubledAmong(makers.agents, outcome).filter((agent) => !madeUp.includes(agent))
 
-  const replace = (old: Lot | null, numbers: Selection): Lot[] => {
+  const replace = (old: ObjectRange | null, numbers: Selection): ObjectRange[] => {
     const former = old === null || (isGone(old) && !old.mayRemain) ? null : old
     // After a rewrite, a cache or a write that timed out may still bring the earlier bytes.
     const isExact = isWritten && !(overwrites && old !== null)
@@ -201,58 +210,58 @@ function withMade(
     const done = former === null || overwrites ? fresh : afterKeeping(former, fresh)
     if (former !== null && !overwrites && isKeptForSure(former, set)) return [done]
 
-    return troubled.reduce<Lot[]>(
+    return troubled.reduce<ObjectRange[]>(
       (pieces, agent) => pieces.flatMap((one) => changed(one, madeBy(agent, one), () => halfMade(done, former, agent))),
       [done],
     )
   }
 
-  const uncleaned = lots.filter(({ state }) => state !== 'cleaned')
-  const known = lots.flatMap((lot) => {
-    const numbers = alsoIn(set, lot)
-    if (numbers.count === 0) return [lot]
+  const uncleaned = ranges.filter(({ state }) => state !== 'cleaned')
+  const known = ranges.flatMap((range) => {
+    const numbers = alsoIn(set, range)
+    if (numbers.count === 0) return [range]
 
     // A set on all endpoints may find a name twice: cleaned up through one endpoint, and prepared again through another. That is one object.
-    const replaced = lot.state === 'cleaned' ? intersection(numbers, unknownIn(set, uncleaned)) : numbers
-    return [...replace(lot, replaced), { ...lot, numbers: without(lot.numbers, numbers) }]
+    const replaced = range.state === 'cleaned' ? intersection(numbers, unknownIn(set, uncleaned)) : numbers
+    return [...replace(range, replaced), { ...range, numbers: without(range.numbers, numbers) }]
   })
-  return [...known, ...replace(null, unknownIn(set, lots))]
+  return [...known, ...replace(null, unknownIn(set, ranges))]
 }
 
-function waysBeside(set: PreparedSet, old: Lot): string[] {
+function waysBeside(set: PreparedSet, old: ObjectRange): string[] {
   const own = foldersOfSet(set)
   return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
 }
 
 /** For twins about which no marker has told. If they are on one storage, the later has replaced objects of the earlier. */
-function withMaybeReplaced(lots: Lot[], set: PreparedSet, outcome: Outcome): Lot[] {
+function withMaybeReplaced(ranges: ObjectRange[], set: PreparedSet, outcome: Outcome): ObjectRange[] {
   const twin = onOtherWays(set, outcome.crew)
-  if (twin === null) return lots
+  if (twin === null) return ranges
 
-  const maybeReplaced = (lot: Lot): Partial<Lot> => ({
-    forms: distinct([...lot.forms, set.data]),
-    otherSizes: distinct([...lot.otherSizes, ...distinct([lot.set.size, set.size]).slice(1)]),
+  const maybeReplaced = (range: ObjectRange): Partial<ObjectRange> => ({
+    forms: distinct([...range.forms, set.data]),
+    otherSizes: distinct([...range.otherSizes, ...distinct([range.set.size, set.size]).slice(1)]),
   })
   const isCompared = haveCompared(outcome)
-  return lots.flatMap((lot) => {
-    if (isGone(lot)) return lot
-    if (mayBeTwin(twin, lot)) return { ...lot, ...maybeReplaced(lot) }
-    return isCompared || leadsTo(set, lot) ? lot : changed(lot, alsoIn(twin, lot), maybeReplaced)
+  return ranges.flatMap((range) => {
+    if (isGone(range)) return range
+    if (mayBeTwin(twin, range)) return { ...range, ...maybeReplaced(range) }
+    return isCompared || leadsTo(set, range) ? range : changed(range, alsoIn(twin, range), maybeReplaced)
   })
 }
 
-function otherMakers(former: Lot, { agents, rotation }: Makers): Makers[] {
+function otherMakers(former: ObjectRange, { agents, rotation }: Makers): Makers[] {
   return distinct([former.makers, ...former.formerMakers]).filter(
     (one) => one.agents.length > 0 && (one.rotation !== rotation || one.agents.join() !== agents.join()),
   )
 }
 
-function isKeptForSure(lot: Lot, { size }: PreparedSet): boolean {
-  return lot.state === 'there' && hasSizesOfSet(lot) && distinct([size, lot.set.size]).length === 1
+function isKeptForSure(range: ObjectRange, { size }: PreparedSet): boolean {
+  return range.state === 'there' && hasSizesOfSet(range) && distinct([size, range.set.size]).length === 1
 }
 
 /** A prepare keeps an object that has the right size, whatever its contents are. */
-function afterKeeping(former: Lot, fresh: Lot): Lot {
+function afterKeeping(former: ObjectRange, fresh: ObjectRange): ObjectRange {
   const { set, otherWays, numbers, makers, formerMakers } = fresh
   if (isKeptForSure(former, set)) return { ...former, set, otherWays, numbers, makers, formerMakers }
 
@@ -267,7 +276,7 @@ function afterKeeping(former: Lot, fresh: Lot): Lot {
   return { ...fresh, author, forms: distinct([...fresh.forms, ...former.forms]) }
 }
 
-function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
+function halfMade(done: ObjectRange, former: ObjectRange | null, agent: string): Partial<ObjectRange> {
   const unsure = { state: 'unsure', unfinished: [agent], author: 'unknown' } as const
   if (former === null) return unsure
 
@@ -282,33 +291,40 @@ function halfMade(done: Lot, former: Lot | null, agent: string): Partial<Lot> {
 /** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
   const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, ONLY_FINISHED]))
-  const { lots } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
-  const presumed = (lot: Lot): Lot => ({ ...lot, author: 'another', makers: { ...lot.makers, arePresumed: true } })
-  return { ...inventory, lots: lots.map(presumed) }
+  const { lots: ranges } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
+  const presumed = (range: ObjectRange): ObjectRange => ({
+    ...range,
+    author: 'another',
+    makers: { ...range.makers, arePresumed: true },
+  })
+  return { ...inventory, lots: ranges.map(presumed) }
 }
 
 /** A run that only cleans up doesn't know how far the entries of the earlier run have come. */
 export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp[]): Inventory {
-  const mayBeTaken = ({ set }: Lot): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))
-  return { ...inventory, lots: inventory.lots.map((lot) => (mayBeTaken(lot) ? { ...lot, state: 'unsure' } : lot)) }
+  const mayBeTaken = ({ set }: ObjectRange): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))
+  return {
+    ...inventory,
+    lots: inventory.lots.map((range) => (mayBeTaken(range) ? { ...range, state: 'unsure' } : range)),
+  }
 }
 
 export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: Outcome): Inventory {
   const { agent, agents } = outcome.crew
   const isDone = troubledAmong(work.sharing === 'isolated' ? [agent] : agents, outcome).length === 0
-  const cleaned = (lot: Lot): Partial<Lot> => {
-    if (!isDone && (lot.mayRemain || !isGone(lot))) return { state: 'cleaned', mayRemain: true }
-    return { ...newLot(lot.set, UNKNOWN_MAKERS), numbers: lot.numbers, state: 'cleaned' }
+  const cleaned = (range: ObjectRange): Partial<ObjectRange> => {
+    if (!isDone && (range.mayRemain || !isGone(range))) return { state: 'cleaned', mayRemain: true }
+    return { ...newRange(range.set, UNKNOWN_MAKERS), numbers: range.numbers, state: 'cleaned' }
   }
 
-  let { lots } = inventory
-  for (const set of setsIn(work)) lots = lots.flatMap((lot) => changed(lot, alsoIn(set, lot), cleaned))
+  let { lots: ranges } = inventory
+  for (const set of setsIn(work)) ranges = ranges.flatMap((range) => changed(range, alsoIn(set, range), cleaned))
 
   // Writes of blocks may have changed files that the plan doesn't own.
   const written = inventory.written.filter(({ op }) => !isDone || effectOf(op) === 'rewrite')
   return {
     ...inventory,
-    lots: joined(lots),
+    lots: joined(ranges),
     written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone, tally: NO_TALLY })),
   }
 }

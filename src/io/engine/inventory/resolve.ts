@@ -13,7 +13,7 @@ import { isRemote, waysTo } from '../../shared/uri.ts'
 import { filesOfChoice, type WrittenShare, writtenShare } from './blocks/written-share.ts'
 import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { dealsOf, dealtTo } from './deals.ts'
-import { type Crew, distinct, hasSizesOfSet, type Inventory, isGone, type Lot } from './inventory.ts'
+import { type Crew, distinct, hasSizesOfSet, type Inventory, isGone, type ObjectRange } from './inventory.ts'
 import { needsNames } from './outlook.ts'
 import { performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
@@ -32,10 +32,10 @@ export interface PathToList {
 }
 
 /** The listing of prepared objects that may be missing, or whose sizes are needed and unknown. */
-export interface LotToList {
+export interface RangeToList {
   readonly op: WorkloadOp
   readonly set: PreparedSet
-  /** The whole lot, so that entries and stages share the listing, and what this entry may use of it. */
+  /** The whole range, so that entries and stages share the listing, and what this entry may use of it. */
   readonly all: Selection
   readonly numbers: Selection
   /** The plan has removed at most this many of `all`. Null: any number. */
@@ -44,7 +44,7 @@ export interface LotToList {
   readonly otherSizes: readonly SizeSpec[] | null
 }
 
-export type ToList = PathToList | LotToList
+export type ToList = PathToList | RangeToList
 
 type Supply = 'prepared' | 'used up' | 'none'
 
@@ -95,7 +95,7 @@ class Resolver {
   resolve(): Resolved {
     const { written, late } = this.#inventory
     const entries = this.#work.ops.map((op, at) => ({ op, choices: this.#choices[at] ?? [] }))
-    const unsure = this.#choices.flat().filter(({ lot }) => lot.state === 'unsure')
+    const unsure = this.#choices.flat().filter(({ range }) => range.state === 'unsure')
 
     const sources = entries.map(({ op, choices }) => this.#sourceOf(op, choices))
     const mayHaveHoles = this.#writtenShares.some(({ isSure }) => !isSure)
@@ -106,7 +106,7 @@ class Resolver {
       toList: this.#toList,
       putShards: Math.max(1, ...written.map(({ op }) => op.prefixShards ?? 1)),
       supplies: entries.map(({ op, choices }) => this.#supplyOf(op, choices)),
-      unfinished: [...new Set(unsure.flatMap(({ lot }) => [...lot.unfinished, ...late]))],
+      unfinished: [...new Set(unsure.flatMap(({ range }) => [...range.unfinished, ...late]))],
       readsMixedFiles: mayHaveHoles || entries.some(({ op, choices }) => this.#readsMixedFiles(op, choices)),
     }
   }
@@ -121,24 +121,26 @@ class Resolver {
 
     const own = this.#sharesOf(op, choices).filter(({ numbers }) => numbers.count > 0)
     const prepared = own
-      .filter(({ lot }) => !this.#needsListing(op, lot))
+      .filter(({ range }) => !this.#needsListing(op, range))
       .map((choice) => this.#preparedPart(op, choice))
-    const listed = own.filter(({ lot }) => this.#needsListing(op, lot)).map((choice) => this.#listedLot(op, choice))
+    const listed = own
+      .filter(({ range }) => this.#needsListing(op, range))
+      .map((choice) => this.#listedRange(op, choice))
 
     // Once the prepared objects may all be gone, the path also means what the run has put there.
-    const mayBeEmpty = op.op !== 'put' && choices.every(({ lot }) => lot.state !== 'there')
+    const mayBeEmpty = op.op !== 'put' && choices.every(({ range }) => range.state !== 'there')
     const hasPuts = (): boolean => makersFor(op, this.#inventory, this.#crew).some(({ agents }) => agents.length > 0)
     if (mayBeEmpty && hasPuts()) listed.push(this.#listedPath(op, true))
 
-    return { kind: 'objects', prepared, listed, isSparse: own.some(({ lot }) => lot.filling !== 'whole') }
+    return { kind: 'objects', prepared, listed, isSparse: own.some(({ range }) => range.filling !== 'whole') }
   }
 
   #writtenBlocks(op: WorkloadOp, choices: readonly Choice[]): Source {
     const none = { kind: 'objects', prepared: [], listed: [], isSparse: false } as const
     if (performersAmong([this.#crew.agent], op).length === 0) return none
 
-    const known = choices.filter(({ lot, numbers }) => numbers.count > 0 && !this.#needsListing(op, lot))
-    const unsure = choices.filter((choice) => !known.includes(choice) && !isGone(choice.lot))
+    const known = choices.filter(({ range, numbers }) => numbers.count > 0 && !this.#needsListing(op, range))
+    const unsure = choices.filter((choice) => !known.includes(choice) && !isGone(choice.range))
     const unusable = unsure.flatMap((choice) => filesOfChoice(choice).trails)
     const share = writtenShare(known.map(filesOfChoice), op, this.#work, this.#crew, unusable)
     this.#writtenShares.push(share)
@@ -159,42 +161,42 @@ class Resolver {
     return dealsOf(op, choices, this.#work).map((deal) => ({ ...deal, numbers: dealtTo(this.#crew.agent, deal) }))
   }
 
-  #needsListing(op: WorkloadOp, lot: Lot): boolean {
+  #needsListing(op: WorkloadOp, range: ObjectRange): boolean {
     if (op.op === 'put' || op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
-    return lot.state !== 'there' || (hasBlocksAsTurns(op, this.#work) && !hasSizesOfSet(lot))
+    return range.state !== 'there' || (hasBlocksAsTurns(op, this.#work) && !hasSizesOfSet(range))
   }
 
   /** The puts of this stage that may replace some of these objects. */
-  #putsInto({ lot, numbers }: Choice): WorkloadOp[] {
-    const overlaps = (other: Choice): boolean => other.lot === lot && intersection(other.numbers, numbers).count > 0
+  #putsInto({ range, numbers }: Choice): WorkloadOp[] {
+    const overlaps = (other: Choice): boolean => other.range === range && intersection(other.numbers, numbers).count > 0
     return this.#work.ops.filter(({ op }, at) => op === 'put' && this.#choices[at]?.some(overlaps))
   }
 
   #isReplaced(choice: Choice): boolean {
-    return choice.lot.otherSizes.length > 0 || this.#putsInto(choice).length > 0
+    return choice.range.otherSizes.length > 0 || this.#putsInto(choice).length > 0
   }
 
   #expectedOf({ op, data }: WorkloadOp, choice: Choice): Expected {
-    const { lot } = choice
-    const variant = this.#rewritten.has(lot) ? UNKNOWN_VARIANT : lot.variant
+    const { range } = choice
+    const variant = this.#rewritten.has(range) ? UNKNOWN_VARIANT : range.variant
     if (op === 'put') return { forms: [data], variant }
     // Blocks get the contents that their file was prepared with, so that any read can be verified.
-    if (op === 'write') return { forms: lot.forms.slice(0, 1), variant }
+    if (op === 'write') return { forms: range.forms.slice(0, 1), variant }
 
     const puts = this.#putsInto(choice)
-    const sizes = distinct([lot.set.size, ...lot.otherSizes, ...puts.flatMap(({ size }) => size ?? [])])
+    const sizes = distinct([range.set.size, ...range.otherSizes, ...puts.flatMap(({ size }) => size ?? [])])
     // An earlier run may have done the puts of later stages.
-    const knowsSizes = this.#work.verify && !lot.makers.arePresumed && lot.unfinished.length === 0
+    const knowsSizes = this.#work.verify && !range.makers.arePresumed && range.unfinished.length === 0
     return {
-      forms: distinctForms([...lot.forms, ...puts.map((put) => put.data)]),
+      forms: distinctForms([...range.forms, ...puts.map((put) => put.data)]),
       variant,
       ...(knowsSizes && { possibleSizes: sizes }),
-      ...(this.#work.verify && lot.author === 'this run' && { isOwn: true }),
+      ...(this.#work.verify && range.author === 'this run' && { isOwn: true }),
     }
   }
 
   #preparedPart(op: WorkloadOp, choice: Choice): PreparedPart {
-    const { lot, numbers } = choice
+    const { range, numbers } = choice
     const set = byWayOf(op, choice.set)
     const first = numberAt(numbers, 0)
     const hasWholeFolders =
@@ -203,30 +205,32 @@ class Resolver {
     return {
       ...this.#expectedOf(op, choice),
       set,
-      index: this.#indexOf(lot, set),
+      index: this.#indexOf(range, set),
       numbers,
-      rotation: lot.makers.rotation - first,
+      rotation: range.makers.rotation - first,
       run: hasWholeFolders ? collectionOf(set).run : 1,
-      isSized: hasBlocksAsTurns(op, this.#work) || (hasSizesOfSet(lot) && this.#putsInto(choice).length === 0),
+      isSized: hasBlocksAsTurns(op, this.#work) || (hasSizesOfSet(range) && this.#putsInto(choice).length === 0),
     }
   }
 
-  #indexOf(lot: Lot, { baseUris }: PreparedSet): number {
-    const key = `${this.#inventory.lots.indexOf(lot)} ${baseUris}`
+  #indexOf(range: ObjectRange, { baseUris }: PreparedSet): number {
+    const key = `${this.#inventory.lots.indexOf(range)} ${baseUris}`
     const index = this.#indexes.get(key) ?? this.#indexes.size
     this.#indexes.set(key, index)
     return index
   }
 
-  #listedLot(op: WorkloadOp, choice: Choice): ListedPart {
-    const { lot, set, numbers } = choice
+  #listedRange(op: WorkloadOp, choice: Choice): ListedPart {
+    const { range, set, numbers } = choice
     const mayBeShort =
-      lot.state === 'unsure' && lot.missingMax === null && (lot.unfinished.length > 0 || lot.otherSizes.length > 0)
-    const otherSizes = mayBeShort && op.op !== 'delete' && !op.uris.every(isRemote) ? lot.otherSizes : null
-    const missingMax = lot.state === 'there' ? 0 : isGone(lot) ? null : lot.missingMax
+      range.state === 'unsure' &&
+      range.missingMax === null &&
+      (range.unfinished.length > 0 || range.otherSizes.length > 0)
+    const otherSizes = mayBeShort && op.op !== 'delete' && !op.uris.every(isRemote) ? range.otherSizes : null
+    const missingMax = range.state === 'there' ? 0 : isGone(range) ? null : range.missingMax
 
     const listing =
-      this.#toList.push({ op, set: byWayOf(op, set), all: lot.numbers, numbers, missingMax, otherSizes }) - 1
+      this.#toList.push({ op, set: byWayOf(op, set), all: range.numbers, numbers, missingMax, otherSizes }) - 1
     return { ...this.#expectedOf(op, choice), listing, sharers: set.sharers }
   }
 
@@ -249,11 +253,11 @@ class Resolver {
   }
 
   #supplyOf(op: WorkloadOp, choices: readonly Choice[]): Supply {
-    const isKnown = ({ lot, numbers }: Choice): boolean =>
-      (numbers.count > 0 || lot.state === 'there') && !this.#needsListing(op, lot)
+    const isKnown = ({ range, numbers }: Choice): boolean =>
+      (numbers.count > 0 || range.state === 'there') && !this.#needsListing(op, range)
     if (choices.some(isKnown)) return 'prepared'
 
-    const wasTaken = ({ lot }: Choice): boolean => lot.state !== 'there' && lot.unfinished.length === 0
+    const wasTaken = ({ range }: Choice): boolean => range.state !== 'there' && range.unfinished.length === 0
     const isUsedUp = choices.length > 0 ? choices.some(wasTaken) : mayBeUsedUp(op, this.#inventory, this.#crew)
     return isUsedUp ? 'used up' : 'none'
   }

@@ -6,26 +6,26 @@ import { effectOf, transferOf } from '../../shared/operations.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import type { Choice } from './choices.ts'
 import type { Effects } from './effects.ts'
-import type { Inventory, Lot } from './inventory.ts'
+import type { Inventory, ObjectRange } from './inventory.ts'
 import { possibleSources } from './outlook.ts'
 
 export interface Rewritten {
-  has(lot: Lot): boolean
+  has(range: ObjectRange): boolean
   readonly hasPuts: boolean
 }
 
 /** Two paths may lead to the same file. So a write to files that the plan hasn't created counts as a rewrite of all. */
 export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Choice[])[]): Rewritten {
   const writes = ops.flatMap((op, at) => (transferOf(op.op) === 'put' ? { op, own: choices[at] ?? [] } : []))
-  const lots = writes.flatMap(({ own }) => own.map(({ lot }) => lot))
+  const ranges = writes.flatMap(({ own }) => own.map(({ range }) => range))
   const writesListed = writes.some(
-    ({ op, own }) => effectOf(op) === 'rewrite' && !own.some(({ lot }) => lot.state === 'there'),
+    ({ op, own }) => effectOf(op) === 'rewrite' && !own.some(({ range }) => range.state === 'there'),
   )
-  const mayBeAny = writesListed || lots.some(({ wereMissing }) => !wereMissing)
+  const mayBeAny = writesListed || ranges.some(({ wereMissing }) => !wereMissing)
   const hasDevices = writes.some(({ op }) => isOnRawDevice(op))
 
   return {
-    has: (lot) => !hasDevices && (mayBeAny || lots.includes(lot)),
+    has: (range) => !hasDevices && (mayBeAny || ranges.includes(range)),
     hasPuts: !hasDevices && (writesListed || writes.some(({ op }) => op.versions !== undefined)),
   }
 }
@@ -45,7 +45,7 @@ export function mayRewrite({ prepares, loads }: Effects): boolean {
 export function withoutVariants(inventory: Inventory): Inventory {
   return {
     ...inventory,
-    lots: inventory.lots.map((lot) => ({ ...lot, variant: UNKNOWN_VARIANT })),
+    lots: inventory.lots.map((range) => ({ ...range, variant: UNKNOWN_VARIANT })),
     putsVariant: UNKNOWN_VARIANT,
     devices: { ...inventory.devices, variant: UNKNOWN_VARIANT },
   }

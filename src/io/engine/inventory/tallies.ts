@@ -17,8 +17,8 @@ export interface KnownPuts extends Pick<Inventory, 'written' | 'commonFolders'> 
 
 /** Besides markers, the plan's word and its lock files tell that the agents have one storage below their targets. */
 export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, crew: Crew): KnownPuts {
-  const { written, commonFolders, seeingLocks, lots } = inventory
-  const locked = seeingLocks.includes(crew.agent) ? lots.filter(({ set }) => set.sharers === undefined) : []
+  const { written, commonFolders, seeingLocks, lots: ranges } = inventory
+  const locked = seeingLocks.includes(crew.agent) ? ranges.filter(({ set }) => set.sharers === undefined) : []
 
   const targets = (crew.targets ?? []).map((uri) => {
     const place = placeOf(asFolder(uri))
@@ -65,7 +65,7 @@ export function tallyAfter(
   const made = summed([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
 
   const takers = entries.filter(({ op, at }) => {
-    const takesOnlyPrepared = choices[at]?.some(({ lot }) => lot.state === 'there') === true && !isFed(op, work)
+    const takesOnlyPrepared = choices[at]?.some(({ range }) => range.state === 'there') === true && !isFed(op, work)
     return takesAway(op) && !takesOnlyPrepared && mayReach(op, put, crew)
   })
   if (takers.some(({ op }) => troubledAmong(performersAmong(agents, op), outcome).length > 0)) return NO_TALLY

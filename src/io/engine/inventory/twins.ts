@@ -7,20 +7,20 @@ import { type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
 import { intersection, without } from '../../shared/objects/selection.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
 import type { Effects, Outcome, Receipt } from './effects.ts'
-import type { Crew, Inventory, Lot } from './inventory.ts'
+import type { Crew, Inventory, ObjectRange } from './inventory.ts'
 import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherWays, sharedNames } from './places.ts'
 
 /** Stands in for a receipt, so it knows of no marker. */
 export const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
 
 /** `moved`: the same set through other endpoints. */
-export function isTwin(set: PreparedSet, moved: PreparedSet, lot: Lot): boolean {
-  return lot.state !== 'cleaned' && !leadsTo(set, lot) && alsoIn(moved, lot).count > 0
+export function isTwin(set: PreparedSet, moved: PreparedSet, range: ObjectRange): boolean {
+  return range.state !== 'cleaned' && !leadsTo(set, range) && alsoIn(moved, range).count > 0
 }
 
 /** Large sets with different layouts may have any name in common. A marker can't make them one, because nobody knows which. */
-export function mayBeTwin(moved: PreparedSet, lot: Lot): boolean {
-  return sharedNames(moved, lot.set) === null
+export function mayBeTwin(moved: PreparedSet, range: ObjectRange): boolean {
+  return sharedNames(moved, range.set) === null
 }
 
 /** Whether the markers of a prepare have given an answer. The agents may have different endpoints, so one that has none is too many. */
@@ -37,7 +37,7 @@ export function withComparedFolders(inventory: Inventory, effects: Effects, outc
 }
 
 /** The folders of the twins that a prepare makes, or a cleanup deletes. */
-export function foldersOfTwins({ lots }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
+export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
   // Such a prepare only names what an earlier run has left.
   if (prepares?.skipVerification && !prepares.forceOverwrite) return []
 
@@ -47,21 +47,22 @@ export function foldersOfTwins({ lots }: Inventory, { prepares, cleans }: Effect
     const moved = onOtherWays(set, crew)
     if (moved === null) return []
 
-    const earlier = lots.filter((lot) => isTwin(set, moved, lot)).map((lot) => lot.set)
+    const earlier = ranges.filter((range) => isTwin(set, moved, range)).map((range) => range.set)
     const beside = sets.filter((other) => !haveOnePlace(set, other) && sharedNames(moved, other)?.count !== 0)
     return earlier.length + beside.length === 0 ? [] : [...earlier, set]
   })
   return [...new Set(twins.flatMap(({ baseUris }) => baseUris.map(asFolder)))]
 }
 
-/** Each pair is there in both orders. Lots whose numbers differ have no object in common. */
-export function twinsAmong(lots: readonly Lot[], crew: Crew): [Lot, Lot][] {
-  return lots.flatMap((lot) => {
-    const moved = onOtherWays(lot.set, crew)
-    const twins = moved === null ? [] : lots.filter((other) => isTwin(lot.set, moved, other) || mayBeTwin(moved, other))
+/** Each pair is there in both orders. Ranges whose numbers differ have no object in common. */
+export function twinsAmong(ranges: readonly ObjectRange[], crew: Crew): [ObjectRange, ObjectRange][] {
+  return ranges.flatMap((range) => {
+    const moved = onOtherWays(range.set, crew)
+    const twins =
+      moved === null ? [] : ranges.filter((other) => isTwin(range.set, moved, other) || mayBeTwin(moved, other))
     return twins
-      .filter(({ numbers }) => intersection(numbers, lot.numbers).count > 0)
-      .map((twin): [Lot, Lot] => [lot, twin])
+      .filter(({ numbers }) => intersection(numbers, range.numbers).count > 0)
+      .map((twin): [ObjectRange, ObjectRange] => [range, twin])
   })
 }
 
@@ -84,20 +85,20 @@ export function provenWays({ baseUris }: PreparedSet, { sameFolders }: Inventory
   return sameFolders.find((group) => group.some(isOwn)) ?? []
 }
 
-export function withProvenWays(lot: Lot, inventory: Inventory): Lot {
-  const baseUris = provenWays(lot.set, inventory)
-  if (baseUris.length === 0) return lot
+export function withProvenWays(range: ObjectRange, inventory: Inventory): ObjectRange {
+  const baseUris = provenWays(range.set, inventory)
+  if (baseUris.length === 0) return range
 
-  const all = new Set([...foldersOfSet({ ...lot.set, baseUris }), ...lot.otherWays])
-  return { ...lot, otherWays: [...all].filter((folder) => !foldersOfSet(lot.set).includes(folder)) }
+  const all = new Set([...foldersOfSet({ ...range.set, baseUris }), ...range.otherWays])
+  return { ...range, otherWays: [...all].filter((folder) => !foldersOfSet(range.set).includes(folder)) }
 }
 
-/** For lots from before the proof. Of those that have one object, only the first keeps it. */
-export function withoutProvenTwins(lots: readonly Lot[], inventory: Inventory): Lot[] {
-  return lots.map((lot, at) => {
-    const baseUris = provenWays(lot.set, inventory)
-    const anyWay = { ...lot.set, baseUris }
-    const earlier = baseUris.length === 0 ? [] : lots.slice(0, at)
-    return { ...lot, numbers: earlier.reduce((left, other) => without(left, alsoIn(anyWay, other)), lot.numbers) }
+/** For ranges from before the proof. Of those that have one object, only the first keeps it. */
+export function withoutProvenTwins(ranges: readonly ObjectRange[], inventory: Inventory): ObjectRange[] {
+  return ranges.map((range, at) => {
+    const baseUris = provenWays(range.set, inventory)
+    const anyWay = { ...range.set, baseUris }
+    const earlier = baseUris.length === 0 ? [] : ranges.slice(0, at)
+    return { ...range, numbers: earlier.reduce((left, other) => without(left, alsoIn(anyWay, other)), range.numbers) }
   })
 }

@@ -23,7 +23,7 @@ import type { RemoteSettings } from '../../stores/remote.ts'
 import { takesAway } from '../inventory/choices.ts'
 import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../inventory/listed-shares.ts'
 import { performersAmong } from '../inventory/places.ts'
-import type { LotToList, PathToList, Resolved, ToList } from '../inventory/resolve.ts'
+import type { PathToList, RangeToList, Resolved, ToList } from '../inventory/resolve.ts'
 import type { KnownPuts } from '../inventory/tallies.ts'
 import { findSizes } from './find-sizes.ts'
 import { outerFolders, sideOf } from './folder-shares.ts'
@@ -94,7 +94,7 @@ function isOrdered(op: WorkloadOp, work: ExecuteWork): boolean {
 }
 
 /** What decides about a listing. */
-export type Asked = LotToList | (Pick<PathToList, 'op'> & Partial<PathToList>)
+export type Asked = RangeToList | (Pick<PathToList, 'op'> & Partial<PathToList>)
 
 /** The same for ops that can use the same listing. */
 export function listingKey(asked: Asked, work: ExecuteWork): string {
@@ -235,7 +235,7 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
   }
 
   const { numbers, isDealt = false } =
-    'set' in wanted ? { numbers: await shareOfLot(wanted, listing, reader) } : shareOfFiles(wanted, all, lister)
+    'set' in wanted ? { numbers: await shareOfRange(wanted, listing, reader) } : shareOfFiles(wanted, all, lister)
   const needsSizes = hasBlocksAsTurns(op, work) || isPacedBySize(op, work)
   if (needsSizes) await findSizes(listing, numbers, reader)
 
@@ -259,8 +259,8 @@ function spreadsLanes(wanted: ToList, listing: Listing, { work, reader }: Lister
 }
 
 /** The entry's part of the prepared objects that were found, without files that an agent has only begun. */
-async function shareOfLot(
-  { set, numbers, otherSizes }: LotToList,
+async function shareOfRange(
+  { set, numbers, otherSizes }: RangeToList,
   listing: Matches['listing'],
   reader: Reader,
 ): Promise<number[]> {

@@ -19,8 +19,8 @@ import { crewOf } from './attendance.ts'
 /** Up to this many objects are divided on the calling thread, which takes less time than asking another one. The answer is the same. */
 const FEW_OBJECTS = 20_000
 
-export function areFew({ lots }: Inventory, work: LaneWork | undefined): boolean {
-  const sets = [...lots.map(({ set }) => set), ...(work === undefined ? [] : setsIn(work))]
+export function areFew({ lots: ranges }: Inventory, work: LaneWork | undefined): boolean {
+  const sets = [...ranges.map(({ set }) => set), ...(work === undefined ? [] : setsIn(work))]
   return sets.reduce((sum, set) => sum + collectionOf(set).count, 0) <= FEW_OBJECTS
 }
 

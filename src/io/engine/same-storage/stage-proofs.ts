@@ -11,7 +11,7 @@ import { takesAway } from '../inventory/choices.ts'
 import { marksOf } from '../inventory/common-folders.ts'
 import type { Effects } from '../inventory/effects.ts'
 import { clashAmong } from '../inventory/foresight.ts'
-import { type Inventory, isGone, type Lot } from '../inventory/inventory.ts'
+import { type Inventory, isGone, type ObjectRange } from '../inventory/inventory.ts'
 import { foldersOfTwins, provenWays, twinsAmong, withSameFolders } from '../inventory/twins.ts'
 import type { Markers } from './markers.ts'
 
@@ -94,8 +94,8 @@ function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolders: stri
   return new IoError('SAME_OBJECTS', `${fault}. Give each set its own folder`)
 }
 
-/** The URIs of the one folder that both lots are proven to be in. None without that proof. */
-function commonWays([one, other]: readonly [Lot, Lot], inventory: Inventory): string[] {
+/** The URIs of the one folder that both ranges are proven to be in. None without that proof. */
+function commonWays([one, other]: readonly [ObjectRange, ObjectRange], inventory: Inventory): string[] {
   const others = provenWays(other.set, inventory)
   return provenWays(one.set, inventory).filter((way) => others.includes(way))
 }
@@ -104,8 +104,8 @@ function commonWays([one, other]: readonly [Lot, Lot], inventory: Inventory): st
 export async function doubleRemoval({ ops, store }: ExecuteWork, stage: ProvingStage): Promise<IoError | null> {
   const { inventory, context } = stage
   const takers = ops.filter((op) => takesAway(op) && op.weight > 0)
-  const lots = takers.length === 0 ? [] : inventory.lots.filter((lot) => !isGone(lot))
-  const pairs = twinsAmong(lots, context).filter(([{ set }]) => takers.some((op) => mayMatch(op, set)))
+  const ranges = takers.length === 0 ? [] : inventory.lots.filter((range) => !isGone(range))
+  const pairs = twinsAmong(ranges, context).filter(([{ set }]) => takers.some((op) => mayMatch(op, set)))
   const folders = [...new Set(pairs.flat().flatMap(({ set }) => set.baseUris.map(asFolder)))]
 
   const { sameFolders, warnings } = await compare(folders, store, stage)

@@ -4,7 +4,7 @@
  *
  * A byte thus has at most two right values, whatever its neighbours are. That keeps a file verifiable after writes of any size at any
  * offset, and while it is being written. native/contents.c does the same. A reader that knows the variant accepts only one value: see
- * `Lot` in engine/inventory/inventory.ts.
+ * `ObjectRange` in engine/inventory/inventory.ts.
  */
 
 export const UNKNOWN_VARIANT = -1

@@ -62,8 +62,8 @@ function play(
 const reads = execute([op('get', `${BASE}*`)], { prepared })
 const deletes = execute([op('delete', `${BASE}*`)], { prepared })
 const ofTwo = play(EMPTY_INVENTORY, prepare(prepared), { a: DONE, b: DONE })
-const inState = ({ lots }: Inventory, wanted: string): number[] =>
-  lots.filter(({ state }) => state === wanted).flatMap(({ numbers }) => numbersOf(numbers))
+const inState = ({ lots: ranges }: Inventory, wanted: string): number[] =>
+  ranges.filter(({ state }) => state === wanted).flatMap(({ numbers }) => numbersOf(numbers))
 
 it.each([
   [['*'], '*', [range(0, 150), range(150, 300)]],

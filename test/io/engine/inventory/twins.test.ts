@@ -23,7 +23,7 @@ describe('reads of the earlier set', () => {
   const DONE = { isFinished: true }
   const LATER_SIZE = { kind: 'fixed', bytes: 77 } as const
 
-  function lotsAfter(told: Record<string, Receipt>, count = 10, shards = 2) {
+  function rangesAfter(told: Record<string, Receipt>, count = 10, shards = 2) {
     const outcomeOf = (receipts: typeof told) => ({
       crew,
       receipts: new Map(Object.entries(receipts)),
@@ -38,21 +38,21 @@ describe('reads of the earlier set', () => {
   }
 
   it('accept only its own size if a marker has found separate storages', () => {
-    expect(lotsAfter({ a: DONE })[0]?.otherSizes).toEqual([])
+    expect(rangesAfter({ a: DONE })[0]?.otherSizes).toEqual([])
   })
 
   it.each<[string, Record<string, Receipt>]>([
     ['a marker has failed', { a: DONE, b: { ...DONE, forInventory: { hasUnknownTwins: true } } }],
     ['all agents were lost before their markers', {}],
   ])('accept the later size if %s', (_, told) => {
-    expect(lotsAfter(told)[0]?.otherSizes).toEqual([LATER_SIZE])
+    expect(rangesAfter(told)[0]?.otherSizes).toEqual([LATER_SIZE])
   })
 
   it('accept the later size if the sets are too large to compare, and deletes ask for a marker', () => {
-    const lots = lotsAfter({ a: DONE, b: DONE }, 1e8, 4)
+    const ranges = rangesAfter({ a: DONE, b: DONE }, 1e8, 4)
 
-    expect(lots[0]?.otherSizes).toEqual([LATER_SIZE])
-    expect(twinsAmong(lots, crew)).toHaveLength(2)
+    expect(ranges[0]?.otherSizes).toEqual([LATER_SIZE])
+    expect(twinsAmong(ranges, crew)).toHaveLength(2)
   })
 })
 

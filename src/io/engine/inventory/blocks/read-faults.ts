@@ -31,9 +31,9 @@ export function writtenFault(
     return 'has blocks: written, which needs a raw device or the files of a prepare. Prepare them with fill: none, or remove blocks'
   }
 
-  const written = choices.filter((choice) => !isGone(choice.lot) && filesOfChoice(choice).trails.length > 0)
+  const written = choices.filter((choice) => !isGone(choice.range) && filesOfChoice(choice).trails.length > 0)
   if (written.length === 0) return choices.some((one) => mayShareWithWriter(one, work, inventory)) ? null : NO_WRITE
-  if (written.every(({ lot }) => lot.state === 'there' && hasSizesOfSet(lot))) return null
+  if (written.every(({ range }) => range.state === 'there' && hasSizesOfSet(range))) return null
   return 'has blocks: written, but earlier stages may have deleted or resized some of its files. Move it before them, or remove blocks'
 }
 
@@ -56,10 +56,14 @@ function mayBeDeviceElsewhere({ uris: [uri = ''], pattern }: WorkloadOp, { writt
 }
 
 /** For any other entry. Null unless it reads sparse files that a timed or counted stage has begun to fill. */
-export function holesNotice(op: WorkloadOp, { lots, openWrites }: Inventory, choices: () => Choice[]): string | null {
-  if (transferOf(op.op) !== 'get' || !lots.some(({ filling }) => filling === 'patchy')) return null
+export function holesNotice(
+  op: WorkloadOp,
+  { lots: ranges, openWrites }: Inventory,
+  choices: () => Choice[],
+): string | null {
+  if (transferOf(op.op) !== 'get' || !ranges.some(({ filling }) => filling === 'patchy')) return null
 
-  const patchy = openWrites.length === 0 ? [] : choices().filter(({ lot }) => lot.filling === 'patchy')
+  const patchy = openWrites.length === 0 ? [] : choices().filter(({ range }) => range.filling === 'patchy')
   const writes = openWrites.filter((write) =>
     patchy.some(({ set, numbers }) => intersection(matchesOf(write, set), numbers).count > 0),
   )

@@ -11,7 +11,7 @@ import type { Choice } from '../choices.ts'
 import type { Crew, Trail } from '../inventory.ts'
 import { coverOf, type Stripe } from './cover.ts'
 
-/** The prepared files of one lot, or the region of a raw device. */
+/** The prepared files of one range, or the region of a raw device. */
 export interface ReadFiles {
   readonly numbers: Selection
   /** The agents that divide the blocks. */
@@ -33,12 +33,12 @@ export interface WrittenShare {
 /** The owner of the blocks that all readers divide evenly. Any other is a position among the readers. */
 const NOBODY = -1
 
-export function filesOfChoice({ lot, numbers, performers }: Choice): ReadFiles {
-  const collection = collectionOf(lot.set)
+export function filesOfChoice({ range, numbers, performers }: Choice): ReadFiles {
+  const collection = collectionOf(range.set)
   return {
     numbers,
     readers: performers,
-    trails: lot.trails.filter(({ files }) => intersection(files, numbers).count > 0),
+    trails: range.trails.filter(({ files }) => intersection(files, numbers).count > 0),
     size: collection.size.kind === 'fixed' ? collection.size.bytes : (number) => collection.sizeOf(number),
   }
 }
