@@ -2,11 +2,11 @@
 
 import { z } from 'zod'
 import {
+  cacheEvidenceSchema,
   classOfOldText,
   ERROR_CLASSES,
   networkSchema,
   nfsSchema,
-  reachSchema,
   roomSchema,
   tlsSchema,
   touchSchema,
@@ -168,7 +168,7 @@ export const agentSchema = z.object({
   room: roomSchema
     .optional()
     .describe('the measurements behind the check [client_had_room](checks.md#client_had_room)'),
-  reach: reachSchema
+  reach: cacheEvidenceSchema
     .optional()
     .describe('the measurements behind the check [reached_storage](checks.md#reached_storage)'),
   touches: z

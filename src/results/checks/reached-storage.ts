@@ -2,11 +2,11 @@
 
 import {
   CACHEABLE_OPS,
+  type CacheEvidence,
   fileProtocolOf,
   fileSystemKind,
   kindOf,
   REACHED_MIN,
-  type Reach,
   supports,
   traitsOf,
   transferOf,
@@ -25,7 +25,7 @@ const READS_MIN = 100
 export function reachedStorage(iteration: Checked): Cause[] {
   const { result } = iteration
   return judgeAgents('reached_storage', iteration, (agent) =>
-    agent.reach === undefined ? withoutReach(iteration) : withReach(result, agent, agent.reach),
+    agent.reach === undefined ? withoutEvidence(iteration) : withEvidence(result, agent, agent.reach),
   )
 }
 
@@ -33,8 +33,8 @@ export function reachedStorage(iteration: Checked): Cause[] {
 export function memoryCauses(stage: StageSummary): Cause[] {
   const { fromDevice, agents } = stage
   const isCache = agents.some(
-    ({ reach, ops }) =>
-      ops.length > 0 && (reach === undefined || (reach.reads !== 'direct' && reach.hollowFile === null)),
+    ({ reach: evidence, ops }) =>
+      ops.length > 0 && (evidence === undefined || (evidence.reads !== 'direct' && evidence.hollowFile === null)),
   )
   const shares = [
     ['READ_FROM_MEMORY', isCache ? fromDevice : null],
@@ -50,11 +50,11 @@ const bytesOf = ({ ops }: Pick<Agent, 'ops'>, group: 'get' | 'put'): number =>
 
 const countOf = ({ ops }: Pick<Agent, 'ops'>, op: string): number => sum(ops, (one) => (one.op === op ? one.count : 0))
 
-export const isOnFileServer = ({ fileSystems }: Reach): boolean =>
+export const isOnFileServer = ({ fileSystems }: CacheEvidence): boolean =>
   fileSystems.some((one) => fileProtocolOf(one) !== null)
 
-function withReach(stage: StageSummary, agent: Agent, reach: Reach): Cause[] {
-  const { on, inMemory, missingMount } = reach
+function withEvidence(stage: StageSummary, agent: Agent, evidence: CacheEvidence): Cause[] {
+  const { on, inMemory, missingMount } = evidence
   if (on === 'nothing') return []
   if (on === 'objects') return [answered(stage)]
   if (missingMount !== null && missingMount.sign !== 'empty') {
@@ -63,9 +63,9 @@ function withReach(stage: StageSummary, agent: Agent, reach: Reach): Cause[] {
   }
   if (inMemory !== null) return [causeOf('TARGET_IN_MEMORY', inMemory)]
   const parts = [
-    bytesOf(agent, 'get') > 0 ? ofReads(stage, agent, reach) : null,
-    bytesOf(agent, 'put') > 0 && reach.syncs !== 'none' ? ofWrites(stage, reach) : null,
-    ...CACHEABLE_OPS.map((op) => (countOf(agent, op) > 0 ? ofNames(stage, op, reach) : null)),
+    bytesOf(agent, 'get') > 0 ? ofReads(stage, agent, evidence) : null,
+    bytesOf(agent, 'put') > 0 && evidence.syncs !== 'none' ? ofWrites(stage, evidence) : null,
+    ...CACHEABLE_OPS.map((op) => (countOf(agent, op) > 0 ? ofNames(stage, op, evidence) : null)),
     missingMount && causeOf('EMPTY_ON_ROOT', { folder: missingMount.folder }),
   ].filter((part) => part !== null)
   const faults = parts.filter((one) => resultOf(one) === 'broken')
@@ -79,50 +79,50 @@ function answered({ ops }: StageSummary): Cause {
   return causeOf('SERVER_ANSWERED', { count: sum(ops, (one) => one.count) })
 }
 
-function ofReads(stage: StageSummary, agent: Agent, reach: Reach): Cause {
+function ofReads(stage: StageSummary, agent: Agent, evidence: CacheEvidence): Cause {
   const { fromDevice: share, causes } = stage
-  const isAsked = reach.reads === 'cached'
+  const isAsked = evidence.reads === 'cached'
   const percent = Math.round(100 * (share ?? 0))
   const isDelivered = share !== null && share >= REACHED_MIN
   // A file server sends the zeros of a hole like other data, but its disks do nothing.
-  const countsHoles = reach.fileSystems.some((type) => fileSystemKind(type).counters !== undefined)
-  if (reach.hollowFile !== null && (!isDelivered || countsHoles)) {
-    const values = { percent: share === null || isDelivered ? undefined : percent, file: reach.hollowFile }
+  const countsHoles = evidence.fileSystems.some((type) => fileSystemKind(type).counters !== undefined)
+  if (evidence.hollowFile !== null && (!isDelivered || countsHoles)) {
+    const values = { percent: share === null || isDelivered ? undefined : percent, file: evidence.hollowFile }
     return causeOf(isAsked ? 'HOLES_CACHED' : 'HOLES_READ', values)
   }
   // Only a process that reaches the end of the stage searches its files.
   const isUnsearched = agent.partial && agent.processes?.some(({ mayHaveReadHoles }) => mayHaveReadHoles)
   if (isDelivered && isUnsearched && countsHoles) return causeOf('HOLES_UNKNOWN', {})
-  const fileSystem = reach.fileSystems.find((type) => mayCountBufferHits(type, agent, reach))
+  const fileSystem = evidence.fileSystems.find((type) => mayCountBufferHits(type, agent, evidence))
   if (isDelivered && fileSystem !== undefined) return causeOf('BUFFER_HITS_COUNTED', { fileSystem })
   if (isDelivered) return causeOf('READS_DELIVERED', { percent, bytes: bytesOf(stage, 'get') })
   const compressed = causes.find(({ code, agents }) => code === 'DIRECT_FROM_CACHE' && agents.includes(agent.name))
   if (compressed !== undefined) return causeOf('COMPRESSED_CACHED', { percent: Number(compressed.values.percent) })
-  if (share === null) return hidden('get', reach)
+  if (share === null) return hidden('get', evidence)
 
   if (share >= CLEARLY_LESS && areReadsTooFew(stage, share, isAsked)) return causeOf('TOO_FEW_READS', {})
 
-  if (reach.reads === 'direct') return causeOf('DIRECT_READS_SHORT', { percent })
+  if (evidence.reads === 'direct') return causeOf('DIRECT_READS_SHORT', { percent })
   return causeOf(isAsked ? 'CACHE_ASKED_FOR' : 'CACHE_REFILLED', { percent })
 }
 
 /** Only blocks are read from a file that stays open. Direct reads, and those that are at least as large as the buffer, go past it. */
-function mayCountBufferHits(type: string, { ops }: Agent, { reads }: Reach): boolean {
+function mayCountBufferHits(type: string, { ops }: Agent, { reads }: CacheEvidence): boolean {
   const { countedBufferBytes = 0 } = fileSystemKind(type)
   const blocks = ops.filter(({ op }) => transferOf(op) === 'get' && traitsOf(op)?.isOnBlocks)
   return reads !== 'direct' && blocks.some(({ bytes, count }) => bytes < count * countedBufferBytes)
 }
 
 /** Null on other file systems than NFS and SMB: the kernel doesn't count their requests. */
-function ofNames(stage: StageSummary, op: string, reach: Reach): Cause | null {
+function ofNames(stage: StageSummary, op: string, evidence: CacheEvidence): Cause | null {
   const share = stage.fromServer?.[op]
-  if (share === undefined) return isOnFileServer(reach) ? hidden('get', reach) : null
+  if (share === undefined) return isOnFileServer(evidence) ? hidden('get', evidence) : null
   const values = { op, percent: Math.round(100 * share) }
   if (share >= REACHED_MIN) {
     return sharesRequests(stage, op) ? causeOf('NAME_REQUESTS_UNCLEAR', { op }) : causeOf('NAMES_ANSWERED', values)
   }
   if (share >= CLEARLY_LESS && countOf(stage, op) < READS_MIN) return causeOf('NAME_REQUESTS_UNCLEAR', { op })
-  return causeOf(reach.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
+  return causeOf(evidence.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
 }
 
 /** Each operation that opens or looks up a name may send the same requests as a stat. */
@@ -141,17 +141,17 @@ function areReadsTooFew({ ops, agents }: StageSummary, share: number, isCacheAsk
   return (1 - share) * reads <= 2 * lanes
 }
 
-function ofWrites(stage: StageSummary, reach: Reach): Cause {
+function ofWrites(stage: StageSummary, evidence: CacheEvidence): Cause {
   const share = mostToDevice(stage)
-  if (share === null) return hidden('put', reach)
+  if (share === null) return hidden('put', evidence)
 
   const values = { percent: Math.round(100 * share), bytes: bytesOf(stage, 'put') }
   if (share >= REACHED_MIN) {
-    return mayBeOtherWrites(stage, reach) ? causeOf('TOO_FEW_WRITES', {}) : causeOf('WRITES_RECEIVED', values)
+    return mayBeOtherWrites(stage, evidence) ? causeOf('TOO_FEW_WRITES', {}) : causeOf('WRITES_RECEIVED', values)
   }
 
   // The page cache merges writes to the same block until a sync, so less may arrive although every sync worked.
-  if (reach.syncs === 'some' || share >= CLEARLY_LESS) return causeOf('WRITES_MAY_BE_MERGED', values)
+  if (evidence.syncs === 'some' || share >= CLEARLY_LESS) return causeOf('WRITES_MAY_BE_MERGED', values)
 
   return causeOf('WRITES_NOT_RECEIVED', values)
 }
@@ -160,18 +160,18 @@ function ofWrites(stage: StageSummary, reach: Reach): Cause {
  * The counters of a disk include result folders on it. So it seems to receive all of ten writes of 4 KiB a second, even if it ignores
  * their syncs. Before format 6, which added `writes`, result folders were quiet during a stage.
  */
-function mayBeOtherWrites(stage: StageSummary, reach: Reach): boolean {
-  if (reach.writes === undefined) return false
+function mayBeOtherWrites(stage: StageSummary, evidence: CacheEvidence): boolean {
+  if (evidence.writes === undefined) return false
   return bytesOf(stage, 'put') < RESULT_BYTES_PER_SECOND * stage.agents.length * stage.seconds
 }
 
-function hidden(transfer: 'get' | 'put', { fileSystems }: Reach): Cause {
+function hidden(transfer: 'get' | 'put', { fileSystems }: CacheEvidence): Cause {
   const [code = 'NO_COUNTERS'] = fileSystems.flatMap((type) => fileSystemKind(type).hiddenBy ?? [])
   return causeOf(code, { transfer, fileSystems: fileSystems.join(', ') })
 }
 
 /** Results of older releases and of commands. Their shares can break the claim, but don't show a missing mount. */
-function withoutReach(iteration: Checked): Cause[] {
+function withoutEvidence(iteration: Checked): Cause[] {
   const { result: stage, targets } = iteration
   // With `--prepare-only`, a stage that only sets up is the measurement.
   const values = iteration.stage.metrics.length === 0 ? { isSetUp: 1 } : {}

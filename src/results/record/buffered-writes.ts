@@ -1,6 +1,6 @@
 /** Finds figures of writes that describe the page cache. A run may want those, so `reached_storage` only judges synced writes. Pure. */
 
-import { fileProtocolOf, REACHED_MIN, type Reach, transferOf, type WriteMode } from '../../io/mod.ts'
+import { type CacheEvidence, fileProtocolOf, REACHED_MIN, transferOf, type WriteMode } from '../../io/mod.ts'
 import { type Cause, causeOf, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
 import { mostToDevice } from '../figures/device-shares.ts'
 
@@ -8,14 +8,14 @@ import { mostToDevice } from '../figures/device-shares.ts'
 export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectation): Cause | null {
   const toDevice = mostToDevice(iteration)
   const writers = iteration.agents.filter(({ ops }) => ops.some(({ op, bytes }) => isWrite(op) && bytes > 0))
-  const reaches = writers.flatMap(({ reach }) => reach ?? [])
-  const syncs = reaches.filter((reach) => !isFlushedOnClose(reach, iteration)).flatMap(syncsOfBufferedWrites)
+  const evidence = writers.flatMap(({ reach }) => reach ?? [])
+  const syncs = evidence.filter((reach) => !isFlushedOnClose(reach, iteration)).flatMap(syncsOfBufferedWrites)
 
   // Counters can't clear this: in a short stage, the disk may still be receiving what the prepare wrote.
   if (syncs.includes('never')) return causeOf('WRITES_NOT_SYNCED', {})
 
   // A load may overwrite 1 MiB a thousand times before its sync. Format 3 has only the counters.
-  const mayBeMerged = syncs.includes('later') || reaches.length < writers.length
+  const mayBeMerged = syncs.includes('later') || evidence.length < writers.length
   if (mayBeMerged && toDevice !== null && toDevice < REACHED_MIN) {
     return causeOf('WRITES_STAYED_IN_CACHE', { percent: Math.round(100 * toDevice) })
   }
@@ -30,7 +30,7 @@ function isWrite(op: string): boolean {
   return transferOf(op) === 'put'
 }
 
-function syncsOfBufferedWrites({ on, writes, syncs }: Reach): WriteMode['sync'][] {
+function syncsOfBufferedWrites({ on, writes, syncs }: CacheEvidence): WriteMode['sync'][] {
   if (on !== 'files') return []
   if (writes !== undefined) return writes.filter(({ isDirect }) => !isDirect).map(({ sync }) => sync)
 
@@ -39,7 +39,7 @@ function syncsOfBufferedWrites({ on, writes, syncs }: Reach): WriteMode['sync'][
 }
 
 /** The latency of a put includes its close, at which NFS and SMB send its data. A write of a block leaves its file open. */
-function isFlushedOnClose({ fileSystems }: Reach, iteration: StageSummary): boolean {
+function isFlushedOnClose({ fileSystems }: CacheEvidence, iteration: StageSummary): boolean {
   const toDevice = mostToDevice(iteration)
   const isOnServer = fileSystems.length > 0 && fileSystems.every((name) => fileProtocolOf(name) !== null)
   const closesEachFile = iteration.ops.every(({ op }) => op === 'put' || !isWrite(op))

@@ -1,13 +1,13 @@
 /** The checks `reached_storage` and `client_had_room`, from made-up evidence. */
 
 import { describe, expect, it } from 'vitest'
-import type { CpuRoom, NameRequests, Reach, StageResult } from '../../../src/io/mod.ts'
+import type { CacheEvidence, CpuRoom, NameRequests, StageResult } from '../../../src/io/mod.ts'
 import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
 import { plainResult } from '../../../src/io/shared/results/result.ts'
 import { planOf, summaryOf } from '../runs.ts'
 import { statsOf } from '../samples.ts'
 
-const REACH: Reach = {
+const REACH: CacheEvidence = {
   ...{ on: 'files', reads: 'direct', syncs: 'each', fileSystems: ['ext4'] },
   ...{ inMemory: null, missingMount: null, hollowFile: null },
 }
@@ -41,7 +41,7 @@ describe('reached_storage', () => {
     missingMount: { sign, folder: '/mnt/a', mountPoint: '/mnt/a' },
   })
 
-  it.each<[string, Partial<Reach>, Evidence, RegExp]>([
+  it.each<[string, Partial<CacheEvidence>, Evidence, RegExp]>([
     ['direct reads from the disk', {}, moved(1), /^held passed \[\] .*100 %/],
     [
       'the cache that the plan asks for',
@@ -87,7 +87,7 @@ describe('reached_storage', () => {
   }
   const onNfs = { ...REACH, fileSystems: ['nfs4'] }
 
-  it.each<[string, Partial<Reach>, Evidence, RegExp]>([
+  it.each<[string, Partial<CacheEvidence>, Evidence, RegExp]>([
     ['stats from the server', {}, sent({ stat: 1000 }, calls('stat')), /^held passed .*100 % of the stat/],
     ['cached stats', { reads: 'dropped' }, sent({ stat: 20 }, calls('stat')), /^broken doubtful .*only 2 %.*direct:/],
     ['cached stats that the plan asks for', { reads: 'cached' }, sent({}, calls('stat')), /^broken passed/],

@@ -1,7 +1,7 @@
 /** The rules of acceptance records at their edges. test/verdicts/records crosses them with each other. */
 
 import { describe, expect, it } from 'vitest'
-import type { Reach, StageResult } from '../../../src/io/mod.ts'
+import type { CacheEvidence, StageResult } from '../../../src/io/mod.ts'
 import { CAUSES, checkRuleOf, isRequirement } from '../../../src/model/mod.ts'
 import { recordOf } from '../../../src/report/mod.ts'
 import { contractOf } from '../../verdicts/records/contract.ts'
@@ -45,7 +45,7 @@ describe('writes', () => {
   const each = { isDirect: false, sync: 'each' } as const
   const later = { isDirect: false, sync: 'later' } as const
 
-  it.each<[string, Partial<Reach>, ('put' | 'write' | 'sync')[], boolean]>([
+  it.each<[string, Partial<CacheEvidence>, ('put' | 'write' | 'sync')[], boolean]>([
     ['synced', { syncs: 'each', writes: [each] }, ['put'], true],
     ['with one entry that never syncs', { syncs: 'some', writes: [each, never] }, ['put'], false],
     ['of whole files on NFS', { fileSystems: ['nfs4'], writes: [never] }, ['put'], true],
@@ -56,7 +56,14 @@ describe('writes', () => {
     ['on object storage', { on: 'objects' }, ['put'], true],
   ])('%s', (_, own, ops, isAccepted) => {
     const clean = { inMemory: null, missingMount: null, hollowFile: null }
-    const reach: Reach = { on: 'files', reads: 'direct', syncs: 'none', fileSystems: ['ext4'], ...clean, ...own }
+    const reach: CacheEvidence = {
+      on: 'files',
+      reads: 'direct',
+      syncs: 'none',
+      fileSystems: ['ext4'],
+      ...clean,
+      ...own,
+    }
     const stats = ops.map((op) => statsOf(op, Array(100).fill(MS)))
     const traffic = { devices: [{ id: 'disk', read: 0, written: 2 ** 30 }], ownRead: 0 }
 
@@ -150,7 +157,7 @@ it.each([
   ['stat', 'objects', 'cached', true],
 ] as const)('results without touches or counters: %s on %s, %s', (op, on, reads, isAccepted) => {
   const clean = { inMemory: null, missingMount: null, hollowFile: null }
-  const reach: Reach = { on, reads, syncs: 'none', fileSystems: ['lustre'], ...clean }
+  const reach: CacheEvidence = { on, reads, syncs: 'none', fileSystems: ['lustre'], ...clean }
   const work = { seconds: 1, result: { stats: [statsOf(op, Array(200).fill(MS))], reach } }
 
   expect(recordFor('expect: { ops_above: 100 }', work).isAccepted).toBe(isAccepted)

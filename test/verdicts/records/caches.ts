@@ -1,7 +1,7 @@
 /** Contracts about reads and calls on names. The truth comes from caches that are played file by file, not from the product's estimate. */
 
 import { skipsCache } from '../../../src/io/engine/meters/touches/places.ts'
-import type { Reach, StageResult, Touch } from '../../../src/io/mod.ts'
+import type { CacheEvidence, StageResult, Touch } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../../src/report/mod.ts'
 import { ResultsSoFar } from '../../../src/results/mod.ts'
@@ -113,7 +113,7 @@ function workOf(contract: CacheContract, load: Load, agent: number, reached: num
     skipsCache: skipsCache(op, isDirect, { fileSystem, options: [] }),
     isDropped: drops,
   }
-  const reach: Reach = {
+  const reach: CacheEvidence = {
     ...{ on: 'files', syncs: 'none', inMemory: null, missingMount: null, hollowFile: null },
     reads: isDirect ? 'direct' : drops ? 'dropped' : 'cached',
     fileSystems: [fileSystem],

@@ -1,6 +1,6 @@
 /** Makes the reports that agents would give about a contract, and lets the product judge them. */
 
-import { type CpuRoom, plainResult, type Reach, type StageResult } from '../../../src/io/mod.ts'
+import { type CacheEvidence, type CpuRoom, plainResult, type StageResult } from '../../../src/io/mod.ts'
 import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../../src/report/mod.ts'
@@ -11,7 +11,7 @@ import { type Contract, type Event, type Pass, planOf, type Step } from './contr
 const OPERATIONS = 200
 const BYTES = 2 ** 30
 
-const WRITES: Readonly<Record<Contract['writes'], Pick<Reach, 'syncs' | 'writes'>>> = {
+const WRITES: Readonly<Record<Contract['writes'], Pick<CacheEvidence, 'syncs' | 'writes'>>> = {
   direct: { syncs: 'each', writes: [{ isDirect: true, sync: 'never' }] },
   synced: { syncs: 'each', writes: [{ isDirect: false, sync: 'each' }] },
   'synced at the end': { syncs: 'some', writes: [{ isDirect: false, sync: 'later' }] },
@@ -86,7 +86,7 @@ function workOf(contract: Contract, step: Step, pass: Pass, agent: string): Work
 }
 
 /** `ofPass`: what happened to any agent. `own`: to this one. */
-function reachOf({ writes }: Contract, ofPass: Event, own: Event): Reach {
+function reachOf({ writes }: Contract, ofPass: Event, own: Event): CacheEvidence {
   const folder = '/mnt/x'
   return {
     ...WRITES[writes],

@@ -17,6 +17,7 @@ import type { ExecuteWork, OpName, OpStats, RunOptions, StageResult } from '../.
 import { now, sleep, within } from '../../system/clock.ts'
 import { clockReadNs } from '../../system/clock-cost.ts'
 import { measureRoom } from '../../system/cpu.ts'
+import type { CacheEvidenceWatch } from '../meters/cache-evidence.ts'
 import type { Device } from '../meters/devices.ts'
 import {
   activityOf,
@@ -32,7 +33,6 @@ import {
   withWaiting,
 } from '../meters/gauge.ts'
 import { StageMeter } from '../meters/meter.ts'
-import type { ReachWatch } from '../meters/reach.ts'
 import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { unsentOf, withUnsent } from '../meters/unsent.ts'
@@ -59,8 +59,8 @@ export interface WatchRules {
   readonly usualOp?: OpName
   /** Called in the middle of the measured time, with the time that is left. */
   readonly onHalfway?: (leftMs: number) => void
-  /** Adds what may have kept the load from the storage: see `watchReach`. */
-  readonly reach?: ReachWatch | undefined
+  /** Adds what may have kept the load from the storage: see `watchCacheEvidence`. */
+  readonly cacheEvidence?: CacheEvidenceWatch | undefined
 }
 
 export class LaneWatch {
@@ -69,7 +69,7 @@ export class LaneWatch {
   readonly #devices: readonly Device[] | null
   readonly #load: NonNullable<WatchRules['load']>
   readonly #meter: StageMeter
-  readonly #reach: WatchRules['reach']
+  readonly #cacheEvidence: WatchRules['cacheEvidence']
   readonly #usualOp: OpName
   readonly #onHalfway: WatchRules['onHalfway']
   readonly #diagnostics: AgentCause[] = []
@@ -83,14 +83,14 @@ export class LaneWatch {
   constructor(
     launched: Launched,
     devices: readonly Device[] | null,
-    { done, load, reach, usualOp = 'put', onHalfway }: WatchRules,
+    { done, load, cacheEvidence, usualOp = 'put', onHalfway }: WatchRules,
   ) {
     const { boards, threads, job } = launched
     this.#launched = launched
     this.#boards = boards
     this.#devices = devices
     this.#load = load ?? UNTIMED
-    this.#reach = reach
+    this.#cacheEvidence = cacheEvidence
     this.#usualOp = usualOp
     this.#onHalfway = onHalfway
     this.#facts = new FactsOfThreads(threads.length)
@@ -151,7 +151,8 @@ export class LaneWatch {
       }
     }
     const roomSoFar = rarely(() => room(), since)
-    const asEdition = (result: StageResult): StageResult => this.#withLimits(this.#reach?.soFar(result) ?? result)
+    const asEdition = (result: StageResult): StageResult =>
+      this.#withLimits(this.#cacheEvidence?.soFar(result) ?? result)
     const soFar = (): StageResult =>
       this.#withFailure(meter.soFar({ ...this.#soFar(startAt), ...evidence(roomSoFar()) }), signal)
     draft?.show(() => asEdition(soFar()), startAt + AFTER_SAMPLE_MS)
@@ -162,7 +163,7 @@ export class LaneWatch {
     const measured = meter.finish(() => ({ ...evidence(room()), ...this.#result(startAt, this.#boards, 0) }))
     const result = this.#withFailure(measured, signal)
     draft?.show(() => asEdition(withSoFar(result, { isOver: true })))
-    return this.#withLimits((await this.#reach?.finish(result)) ?? result)
+    return this.#withLimits((await this.#cacheEvidence?.finish(result)) ?? result)
   }
 
   /** What `#result` would give if all lanes were given up now. */

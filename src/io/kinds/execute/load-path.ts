@@ -1,7 +1,7 @@
-/** Says how the operations of a workload go to the storage, for `watchReach`. */
+/** Says how the operations of a workload go to the storage, for `watchCacheEvidence`. */
 
 import { isRead } from '../../engine/arming/drop-cache.ts'
-import { type LoadPath, SAMPLES_MAX } from '../../engine/meters/reach.ts'
+import { type LoadPath, SAMPLES_MAX } from '../../engine/meters/cache-evidence.ts'
 import type { Job, Listing } from '../../lanes/jobs.ts'
 import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
 import { isOnRawDevice, placesOf } from '../../shared/objects/glob.ts'

@@ -12,10 +12,10 @@ import { knownPutsOf } from '../../engine/inventory/tallies.ts'
 import { type LaneFolder, laneFoldersOf } from '../../engine/listings/lane-folders.ts'
 import { foldersFor, listingKey } from '../../engine/listings/op-listing.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
+import { type CacheEvidenceWatch, watchCacheEvidence } from '../../engine/meters/cache-evidence.ts'
 import { headSum, totalsOf } from '../../engine/meters/gauge.ts'
 import { depthNote } from '../../engine/meters/job-depth.ts'
 import { watchDirectReads } from '../../engine/meters/own-caches.ts'
-import { type ReachWatch, watchReach } from '../../engine/meters/reach.ts'
 import {
   engineLimits,
   errorShareFault,
@@ -149,7 +149,7 @@ class Workload {
   #writeLayouts: readonly WriteLayout[] = []
   #measure = (result: StageResult): StageResult => result
   #judgeReads: ReturnType<typeof watchDirectReads> = () => null
-  #reach: ReachWatch | undefined
+  #cacheEvidence: CacheEvidenceWatch | undefined
   #addTouches = (result: StageResult): StageResult => result
   #launched: Launched | null = null
 
@@ -376,7 +376,7 @@ class Workload {
     this.#launched = launched
     stage.warnings.push(...reopenNotes(launched.job, work))
     this.#judgeReads = watchDirectReads(urisOf(work))
-    this.#reach = watchReach(loadPathOf(work, launched.job), stage.runtime.mounts)
+    this.#cacheEvidence = watchCacheEvidence(loadPathOf(work, launched.job), stage.runtime.mounts)
     return launched
   }
 
@@ -401,7 +401,7 @@ class Workload {
     const rules = {
       done: progressOf(work, launched, this.#epochLength),
       load: work,
-      reach: this.#reach,
+      cacheEvidence: this.#cacheEvidence,
       onHalfway,
     }
     const lost = this.#devices?.lost

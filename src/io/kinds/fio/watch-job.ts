@@ -3,13 +3,18 @@
 import path from 'node:path'
 import { z } from 'zod'
 import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
-import { type LoadPath, type ReachWatch, SAMPLES_MAX, watchReach } from '../../engine/meters/reach.ts'
+import {
+  type CacheEvidenceWatch,
+  type LoadPath,
+  SAMPLES_MAX,
+  watchCacheEvidence,
+} from '../../engine/meters/cache-evidence.ts'
 import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
 import type { MissingMounts } from '../../engine/targets/missing-mounts.ts'
 import { orElse } from '../../shared/errors.ts'
 import { causeOf, withCauses } from '../../shared/results/causes.ts'
 import type { WriteMode } from '../../shared/results/evidence.ts'
-import type { OpStats, Reach, StageResult } from '../../shared/types.ts'
+import type { CacheEvidence, OpStats, StageResult } from '../../shared/types.ts'
 import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
 import { bytesIn, jobsOf, namesDevice, type PlacedJob } from './paths.ts'
 
@@ -20,7 +25,7 @@ export function placesOf({ sections }: PlacedJob): string[] {
 }
 
 /** Call it when the job waits at the gate. It adds the evidence to a result that has `traffic` and `room`. */
-export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMounts): ReachWatch {
+export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMounts): CacheEvidenceWatch {
   const sections = job.sections.filter((one) => !/^(null|cpp_null|cpuio|exec)$/.test(optionOf(one, 'ioengine') ?? ''))
   const readers = sections.filter((one) => !/^(rand)?(write|trim|trimwrite)(:|$)/.test(optionOf(one, 'rw') ?? 'read'))
   const load: LoadPath = {
@@ -31,15 +36,15 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
     writes: sections.filter(writes).map(writeModeOf),
     samples: [...new Set(readers.flatMap(({ files }) => files.slice(0, SAMPLES_MAX)))].slice(0, 4 * SAMPLES_MAX),
   }
-  const reach = watchReach(load, mounts)
+  const evidence = watchCacheEvidence(load, mounts)
   const withLimits = (measured: StageResult): StageResult => {
     const result = withWait(measured, waitOfRate(job.sections, measured.stats))
     const busy = busyPercent(result, busiestThread(sections, result.fioJson))
     return withCauses(result, [...cpuLimits(result), busy && causeOf('FIO_THREAD_BUSY', busy)])
   }
   return {
-    soFar: (result) => withLimits(reach.soFar(result)),
-    finish: async (result) => withLimits(await reach.finish(result)),
+    soFar: (result) => withLimits(evidence.soFar(result)),
+    finish: async (result) => withLimits(await evidence.finish(result)),
   }
 }
 
@@ -56,7 +61,7 @@ function syncOf(section: JobSection): WriteMode['sync'] {
   return ['fsync', 'fdatasync', 'end_fsync', 'fsync_on_close'].some((name) => isOn(section, name)) ? 'later' : 'never'
 }
 
-export function syncsOf(writers: readonly JobSection[]): Reach['syncs'] {
+export function syncsOf(writers: readonly JobSection[]): CacheEvidence['syncs'] {
   const modes = writers.map(writeModeOf)
   if (modes.every((mode) => !mode.isDirect && mode.sync === 'never')) return 'none'
   return modes.every((mode) => mode.isDirect || mode.sync === 'each') ? 'each' : 'some'

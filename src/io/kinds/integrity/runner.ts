@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto'
 import type { Channel } from '../../engine/channel/channel.ts'
+import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
-import { armReach } from '../../engine/meters/reach.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/running/editor.ts'
 import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
@@ -33,13 +33,13 @@ import { onAnyEndpoint, openPlace, type Place, withoutDeviceSlash } from './acce
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
-import { Removal } from './removal.ts'
 import { heardLoadAfterMs, missedMsOf } from './common-end.ts'
-import { leasedReads } from './leased-reads.ts'
 import { regionOf, regionOfWriter } from './device-regions.ts'
+import { leasedReads } from './leased-reads.ts'
 import { folderOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { isOfAgent } from './reach.ts'
+import { Removal } from './removal.ts'
 import { isSilent, keepTelling } from './tell.ts'
 import { ledgerTopic } from './topic.ts'
 
@@ -176,7 +176,7 @@ class IntegrityStages {
         { isDirect: work.bases.every((base) => base.startsWith('direct://')), sync: work.syncs ? 'each' : 'never' },
       ],
     } as const
-    const watched = work.phase === 'load' ? await armReach(path, this.#runtime.mounts) : null
+    const watched = work.phase === 'load' ? await armCacheEvidence(path, this.#runtime.mounts) : null
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
       const unchecked = await uncheckedServers(work.bases, this.#runtime, work.store)
       const warned = (result: StageResult): StageResult =>

@@ -45,7 +45,8 @@ const missingMount = z.object({ sign: z.enum(['fstab', 'created', 'empty']), fol
 /** `sync`: after `each` write, or `later`, such as at the end. Direct I/O without a sync may end in the cache of the device. */
 const writeMode = z.object({ isDirect: z.boolean(), sync: z.enum(['each', 'later', 'never']) })
 
-export const reachSchema = z.object({
+/** Shows whether a cache or memory may have answered in place of the storage. Results have it in the released field `reach`. */
+export const cacheEvidenceSchema = z.object({
   /** `files` if any target is on a file system. `nothing`: null://. */
   on: z.enum(['files', 'objects', 'nothing']),
   /**
@@ -112,7 +113,7 @@ export interface NameRequests extends Data<typeof requestsSchema> {}
 /** The CPU time that an agent had. */
 export interface CpuRoom extends Data<typeof roomSchema> {}
 /** How the load of an agent goes to the storage, and what is in its way. */
-export interface Reach extends Data<typeof reachSchema> {}
+export interface CacheEvidence extends Data<typeof cacheEvidenceSchema> {}
 export interface WriteMode extends Data<typeof writeMode> {}
 export interface MissingMount extends Data<typeof missingMount> {}
 

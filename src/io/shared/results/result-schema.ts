@@ -8,10 +8,10 @@ import { MEASURED_OPS } from '../operations.ts'
 import { TOUCHES_MAX, touchSchema } from '../touches.ts'
 import { knownValues } from './cause-row.ts'
 import {
+  cacheEvidenceSchema,
   mountSchema,
   networkSchema,
   nfsSchema,
-  reachSchema,
   requestsSchema,
   roomSchema,
   tlsSchema,
@@ -278,7 +278,7 @@ export const resultSchema = z.object({
   /** Only for large direct blocks on a local disk, and from format 9. */
   hadHugePages: z.boolean().exactOptional(),
   /** Only stages that measure have these two. Missing in formats 1 to 3. */
-  reach: reachSchema.exactOptional(),
+  reach: cacheEvidenceSchema.exactOptional(),
   /** Only on files, and from format 7. */
   touches: z.array(touchSchema).max(TOUCHES_MAX).exactOptional(),
   room: roomSchema.exactOptional(),

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process'
 import { statfsSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it } from 'vitest'
+import { watchCacheEvidence } from '../../../../src/io/engine/meters/cache-evidence.ts'
 import { devicesOf } from '../../../../src/io/engine/meters/devices.ts'
 import { findSparseFile } from '../../../../src/io/engine/meters/holes.ts'
-import { watchReach } from '../../../../src/io/engine/meters/reach.ts'
 import { MissingMounts, signOfMissingMount } from '../../../../src/io/engine/targets/missing-mounts.ts'
 import { plainResult } from '../../../../src/io/mod.ts'
 import { mountOf } from '../../../../src/io/stores/mounts.ts'
@@ -63,7 +63,7 @@ describe('holes', () => {
 })
 
 it.skipIf(mountOf('/dev/shm')?.fileSystem !== 'tmpfs')('a target in memory is named', async () => {
-  const addReach = watchReach(
+  const addReach = watchCacheEvidence(
     { uris: ['file:///dev/shm/a/'], reads: 'cached', syncs: 'none' },
     new MissingMounts(),
   ).finish

@@ -7,7 +7,7 @@ import { isBlockDevice } from '../../shared/paths.ts'
 import { withSoFar } from '../../shared/results/editions.ts'
 import { REACHED_MIN } from '../../shared/results/evidence.ts'
 import { kindOf, localPath } from '../../shared/schemes.ts'
-import type { Reach, RunOptions, StageResult } from '../../shared/types.ts'
+import type { CacheEvidence, RunOptions, StageResult } from '../../shared/types.ts'
 import { type Mount, mountOf } from '../../stores/mounts.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
@@ -17,11 +17,11 @@ import { devicesOf } from './devices.ts'
 import { findSparseFile } from './holes.ts'
 import { measureTraffic } from './traffic.ts'
 
-export interface LoadPath extends Pick<Reach, 'reads' | 'syncs' | 'writes'> {
+export interface LoadPath extends Pick<CacheEvidence, 'reads' | 'syncs' | 'writes'> {
   /** The folders and devices that the stage uses. */
   readonly uris: readonly string[]
   /** Default: what `uris` say. */
-  readonly on?: Reach['on']
+  readonly on?: CacheEvidence['on']
   /** Paths of a few files that it reads. */
   readonly samples?: readonly string[]
 }
@@ -33,14 +33,14 @@ const FILE_SYSTEMS_MAX = 8
 const SEARCH_MS = 1000
 
 /** Adds the evidence to a result. */
-export interface ReachWatch {
+export interface CacheEvidenceWatch {
   /** It searches no holes, because that would read files beside the load. */
   soFar(result: StageResult): StageResult
   finish(result: StageResult): Promise<StageResult>
 }
 
 /** Call it when the stage is armed and its mounts answer. */
-export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
+export function watchCacheEvidence(load: LoadPath, mounts: MissingMounts): CacheEvidenceWatch {
   const { uris, reads, syncs, samples = [] } = load
   const paths = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))].map(resolvePath)
   const places = paths.map((folder) => ({ folder, mount: mountOf(folder) }))
@@ -53,7 +53,7 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
     load.on ?? (['files', 'objects'] as const).find((kind) => uris.some((uri) => kindOf(uri) === kind)) ?? 'nothing'
   const modes = new Map(load.writes?.map((mode) => [`${mode.isDirect} ${mode.sync}`, mode]))
   const writes = on === 'files' && modes.size > 0 && { writes: [...modes.values()] }
-  const reach: Reach = { on, reads, syncs, ...writes, fileSystems, inMemory, missingMount, hollowFile: null }
+  const evidence: CacheEvidence = { on, reads, syncs, ...writes, fileSystems, inMemory, missingMount, hollowFile: null }
   // The program behind a FUSE mount may report any number of blocks.
   const showsHoles = inMemory === null && !fileSystems.some(isFuse)
   // After a failure the mount may hang, and after Ctrl-C nobody wants to wait.
@@ -61,17 +61,18 @@ export function watchReach(load: LoadPath, mounts: MissingMounts): ReachWatch {
     showsHoles && result.status === 'ok' && mayHaveReadHoles(result) ? samples : []
 
   return {
-    soFar: (result) => withSoFar({ ...result, reach }, { unknown: suspects(result).length > 0 ? ['holes'] : [] }),
+    soFar: (result) =>
+      withSoFar({ ...result, reach: evidence }, { unknown: suspects(result).length > 0 ? ['holes'] : [] }),
     async finish(result) {
       const search = findSparseFile(suspects(result), readFromDisks(result) !== null)
       const hollowFile = await within(SEARCH_MS, search).catch(() => null)
-      return { ...result, reach: { ...reach, hollowFile } }
+      return { ...result, reach: { ...evidence, hollowFile } }
     },
   }
 }
 
 /** For a stage without lanes: runs `load`, and adds the traffic of the devices too. A mount that hangs leaves both unknown. */
-export async function armReach(
+export async function armCacheEvidence(
   path: LoadPath,
   mounts: MissingMounts,
 ): Promise<(options: RunOptions, load: (options: RunOptions) => Promise<StageResult>) => Promise<StageResult>> {
@@ -80,11 +81,14 @@ export async function armReach(
     () => false,
   )
   if (!isAnswering) return (options, load) => load(options)
-  const [reach, devices] = [watchReach(path, mounts), devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? []))]
+  const [evidence, devices] = [
+    watchCacheEvidence(path, mounts),
+    devicesOf(path.uris.flatMap((uri) => localPath(uri) ?? [])),
+  ]
   return async (options, load) => {
     const traffic = measureTraffic(devices)
-    const result = await load(amending(options, (soFar) => reach.soFar({ ...soFar, ...traffic() })))
-    return await reach.finish({ ...result, ...traffic() })
+    const result = await load(amending(options, (soFar) => evidence.soFar({ ...soFar, ...traffic() })))
+    return await evidence.finish({ ...result, ...traffic() })
   }
 }
 
