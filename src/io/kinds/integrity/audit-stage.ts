@@ -11,8 +11,8 @@ import { CLEANED, unaudited, unheard, unshared } from './audited.ts'
 import { timesIn } from './lane-times.ts'
 import { writerOf } from './ledger.ts'
 import type { Load } from './load.ts'
-import { auditorOf, isOfAgent, isOnOwnStorage, outOfReach, reaches } from './reach.ts'
 import { auditTwice, type Objects } from './second-reads.ts'
+import { auditorOf, canRead, isOfAgent, isOnOwnStorage, whyUnreadable } from './visibility.ts'
 
 /** Reads for another agent get at least this long, even if the audit's time is up. */
 const SECOND_READS_MS_MIN = 2000
@@ -64,7 +64,7 @@ export class AuditStage {
   readonly #common: Omit<AuditOptions, 'ledgers'>
   readonly #audit: Audit
   /** They never run. Their writers have gone, and no agent reaches their objects. */
-  readonly #outOfReach: readonly Audit[]
+  readonly #unreadable: readonly Audit[]
   readonly #notes: AuditNotes
 
   constructor(options: AuditStageOptions) {
@@ -99,11 +99,12 @@ export class AuditStage {
       (ledger) =>
         auditorOf(ledger, this.#ofRun(ledger.run), context.agents, pastOf(ledger)?.writers ?? []) === context.agent,
     )
-    const near = own.filter((ledger) => reaches(context.agent, ledger, this.#ofRun(ledger.run)))
+    const near = own.filter((ledger) => canRead(context.agent, ledger, this.#ofRun(ledger.run)))
     const far = own.filter((ledger) => !near.includes(ledger))
     const includes: AuditOptions['includes'] = (ledger, { name }) => !pastOf(ledger)?.evidence.has(name)
-    this.#outOfReach = far.map(
-      (ledger) => new Audit({ ...this.#common, bases: [ledger.base], ledgers: [ledger], includes, excuse: outOfReach }),
+    this.#unreadable = far.map(
+      (ledger) =>
+        new Audit({ ...this.#common, bases: [ledger.base], ledgers: [ledger], includes, excuse: whyUnreadable }),
     )
     this.#audit = new Audit({
       ...this.#common,
@@ -126,7 +127,7 @@ export class AuditStage {
     const { context, runs } = this.#options
     const all = this.#ofRun(runs[0].run)
     const own = all.find((one) => isOfAgent(one, context.agent))
-    return own === undefined ? [context.agent] : context.agents.filter((agent) => reaches(agent, own, all))
+    return own === undefined ? [context.agent] : context.agents.filter((agent) => canRead(agent, own, all))
   }
 
   /** 0..1. */
@@ -158,7 +159,7 @@ export class AuditStage {
     })
     for (const [ledger, indexes] of right) audit.hearRight(ledger, indexes)
     const read = audit.results()
-    const results = [...read, ...this.#outOfReach.flatMap((one) => one.results())]
+    const results = [...read, ...this.#unreadable.flatMap((one) => one.results())]
     for (const { ledger, evidence } of results) {
       for (const [name, finding] of evidence) this.#notes.add(ledger.run, name, finding)
     }

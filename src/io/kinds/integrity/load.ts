@@ -12,15 +12,15 @@ import {
 import { hashText, Random } from '../../shared/random.ts'
 import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import type { Access, Place } from './access.ts'
+import { Endpoints } from './endpoints.ts'
 import { judge, type Known } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
 import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf, type Write } from './ledger.ts'
 import { Observed, type Read } from './observed.ts'
-import { mayBeApart } from './reach.ts'
-import { contentsOf } from './sectors.ts'
-import { Endpoints } from './endpoints.ts'
 import { type Clock, Pace } from './pace.ts'
 import { Retries } from './retries.ts'
+import { contentsOf } from './sectors.ts'
+import { mayBeApart } from './visibility.ts'
 
 export type { Clock }
 

@@ -4,8 +4,8 @@ import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import type { IntegrityWork } from '../../shared/kinds/integrity.ts'
 import type { StageContext } from '../../shared/types.ts'
 import type { Checked } from './audit-stage.ts'
-import { reaches } from './reach.ts'
 import { type CheckedNote, checkedTopic, ledgerTopic } from './topic.ts'
+import { canRead } from './visibility.ts'
 
 export interface Removable extends Checked {
   readonly work: IntegrityWork
@@ -33,7 +33,7 @@ export function withLostAudits(
 
   const ledgers = channel.snapshot(ledgerTopic).filter(({ run }) => run === own.run)
   const isReached = (writer: string): boolean =>
-    ledgers.some((ledger) => ledger.writer === writer && reaches(agent, ledger, ledgers))
+    ledgers.some((ledger) => ledger.writer === writer && canRead(agent, ledger, ledgers))
   const isSettled = (auditor: string): boolean =>
     inherited.some((note) => note.agent === auditor && note.evidence.length === 0 && note.writers.every(isReached))
 

@@ -38,10 +38,10 @@ import { regionOf, regionOfWriter } from './device-regions.ts'
 import { leasedReads } from './leased-reads.ts'
 import { folderOf } from './ledger.ts'
 import { Load } from './load.ts'
-import { isOfAgent } from './reach.ts'
 import { Removal } from './removal.ts'
 import { isSilent, keepTelling } from './tell.ts'
 import { ledgerTopic } from './topic.ts'
+import { isOfAgent } from './visibility.ts'
 
 const clock = { now, sleep }
 

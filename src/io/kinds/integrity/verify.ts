@@ -11,7 +11,7 @@ import { CLEANED, resultOf, unread, unshared, withUnlisted } from './audited.ts'
 import { hostName } from './disk.ts'
 import { timesIn } from './lane-times.ts'
 import { folderOf, recordsOf } from './ledger.ts'
-import { isApart, isOfAgent, outOfReach } from './reach.ts'
+import { isApart, isOfAgent, whyUnreadable } from './visibility.ts'
 
 export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'store'> {
   /** For whole requests. Default: only their silence is limited. */
@@ -83,7 +83,7 @@ export async function verifyLedgers(
     if (mayBeCleaned && !isOnDevice) return CLEANED
     if (isTheirHost && !isCopy) return null
     // A device has no folder that shows whose it is.
-    if (!isHere(ledger) && (twinsOf(ledger).length > 0 || (isOnDevice && !isCopy))) return outOfReach(ledger)
+    if (!isHere(ledger) && (twinsOf(ledger).length > 0 || (isOnDevice && !isCopy))) return whyUnreadable(ledger)
     return unshared(
       ledger,
       all.filter((other) => !isOfAgent(other, ledger.writer) && !isApart(ledger, other)),
@@ -109,7 +109,8 @@ export async function verifyLedgers(
     const audited: Audited[] = []
     for (const { ledger, audited: one } of audit.results()) {
       const { found } = one
-      const reason = found?.unchecked && isElsewhere(ledger) ? { found: { ...found, reason: outOfReach(ledger) } } : {}
+      const reason =
+        found?.unchecked && isElsewhere(ledger) ? { found: { ...found, reason: whyUnreadable(ledger) } } : {}
       audited.push({ ...one, ...reason, ...((await audit.isOvertaken(ledger)) && { isBehind: true }) })
     }
     return {

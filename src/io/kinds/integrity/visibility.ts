@@ -28,7 +28,7 @@ export function isOnOwnStorage(ledger: Side, all: readonly Side[]): boolean {
 }
 
 /** An agent without a ledger took no part in the load, so nothing shows that it has the writer's storage. */
-export function reaches(agent: string, ledger: Side, all: readonly Side[]): boolean {
+export function canRead(agent: string, ledger: Side, all: readonly Side[]): boolean {
   if (isOfAgent(ledger, agent) || ledger.home === undefined) return true
   return all.some((own) => isOfAgent(own, agent) && !isApart(own, ledger))
 }
@@ -44,14 +44,14 @@ export function auditorOf(
   writers: readonly string[],
 ): string | undefined {
   const at = agents.indexOf(agentOfWriter(ledger.writer))
-  const able = [...agents.slice(at + 1), ...agents.slice(0, at + 1)].filter((agent) => reaches(agent, ledger, all))
+  const able = [...agents.slice(at + 1), ...agents.slice(0, at + 1)].filter((agent) => canRead(agent, ledger, all))
   if (at >= 0) return able[0]
   const turn = writers.filter((writer) => !agents.includes(writer)).indexOf(agentOfWriter(ledger.writer))
   return able[turn % able.length] ?? agents[turn % agents.length]
 }
 
 /** Why the objects of a writer are unchecked, and the command that checks them. */
-export function outOfReach({ writer, home }: Side): string {
+export function whyUnreadable({ writer, home }: Side): string {
   const host = home?.disk?.host || 'HOST'
   return `${writer} has storage of its own, which only its host can check: paceline verify RESULTS --hosts ${host}`
 }
