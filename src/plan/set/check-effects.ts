@@ -10,10 +10,10 @@ import { knownKeysOf } from '../language/schema-walk.ts'
 import { looksSecret, setFlag } from '../language/set-flag.ts'
 import { PlanSource } from '../language/source.ts'
 import type { Notice, Plan } from '../types.ts'
+import { type Experiment, effectOf, planWith, worksIn } from './effect.ts'
 import { keyOf, pathsOf } from './key-paths.ts'
 import { askForPossible, askForWritten } from './meant-keys.ts'
 import { settingsOfMove } from './other-places.ts'
-import { type Experiment, planWith, reachOf, worksIn } from './reach.ts'
 import { refusal, type Setting, withSettings } from './settings.ts'
 
 /** Stages take these from the top of the plan, unless they have their own. */
@@ -35,7 +35,7 @@ export function checkEffects(experiment: Experiment): Notice[] {
 
   const demanded = settingsOfMove(experiment)
   const reaches = settings.map((setting) => {
-    const { hasEffect, unreached } = reachOf(experiment, plan, setting)
+    const { hasEffect, unreached } = effectOf(experiment, plan, setting)
     checkNotReplaced(setting, settings)
 
     const why = knownReason(setting, plan, changed) ?? (hasEffect ? undefined : "has no effect on this plan's work")

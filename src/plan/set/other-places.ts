@@ -11,8 +11,8 @@ import { knownKeysOf, type Path } from '../language/schema-walk.ts'
 import { setFlag } from '../language/set-flag.ts'
 import { isRelative } from '../language/storage.ts'
 import type { Plan } from '../types.ts'
+import { type Experiment, planWith, worksIn } from './effect.ts'
 import { keyOf, pathsOf } from './key-paths.ts'
-import { type Experiment, planWith, worksIn } from './reach.ts'
 import { refusal, type Setting, withSettings } from './settings.ts'
 
 const PLACES_MAX = 8

@@ -21,7 +21,7 @@ export interface Experiment {
   readonly jobFiles: JobFiles
 }
 
-export interface Reach {
+export interface Effect {
   readonly hasEffect: boolean
   /** The measured stages whose work doesn't depend on the setting. */
   readonly unreached: readonly string[]
@@ -59,7 +59,7 @@ function behaviourOf(plan: Plan): { readonly settings: unknown; readonly stages:
 }
 
 /** `plan`: with all settings. */
-export function reachOf(experiment: Experiment, plan: Plan, setting: Setting): Reach {
+export function effectOf(experiment: Experiment, plan: Plan, setting: Setting): Effect {
   const without = planWith(
     experiment,
     experiment.settings.filter((one) => one !== setting),
