@@ -28,7 +28,7 @@ function leaseMsOf({ heartbeatIntervalMs, missedThreshold, queryRetries, queryTi
 }
 
 /** No lease ends later than this after the last pong that a majority has echoed. An echo is up to two heartbeats old. */
-function reachMsOf(timers: Timers): number {
+function outlastMsOf(timers: Timers): number {
   return leaseMsOf(timers) + 2 * timers.heartbeatIntervalMs
 }
 
@@ -48,7 +48,7 @@ export function renewal(step: Step, lead: LeaderState, from: PeerId, ping: Of<'p
   }
 
   const forMs = grant(step, plan, lead, from) - now
-  return forMs > 0 ? { lease: { forMs, reachMs: reachMsOf(heartbeatSpec(state)) } } : {}
+  return forMs > 0 ? { lease: { forMs, reachMs: outlastMsOf(heartbeatSpec(state)) } } : {}
 }
 
 /** Returns the end of the member's new lease, which has passed if it gets none. */
@@ -61,7 +61,7 @@ function grant({ state, now }: Step, plan: PlanState, lead: LeaderState, peer: P
   const followedAt = times.sort((a, b) => b - a)[majorityOf(times.length) - 1] ?? NEVER
 
   const timers = heartbeatSpec(state)
-  const until = Math.min(now + leaseMsOf(timers), followedAt + reachMsOf(timers))
+  const until = Math.min(now + leaseMsOf(timers), followedAt + outlastMsOf(timers))
   ends.set(peer, Math.max(until, ends.get(peer) ?? NEVER))
   return until
 }
@@ -94,7 +94,7 @@ export function settleLease(step: Step): void {
   const { lease } = plan
 
   const timers = heartbeatSpec(state)
-  lease.reachMs = Math.max(lease.reachMs, reachMsOf(timers))
+  lease.reachMs = Math.max(lease.reachMs, outlastMsOf(timers))
   if (lead !== null && openPlan(state) !== null) {
     notePromises(lead, now)
     const isDue = lease.until < now + leaseMsOf(timers) - timers.heartbeatIntervalMs / 2
@@ -156,7 +156,7 @@ function workEndOf({ state, now }: Step, plan: PlanState, lead: LeaderState, pee
   notePromises(lead, now)
   // This peer may have caught up on stages with slower heartbeats, without ever seeing their leases.
   const stages = plan.spec.stages.slice(0, plan.openSequence)
-  const reachMs = Math.max(plan.lease.reachMs, ...stages.map(({ barrier }) => reachMsOf(withCrowd(state, barrier))))
+  const reachMs = Math.max(plan.lease.reachMs, ...stages.map(({ barrier }) => outlastMsOf(withCrowd(state, barrier))))
 
   const [start] = plan.decisions
   const isFirstLeader = start !== undefined && sameBallot(start.ballot, lead.ballot)

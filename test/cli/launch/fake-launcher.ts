@@ -99,7 +99,7 @@ export class FakeHost extends Host {
     return code === 255
   }
 
-  async reach(): Promise<string> {
+  async access(): Promise<string> {
     return ''
   }
 }

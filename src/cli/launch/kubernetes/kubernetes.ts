@@ -14,7 +14,7 @@ import { printable, shellWord } from '../../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { Host, type Input, type Output, WHILE_INPUT_IS_OPEN, whyFailed } from '../remote/host.ts'
 import { attachCommand, type HostFlags, type Launcher, runClient, type Site } from '../remote/launcher.ts'
-import { adviceOn, type ClusterEvent, reachOfClaim, readEvents, StartProgress, waitOf } from './pod-start.ts'
+import { accessOfClaim, adviceOn, type ClusterEvent, readEvents, StartProgress, waitOf } from './pod-start.ts'
 import { CONTAINER, RUN_LABEL } from './pod-template.ts'
 import {
   claimOf,
@@ -135,10 +135,10 @@ export class KubernetesLauncher implements Launcher {
 
   /** Pods on a second node would wait forever for a volume that only one node can attach. */
   async #needsOneNode(claim: string, agents: number): Promise<boolean> {
-    const reach = reachOfClaim(await this.#kubectl('use the claim', ['get', 'pvc', claim, '-o', 'json']))
-    if (agents === 1 || reach === 'all nodes') return false
+    const access = accessOfClaim(await this.#kubectl('use the claim', ['get', 'pvc', claim, '-o', 'json']))
+    if (agents === 1 || access === 'all nodes') return false
     const advice = 'use a ReadWriteMany claim, or --storage-class for one volume per pod'
-    if (reach === 'one pod') {
+    if (access === 'one pod') {
       throw failed(
         `The claim "${claim}" is ReadWriteOncePod, so only one of ${agents} pods could mount it. Use --agents 1, or ${advice}`,
       )
@@ -366,7 +366,7 @@ class PodHost extends Host {
   }
 
   /** `kubectl port-forward` ends when a connection is refused, so each connection gets its own. */
-  async reach(port: number): Promise<string> {
+  async access(port: number): Promise<string> {
     return await this.tunnel((socket) => {
       const words = ['kubectl', ...this.#flags, 'port-forward', '--address=127.0.0.1', this.target, `:${port}`]
       const child = spawn('sh', ['-c', WHILE_INPUT_IS_OPEN, 'sh', ...words], {

@@ -89,7 +89,7 @@ export function adviceOn(text: string): string[] {
 const claimSchema = z.object({ spec: z.object({ accessModes: z.array(z.string()) }) })
 
 /** What can share a claim. Reads the output of `kubectl get pvc NAME -o json`. */
-export function reachOfClaim(json: string): 'all nodes' | 'one node' | 'one pod' {
+export function accessOfClaim(json: string): 'all nodes' | 'one node' | 'one pod' {
   const modes = claimSchema.safeParse(JSON.parse(json)).data?.spec.accessModes ?? []
   if (modes.includes('ReadWriteOncePod')) return 'one pod'
   return modes.includes('ReadWriteOnce') && !modes.includes('ReadWriteMany') ? 'one node' : 'all nodes'

@@ -17,7 +17,7 @@ import type { Consistency, Own, Tested } from './fields.ts'
 /** For each promise. */
 const EXAMPLES_MAX = 3
 /** The rule of three: n rounds show a fault that strikes in 3 of n rounds, with a probability of 95 %. */
-const ROUNDS_PER_REACH = 3
+const RULE_OF_THREE = 3
 
 /** Agents pass on the reports of others in case those get lost, so only the latest one of each agent counts. */
 export function joinAgents(agents: readonly AgentResult[]): Own {
@@ -86,7 +86,7 @@ function addRounds(name: PromiseName, own: readonly Tested[]): Tested {
     across: total('across'),
     ...(kinds.length > 0 && { kinds }),
     ...(latest.length > 0 && { latestMs: { contested: last('contested'), across: last('across') } }),
-    ...(isUnbrokenRace && { reach: Math.floor(total('contested') / ROUNDS_PER_REACH) }),
+    ...(isUnbrokenRace && { reach: Math.floor(total('contested') / RULE_OF_THREE) }),
     broken: total('broken'),
     undecided: total('undecided'),
     error: own.find(({ error }) => error !== '')?.error ?? '',

@@ -95,21 +95,30 @@ export function whyNotRetested(values: Pick<Tested, 'name'> & Partial<Shortfall>
   return `${name} is unchecked: it needs ${needed} contested rounds${KIND_WORDS[kind] ?? ''} ${after}, and had ${counted}`
 }
 
-export function describeHeld({ name, contested, across, undecided, refusal, way, longestMs, reach }: Counts): string {
+export function describeHeld({
+  name,
+  contested,
+  across,
+  undecided,
+  refusal,
+  way,
+  longestMs,
+  reach: oneIn,
+}: Counts): string {
   const between = `, ${across === contested ? 'all' : formatCount(across)} between ${way}s`
   const within = way === 'mount' ? ' on one mount' : ''
   const where = across > 0 ? between : within
   const seen = longestMs === undefined ? '' : ', seen at once'
   const why = refusal === '' ? '' : `: ${refusal}`
   const open = undecided === 0 ? '' : ` (${formatCount(undecided)} more decided nothing${why})`
-  return `${name} held in ${plural(contested, 'contested round')}${where}${seen}${open}${describeReach(reach)}`
+  return `${name} held in ${plural(contested, 'contested round')}${where}${seen}${open}${describeSensitivity(oneIn)}`
 }
 
-function describeReach(reach: number | undefined): string {
-  if (reach === undefined) return ''
+function describeSensitivity(oneIn: number | undefined): string {
+  if (oneIn === undefined) return ''
   // Only results of formats 4 and 5 hold with so few rounds.
-  if (reach < 2) return '; so few rounds can miss even a frequent fault'
-  return `; a fault in more than 1 of ${formatCount(reach)} rounds would have shown`
+  if (oneIn < 2) return '; so few rounds can miss even a frequent fault'
+  return `; a fault in more than 1 of ${formatCount(oneIn)} rounds would have shown`
 }
 
 export function describeBroken(values: Breach): string {

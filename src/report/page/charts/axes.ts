@@ -23,7 +23,7 @@ const LABEL_LETTERS_MAX = 24
 const OVERHANG = 20
 const Y_MARKS_MAX = 7
 /** The ideal is cut off at this many times the highest value, so that it doesn't flatten the measured lines. */
-const IDEAL_REACH_MAX = 2
+const IDEAL_FACTOR_MAX = 2
 
 /** `width`: CSS pixels. */
 export function xAxis({ x, lines }: Chart, width: number): Axis {
@@ -41,7 +41,7 @@ export function xAxis({ x, lines }: Chart, width: number): Axis {
 export function yAxis({ y: { unit, isLogarithmic }, lines, band, limit }: Chart): Axis {
   const points = lines.flatMap((line) => line.points)
   const measured = points.map(({ y }) => y)
-  const ideal = Math.min(highestOf(points.map((point) => point.ideal ?? 0)), IDEAL_REACH_MAX * highestOf(measured))
+  const ideal = Math.min(highestOf(points.map((point) => point.ideal ?? 0)), IDEAL_FACTOR_MAX * highestOf(measured))
   const values = [...measured, ...[limit?.y, band?.high, ideal].flatMap((value) => value || [])]
 
   const highest = highestOf(values)

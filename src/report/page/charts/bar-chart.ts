@@ -6,11 +6,14 @@ import { toned } from '../table.ts'
 import { pictureButton } from './picture.ts'
 
 /** An interval is cut off at this many times the longest bar, so that it doesn't shrink the bars. */
-const REACH_MAX = 1.4
+const INTERVAL_FACTOR_MAX = 1.4
 
 export function barChart({ title, load, note, bars }: BarChart): HTMLElement {
   const longest = Math.max(1e-9, ...bars.map(({ value }) => value))
-  const end = Math.min(REACH_MAX * longest, Math.max(longest, ...bars.map(({ interval }) => interval?.high ?? 0)))
+  const end = Math.min(
+    INTERVAL_FACTOR_MAX * longest,
+    Math.max(longest, ...bars.map(({ interval }) => interval?.high ?? 0)),
+  )
 
   const rows = bars.map(({ label, value, interval, text, difference, isBest, isFailed }) => {
     const whisker =

@@ -132,10 +132,10 @@ function bestRamp(values: readonly number[]): Ramp {
   const end = values.length
   let best = { from: 0, until: end }
 
-  const tryAround = ({ from, until }: Ramp, stride: number, reach: number): void => {
+  const tryAround = ({ from, until }: Ramp, stride: number, radius: number): void => {
     let bestGain = gainOf(best)
-    for (let left = -reach; left <= reach; left++) {
-      for (let right = -reach; right <= reach; right++) {
+    for (let left = -radius; left <= radius; left++) {
+      for (let right = -radius; right <= radius; right++) {
         const ramp = { from: from + left * stride, until: until + right * stride }
         const gain = ramp.from >= 0 && ramp.from <= ramp.until && ramp.until <= end ? gainOf(ramp) : 0
         if (gain > bestGain) [best, bestGain] = [ramp, gain]

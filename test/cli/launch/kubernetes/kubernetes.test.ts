@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { adviceOn, reachOfClaim, waitOf } from '../../../../src/cli/launch/kubernetes/pod-start.ts'
+import { accessOfClaim, adviceOn, waitOf } from '../../../../src/cli/launch/kubernetes/pod-start.ts'
 import { parsePodTemplate, readPodTemplate } from '../../../../src/cli/launch/kubernetes/pod-template.ts'
 import { type Pod, type PodOptions, podList, podNamed, readPods } from '../../../../src/cli/launch/kubernetes/pods.ts'
 
@@ -129,6 +129,6 @@ it.each([
   [['ReadWriteOnce', 'ReadWriteMany'], 'all nodes'],
   [['ReadOnlyMany'], 'all nodes'],
   [['ReadWriteOncePod'], 'one pod'],
-])('a claim with the modes %j is for %s', (accessModes, reach) => {
-  expect(reachOfClaim(JSON.stringify({ spec: { accessModes } }))).toBe(reach)
+])('a claim with the modes %j is for %s', (accessModes, access) => {
+  expect(accessOfClaim(JSON.stringify({ spec: { accessModes } }))).toBe(access)
 })
