@@ -5,12 +5,12 @@ import { isIP } from 'node:net'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import type { Access } from '../http/endpoint.ts'
-import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/issuer.ts'
-import { vmIdentityHint } from '../http/vm-identity.ts'
+import { askIssuer, type IssuerAccess, type IssuerRequest } from '../http/issuer.ts'
 import { checkEndpoint } from '../http/keys.ts'
 import { proxyVariable } from '../http/proxy.ts'
 import type { Choice } from '../http/service.ts'
 import { Variables } from '../http/variables.ts'
+import { vmIdentityHint } from '../http/vm-identity.ts'
 import { azureVmToken } from './vm-identity.ts'
 
 export interface AzureConnection {
@@ -104,7 +104,7 @@ export async function readAzureSettings(choice: Choice): Promise<AzureSettings> 
 }
 
 /** The library's whole chain would also ask the metadata service, so it is only used if the user names it. */
-async function askEntra(env: Variables, way: IssuerWay): Promise<{ secret: string; expiresAt: number }> {
+async function askEntra(env: Variables, access: IssuerAccess): Promise<{ secret: string; expiresAt: number }> {
   const isNamed = env.get('AZURE_TOKEN_CREDENTIALS') !== null
   if (!isNamed && env.get('AZURE_TENANT_ID') === null) {
     const keys = 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN'
@@ -118,7 +118,10 @@ async function askEntra(env: Variables, way: IssuerWay): Promise<{ secret: strin
     const Implied = env.get('AZURE_FEDERATED_TOKEN_FILE') === null ? EnvironmentCredential : WorkloadIdentityCredential
     // Otherwise the library would ask Microsoft about an authority of a private cloud.
     const disableInstanceDiscovery = env.get('AZURE_AUTHORITY_HOST') !== null
-    const options = { disableInstanceDiscovery, additionalPolicies: [{ policy: senderFor(way), position: 'perRetry' }] }
+    const options = {
+      disableInstanceDiscovery,
+      additionalPolicies: [{ policy: senderFor(access), position: 'perRetry' }],
+    }
     const credential = isNamed
       ? new DefaultAzureCredential({ ...options, ...directClientFor(env) })
       : new Implied(options)
@@ -133,16 +136,16 @@ async function askEntra(env: Variables, way: IssuerWay): Promise<{ secret: strin
 type LibraryRequest = Omit<IssuerRequest, 'headers'> & { readonly headers: Iterable<[string, string]> }
 
 /** The last step of the library's pipeline. The library keeps metadata services, which have no TLS, and a proxy without `--proxy`. */
-function senderFor(way: IssuerWay) {
+function senderFor(access: IssuerAccess) {
   const sendRequest = async (request: LibraryRequest, next: (request: LibraryRequest) => Promise<object>) => {
-    const hasOwnProxy = way.proxy?.isUsed === false && proxyVariable(request.url, way.proxy.variables) !== null
-    return hasOwnProxy || !request.url.startsWith('https:') ? await next(request) : await send(request, way)
+    const hasOwnProxy = access.proxy?.isUsed === false && proxyVariable(request.url, access.proxy.variables) !== null
+    return hasOwnProxy || !request.url.startsWith('https:') ? await next(request) : await send(request, access)
   }
   return { name: 'paceline', sendRequest }
 }
 
-async function send(request: LibraryRequest, way: IssuerWay): Promise<object> {
-  const answer = await askIssuer({ ...request, headers: Object.fromEntries(request.headers) }, way)
+async function send(request: LibraryRequest, access: IssuerAccess): Promise<object> {
+  const answer = await askIssuer({ ...request, headers: Object.fromEntries(request.headers) }, access)
   const headers = Object.assign(new Headers(answer.headers), { toJSON: () => answer.headers })
   return { request, status: answer.status, headers, bodyAsText: String(answer.body) }
 }

@@ -1,20 +1,20 @@
 /** The token of an Azure machine, pod or container app, without Azure's library. */
 
 import { readTextSync } from '../../shared/text.ts'
-import type { IssuerRequest, IssuerWay } from '../http/issuer.ts'
-import { askForToken, noVmIdentity, type VmToken } from '../http/vm-identity.ts'
+import type { IssuerAccess, IssuerRequest } from '../http/issuer.ts'
 import { queryOf } from '../http/keys.ts'
 import type { Variables } from '../http/variables.ts'
+import { askForToken, noVmIdentity, type VmToken } from '../http/vm-identity.ts'
 
 const RESOURCE = 'https://storage.azure.com/'
 const METADATA_SERVICE = 'http://169.254.169.254'
 const AUTHORITY = 'https://login.microsoftonline.com'
 
 /** Throws IoError NO_CREDENTIALS. */
-export async function azureVmToken(env: Variables, way: IssuerWay): Promise<VmToken> {
+export async function azureVmToken(env: Variables, access: IssuerAccess): Promise<VmToken> {
   const tokenFile = env.get('AZURE_FEDERATED_TOKEN_FILE')
   try {
-    if (tokenFile !== null) return await askForToken(workloadRequest(tokenFile, env), way)
+    if (tokenFile !== null) return await askForToken(workloadRequest(tokenFile, env), access)
     return await askForToken(managedRequest(env))
   } catch (error) {
     const advice =

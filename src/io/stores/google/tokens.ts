@@ -3,7 +3,7 @@
 import { sign } from 'node:crypto'
 import { z } from 'zod'
 import { readTextSync } from '../../shared/text.ts'
-import { askIssuer, type IssuerWay } from '../http/issuer.ts'
+import { askIssuer, type IssuerAccess } from '../http/issuer.ts'
 import { parse } from '../http/xml.ts'
 
 export interface Token {
@@ -71,7 +71,7 @@ const tokenAnswer = z.object({ access_token: tokenText, expires_in: z.number().d
 const impersonationAnswer = z.object({ accessToken: tokenText, expireTime: z.iso.datetime({ offset: true }) })
 
 /** `text`: of the file. The message of an error completes "Cannot get a token with FILE: ". */
-export async function tokenOfAccount(text: string, way: IssuerWay): Promise<Token> {
+export async function tokenOfAccount(text: string, access: IssuerAccess): Promise<Token> {
   const account = accountFile.safeParse(parse(text)).data
   if (account === undefined) {
     const { type } = z.object({ type: z.string().regex(/^\w{1,60}$/) }).safeParse(parse(text)).data ?? {}
@@ -81,22 +81,28 @@ export async function tokenOfAccount(text: string, way: IssuerWay): Promise<Toke
   }
 
   const project = account.project_id
-  if (account.type !== 'impersonated_service_account') return { ...(await issue(account, STORAGE_SCOPE, way)), project }
+  if (account.type !== 'impersonated_service_account')
+    return { ...(await issue(account, STORAGE_SCOPE, access)), project }
 
-  const source = await issue(account.source_credentials, PLATFORM_SCOPE, way)
+  const source = await issue(account.source_credentials, PLATFORM_SCOPE, access)
   const wanted = { scope: [STORAGE_SCOPE], lifetime: '3600s', delegates: account.delegates ?? [] }
-  return { ...(await impersonate(account.service_account_impersonation_url, source, wanted, way)), project }
+  return { ...(await impersonate(account.service_account_impersonation_url, source, wanted, access)), project }
 }
 
-async function issue(account: OwnAccount, scope: string, way: IssuerWay): Promise<Issued> {
-  if (account.type === 'external_account') return await exchange(account, scope, way)
-  return await redeem(account.token_uri, grantOf(account, scope), way, "check the key, and this machine's clock")
+async function issue(account: OwnAccount, scope: string, access: IssuerAccess): Promise<Issued> {
+  if (account.type === 'external_account') return await exchange(account, scope, access)
+  return await redeem(account.token_uri, grantOf(account, scope), access, "check the key, and this machine's clock")
 }
 
-async function redeem(url: string, grant: Record<string, string>, way: IssuerWay, advice: string): Promise<Issued> {
+async function redeem(
+  url: string,
+  grant: Record<string, string>,
+  access: IssuerAccess,
+  advice: string,
+): Promise<Issued> {
   const body = String(new URLSearchParams(grant))
   const headers = { 'content-type': 'application/x-www-form-urlencoded' }
-  const answer = await askIssuer({ url, method: 'POST', headers, body }, way)
+  const answer = await askIssuer({ url, method: 'POST', headers, body }, access)
 
   const given = tokenAnswer.safeParse(parse(String(answer.body))).data
   if (given === undefined) throw new Error(`${url} answered with ${answer.status}: ${advice}`)
@@ -119,7 +125,7 @@ function grantOf(account: Exclude<OwnAccount, ExternalAccount>, scope: string): 
 }
 
 /** Exchanges the token of another issuer, such as a CI service, for one of Google. */
-async function exchange(account: ExternalAccount, scope: string, way: IssuerWay): Promise<Issued> {
+async function exchange(account: ExternalAccount, scope: string, access: IssuerAccess): Promise<Issued> {
   const { service_account_impersonation_url: url, workforce_pool_user_project: userProject } = account
   const grant = {
     grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
@@ -127,21 +133,21 @@ async function exchange(account: ExternalAccount, scope: string, way: IssuerWay)
     audience: account.audience,
     scope: url === undefined ? scope : PLATFORM_SCOPE,
     subject_token_type: account.subject_token_type,
-    subject_token: await subjectToken(account.credential_source, way),
+    subject_token: await subjectToken(account.credential_source, access),
     ...(userProject !== undefined && { options: JSON.stringify({ userProject }) }),
   }
-  const federated = await redeem(account.token_url, grant, way, 'check the audience, and the conditions of its pool')
+  const federated = await redeem(account.token_url, grant, access, 'check the audience, and the conditions of its pool')
   if (url === undefined) return federated
 
   const seconds = account.service_account_impersonation?.token_lifetime_seconds ?? 3600
-  return await impersonate(url, federated, { scope: [scope], lifetime: `${seconds}s` }, way)
+  return await impersonate(url, federated, { scope: [scope], lifetime: `${seconds}s` }, access)
 }
 
 /** Gets a token of the service account that `url` names. */
-async function impersonate(url: string, source: Issued, wanted: object, way: IssuerWay): Promise<Issued> {
+async function impersonate(url: string, source: Issued, wanted: object, access: IssuerAccess): Promise<Issued> {
   const body = JSON.stringify(wanted)
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${source.token}` }
-  const answer = await askIssuer({ url, method: 'POST', headers, body }, way)
+  const answer = await askIssuer({ url, method: 'POST', headers, body }, access)
 
   const given = impersonationAnswer.safeParse(parse(String(answer.body))).data
   if (given === undefined) {
@@ -150,8 +156,8 @@ async function impersonate(url: string, source: Issued, wanted: object, way: Iss
   return { token: given.accessToken, expiresAt: Date.parse(given.expireTime) }
 }
 
-async function subjectToken(source: ExternalAccount['credential_source'], way: IssuerWay): Promise<string> {
-  const text = await readSource(source, way)
+async function subjectToken(source: ExternalAccount['credential_source'], access: IssuerAccess): Promise<string> {
+  const text = await readSource(source, access)
   if (source.format?.type !== 'json') return text.trim()
 
   const field = source.format.subject_token_field_name
@@ -160,7 +166,7 @@ async function subjectToken(source: ExternalAccount['credential_source'], way: I
   return token
 }
 
-async function readSource(source: ExternalAccount['credential_source'], way: IssuerWay): Promise<string> {
+async function readSource(source: ExternalAccount['credential_source'], access: IssuerAccess): Promise<string> {
   const { file, url, headers, environment_id } = source
   if (file !== undefined) return readTextSync(file)
   if (url === undefined || environment_id !== undefined) {
@@ -172,7 +178,7 @@ async function readSource(source: ExternalAccount['credential_source'], way: Iss
 
   // A service without TLS is on this host or its link, where no proxy can reach it.
   const { origin, protocol } = new URL(url)
-  const { status, body } = await askIssuer({ url, method: 'GET', headers }, protocol === 'https:' ? way : {})
+  const { status, body } = await askIssuer({ url, method: 'GET', headers }, protocol === 'https:' ? access : {})
   if (status !== 200)
     throw new Error(`its credential_source at ${origin} answered with ${status}: create the file anew`)
   return String(body)

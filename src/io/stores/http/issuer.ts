@@ -13,7 +13,7 @@ const ANSWER_BYTES_MAX = 2 ** 20
 /** The connection writes the first two itself, and can't unpack an answer. */
 const LEFT_OUT = /^(host|content-length|accept-encoding)$/i
 
-export interface IssuerWay {
+export interface IssuerAccess {
   readonly proxy?: ProxySettings | undefined
   /** Is trusted beside the usual certificates: the storage may have a private CA, and the issuer a public one. */
   readonly caFile?: string | null
@@ -29,7 +29,7 @@ export interface IssuerRequest {
 }
 
 /** Sends the request once, and follows no redirect. */
-export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }: IssuerWay) {
+export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }: IssuerAccess) {
   const { origin, protocol, host, pathname, search } = new URL(request.url)
   const route = routeTo(origin, proxy)
   const body = Buffer.from(request.body ?? '')

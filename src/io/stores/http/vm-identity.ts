@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import { IoError, messageOf } from '../../shared/errors.ts'
 import { sleep } from '../../system/clock.ts'
+import { askIssuer, type IssuerAccess, type IssuerRequest } from './issuer.ts'
 import { parse } from './xml.ts'
-import { askIssuer, type IssuerRequest, type IssuerWay } from './issuer.ts'
 
 /** Between attempts, ms. Azure's service takes five requests a second, and that of a new pod may not be ready yet. */
 const PAUSES_MS = [250, 500, 1000, 2000, 4000]
@@ -37,8 +37,8 @@ export function noVmIdentity(cloud: string, cause: unknown, advice: string): IoE
 }
 
 /** By default the request is direct, because no proxy can reach a metadata service. */
-export async function askForToken(request: IssuerRequest, way: IssuerWay = {}): Promise<VmToken> {
-  const given = tokenAnswer.safeParse(parse(await askPatiently(request, way))).data
+export async function askForToken(request: IssuerRequest, access: IssuerAccess = {}): Promise<VmToken> {
+  const given = tokenAnswer.safeParse(parse(await askPatiently(request, access))).data
   if (given === undefined) throw new Error(`the answer of ${new URL(request.url).origin} has no token`)
 
   // For a cached token, `expires_in` may count from when it was issued. So the earlier end counts.
@@ -47,9 +47,9 @@ export async function askForToken(request: IssuerRequest, way: IssuerWay = {}): 
 }
 
 /** Returns the text of a successful answer. */
-export function askPatiently(request: IssuerRequest, way: IssuerWay = {}): Promise<string> {
+export function askPatiently(request: IssuerRequest, access: IssuerAccess = {}): Promise<string> {
   return patiently(async () => {
-    const { status, body } = await askIssuer({ ...request, answerMs: PATIENCE_MS }, way)
+    const { status, body } = await askIssuer({ ...request, answerMs: PATIENCE_MS }, access)
     if (status === 200) return String(body)
 
     const told = refusalAnswer.safeParse(parse(String(body))).data?.error_description

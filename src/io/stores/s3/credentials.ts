@@ -5,9 +5,9 @@
 
 import { stringify } from 'node:querystring'
 import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { askIssuer, type IssuerRequest, type IssuerWay } from '../http/issuer.ts'
-import { noVmIdentity, patiently, RefusedRequest, vmIdentityHint } from '../http/vm-identity.ts'
+import { askIssuer, type IssuerAccess, type IssuerRequest } from '../http/issuer.ts'
 import { type Environment, Variables } from '../http/variables.ts'
+import { noVmIdentity, patiently, RefusedRequest, vmIdentityHint } from '../http/vm-identity.ts'
 import { Profile } from './profile.ts'
 
 export interface S3Credentials {
@@ -58,12 +58,12 @@ const UNUSABLE_ANSWER_CODES = ['ERR_INVALID_CHAR', 'ERR_UNESCAPED_CHARACTERS']
 export async function findCredentials(
   environment: Environment,
   name: string | null = null,
-  way: IssuerWay = {},
+  access: IssuerAccess = {},
 ): Promise<S3Credentials> {
   const env = new Variables(environment)
   const profile = new Profile(env, name)
   if (name !== null) {
-    const found = await fromProfile(profile, env, way)
+    const found = await fromProfile(profile, env, access)
     if (found !== null) return found
     throw new IoError(
       'NO_CREDENTIALS',
@@ -71,17 +71,20 @@ export async function findCredentials(
     )
   }
   return (
-    fromVariables(env) ?? (await fromProfile(profile, env, way)) ?? (await fromTokenFile(env, way)) ?? fail(profile)
+    fromVariables(env) ??
+    (await fromProfile(profile, env, access)) ??
+    (await fromTokenFile(env, access)) ??
+    fail(profile)
   )
 }
 
 /** For `--vm-identity`: the role of the pod, the container or the instance, in the order of AWS's clients. Throws IoError NO_CREDENTIALS. */
-export async function findVmCredentials(environment: Environment, way: IssuerWay): Promise<S3Credentials> {
+export async function findVmCredentials(environment: Environment, access: IssuerAccess): Promise<S3Credentials> {
   const env = new Variables(environment)
   const take = (identity: Promise<Identity>, advice: string): Promise<S3Credentials> =>
     identity.then(credentialsOf, (error) => Promise.reject(noVmIdentity('AWS', error, advice)))
 
-  if (hasWebIdentity(env)) return await take(webIdentity(way), 'Check that the role in AWS_ROLE_ARN trusts the pod')
+  if (hasWebIdentity(env)) return await take(webIdentity(access), 'Check that the role in AWS_ROLE_ARN trusts the pod')
 
   const container = env.get('AWS_CONTAINER_CREDENTIALS_RELATIVE_URI') ?? env.get('AWS_CONTAINER_CREDENTIALS_FULL_URI')
   if (container !== null) return await take(fromSource('EcsContainer', env), 'Give the task or pod a role')
@@ -108,7 +111,7 @@ function fromVariables(env: Variables): S3Credentials | null {
   return { accessKeyId, secretAccessKey, sessionToken: env.get('AWS_SESSION_TOKEN'), expiresAt: null }
 }
 
-async function fromProfile(profile: Profile, env: Variables, way: IssuerWay): Promise<S3Credentials | null> {
+async function fromProfile(profile: Profile, env: Variables, access: IssuerAccess): Promise<S3Credentials | null> {
   const source = profile.get('credential_source')
   // AWS's clients need a role here. Without one, take the credentials of the source itself.
   if (source !== null && profile.get('role_arn') === null) return await ask(profile, () => fromSource(source, env))
@@ -126,7 +129,7 @@ async function fromProfile(profile: Profile, env: Variables, way: IssuerWay): Pr
   if (ASKING_KEYS.every((key) => profile.get(key) === null)) return null
   return await ask(profile, async () => {
     const { fromIni } = await import('@aws-sdk/credential-provider-ini')
-    return await fromIni({ profile: profile.name, ignoreCache: true, ...clientsFor(way) })()
+    return await fromIni({ profile: profile.name, ignoreCache: true, ...clientsFor(access) })()
   })
 }
 
@@ -162,8 +165,8 @@ function rethrowPlainly(error: unknown): never {
   throw new RefusedRequest("the answer of the identity service isn't credentials, but maybe a web page", false)
 }
 
-async function fromTokenFile(env: Variables, way: IssuerWay): Promise<S3Credentials | null> {
-  return hasWebIdentity(env) ? await ask(null, () => webIdentity(way)) : null
+async function fromTokenFile(env: Variables, access: IssuerAccess): Promise<S3Credentials | null> {
+  return hasWebIdentity(env) ? await ask(null, () => webIdentity(access)) : null
 }
 
 /** As set in Kubernetes for service accounts with a role. */
@@ -171,16 +174,16 @@ function hasWebIdentity(env: Variables): boolean {
   return env.get('AWS_WEB_IDENTITY_TOKEN_FILE') !== null && env.get('AWS_ROLE_ARN') !== null
 }
 
-async function webIdentity(way: IssuerWay): Promise<Identity> {
+async function webIdentity(access: IssuerAccess): Promise<Identity> {
   const { fromTokenFile } = await import('@aws-sdk/credential-provider-web-identity')
-  return await fromTokenFile(clientsFor(way))()
+  return await fromTokenFile(clientsFor(access))()
 }
 
 /** Options for the library's clients of STS and single sign-on. Metadata services have other clients, which stay direct. */
-function clientsFor(way: IssuerWay) {
+function clientsFor(access: IssuerAccess) {
   const handle = async ({ protocol, hostname, port, path, query, ...request }: LibraryRequest) => {
     const url = `${protocol}//${hostname}:${port ?? ''}${path}?${stringify(query)}`
-    const { status, ...answer } = await askIssuer({ ...request, url }, way)
+    const { status, ...answer } = await askIssuer({ ...request, url }, access)
     return { response: { ...answer, statusCode: status } }
   }
   const clientConfig = { requestHandler: { handle } }

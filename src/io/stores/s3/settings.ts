@@ -36,11 +36,11 @@ const REGION_DEFAULT = 'us-east-1'
 /** Throws IoError NO_CREDENTIALS or BAD_URI. */
 export async function readS3Settings(choice: Choice): Promise<S3Settings> {
   const connection = connectionFor(choice)
-  const way = { ...choice, caFile: connection.caFile }
+  const access = { ...choice, caFile: connection.caFile }
   const credentials =
     choice.vmIdentity === true && choice.profile === null
-      ? await findVmCredentials(process.env, way)
-      : await findCredentials(process.env, choice.profile, way)
+      ? await findVmCredentials(process.env, access)
+      : await findCredentials(process.env, choice.profile, access)
   const customerKey = choice.options.encryption === 'sse-c' ? readCustomerKey() : null
   return {
     ...connection,
