@@ -41,11 +41,11 @@ export { type DescribedAgent, haveStorageOf } from './engine/same-storage/descri
 export { deviceTopic } from './engine/targets/plan-devices.ts'
 export {
   addKindCounts,
+  countEndpoints,
   countedRounds,
   countedRoundsAfter,
-  countWays,
+  endpointsApart,
   ROUNDS_NEEDED,
-  waysApart,
 } from './kinds/consistency/enough-rounds.ts'
 export { consistencyFolder } from './kinds/consistency/runner.ts'
 export { skewFault } from './kinds/execute/skew-fault.ts'
@@ -84,13 +84,13 @@ export { ERROR_CLASSES, type ErrorClass, isFull, isOverload, isUnsupported, orEl
 export { FILE_SYSTEM_KINDS, fileProtocolOf, fileSystemKind, isOfOneHost } from './shared/file-systems.ts'
 export {
   type ConsistencyWork,
+  type Endpoint,
   PROMISES,
   type PromiseName,
   promisesOn,
   ROUND_KINDS,
   type RoundKind,
   type Tally,
-  type Way,
 } from './shared/kinds/consistency.ts'
 export * from './shared/kinds/integrity.ts'
 export { type LeftBehind, leftBehindSchema } from './shared/kinds/table.ts'

@@ -5,7 +5,7 @@ import { run } from '../../../src/cli/arguments/command-table.ts'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { describeLeftovers } from '../../../src/cli/session/leftovers.ts'
 import type { SessionEnd } from '../../../src/cli/session/session.ts'
-import type { Report, Tally, Way } from '../../../src/io/shared/kinds/consistency.ts'
+import type { Endpoint, Report, Tally } from '../../../src/io/shared/kinds/consistency.ts'
 import { plainResult } from '../../../src/io/shared/results/result.ts'
 import type { RunSummary } from '../../../src/model/mod.ts'
 import { planOfCheck } from '../../../src/plan/kinds/consistency/check-plan.ts'
@@ -17,7 +17,12 @@ import { statsOf, type Work } from '../../results/samples.ts'
 const planOf = (keys = '', target = '/tmp/x'): string =>
   `target: ${target}\nbarrier: { type: majority }\nstages: [{ type: consistency, duration: 10s${keys} }]\n`
 
-const wayOf = (mount: string): Way => ({ base: `file:///${mount}/`, host: 'h', through: mount, fileSystem: 'nfs' })
+const endpointOf = (mount: string): Endpoint => ({
+  base: `file:///${mount}/`,
+  host: 'h',
+  through: mount,
+  fileSystem: 'nfs',
+})
 
 function tally(changes: Partial<Tally> = {}): Tally {
   const counts = { rounds: 120, contested: 100, across: 60, broken: 0, undecided: 0 }
@@ -30,7 +35,7 @@ const refused = tally({ rounds: 0, contested: 0, across: 0, undecided: 9, refusa
 const other = tally({ promise: 'append' })
 
 function report(agent: string, tallies: readonly Tally[], changes: Partial<Report> = {}): Report {
-  return { agent, run: '0123456789ab', serial: 9, isFinal: true, ways: [wayOf(agent)], tallies, ...changes }
+  return { agent, run: '0123456789ab', serial: 9, isFinal: true, ways: [endpointOf(agent)], tallies, ...changes }
 }
 
 const work = (...consistency: Report[]): Work => ({
@@ -99,7 +104,7 @@ it.each<[string, Tally[], Tally[], string, string, string, Partial<Report>?]>([
     'unchecked',
     'failed',
     'file:///b/ never showed what was written to file:///a/',
-    { apart: [[wayOf('a'), wayOf('b')]] },
+    { apart: [[endpointOf('a'), endpointOf('b')]] },
   ],
   [
     'a cache hid a name, but the mounts are linked over a third one',
@@ -109,10 +114,10 @@ it.each<[string, Tally[], Tally[], string, string, string, Partial<Report>?]>([
     'not_met',
     'in 7 of 120 rounds',
     {
-      apart: [[wayOf('a'), wayOf('b')]],
+      apart: [[endpointOf('a'), endpointOf('b')]],
       shared: [
-        [wayOf('c'), wayOf('a')],
-        [wayOf('c'), wayOf('b')],
+        [endpointOf('c'), endpointOf('a')],
+        [endpointOf('c'), endpointOf('b')],
       ],
     },
   ],
@@ -154,7 +159,7 @@ it.each<[Partial<Tally>, number | undefined, RegExp]>([
 })
 
 it('has no checks of a measurement, and says if all agents shared one mount', () => {
-  const summary = runOf([tally({ across: 0 })], [], { ways: [wayOf('a')] })
+  const summary = runOf([tally({ across: 0 })], [], { ways: [endpointOf('a')] })
   expect(new Set(summary.checks.map(({ name }) => name))).toEqual(new Set(['complete', 'flock', 'no_errors']))
   expect([summary.verdict, flockIn(summary)?.text]).toEqual([
     'passed',
@@ -286,7 +291,7 @@ describe('a promise needs 20 rounds of each kind', () => {
     ['one is lacking', [listing(9), other], {}, 'unchecked', 'doubtful'],
     ['one is lacking, and the plan names it', [listing(9), other], { areNamed: true }, 'unchecked', 'not_met'],
     ['no promise has enough', [listing(9)], {}, 'unchecked', 'failed'],
-    ['there is only one mount', [listing(0)], { ways: [wayOf('a')] }, 'held', 'passed'],
+    ['there is only one mount', [listing(0)], { ways: [endpointOf('a')] }, 'held', 'passed'],
     ['half of them never got a verdict', [listing(10, { rounds: 0 }), other], {}, 'unchecked', 'doubtful'],
     ['one round broke it', [listing(0, { broken: 1 })], {}, 'broken', 'not_met'],
   ])('if %s', (_, second, changes, result, verdict) => {
@@ -299,7 +304,7 @@ describe('a promise needs 20 rounds of each kind', () => {
   })
 
   it('in all runs together', () => {
-    const one = work(report('a', [listing(10)], { ways: [wayOf('a'), wayOf('b')] }))
+    const one = work(report('a', [listing(10)], { ways: [endpointOf('a'), endpointOf('b')] }))
     expect(resultOf(summaryOf(planOf(', repeat: 2'), [one, one]))).toEqual(['held', 'passed'])
   })
 

@@ -28,7 +28,7 @@ export interface CallerOptions {
   measure<T extends Outcome<unknown>>(
     op: 'read' | 'write',
     name: string,
-    way: Access,
+    endpoint: Access,
     call: () => Promise<T>,
   ): Promise<T>
 }
@@ -37,7 +37,7 @@ export class Caller {
   /** Whether the storage has taken any data from this agent. */
   hasWritten = false
   readonly #options: CallerOptions
-  /** By way and name. Each way makes each folder itself, so that a late name can't stop the rounds. */
+  /** By endpoint and name. Each endpoint makes each folder itself, so that a late name can't stop the rounds. */
   readonly #folders = new Set<string>()
   /** By leader and the ID of its ask. */
   readonly #locks = new Map<string, { readonly lock: Lock; readonly until: number }>()
@@ -50,10 +50,10 @@ export class Caller {
   async answer(leader: string, ask: NumberedAsk): Promise<Answer> {
     const { accesses, clock, measure, tag } = this.#options
     const heard = clock.now()
-    const way = ask.way % accesses.length
-    const access = accesses[way] as Access
+    const endpoint = ask.way % accesses.length
+    const access = accesses[endpoint] as Access
     const folder = `${leader}/${ask.folder}${ask.folder === 'sharing' ? `-${ask.name}` : ''}`
-    let outcome: Outcome<unknown> | undefined = (await this.#make(way, '')) ?? (await this.#make(way, folder))
+    let outcome: Outcome<unknown> | undefined = (await this.#make(endpoint, '')) ?? (await this.#make(endpoint, folder))
     const at = Math.min(ask.at ?? 0, heard + LEAD_MS_MAX)
     const waitMs = at - clock.now() - (access.storage === 'files' ? THREAD_WAIT_MS : 0)
     if (waitMs > 0) await clock.sleep(waitMs)
@@ -73,7 +73,7 @@ export class Caller {
       ...(outcome.requestId ? { requestId: outcome.requestId.slice(0, 200) } : {}),
       ...(outcome.isConflict && { isConflict: true }),
       ...(outcome.isThrottled && { isThrottled: true }),
-      ...{ id: ask.id, is: outcome.is, way: access.way, ways: accesses.length },
+      ...{ id: ask.id, is: outcome.is, way: access.endpoint, ways: accesses.length },
       ...{ heard, answered, began: outcome.span?.[0] ?? began, ended: outcome.span?.[1] ?? answered },
     }
   }
@@ -84,14 +84,14 @@ export class Caller {
   }
 
   /** Gives an outcome only if it fails. */
-  async #make(way: number, folder: string): Promise<Outcome | undefined> {
-    const access = this.#options.accesses[way] as Access
-    if (this.#folders.has(`${way} ${folder}`)) return undefined
+  async #make(endpoint: number, folder: string): Promise<Outcome | undefined> {
+    const access = this.#options.accesses[endpoint] as Access
+    if (this.#folders.has(`${endpoint} ${folder}`)) return undefined
     const make = () => access.makeFolder(folder)
     // Objects need at most their bucket, so there is no call to count.
     const made = await (access.storage === 'objects' ? make() : this.#options.measure('write', folder, access, make))
     if (made.is !== 'done') return { is: 'unknown', reason: 'reason' in made ? made.reason : 'no folder could be made' }
-    this.#folders.add(`${way} ${folder}`)
+    this.#folders.add(`${endpoint} ${folder}`)
     return undefined
   }
 

@@ -1,12 +1,12 @@
 /** When the rounds of all agents together are enough for a promise to hold. Agents and results use the same rule. Pure. */
 
 import {
+  type Endpoint,
   type KindCount,
-  keyOfWay,
+  keyOfEndpoint,
   type PromiseName,
   type Report,
   type RoundKind,
-  type Way,
 } from '../../shared/kinds/consistency.ts'
 
 /** Of each kind. A fault that strikes in 1 of 7 such rounds then shows with a probability of 95 %. */
@@ -56,26 +56,26 @@ export function addKindCounts(counts: readonly Counted[]): Counted[] {
 }
 
 /** The number of different mounts or endpoints. */
-export function countWays(reports: readonly Report[]): number {
-  return new Set(reports.flatMap(({ ways }) => ways.map(({ through }) => through))).size
+export function countEndpoints(reports: readonly Report[]): number {
+  return new Set(reports.flatMap((report) => report.ways.map(({ through }) => through))).size
 }
 
 /** With several mounts or endpoints, only rounds between them count: one mount has one cache and one table of locks. */
-export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, ways: number): number {
-  return ways > 1 ? rounds.across : rounds.contested
+export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, endpoints: number): number {
+  return endpoints > 1 ? rounds.across : rounds.contested
 }
 
 /** The same for the rounds that began after this time, up to ROUNDS_NEEDED. */
-export function countedRoundsAfter({ lastMs }: Counted, ways: number, afterMs: number): number {
+export function countedRoundsAfter({ lastMs }: Counted, endpoints: number, afterMs: number): number {
   const after = (times: readonly number[] = []): number => times.filter((ms) => ms > afterMs).length
-  return countedRounds({ contested: after(lastMs?.contested), across: after(lastMs?.across) }, ways)
+  return countedRounds({ contested: after(lastMs?.contested), across: after(lastMs?.across) }, endpoints)
 }
 
-/** A writer and a reader that missed its names, unless some agent has seen them linked, also over other ways. */
-export function waysApart(reports: readonly Report[]): readonly [Way, Way] | undefined {
+/** A writer and a reader that missed its names, unless some agent has seen them linked, also over other endpoints. */
+export function endpointsApart(reports: readonly Report[]): readonly [Endpoint, Endpoint] | undefined {
   const parents = new Map<string, string>()
-  const rootOf = (way: Way): string => {
-    let key = keyOfWay(way)
+  const rootOf = (endpoint: Endpoint): string => {
+    let key = keyOfEndpoint(endpoint)
     while (parents.has(key)) key = parents.get(key) as string
     return key
   }
@@ -92,11 +92,11 @@ export function waysApart(reports: readonly Report[]): readonly [Way, Way] | und
  */
 export function roundsWanted(reports: readonly Report[], afterMs?: number): Map<PromiseName, RoundKind[]> {
   const wanted = new Map<PromiseName, RoundKind[]>()
-  if (waysApart(reports) !== undefined) return wanted
+  if (endpointsApart(reports) !== undefined) return wanted
 
-  const ways = countWays(reports)
+  const endpoints = countEndpoints(reports)
   const counted = (count: Counted): number =>
-    afterMs === undefined ? countedRounds(count, ways) : countedRoundsAfter(count, ways, afterMs)
+    afterMs === undefined ? countedRounds(count, endpoints) : countedRoundsAfter(count, endpoints, afterMs)
 
   const allTallies = reports.flatMap(({ tallies }) => tallies)
   for (const [promise, tallies] of Map.groupBy(allTallies, ({ promise }) => promise)) {

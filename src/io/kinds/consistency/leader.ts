@@ -245,17 +245,18 @@ export class Leader {
     }
     await Promise.all(playing)
     if (defects.length > 0) throw defects[0]
-    const [first, ...more] = accesses.map((_, way) => ({ agent, way }))
+    const [first, ...more] = accesses.map((_, endpoint) => ({ agent, endpoint }))
     if (first === undefined || rule.finish === undefined || score.counts.rounds === 0) return
     const last = new Round({ ...newTable(null), deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
     score.endLastLook(await rule.finish(last))
   }
 
-  /** A round gives up its lane while it waits for its name, or for a way that hangs while this agent has another. */
+  /** A round gives up its lane while it waits for its name, or for an endpoint that hangs while this agent has another. */
   #mayOvertake({ participants, isResting }: Round): boolean {
     const { agent, peers } = this.#options
     return (
-      isResting || (participants.some((participant) => peers.hangs(participant)) && peers.freeWay(agent) !== undefined)
+      isResting ||
+      (participants.some((participant) => peers.hangs(participant)) && peers.freeEndpoint(agent) !== undefined)
     )
   }
 
@@ -286,11 +287,11 @@ export class Leader {
     return !this.#isOver
   }
 
-  /** This agent and some of its present partners, in any order and through any of their ways that don't hang. Alone, it plays all participants. */
+  /** This agent and some of its present partners, in any order and through any of their endpoints that don't hang. Alone, it plays all participants. */
   #participants(): Round['participants'] {
     const { agent, peers, clock } = this.#options
     const random = this.#random
-    const others = peers.others().filter((name) => peers.freeWay(name) !== undefined)
+    const others = peers.others().filter((name) => peers.freeEndpoint(name) !== undefined)
     const from = Math.floor((clock.now() - this.#startedAt) / PARTNERS_MS) * (PARTICIPANTS_MAX - 1)
     const partners = others
       .slice(0, PARTICIPANTS_MAX - 1)
@@ -300,11 +301,11 @@ export class Leader {
     for (let more = 1 + random.below(left.length); more > 0; more--)
       agents.splice(random.below(agents.length + 1), 0, ...left.splice(random.below(left.length), 1))
 
-    // Only rounds between different mounts or endpoints count. So in the extra time, each participant takes the way after that of the one before.
-    const firstWay = this.extendedMs > 0 ? random.next() : undefined
+    // Only rounds between different mounts or endpoints count. So in the extra time, each participant takes the endpoint after that of the one before.
+    const firstEndpoint = this.extendedMs > 0 ? random.next() : undefined
     const participants = agents.map((name, index): Participant => {
-      const wanted = firstWay === undefined ? random.next() : firstWay + index
-      return { agent: name, way: peers.freeWay(name, wanted) ?? 0 }
+      const wanted = firstEndpoint === undefined ? random.next() : firstEndpoint + index
+      return { agent: name, endpoint: peers.freeEndpoint(name, wanted) ?? 0 }
     })
     return participants as [Participant, ...Participant[]]
   }
@@ -333,7 +334,7 @@ export class Leader {
     return {
       ...{ agent: peers.own.name, run, serial: ++this.#serial, isFinal: this.#isOver },
       ...(work.areNamed ? { areNamed: true } : {}),
-      ways: accesses.slice(0, 256).map(({ way }) => way),
+      ways: accesses.slice(0, 256).map(({ endpoint }) => endpoint),
       tallies: [...this.#scores.values()].map((score) => score.tally()),
       ...this.#sharing.report(),
     }

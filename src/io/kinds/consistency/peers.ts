@@ -9,11 +9,11 @@ import { type Answer, type Ask, roundsTopic } from './topic.ts'
 const SILENT_PINGS = 6
 /** Two clocks drift apart by at most this share of the time. */
 const DRIFT = 1e-4
-/** A way hangs if it has calls, and has answered none for this long. */
+/** An endpoint hangs if it has calls, and has answered none for this long. */
 const HANG_MS = 1000
 /** Has the folders of leaders that have entered the running stage. Only a cleanup empties it, because their predecessors can't know them. */
 export const RETURNED = 'returned'
-const NO_WAY = { base: '', host: '', through: '', fileSystem: '' }
+const NO_ENDPOINT = { base: '', host: '', through: '', fileSystem: '' }
 
 /** The answer, with its times by the leader's clock. Only `at` is by the clock of the agent that made the call. */
 export interface Timed extends Answer {
@@ -24,17 +24,17 @@ class Peer {
   /** Its clock minus ours, from the quickest recent exchange. It only times races, and tells whether calls overlapped. */
   offset = { ms: 0, errorMs: Number.POSITIVE_INFINITY, at: 0 }
   roundTripMs = 0
-  ways: number
-  /** By way: its calls without an answer, and since when it has been quiet. */
+  endpoints: number
+  /** By endpoint: its calls without an answer, and since when it has been quiet. */
   readonly #waiting = new Map<number, { calls: number; since: number }>()
 
-  constructor(ways: number) {
-    this.ways = ways
+  constructor(endpoints: number) {
+    this.endpoints = endpoints
   }
 
-  waitingAt(way: number): { calls: number; since: number } {
-    const waiting = this.#waiting.get(way % this.ways) ?? { calls: 0, since: 0 }
-    this.#waiting.set(way % this.ways, waiting)
+  waitingAt(endpoint: number): { calls: number; since: number } {
+    const waiting = this.#waiting.get(endpoint % this.endpoints) ?? { calls: 0, since: 0 }
+    this.#waiting.set(endpoint % this.endpoints, waiting)
     return waiting
   }
 
@@ -53,7 +53,7 @@ export interface PeersOptions extends Pick<AskingOptions<Ask, Answer>, 'channel'
   readonly writerNumber?: number
   readonly agent: string
   readonly agents: readonly string[]
-  /** This agent's ways. Until another agent answers, it is taken to have the same number. */
+  /** This agent's endpoints. Until another agent answers, it is taken to have the same number. */
   readonly accesses: readonly unknown[]
 }
 
@@ -100,15 +100,15 @@ export class Peers {
     return [...agents.slice(own + 1), ...agents.slice(0, own)].filter((name) => !this.asking.isSilent(name))
   }
 
-  hangs({ agent, way }: Pick<Ask, 'way'> & { readonly agent: string }): boolean {
-    const { calls, since } = (this.#peers.get(agent) as Peer).waitingAt(way)
+  hangs({ agent, endpoint }: { readonly agent: string; readonly endpoint: number }): boolean {
+    const { calls, since } = (this.#peers.get(agent) as Peer).waitingAt(endpoint)
     return calls > 0 && this.#options.clock.now() - since > HANG_MS
   }
 
-  /** The agent's first way from this one on that doesn't hang. */
-  freeWay(agent: string, from = 0): number | undefined {
-    const ways = Array.from({ length: (this.#peers.get(agent) as Peer).ways }, (_, step) => from + step)
-    return ways.find((way) => !this.hangs({ agent, way }))
+  /** The agent's first endpoint from this one on that doesn't hang. */
+  freeEndpoint(agent: string, from = 0): number | undefined {
+    const endpoints = Array.from({ length: (this.#peers.get(agent) as Peer).endpoints }, (_, step) => from + step)
+    return endpoints.find((endpoint) => !this.hangs({ agent, endpoint }))
   }
 
   /** For how long no agent has needed this one, ms. */
@@ -136,9 +136,20 @@ export class Peers {
     waiting.since = at
     if (typeof answer === 'string') {
       const reason = answer === 'over' ? 'the stage ended before the answer' : `${agent} did not answer`
-      return { id: 0, is: 'unknown', reason, way: NO_WAY, ways: 1, at, heard: at, answered: at, began: at, ended: at }
+      return {
+        id: 0,
+        is: 'unknown',
+        reason,
+        way: NO_ENDPOINT,
+        ways: 1,
+        at,
+        heard: at,
+        answered: at,
+        began: at,
+        ended: at,
+      }
     }
-    peer.ways = answer.ways
+    peer.endpoints = answer.ways
     if (agent !== this.#options.agent) peer.learn(sent, answer, at)
     const { ms } = peer.offset
     return { ...answer, at: answer.began, began: answer.began - ms, ended: answer.ended - ms }

@@ -36,14 +36,14 @@ const WRITES: readonly Ask['op'][] = ['create', 'write', 'replace', 'swap', 'del
 export type Request = Pick<Ask, 'op' | 'contents' | 'version' | 'lock' | 'at'> & { readonly name?: string }
 
 export interface Rule {
-  /** It is about calls that meet, so it needs a second agent or way. */
+  /** It is about calls that meet, so it needs a second agent or endpoint. */
   readonly isRace: boolean
   /** Rounds that a leader plays at a time. Default: 1. */
   readonly lanes?: number
   /** Gives the round one verdict. The round's name is deleted afterwards, unless `round.remover` is changed. */
   play(round: Round, kind: RoundKind): Promise<void>
   /**
-   * The last look, which held rounds need in order to count. It has one participant for each way of this agent, and may add broken verdicts.
+   * The last look, which held rounds need in order to count. It has one participant for each endpoint of this agent, and may add broken verdicts.
    * Gives the call that left it incomplete, or null.
    */
   finish?(round: Round): Promise<Reply | null>
@@ -119,7 +119,7 @@ export class Round {
 
   async #ask(participant: Participant, request: Request & Pick<Ask, 'isCrowded'>): Promise<Reply> {
     const { peers, folder, deadline, clock, names } = this.table
-    const ask = { name: String(this.number), ...request, way: participant.way, folder }
+    const ask = { name: String(this.number), ...request, way: participant.endpoint, folder }
     this.calls++
     const answer = await peers.ask(participant.agent, ask, deadline)
     if (WRITES.includes(ask.op) && answer.is === 'done') this.#wroteAt = clock.now()

@@ -21,7 +21,7 @@ import type { Access, Outcome } from './access/access.ts'
 import { Caller, type CallerOptions } from './caller.ts'
 import { folderOf, Leader, OVERTIME_MS } from './leader.ts'
 import { Peers, RETURNED } from './peers.ts'
-import { openWays, removeFolders, removeThrough } from './stage-folder.ts'
+import { openEndpoints, removeFolders, removeThrough } from './stage-folder.ts'
 import { brokenTopic } from './topic.ts'
 
 const clock = { now, sleep }
@@ -79,7 +79,7 @@ class ConsistencyStages {
     let warnings: readonly AgentCause[]
     try {
       warnings = await uncheckedServers(work.bases, this.#runtime, work.store)
-      accesses = await openWays({ ...work, folder: folderOf(run) }, this.#runtime)
+      accesses = await openEndpoints({ ...work, folder: folderOf(run) }, this.#runtime)
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
@@ -190,7 +190,7 @@ class ConsistencyStages {
 
 /** Only a call without an answer counts as failed: a lost race is the storage at work. A conflict or a refusal must not hide a pause. */
 function measureWith(meter: CallMeter, run: string): CallerOptions['measure'] {
-  return async (op, name, { way }, call) => {
+  return async (op, name, { endpoint }, call) => {
     const outcome = call()
     const perform = async (): Promise<unknown> => {
       const answer: Outcome<unknown> = await outcome
@@ -198,7 +198,7 @@ function measureWith(meter: CallMeter, run: string): CallerOptions['measure'] {
       if (answer.is === 'unknown' && !answer.isConflict) throw new Error(answer.reason)
       return 'reason' in answer ? UNCOUNTED : undefined
     }
-    await meter.measure(op, name, perform, way.base + folderOf(run)).catch(() => {})
+    await meter.measure(op, name, perform, endpoint.base + folderOf(run)).catch(() => {})
     return await outcome
   }
 }

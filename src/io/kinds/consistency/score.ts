@@ -141,8 +141,8 @@ export class Score {
     return { ...tally, visible: { typicalMs, longestMs, never } }
   }
 
-  #callOf({ participant, way, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
-    const uri = way.base + this.#prefix + name
+  #callOf({ participant, way: endpoint, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
+    const uri = endpoint.base + this.#prefix + name
     const call = {
       agent: participant.agent,
       uri,

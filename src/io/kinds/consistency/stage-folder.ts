@@ -17,7 +17,7 @@ interface StageFolder extends Pick<ConsistencyWork, 'bases' | 'opTimeoutMs' | 's
 
 type Runtime = Pick<PlanRuntime, 'containment' | 'endpoint' | 'openUploads' | 'lease'>
 
-export async function openWays(
+export async function openEndpoints(
   { bases, folder, opTimeoutMs: timeoutMs, store = {} }: StageFolder,
   { containment, endpoint, openUploads }: Runtime,
 ): Promise<Access[]> {
@@ -59,7 +59,7 @@ export async function removeFolders(
     let accesses: Access[] = []
     try {
       signal.throwIfAborted()
-      accesses = await openWays(one, runtime)
+      accesses = await openEndpoints(one, runtime)
       deleted += await within(Number.POSITIVE_INFINITY, removeThrough(accesses, new Set(), permit), signal)
     } catch (error) {
       if (leasedNow() - from >= one.opTimeoutMs) silent.add(one.bases.join())
@@ -70,7 +70,7 @@ export async function removeFolders(
   return { deleted, failure }
 }
 
-/** Through every way, because they may have diverged. Only throws if it fails for all of them. */
+/** Through every endpoint, because they may have diverged. Only throws if it fails for all of them. */
 export async function removeThrough(
   accesses: readonly Access[],
   except: ReadonlySet<string>,

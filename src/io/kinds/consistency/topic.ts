@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { askingTopic } from '../../engine/channel/asking.ts'
 import type { Topic } from '../../engine/channel/channel.ts'
-import { PROMISES, type Report, reportSchema, TEXT_CHARS_MAX, waySchema } from '../../shared/kinds/consistency.ts'
+import { endpointSchema, PROMISES, type Report, reportSchema, TEXT_CHARS_MAX } from '../../shared/kinds/consistency.ts'
 import { amount, count, type Data, text } from '../../shared/results/result-values.ts'
 import { agentOfWriter } from '../../shared/writers.ts'
 
@@ -14,7 +14,7 @@ export const NAMES_MAX = 200
 const askSchema = z.object({
   /** Of the leader, unless it is 0: see shared/writers.ts. */
   writerNumber: count.exactOptional(),
-  /** Any number: the agent counts round its own ways. */
+  /** Which endpoint to use. Any number: the agent counts round its own. Released nodes know this key and the two of `Answer` by these names. */
   way: count,
   /** Below the leader's folder. `sharing` is for the rounds that only show that agents have the same storage; each has its own. */
   folder: z.enum([...PROMISES, 'sharing']),
@@ -47,8 +47,8 @@ const answerSchema = z.object({
   contents: text(CONTENTS_CHARS_MAX).exactOptional(),
   version: text(1000).exactOptional(),
   names: z.array(text(16)).max(NAMES_MAX).exactOptional(),
-  way: waySchema,
-  /** How many ways the agent has. */
+  way: endpointSchema,
+  /** How many endpoints the agent has. */
   ways: z.int().min(1).max(100_000),
   /** By the clock of the agent that answers. */
   heard: amount,

@@ -6,10 +6,10 @@ import type { Ask } from './topic.ts'
 /** Calls that begin within this time count as simultaneous: the clocks of two agents can't be compared more precisely. */
 const PRECISION_MS = 1
 
-/** An agent and one of its ways. One agent may be several participants of a round. */
+/** An agent and one of its endpoints. One agent may be several participants of a round. */
 export interface Participant {
   readonly agent: string
-  readonly way: number
+  readonly endpoint: number
 }
 
 /** A call and its answer. */

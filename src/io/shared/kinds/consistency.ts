@@ -41,7 +41,7 @@ export const TEXT_CHARS_MAX = 600
 
 export interface ConsistencyWork extends OnStores {
   readonly type: 'consistency'
-  /** URIs of the folder in which the stage makes a folder of its own, one for each way to the storage. They take turns. */
+  /** URIs of the folder in which the stage makes a folder of its own, one for each endpoint or mount. They take turns. */
   readonly bases: readonly string[]
   readonly durationMs: number
   /** After the duration, the stage goes on for at most this long while a promise lacks rounds. Default: 0. */
@@ -55,24 +55,24 @@ export interface ConsistencyWork extends OnStores {
   readonly opTimeoutMs: number
 }
 
-/** One agent's way to the storage. */
-export const waySchema = z.object({
+/** Where one agent reaches the storage: an endpoint of object storage, or a mount. Results have them in the released field `ways`. */
+export const endpointSchema = z.object({
   /** One of the agent's `bases`. */
   base: text(5000),
   host: text(256),
-  /** Files: equal for all who share one mount of one kernel, and with it caches and locks. Objects: the endpoint. */
+  /** Files: equal for all who share one mount of one kernel, and with it caches and locks. Objects: the server's URL. */
   through: text(1000),
   /** Files only. Empty if the system doesn't say. */
   fileSystem: text(100),
   /** The mount options that change what a network file system promises. */
   options: z.array(text(40)).max(16).exactOptional(),
 })
-export type Way = Data<typeof waySchema>
+export type Endpoint = Data<typeof endpointSchema>
 
-/** Ways with one key lead to one storage. An endpoint alone doesn't say that: each host has its own localhost. */
-export const keyOfWay = ({ host, through, base }: Way): string => `${host} ${through} ${base}`
+/** Endpoints with one key lead to one storage. An address alone doesn't say that: each host has its own localhost. */
+export const keyOfEndpoint = ({ host, through, base }: Endpoint): string => `${host} ${through} ${base}`
 
-const pairsSchema = z.array(z.tuple([waySchema, waySchema])).max(256)
+const pairsSchema = z.array(z.tuple([endpointSchema, endpointSchema])).max(256)
 
 /** One call to the storage, as a vendor can look it up. */
 export const callSchema = z.object({
@@ -117,7 +117,7 @@ export const tallySchema = z.object({
   rounds: count,
   /** Of `rounds`. In a race, attempts overlapped. For visibility, a reader looked at once after it had heard of the change. */
   contested: count,
-  /** Of `contested`: the rivals differed in `Way.through`. */
+  /** Of `contested`: the rivals differed in `Endpoint.through`. */
   across: count,
   /** The same two counts for each kind of round. They only prove something if `rounds` isn't 0. Missing in formats 1 to 5. */
   kinds: z.array(kindCountSchema).max(ROUND_KINDS.length).exactOptional(),
@@ -154,8 +154,8 @@ export const reportSchema = z.object({
   /** False: the last that was heard of an agent that didn't finish. */
   isFinal: z.boolean(),
   areNamed: z.literal(true).exactOptional(),
-  ways: z.array(waySchema).max(256),
-  /** Pairs of a writer's way and a reader's: the reader never found what was written, so they may not lead to one storage. */
+  ways: z.array(endpointSchema).max(256),
+  /** Pairs of a writer's endpoint and a reader's: the reader never found what was written, so they may not lead to one storage. */
   apart: pairsSchema.exactOptional(),
   /** Pairs in which one has found a name of the other, so they lead to one storage. */
   shared: pairsSchema.exactOptional(),

@@ -2,13 +2,13 @@
 
 import {
   addKindCounts,
-  countWays,
+  countEndpoints,
+  type Endpoint,
+  endpointsApart,
   kindOf,
   PROMISES,
   type PromiseName,
   type Tally,
-  type Way,
-  waysApart,
 } from '../../../io/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import type { AgentResult } from '../../findings.ts'
@@ -25,17 +25,17 @@ export function joinAgents(agents: readonly AgentResult[]): Own {
   const reports = [...new Map(all.map((one) => [`${one.run} ${one.agent}`, one])).values()]
   if (reports.length === 0) return {}
 
-  const ways = reports.flatMap((one) => one.ways)
-  const mounts = ways.flatMap(({ fileSystem, options }) => (options ? { fileSystem, options: [...options] } : []))
-  const [writer, reader] = waysApart(reports) ?? []
-  const named = ({ base, host }: Way): string => (writer?.host === reader?.host ? base : `${base} on ${host}`)
+  const endpoints = reports.flatMap((one) => one.ways)
+  const mounts = endpoints.flatMap(({ fileSystem, options }) => (options ? { fileSystem, options: [...options] } : []))
+  const [writer, reader] = endpointsApart(reports) ?? []
+  const named = ({ base, host }: Endpoint): string => (writer?.host === reader?.host ? base : `${base} on ${host}`)
 
   return {
     consistency: {
       promises: addByPromise(reports.flatMap(({ tallies }) => tallies.map(testedIn))),
       areNamed: reports.some(({ areNamed }) => areNamed),
-      isOnFiles: ways.some(({ base }) => kindOf(base) === 'files'),
-      ways: countWays(reports),
+      isOnFiles: endpoints.some(({ base }) => kindOf(base) === 'files'),
+      ways: countEndpoints(reports),
       ...(mounts.length > 0 && { mounts: [...new Map(mounts.map((one) => [JSON.stringify(one), one])).values()] }),
       ...(writer && reader && { apart: { writer: named(writer), reader: named(reader) } }),
     },

@@ -31,18 +31,18 @@ interface AllRuns extends Circumstances, Pick<Consistency, 'ways' | 'isOnFiles'>
 
 export function judgePromises(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Cause[] {
   const runs = runsOnOneStorage(iterations)
-  const ways = Math.min(...runs.map((run) => run.ways))
+  const endpoints = Math.min(...runs.map((run) => run.ways))
   const isOnFiles = runs.some((run) => run.isOnFiles)
-  const tried = joinRuns(runs).filter((promise) => wasTried(promise, ways))
+  const tried = joinRuns(runs).filter((promise) => wasTried(promise, endpoints))
 
   const all: AllRuns = {
-    ways,
+    ways: endpoints,
     isOnFiles,
     // The known limits are between clients, so they explain nothing within one mount.
-    mounts: runs.flatMap(({ ways, mounts = [] }) => (ways > 1 ? mounts : [])),
+    mounts: runs.flatMap(({ ways: endpoints, mounts = [] }) => (endpoints > 1 ? mounts : [])),
     isAborted: isCutShort || iterations.some(({ outcome }) => outcome === 'aborted'),
     areNamed: runs.some((run) => run.areNamed),
-    hasAnswer: tried.some((promise) => promise.broken > 0 || shortfallOf(promise, ways) === undefined),
+    hasAnswer: tried.some((promise) => promise.broken > 0 || shortfallOf(promise, endpoints) === undefined),
   }
 
   const notOffered = tried.filter(isNotOffered).map(({ name }) => name)
@@ -54,23 +54,23 @@ export function judgePromises(iterations: readonly StageWith<Own>[], { type, isC
 }
 
 /** Whether a run says anything about any promise. */
-export function hasTriedAny({ apart, promises, ways }: Consistency): boolean {
-  return apart === undefined && promises.some((promise) => wasTried(promise, ways))
+export function hasTriedAny({ apart, promises, ways: endpoints }: Consistency): boolean {
+  return apart === undefined && promises.some((promise) => wasTried(promise, endpoints))
 }
 
-function wasTried(promise: Tested, ways: number): boolean {
-  return promise.broken > 0 || (promise.contested > 0 && countedRounds(promise, ways) > 0)
+function wasTried(promise: Tested, endpoints: number): boolean {
+  return promise.broken > 0 || (promise.contested > 0 && countedRounds(promise, endpoints) > 0)
 }
 
 /**
  * Undefined if the promise has enough rounds. `afterMs`: only later rounds count. Formats 4 and 5 don't count kinds, so they keep the
  * results that they were released with.
  */
-function shortfallOf({ kinds = [] }: Tested, ways: number, afterMs?: number): Shortfall | undefined {
+function shortfallOf({ kinds = [] }: Tested, endpoints: number, afterMs?: number): Shortfall | undefined {
   return kinds
     .map((count) => ({
       kind: count.kind,
-      counted: afterMs === undefined ? countedRounds(count, ways) : countedRoundsAfter(count, ways, afterMs),
+      counted: afterMs === undefined ? countedRounds(count, endpoints) : countedRoundsAfter(count, endpoints, afterMs),
       needed: ROUNDS_NEEDED,
     }))
     .sort((a, b) => a.counted - b.counted)

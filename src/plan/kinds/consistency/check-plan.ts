@@ -14,7 +14,7 @@ export function timeOfCheck(durationMs: number | null): string {
   return `about ${withoutZeros(formatSeconds(durationMs / 1000))}`
 }
 
-/** `uris`: of the new folder, one for each way to the storage. `durationMs`: null if the user gave none. */
+/** `uris`: of the new folder, one for each endpoint or mount. `durationMs`: null if the user gave none. */
 export function planOfCheck(
   uris: readonly string[],
   durationMs: number | null,

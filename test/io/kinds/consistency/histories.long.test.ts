@@ -15,7 +15,7 @@ describe.each(['files', 'objects'] as const)('honest storage with %s', (storage)
   })
 
   it.each([1, 2, 3, 4])('raises no alarm if calls are slow, retried, unanswered or late, seed %i', async (seed) => {
-    const setting = { storage, seed, agents: 1 + seed, ways: 1 + (seed % 2), durationMs: 1500 }
+    const setting = { storage, seed, agents: 1 + seed, endpoints: 1 + (seed % 2), durationMs: 1500 }
     const played = await play({ ...setting, trouble: 0.04 * seed, loss: 0.002 * seed })
     expect(alarmsOf(played)).toEqual([])
     expect(having(played, 'contested')).toEqual(promisesOn(storage))
@@ -32,13 +32,13 @@ it('goes on without an agent that is killed while it holds a lock', async () => 
   expect(sum(long, 'contested')).toBeGreaterThan(sum(short, 'contested') + 30)
 })
 
-it('counts no race as contested for one agent with one way, but still finds a lie', async () => {
+it('counts no race as contested for one agent with one endpoint, but still finds a lie', async () => {
   const alone = await play({ agents: 1 })
   expect(having(alone, 'contested')).toEqual(['read_after_write', 'list_after_write', 'delete_stays'])
   expect(having(alone, 'across')).toEqual([])
   expect(talliesOf(alone, 'flock')[0]?.refusal).toMatch(/second agent/)
   expect(having(await play({ agents: 1, lie: 'ignores conditions' }), 'broken')).toEqual(['exclusive_create'])
-  expect(having(await play({ agents: 1, ways: 2 }), 'across')).toEqual(promisesOn('files'))
+  expect(having(await play({ agents: 1, endpoints: 2 }), 'across')).toEqual(promisesOn('files'))
 })
 
 it('keeps the rate, and ends with the duration', async () => {
@@ -68,7 +68,7 @@ describe('the extra time', () => {
   )
 
   it('has only rounds between different mounts', async () => {
-    const played = await play({ ...slow, durationMs: 1, agents: 1, ways: 2, promises: ['read_after_write'] })
+    const played = await play({ ...slow, durationMs: 1, agents: 1, endpoints: 2, promises: ['read_after_write'] })
 
     expect(sum(played, 'across')).toBeGreaterThanOrEqual(100)
     expect(sum(played, 'rounds') - sum(played, 'across')).toBeLessThanOrEqual(1)
@@ -80,7 +80,7 @@ describe('the extra time', () => {
 
   it.each<[string, Setting]>([
     ['has enough rounds', { opsPerSecond: 300 }],
-    ['is broken', { lie: 'has locks for each way' }],
+    ['is broken', { lie: 'has locks for each endpoint' }],
     ['is refused', { refuses: true }],
     ['has no rival', { agents: 1 }],
     ['is tried on different storages', { isApart: true }],

@@ -18,7 +18,7 @@ describe('a storage that lies breaks only the promises that it lies about', () =
     ['keeps the contents of a loser', 'objects', CONDITIONS, /which was told that the name exists/],
     ['ignores conditions in parts', 'objects', ['upload_in_parts'], /both created the same name/],
     ['makes versions from sizes', 'objects', ['compare_and_swap', 'upload_in_parts'], /both replaced the same version/],
-    ['has locks for each way', 'files', ['flock', 'range_lock'], /a\d and a\d held the same lock/],
+    ['has locks for each endpoint', 'files', ['flock', 'range_lock'], /a\d and a\d held the same lock/],
     ['appends at an old size', 'files', ['append'], /acknowledged records were missing/],
     ['appends twice', 'files', ['append'], /doubled/],
     ['replaces in place', 'objects', ['atomic_replace'], /neither the old nor the new/],
@@ -75,9 +75,9 @@ it.each([
   expect([alarmsOf(played), having(played, 'undecided'), played.failed, played.left]).toEqual([[], [], 0, []])
 })
 
-it('goes on through the ways that answer while another one hangs', async () => {
-  const isStuck = (way: string, ms: number) => way.endsWith('-1') && ms > 200
-  const setting = { storage: 'objects', agents: 2, ways: 2, durationMs: 4000, opsPerSecond: 100, isStuck } as const
+it('goes on through the endpoints that answer while another one hangs', async () => {
+  const isStuck = (endpoint: string, ms: number) => endpoint.endsWith('-1') && ms > 200
+  const setting = { storage: 'objects', agents: 2, endpoints: 2, durationMs: 4000, opsPerSecond: 100, isStuck } as const
   const tallies = talliesOf(await play({ ...setting, promises: ['exclusive_create'] }))
   expect(tallies.map(({ latestMs }) => (latestMs?.contested ?? 0) > 3000)).toEqual([true, true])
 })
@@ -120,21 +120,21 @@ it('does not call a read that was cut short old data', async () => {
   expect(alarmsOf(played)[0]?.what).toMatch(/^a\d read only 29 of 31 bytes after it had heard of the write/)
 })
 
-describe('whether the ways lead to one storage', () => {
+describe('whether the endpoints lead to one storage', () => {
   const pairsIn = async (setting: Setting) => {
     const { reports } = await play({ promises: ['list_after_write'], ...setting })
     const named = (key: 'apart' | 'shared') =>
-      reports.flatMap((one) => one[key] ?? []).map((ways) => ways.map(({ host }) => host).join(' '))
+      reports.flatMap((one) => one[key] ?? []).map((endpoints) => endpoints.map(({ host }) => host).join(' '))
     return { apart: named('apart').sort(), shared: named('shared').sort() }
   }
   const all = ['a0-0 a0-1', 'a0-0 a1-0', 'a1-0 a0-0', 'a1-0 a1-1']
 
-  it('is tried for every way, however short the duration is', async () => {
-    expect(await pairsIn({ agents: 2, ways: 2, isApart: true, durationMs: 1 })).toEqual({ apart: all, shared: [] })
+  it('is tried for every endpoint, however short the duration is', async () => {
+    expect(await pairsIn({ agents: 2, endpoints: 2, isApart: true, durationMs: 1 })).toEqual({ apart: all, shared: [] })
   })
 
   it.each([0, 600])('is found behind caches that hide new names, and hold writes back for %i ms', async (ms) => {
-    const found = await pairsIn({ agents: 2, ways: 2, cachesFoldersMs: ms, durationMs: 1 })
+    const found = await pairsIn({ agents: 2, endpoints: 2, cachesFoldersMs: ms, durationMs: 1 })
     expect(found).toEqual({ apart: [], shared: all })
   })
 })

@@ -8,7 +8,7 @@ export type Lie =
   | 'ignores conditions'
   | 'checks, waits and writes'
   | 'keeps the contents of a loser'
-  | 'has locks for each way'
+  | 'has locks for each endpoint'
   | 'appends at an old size'
   | 'appends twice'
   | 'replaces in place'
@@ -39,13 +39,13 @@ export interface Faults {
   readonly pauseMs?: readonly [number, number]
   /** Whether a read or a listing fails, this long after the start. */
   readonly fails?: (op: 'read' | 'list', ms: number) => boolean
-  /** Whether a create through this way hangs for ever, this long after the start. */
-  readonly isStuck?: (way: string, ms: number) => boolean
+  /** Whether a create through this endpoint hangs for ever, this long after the start. */
+  readonly isStuck?: (endpoint: string, ms: number) => boolean
   /** AWS: a conditional put takes 3 ms, and others get 409 in that time. Google: a second write within a second gets 429. */
   readonly maker?: 'AWS' | 'Google'
-  /** Each way has a storage of its own. */
+  /** Each endpoint has a storage of its own. */
   readonly isApart?: boolean
-  /** A way only reads the names of others that were in a folder when it first used that, and only this long after their write. */
+  /** An endpoint only reads the names of others that were in a folder when it first used that, and only this long after their write. */
   readonly cachesFoldersMs?: number
 }
 
@@ -60,7 +60,7 @@ const REFUSED = { is: 'refused', reason: 'HTTP 501' } as const
 export class Storage {
   /** Every state of each name, oldest first. Undefined: deleted. */
   readonly #states = new Map<string, { at: number; contents: string | undefined }[]>()
-  readonly #locks = new Map<string, { way: string; until: number }>()
+  readonly #locks = new Map<string, { endpoint: string; until: number }>()
   readonly #busy = new Set<string>()
   readonly #clock: Clock
   readonly #random: Random
@@ -109,11 +109,11 @@ export class Storage {
   }
 
   /** `close` is what the kernel does when a process dies. */
-  access(way: string, storage: Access['storage']): Access {
+  access(endpoint: string, storage: Access['storage']): Access {
     const { lie, refuses, isApart, trouble, cachesFoldersMs, maker, isStuck } = this.#faults
     const clock = this.#clock
     const fails = (op: 'read' | 'list') => this.#faults.fails?.(op, clock.now() - this.#startedAt)
-    const keyOf = (name: string) => (isApart ? `${way}:${name}` : name)
+    const keyOf = (name: string) => (isApart ? `${endpoint}:${name}` : name)
     const get = (name: string, lateMs = 0) => this.#get(keyOf(name), lateMs)
     const own = new Set<string>()
     const misses = new Map<string, number>()
@@ -160,9 +160,9 @@ export class Storage {
     }
     const lock = (name: string): Outcome<Lock> => {
       if (refuses) return REFUSED
-      const key = lie === 'has locks for each way' ? `${way} ${name}` : keyOf(name)
+      const key = lie === 'has locks for each endpoint' ? `${endpoint} ${name}` : keyOf(name)
       if (lie === 'grants no lock' || (this.#locks.get(key)?.until ?? 0) > clock.now()) return LOST
-      const lease = { way, until: clock.now() + (trouble && this.#random.below(3) === 0 ? 2 : 1e9) }
+      const lease = { endpoint, until: clock.now() + (trouble && this.#random.below(3) === 0 ? 2 : 1e9) }
       this.#locks.set(key, lease)
       const write = () => this.#call(() => (lease.until > clock.now() ? DONE : UNKNOWN))
       const release = async (): Promise<Outcome> => {
@@ -172,7 +172,7 @@ export class Storage {
       return { is: 'done', value: { write, release } }
     }
     const access: Access = {
-      way: { base: `sim://${way}/`, host: way, through: way, fileSystem: '' },
+      endpoint: { base: `sim://${endpoint}/`, host: endpoint, through: endpoint, fileSystem: '' },
       storage,
       makeFolder: () => this.#call(() => DONE),
       create: (name, contents) =>
@@ -232,11 +232,11 @@ export class Storage {
       removeFolder: (name) => this.#call(() => remove(name), true),
       removeAll: async () => REFUSED,
       close: () => {
-        for (const lease of this.#locks.values()) if (lease.way === way) lease.until = 0
+        for (const lease of this.#locks.values()) if (lease.endpoint === endpoint) lease.until = 0
       },
     }
     const create: Access['create'] = (...args) =>
-      isStuck?.(way, clock.now() - this.#startedAt) ? new Promise(() => {}) : access.create(...args)
+      isStuck?.(endpoint, clock.now() - this.#startedAt) ? new Promise(() => {}) : access.create(...args)
     return { ...access, create }
   }
 }

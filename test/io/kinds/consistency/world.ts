@@ -22,7 +22,7 @@ export interface Setting extends Faults {
   readonly seed?: number
   readonly storage?: Access['storage']
   readonly agents?: number
-  readonly ways?: number
+  readonly endpoints?: number
   readonly promises?: readonly PromiseName[]
   readonly durationMs?: number
   readonly extraMs?: number
@@ -82,7 +82,9 @@ export async function play(setting: Setting): Promise<Played> {
       },
     })
     channels.set(agent, channel)
-    const accesses = Array.from({ length: setting.ways ?? 1 }, (_, way) => storage.access(`${agent}-${way}`, kind))
+    const accesses = Array.from({ length: setting.endpoints ?? 1 }, (_, endpoint) =>
+      storage.access(`${agent}-${endpoint}`, kind),
+    )
     const common = { run: '0123456789ab', tag: 'x_', agent, agents, accesses, clock }
     const peers = new Peers({ ...common, channel, soon: queueMicrotask })
     let isKilled = false

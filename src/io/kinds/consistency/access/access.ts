@@ -4,7 +4,7 @@
  */
 
 import type { Permit } from '../../../engine/targets/permit.ts'
-import type { Way } from '../../../shared/kinds/consistency.ts'
+import type { Endpoint } from '../../../shared/kinds/consistency.ts'
 import type { Containment, OnStores } from '../../../shared/types.ts'
 
 /**
@@ -38,11 +38,11 @@ export interface Lock {
 }
 
 /**
- * One way to the stage's folder. Names are relative to it and may contain slashes. Contents are ASCII, 64 KiB at most. `at`: a moment
+ * The stage's folder through one endpoint or mount. Names are relative to it and may contain slashes. Contents are ASCII, 64 KiB at most. `at`: a moment
  * within the next few ms at which a call on files begins. Its thread keeps that far more precisely than a timer.
  */
 export interface Access {
-  readonly way: Way
+  readonly endpoint: Endpoint
   readonly storage: 'files' | 'objects'
   /** Makes the folder and its parents; '' is the stage's folder. It may exist. Objects: only the bucket, if the plan asks for it. */
   makeFolder(name: string): Promise<Outcome>

@@ -37,7 +37,7 @@ const locks = new Map<number, { readonly fd: number; readonly bytes: number }>()
 let lockCount = 0
 const never = new Int32Array(new SharedArrayBuffer(4))
 
-/** `action` gets the path of `name` through its open folder. The way there leads through `root`, so it can't end in an empty mount point. */
+/** `action` gets the path of `name` through its open folder. The path there leads through `root`, so it can't end in an empty mount point. */
 function at<Value>(root: string, name: string, action: (file: string) => Outcome<Value>): Outcome<Value> {
   const cut = name.lastIndexOf('/') + 1
   try {

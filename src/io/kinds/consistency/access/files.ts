@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { codeOf, IoError, messageOf, orElse } from '../../../shared/errors.ts'
-import type { Way } from '../../../shared/kinds/consistency.ts'
+import type { Endpoint } from '../../../shared/kinds/consistency.ts'
 import { parseUri } from '../../../shared/uri.ts'
 import { FileThread } from '../../../stores/file-thread.ts'
 import { mountOf, optionsAboutLimits } from '../../../stores/mounts.ts'
@@ -54,7 +54,7 @@ export async function openFiles({ base, folder, timeoutMs, containment }: Access
   try {
     await Promise.all(Array.from({ length: THREADS_MIN }, start))
     return {
-      way: wayTo(base, await resolved(leastBusy(), path)),
+      endpoint: endpointOf(base, await resolved(leastBusy(), path)),
       storage: 'files',
       makeFolder: (name) => deadlines.run(() => leastBusy().call('makeFolder', root, name)),
       create: (name, contents, at = 0) => deadlines.run(() => leastBusy().call('create', root, at, name, contents)),
@@ -95,11 +95,11 @@ function resolved(thread: Thread, path: string): Promise<string> {
 }
 
 /** Containers and bind mounts share the kernel's boot ID and the number of the device, as they share caches and locks. */
-function wayTo(base: string, path: string): Way {
+function endpointOf(base: string, path: string): Endpoint {
   const host = hostName()
   const kernel = orElse(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(), host)
   const mount = mountOf(path)
   const options = mount === null ? [] : optionsAboutLimits(mount)
-  const way = { base, host, through: `${kernel} ${mount?.number ?? ''}`, fileSystem: mount?.fileSystem ?? '' }
-  return options.length === 0 ? way : { ...way, options }
+  const endpoint = { base, host, through: `${kernel} ${mount?.number ?? ''}`, fileSystem: mount?.fileSystem ?? '' }
+  return options.length === 0 ? endpoint : { ...endpoint, options }
 }

@@ -65,7 +65,7 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
     )
   const write: Access['write'] = (name, contents) => send(name, contents, undefined, null)
   return {
-    way: { base, host: hostName(), through: server?.url ?? '', fileSystem: '' },
+    endpoint: { base, host: hostName(), through: server?.url ?? '', fileSystem: '' },
     storage: 'objects',
     makeFolder: (name) =>
       deadlines.run(async () => {

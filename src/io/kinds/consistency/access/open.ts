@@ -1,4 +1,4 @@
-/** Opens one way to the storage. */
+/** Opens the access to one endpoint or mount. */
 
 import { isRemote } from '../../../shared/uri.ts'
 import type { Access, AccessOptions } from './access.ts'

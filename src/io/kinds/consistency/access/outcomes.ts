@@ -1,4 +1,4 @@
-/** What the ways to files and to objects share. */
+/** What the access to files and that to objects share. */
 
 import { hostname } from 'node:os'
 import { codeOf, describeReason, orElse } from '../../../shared/errors.ts'

@@ -63,7 +63,7 @@ export function deleteStays(): Rule {
     },
     async finish(round) {
       const failures = await Promise.all(round.participants.map((participant) => lookAgain(round, participant)))
-      // One way is enough: a test may have killed a gateway for good.
+      // One endpoint is enough: a test may have killed a gateway for good.
       return failures.includes(null) ? null : (failures[0] ?? null)
     },
   }

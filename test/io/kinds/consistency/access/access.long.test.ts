@@ -100,7 +100,7 @@ describe('files', () => {
     await writeFile(`${folder}/real/run/x`, '')
     const server = await bindfs(`${folder}/real`, `${folder}/mount`)
     const [access, direct] = await Promise.all([open(`file://${folder}/mount/`, null, 1000), open(`file://${folder}/`)])
-    expect(access.way.through).not.toBe(direct.way.through)
+    expect(access.endpoint.through).not.toBe(direct.endpoint.through)
     await freeze(server)
     const calls = [access.lock('x', 'flock'), ...Array.from({ length: 20 }, () => access.read('x'))]
     expect(new Set(await kindsOf(...calls))).toEqual(new Set(['unknown']))
