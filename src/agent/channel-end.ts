@@ -7,7 +7,7 @@ import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { Packer, Unpacker } from '../shared/differences.ts'
 import { jsonIn } from '../shared/json-in.ts'
 
-/** The ways to the other agents. */
+/** The links to the other agents. */
 export interface Wires {
   /** Directly, and in order. */
   send(peer: PeerId, text: string): void

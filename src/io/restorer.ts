@@ -5,7 +5,7 @@ import { checkNeeded } from './engine/arming/needed-objects.ts'
 import { withCommonFolders } from './engine/inventory/common-folders.ts'
 import type { Break, Repair } from './engine/inventory/damage.ts'
 import { EMPTY_INVENTORY } from './engine/inventory/inventory.ts'
-import { areNear, foldersOfOp, haveOnePlace, onAllWays } from './engine/inventory/places.ts'
+import { areNear, foldersOfOp, haveOnePlace, onAllEndpoints } from './engine/inventory/places.ts'
 import { crewOf } from './engine/plan/attendance.ts'
 import type { EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
 import { compute, inThread } from './engine/tasks/run-task.ts'
@@ -117,7 +117,7 @@ export class Restorer {
     const isUsed = this.#resumption.later.some(({ work, context }) => {
       const { loads, cleans } = this.#runtime.effectsOf(work)
       const looks = loads?.ops.filter(({ op }) => op !== 'put') ?? []
-      return cleans !== undefined || looks.some((op) => areNear(places, foldersOfOp(onAllWays(op, context))))
+      return cleans !== undefined || looks.some((op) => areNear(places, foldersOfOp(onAllEndpoints(op, context))))
     })
     return isUsed || !uris.every(isRemote)
   }

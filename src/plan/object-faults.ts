@@ -7,7 +7,7 @@ import {
   effectsOf,
   entryFaults,
   folderRenameFault,
-  hasOwnWays,
+  hasOwnEndpoints,
   idealOutcome,
   marksOf,
   prepareFault,
@@ -24,7 +24,7 @@ const VIEWS_MAX = 16
 /** Dividing the objects of a larger set may take minutes, so the agents find its faults. */
 const OBJECTS_MAX = 1_000_000_000
 
-const OWN_WAYS =
+const OWN_ENDPOINTS =
   'each target counts as a storage of its own, with all objects. If they lead to one storage, set distributed.shared_filesystem: true'
 
 export function objectFaults(
@@ -88,8 +88,8 @@ function* faultsOf(
       yield { path, message: `: stage "${name}" ${ofStage}`, isCertain: true }
     }
 
-    if (!hasMarkers && hasOwnWays(effects)) {
-      yield { path: ['distributed', 'agents'], message: `: in stage "${name}", ${OWN_WAYS}`, isCertain: false }
+    if (!hasMarkers && hasOwnEndpoints(effects)) {
+      yield { path: ['distributed', 'agents'], message: `: in stage "${name}", ${OWN_ENDPOINTS}`, isCertain: false }
     }
     hasMarkers ||= marksOf(inventory, effects, crew).length > 0
 

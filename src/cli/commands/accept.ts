@@ -22,7 +22,7 @@ import type { SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted, say } from '../terminal/say.ts'
-import { waysOf } from './own-target.ts'
+import { endpointsOf } from './own-target.ts'
 import { tellRecord } from './record.ts'
 
 /** A plan that is checked and ready to run. */
@@ -39,7 +39,7 @@ export async function acceptTarget(given: Options<'accept'>): Promise<number> {
   if (target === null) return await listShipped(given.json)
 
   const targets = given.other === null ? [target] : [target, given.other]
-  const { command, parents } = await waysOf('accept', targets, given)
+  const { command, parents } = await endpointsOf('accept', targets, given)
   // The user's file:// or direct:// counts for plans that don't choose.
   const scheme = /^(file|direct):\/\//.exec(target)?.[0] ?? ''
 

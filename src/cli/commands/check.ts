@@ -5,14 +5,14 @@ import { planOfCheck, promiseFault, timeOfCheck } from '../../plan/kinds/mod.ts'
 import { usageError } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { waysOf } from './own-target.ts'
+import { endpointsOf } from './own-target.ts'
 
 export async function checkTarget(given: Options<'check'>): Promise<number> {
   const isObjects = isRemote(given.target)
   const [fault] = (given.promises ?? []).flatMap((name) => promiseFault(name, isObjects) ?? [])
   if (fault !== undefined) throw usageError(`--promises: ${fault}`)
-  const ways = [given.target, ...(given.other === null ? [] : [given.other])]
-  const { command, parents } = await waysOf('check', ways, given)
+  const targets = [given.target, ...(given.other === null ? [] : [given.other])]
+  const { command, parents } = await endpointsOf('check', targets, given)
   const uris = parents.map((parent) => `${isObjects ? '' : 'file://'}${ownFolderIn(parent, command.runId)}/`)
   const announcement = `The check takes ${timeOfCheck(given.duration)}. Agents race for small ${isObjects ? 'objects' : 'files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
   const text = planOfCheck(uris, given.duration, given.promises)

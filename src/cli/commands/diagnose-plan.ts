@@ -25,7 +25,7 @@ const SMALL = '4KiB'
 
 export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisSettings): string {
   const isObjects = uris.some(isRemote)
-  const [size, hasWays] = [sizeText(bytes), uris.length > 1]
+  const [size, hasEndpoints] = [sizeText(bytes), uris.length > 1]
   const count = uris.length * Math.ceil((isObjects ? LARGE.objects : LARGE.files) / uris.length)
   const on = (op: object) => ({ type: 'execute', workload: [op] })
   const puts = { type: 'hybrid', duration: durationText(timeMs), expected_tasks: Math.ceil(PUT_BYTES_MAX / bytes) }
@@ -42,7 +42,7 @@ export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisS
       }
   const passes: [Pass, object][] = [
     ['together', {}],
-    ...(hasWays ? [['through', { steps: { endpoint: 'each' } }] as [Pass, object]] : []),
+    ...(hasEndpoints ? [['through', { steps: { endpoint: 'each' } }] as [Pass, object]] : []),
     ['alone', { steps: { agent: 'sample' } }],
     ['again', { steps: { agent: 'suspects' } }],
     ['together-again', {}],
@@ -53,7 +53,7 @@ export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisS
   const plan = {
     name: DIAGNOSIS,
     target: uris[0],
-    ...(hasWays ? { multi_endpoint: { endpoints: uris } } : {}),
+    ...(hasEndpoints ? { multi_endpoint: { endpoints: uris } } : {}),
     duration: durationText(timeMs),
     concurrency,
     barrier: { type: 'majority' },
@@ -62,7 +62,7 @@ export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisS
     stages: [
       { type: 'validation', ...strict },
       { name: 'prepare-small', type: 'prepare', ...set('small/', SMALL), ...strict },
-      ...(hasWays ? [{ name: ONE_STORAGE, ...check }] : []),
+      ...(hasEndpoints ? [{ name: ONE_STORAGE, ...check }] : []),
       {
         name: 'prepare-large',
         type: 'prepare',

@@ -6,10 +6,10 @@ import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { LARGE, ONE_STORAGE, PUT_BYTES_MAX, planOfDiagnosis } from './diagnose-plan.ts'
-import { badTarget, waysOf } from './own-target.ts'
+import { badTarget, endpointsOf } from './own-target.ts'
 
 export async function diagnoseTargets(given: Options<'diagnose'>): Promise<number> {
-  const { command, parents, disks } = await waysOf('diagnose', [given.target, ...given.others], given)
+  const { command, parents, disks } = await endpointsOf('diagnose', [given.target, ...given.others], given)
   const buffered = parents.find((_, at) => disks[at]?.hasDirect === false)
   if (buffered !== undefined) {
     throw badTarget(

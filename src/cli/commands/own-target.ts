@@ -24,7 +24,7 @@ import { newRunId } from '../launch/own-folder.ts'
 import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
 
-export interface Ways {
+export interface Endpoints {
   /** The run that works in them. */
   readonly command: Options<'run'> & { readonly runId: string }
   /** All full paths, or all URIs of object storage. */
@@ -33,18 +33,18 @@ export interface Ways {
   readonly disks: readonly Disk[]
 }
 
-/** For targets that are ways to one storage: mounts, or endpoints. */
-export async function waysOf(
+/** For targets that lead to one storage: mounts, or endpoints. */
+export async function endpointsOf(
   verb: string,
-  ways: readonly string[],
+  targets: readonly string[],
   given: Options<'check' | 'diagnose' | 'accept'>,
-): Promise<Ways> {
+): Promise<Endpoints> {
   const isHere = runsHere(given)
-  const parents = [...new Set(ways.map((way) => folderOf(verb, way, isHere) ?? way.replace(/\/+$/, '')))]
+  const parents = [...new Set(targets.map((target) => folderOf(verb, target, isHere) ?? target.replace(/\/+$/, '')))]
   const folders = parents.filter((parent) => !isRemote(parent))
   if (folders.length > 0 && folders.length < parents.length) {
-    const count = ways.length === 2 ? 'two' : 'only'
-    throw badTarget(verb, ways.join(' and '), `name ${count} folders, or ${count} endpoints of one bucket`)
+    const count = targets.length === 2 ? 'two' : 'only'
+    throw badTarget(verb, targets.join(' and '), `name ${count} folders, or ${count} endpoints of one bucket`)
   }
   const disks: Disk[] = []
   if (isHere) for (const one of folders) disks.push(await writableDisk(verb, one, 'Name the folder that it is in'))
@@ -54,7 +54,7 @@ export async function waysOf(
 type Given = Partial<Options<'run'>> & Parameters<typeof hasLauncher>[0]
 
 /** `folders`: those that the run works in or below. */
-function ownRun(verb: string, given: Given, folders: readonly string[]): Ways['command'] {
+function ownRun(verb: string, given: Given, folders: readonly string[]): Endpoints['command'] {
   const { allow = [] } = given
   return {
     ...run.schema.parse({}).options,
@@ -74,7 +74,7 @@ export interface Target {
   readonly place: string
   /** The agents run on this machine. By default, there is one. */
   readonly isHere: boolean
-  readonly command: Ways['command']
+  readonly command: Endpoints['command']
 }
 
 /** Writes nothing. `mayBeDevice`: on other hosts, `--allow` for the path says that it is a device. */

@@ -67,7 +67,7 @@ export function placeOf(uri: string): string {
 }
 
 /** The URI with each scheme that reaches its place. */
-export function waysTo(uri: string): string[] {
+export function withEachScheme(uri: string): string[] {
   const path = localPath(uri)
   return path === null ? [uri] : schemesWith('files').map((scheme) => scheme + path)
 }

@@ -1,4 +1,4 @@
-/** Reads how this host has set up the way to a target: the options of its mount, and the queue of its device. It needs no root. */
+/** Reads how this host has set up its access to a target: the options of its mount, and the queue of its device. It needs no root. */
 
 import { readFileSync } from 'node:fs'
 import { orElse } from '../shared/errors.ts'

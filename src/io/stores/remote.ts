@@ -1,4 +1,4 @@
-/** The way to object storage. The code of a service is only loaded when needed, because most plans use files. */
+/** The access to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
 import { codeOf, IoError, messageOf, orElse } from '../shared/errors.ts'
 import { SILENCE_MS } from '../shared/progress.ts'
@@ -8,9 +8,9 @@ import { credentialsIn } from '../shared/store-options.ts'
 import type { Containment, StoreOptions } from '../shared/types.ts'
 import { isRemote } from '../shared/uri.ts'
 import { within } from '../system/clock.ts'
-import { Persistence } from './http/persistence.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
+import { Persistence } from './http/persistence.ts'
 import type { ProbedWrites } from './http/probe.ts'
 import { proxyVariable, readProxySettings } from './http/proxy.ts'
 import type { Choice, Server, Service } from './http/service.ts'
@@ -121,7 +121,7 @@ export async function settingsFor(
   return settings.map((one) => ({ ...one, access: { ...one.access, openUploads } }))
 }
 
-/** Warnings about the way to the servers of these URIs: certificates that this node doesn't check, and proxies. */
+/** Warnings about the connections to the servers of these URIs: certificates that this node doesn't check, and proxies. */
 export async function uncheckedServers(
   uris: readonly string[],
   { containment, endpoint }: StorageAccess,

@@ -25,7 +25,7 @@ export interface PlacesContext {
   readonly target: string | null
   readonly endpoints: readonly string[] | null
   readonly endpointStrategy: 'round_robin' | 'least_connections'
-  /** The targets and endpoints of single agents are other ways to the same objects. */
+  /** The targets and endpoints of single agents lead to the same objects. */
   readonly endpointsShared: boolean
   readonly agents: readonly AgentOverride[]
 }

@@ -59,7 +59,7 @@ function watchOf(process: AgentStage, load: Load, lagMs: number, usualMs: number
 
 /**
  * Say that a is lost at second 20, in a pause that began at 18. If b had a pause from 18 to 22, that was the same one. Otherwise
- * only a's own way to the storage may have hung, and nothing shows an end before its successor works, for example at second 30.
+ * only a's own connection to the storage may have hung, and nothing shows an end before its successor works, for example at second 30.
  * That also holds if the successor begins with a pause of its own.
  */
 function latestEnd(trouble: Trouble, own: Watch, all: readonly Watch[]): number {

@@ -28,7 +28,7 @@ import {
   sharersIn,
   throughEndpointOf,
 } from './places.ts'
-import { isTwin, provenWays } from './twins.ts'
+import { isTwin, provenUris } from './twins.ts'
 
 /** How one entry uses one range. */
 export interface Choice {
@@ -105,7 +105,7 @@ export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): 
 
 /** A set with the endpoints through which an op uses it. An endpoint that has a twin of the set only leads to that twin. */
 function reachedBy(op: WorkloadOp, set: PreparedSet, inventory: Inventory, work: ExecuteWork): PreparedSet {
-  const proven = provenWays(set, inventory).filter((way) => areNear(foldersOfOp(op), [placeOf(way)]))
+  const proven = provenUris(set, inventory).filter((uri) => areNear(foldersOfOp(op), [placeOf(uri)]))
   if (proven.length > 0) return { ...set, baseUris: proven }
 
   const moved = throughEndpointOf(op, set, work)

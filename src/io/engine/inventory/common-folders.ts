@@ -31,14 +31,14 @@ export function isCommon(set: PreparedSet, agents: readonly string[], inventory:
 }
 
 /** Whether agents with different targets would divide some objects of the stage, if they knew that they have one storage. */
-export function hasOwnWays({ prepares, loads }: Effects): boolean {
+export function hasOwnEndpoints({ prepares, loads }: Effects): boolean {
   if ((prepares ?? loads)?.sharing === 'isolated') return false
 
   const users = prepares === undefined ? (loads?.ops.filter((op) => needsNames(op, loads)) ?? []) : setsIn(prepares)
   return users.some(({ sharers }) => sharers !== undefined)
 }
 
-/** A prepare needs the proof if the agents have different ways to a set, or if it deals anew a twin, or what a lost agent has helped to make. */
+/** A prepare needs the proof if the agents have different endpoints for a set, or if it deals anew a twin, or what a lost agent has helped to make. */
 export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects, crew: Crew): Mark[] {
   const { agents } = crew
   const present = new Set(agents)

@@ -12,7 +12,7 @@ import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../../shared/
 export interface ObjectRange {
   /** Their places, names and sizes. */
   readonly set: PreparedSet
-  /** Folders that `set` lacks, but that lead to them too. An earlier set on all endpoints has said so, or a marker has proved it. */
+  /** Folders that `set` lacks, but that lead to them too. An earlier set on all endpoints has said so, or a marker has proved it. The name is released. */
   readonly otherWays: readonly string[]
   readonly numbers: Selection
   /** `deleted`: by a workload. After a cleanup, their paths are free for other objects. */

@@ -7,7 +7,7 @@ import { pathsOf, stateIn } from '../../shared/objects/glob.ts'
 import { hashText } from '../../shared/random.ts'
 import type { ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
 import { takesAway } from './choices.ts'
-import { areNear, foldersOfOp, onAllWays, performersAmong, sharersIn } from './places.ts'
+import { areNear, foldersOfOp, onAllEndpoints, performersAmong, sharersIn } from './places.ts'
 import type { PathToList } from './resolve.ts'
 
 /** One entry with the names that its path matches. */
@@ -39,7 +39,7 @@ export function rivalsOf(
   work: ExecuteWork,
   context: StageContext,
 ): PathToList[] {
-  const folders = foldersOfOp(onAllWays(op, context))
+  const folders = foldersOfOp(onAllEndpoints(op, context))
   const sharers = sharersIn(context, work.sharing, op.sharers)
   const rivals = all.filter(
     (one) =>
@@ -77,7 +77,7 @@ function sideOf(found: Found, rivals: readonly PathToList[]): number[] {
   const { runTag } = putNames(context, context.agent)
   const putFolders = { runTag, shards: found.putShards }
   const tests = rivals.map((rival, at) => {
-    const paths = pathsOf(onAllWays(rival.op, context))
+    const paths = pathsOf(onAllEndpoints(rival.op, context))
     const start = stateIn(paths, bases)
     return { ...rival, at, matches: (path: string) => paths.after(start, path).isMatch }
   })
@@ -120,7 +120,7 @@ export function dealByNames(found: Found, numbers: readonly number[]): Dealt {
   const makers = makersOf(found, performers)
   const seen = new Set(makers)
 
-  // An object of an agent with another target proves that both are ways to one storage.
+  // An object of an agent with another target proves that both lead to one storage.
   const sharers = performersAmong(sharersIn(context, 'concurrent', op.sharers), op)
   const seesOthers =
     sharers.length < performers.length && performers.some((agent) => seen.has(agent) && !sharers.includes(agent))

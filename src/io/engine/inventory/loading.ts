@@ -16,7 +16,7 @@ import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choic
 import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
 import { changed, distinct, type Inventory, isGone, joined, NO_TALLY, type ObjectRange } from './inventory.ts'
-import { alsoIn, areNear, foldersOfOp, foldersOfSet, onAllWays, performersAmong, sharersIn } from './places.ts'
+import { alsoIn, areNear, foldersOfOp, foldersOfSet, onAllEndpoints, performersAmong, sharersIn } from './places.ts'
 import { assuming } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
@@ -169,7 +169,7 @@ function* ofListed({ op, work, outcome }: Ended, { lots: ranges }: Inventory): I
 
   for (const range of ranges.filter((one) => !isGone(one))) {
     const { bases } = collectionOf(range.set, agentFolder(work.sharing, crew.agent))
-    yield { range, numbers: matchesOf(onAllWays(op, crew), { ...range.set, baseUris: bases }), to: toUnsure }
+    yield { range, numbers: matchesOf(onAllEndpoints(op, crew), { ...range.set, baseUris: bases }), to: toUnsure }
   }
 }
 

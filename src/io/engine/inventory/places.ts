@@ -1,4 +1,4 @@
-/** An object is a place and a name. Endpoints, `file:` and `direct:` are only ways to it. Pure. */
+/** An object is a place and a name. Endpoints, `file:` and `direct:` only say how to reach it. Pure. */
 
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { type Collection, collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
@@ -36,13 +36,13 @@ export function areNear(folders: readonly string[], others: readonly string[]): 
 }
 
 /** The same op through each of the agent's endpoints. */
-export function onAllWays(op: WorkloadOp, crew: Crew): WorkloadOp {
+export function onAllEndpoints(op: WorkloadOp, crew: Crew): WorkloadOp {
   const others = belowAllEndpoints(op.uris, crew.targets).filter((uri) => uri.endsWith(op.pattern ?? ''))
   return { ...op, uris: [...new Set([...op.uris, ...others])] }
 }
 
 /** The same set through the endpoints that it doesn't use. Null if there is none. */
-export function onOtherWays(set: PreparedSet, crew: Crew): PreparedSet | null {
+export function onOtherEndpoints(set: PreparedSet, crew: Crew): PreparedSet | null {
   const own = set.baseUris.map(asFolder)
   const baseUris = belowAllEndpoints(own, crew.targets).filter((uri) => !own.includes(uri))
   return baseUris.length === 0 ? null : { ...set, baseUris }

@@ -30,8 +30,8 @@ import {
   NO_TALLY,
   type ObjectRange,
 } from './inventory.ts'
-import { alsoIn, foldersOfSet, leadsTo, onOtherWays, sharersIn } from './places.ts'
-import { haveCompared, mayBeTwin, ONLY_FINISHED, withProvenWays } from './twins.ts'
+import { alsoIn, foldersOfSet, leadsTo, onOtherEndpoints, sharersIn } from './places.ts'
+import { haveCompared, mayBeTwin, ONLY_FINISHED, withProvenUris } from './twins.ts'
 
 type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
 
@@ -125,17 +125,17 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
     overwrites || range.variant !== 0 ? { ...range, variant: UNKNOWN_VARIANT } : range,
   )
   const makers = makersIn(inventory, work, outcome.crew)
-  const withWays = (all: readonly ObjectRange[]): ObjectRange[] => all.map((range) => withProvenWays(range, inventory))
+  const withUris = (all: readonly ObjectRange[]): ObjectRange[] => all.map((range) => withProvenUris(range, inventory))
   for (const [at, set] of setsIn(work).entries()) {
     const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
     const made = newRange(set, makers[at] as Makers)
-    const before = withWays(ranges)
+    const before = withUris(ranges)
     const known = before.reduce((sum, range) => sum + (isKeptForSure(range, set) ? alsoIn(set, range).count : 0), 0)
     const kept = keptOf(made, at, makers.length, outcome)
     const author = overwrites ? 'this run' : authorOfNew(kept, known, made.numbers.count)
     ranges = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
   }
-  const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withWays(ranges))
+  const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withUris(ranges))
   return { ...inventory, lots: joined(replaced) }
 }
 
@@ -201,7 +201,7 @@ function withMade(
     const isExact = isWritten && !(overwrites && old !== null)
     const fresh = {
       ...made,
-      otherWays: old === null || old.state === 'cleaned' ? [] : waysBeside(set, old),
+      otherWays: old === null || old.state === 'cleaned' ? [] : foldersBeside(set, old),
       numbers,
       formerMakers: former === null ? [] : otherMakers(former, makers),
       variant: isExact ? variant : UNKNOWN_VARIANT,
@@ -228,14 +228,14 @@ function withMade(
   return [...known, ...replace(null, unknownIn(set, ranges))]
 }
 
-function waysBeside(set: PreparedSet, old: ObjectRange): string[] {
+function foldersBeside(set: PreparedSet, old: ObjectRange): string[] {
   const own = foldersOfSet(set)
   return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
 }
 
 /** For twins about which no marker has told. If they are on one storage, the later has replaced objects of the earlier. */
 function withMaybeReplaced(ranges: ObjectRange[], set: PreparedSet, outcome: Outcome): ObjectRange[] {
-  const twin = onOtherWays(set, outcome.crew)
+  const twin = onOtherEndpoints(set, outcome.crew)
   if (twin === null) return ranges
 
   const maybeReplaced = (range: ObjectRange): Partial<ObjectRange> => ({

@@ -18,7 +18,7 @@ import {
   type Removal,
   type Written,
 } from './inventory.ts'
-import { areNear, foldersOfOp, foldersOfSet, onAllWays } from './places.ts'
+import { areNear, foldersOfOp, foldersOfSet, onAllEndpoints } from './places.ts'
 
 /** Whether the path of `op` may match what `maker` creates. */
 export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
@@ -40,8 +40,8 @@ export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
 
 /** The earlier entries whose new objects or folders an op may find. */
 export function makersFor(op: WorkloadOp, { written }: Pick<Inventory, 'written'>, crew: Crew): Written[] {
-  const anyWay = onAllWays(op, crew)
-  return written.filter((one) => mayFind(anyWay, one.op))
+  const anywhere = onAllEndpoints(op, crew)
+  return written.filter((one) => mayFind(anywhere, one.op))
 }
 
 /** Whether the op's path had objects that deletes may have taken. A delete of `data/*` doesn't show that `data/typo-*` ever had any. */
@@ -50,7 +50,7 @@ export function mayBeUsedUp(op: WorkloadOp, inventory: Inventory, crew: Crew): b
 
   const startsOf = (one: WorkloadOp): string[] => patternsOf(one).map(({ folder, prefix }) => placeOf(folder) + prefix)
   const removed = inventory.removals.filter(({ isTimed }) => isTimed).flatMap((one) => startsOf(one.op))
-  return startsOf(onAllWays(op, crew)).some((start) => removed.some((one) => one.startsWith(start)))
+  return startsOf(onAllEndpoints(op, crew)).some((start) => removed.some((one) => one.startsWith(start)))
 }
 
 /** Whether lanes of the stage itself create objects for the op. */
@@ -68,7 +68,7 @@ export function distinctForms(all: readonly DataSpec[]): DataSpec[] {
 
 /** The contents that a listed object may have: all that the plan writes near the path, and those that the entry names. */
 export function listedForms(op: WorkloadOp, inventory: Inventory, work: ExecuteWork, crew: Crew): DataSpec[] {
-  const folders = foldersOfOp(onAllWays(op, crew))
+  const folders = foldersOfOp(onAllEndpoints(op, crew))
   const writes = [...inventory.written.map((one) => one.op), ...work.ops].filter((one) => transferOf(one.op) === 'put')
   const near = [
     ...writes.filter((one) => areNear(folders, foldersOfOp(one))),
@@ -153,7 +153,7 @@ export function refilled(inventory: Inventory, folders: readonly string[] | null
   const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({
     op,
     isTimed,
-    isEmptied: isEmptied && folders !== null && !areNear(folders, foldersOfOp(onAllWays(op, crew))),
+    isEmptied: isEmptied && folders !== null && !areNear(folders, foldersOfOp(onAllEndpoints(op, crew))),
   }))
   return { ...inventory, removals }
 }

@@ -9,7 +9,7 @@ import { effectOf, listsNames, transferOf } from '../../shared/operations.ts'
 import type { AgentCause } from '../../shared/results/causes.ts'
 import { kindOf, schemeOf } from '../../shared/schemes.ts'
 import type { ExecuteWork, SizeSpec, WorkloadOp } from '../../shared/types.ts'
-import { isRemote, waysTo } from '../../shared/uri.ts'
+import { isRemote, withEachScheme } from '../../shared/uri.ts'
 import { filesOfChoice, type WrittenShare, writtenShare } from './blocks/written-share.ts'
 import { type Choice, choicesOf, setsInUse } from './choices.ts'
 import { dealsOf, dealtTo } from './deals.ts'
@@ -197,7 +197,7 @@ class Resolver {
 
   #preparedPart(op: WorkloadOp, choice: Choice): PreparedPart {
     const { range, numbers } = choice
-    const set = byWayOf(op, choice.set)
+    const set = withSchemeOf(op, choice.set)
     const first = numberAt(numbers, 0)
     const hasWholeFolders =
       first === 0 && numbers.step === 1 && numbers.table === null && choice.matches.count === collectionOf(set).count
@@ -230,7 +230,7 @@ class Resolver {
     const missingMax = range.state === 'there' ? 0 : isGone(range) ? null : range.missingMax
 
     const listing =
-      this.#toList.push({ op, set: byWayOf(op, set), all: range.numbers, numbers, missingMax, otherSizes }) - 1
+      this.#toList.push({ op, set: withSchemeOf(op, set), all: range.numbers, numbers, missingMax, otherSizes }) - 1
     return { ...this.#expectedOf(op, choice), listing, sharers: set.sharers }
   }
 
@@ -273,8 +273,8 @@ class Resolver {
 }
 
 /** An entry with `direct:` uses it also for files that were prepared with `file:`. */
-function byWayOf({ uris }: WorkloadOp, set: PreparedSet): PreparedSet {
+function withSchemeOf({ uris }: WorkloadOp, set: PreparedSet): PreparedSet {
   const hasScheme = (base: string): boolean => uris.some((uri) => schemeOf(uri) === schemeOf(base))
   if (set.baseUris.some(hasScheme)) return set
-  return { ...set, baseUris: set.baseUris.map((base) => waysTo(base).find(hasScheme) ?? base) }
+  return { ...set, baseUris: set.baseUris.map((base) => withEachScheme(base).find(hasScheme) ?? base) }
 }

@@ -8,7 +8,7 @@ import { intersection, without } from '../../shared/objects/selection.ts'
 import { asFolder, placeOf } from '../../shared/uri.ts'
 import type { Effects, Outcome, Receipt } from './effects.ts'
 import type { Crew, Inventory, ObjectRange } from './inventory.ts'
-import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherWays, sharedNames } from './places.ts'
+import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherEndpoints, sharedNames } from './places.ts'
 
 /** Stands in for a receipt, so it knows of no marker. */
 export const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
@@ -44,7 +44,7 @@ export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }
   const work = prepares ?? cleans
   const sets = work === undefined ? [] : setsIn(work)
   const twins = sets.flatMap((set) => {
-    const moved = onOtherWays(set, crew)
+    const moved = onOtherEndpoints(set, crew)
     if (moved === null) return []
 
     const earlier = ranges.filter((range) => isTwin(set, moved, range)).map((range) => range.set)
@@ -57,7 +57,7 @@ export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }
 /** Each pair is there in both orders. Ranges whose numbers differ have no object in common. */
 export function twinsAmong(ranges: readonly ObjectRange[], crew: Crew): [ObjectRange, ObjectRange][] {
   return ranges.flatMap((range) => {
-    const moved = onOtherWays(range.set, crew)
+    const moved = onOtherEndpoints(range.set, crew)
     const twins =
       moved === null ? [] : ranges.filter((other) => isTwin(range.set, moved, other) || mayBeTwin(moved, other))
     return twins
@@ -80,13 +80,13 @@ export function withSameFolders(inventory: Inventory, groups: Inventory['sameFol
 }
 
 /** The folders that are proven to be that of a set on one endpoint, including its own. None without a proof. */
-export function provenWays({ baseUris }: PreparedSet, { sameFolders }: Inventory): readonly string[] {
+export function provenUris({ baseUris }: PreparedSet, { sameFolders }: Inventory): readonly string[] {
   const isOwn = (folder: string): boolean => baseUris.every((base) => placeOf(asFolder(base)) === placeOf(folder))
   return sameFolders.find((group) => group.some(isOwn)) ?? []
 }
 
-export function withProvenWays(range: ObjectRange, inventory: Inventory): ObjectRange {
-  const baseUris = provenWays(range.set, inventory)
+export function withProvenUris(range: ObjectRange, inventory: Inventory): ObjectRange {
+  const baseUris = provenUris(range.set, inventory)
   if (baseUris.length === 0) return range
 
   const all = new Set([...foldersOfSet({ ...range.set, baseUris }), ...range.otherWays])
@@ -96,9 +96,9 @@ export function withProvenWays(range: ObjectRange, inventory: Inventory): Object
 /** For ranges from before the proof. Of those that have one object, only the first keeps it. */
 export function withoutProvenTwins(ranges: readonly ObjectRange[], inventory: Inventory): ObjectRange[] {
   return ranges.map((range, at) => {
-    const baseUris = provenWays(range.set, inventory)
-    const anyWay = { ...range.set, baseUris }
+    const baseUris = provenUris(range.set, inventory)
+    const anywhere = { ...range.set, baseUris }
     const earlier = baseUris.length === 0 ? [] : ranges.slice(0, at)
-    return { ...range, numbers: earlier.reduce((left, other) => without(left, alsoIn(anyWay, other)), range.numbers) }
+    return { ...range, numbers: earlier.reduce((left, other) => without(left, alsoIn(anywhere, other)), range.numbers) }
   })
 }

@@ -9,7 +9,7 @@ import { type ListedObjects, type Query, survey } from './survey.ts'
 /** `claims` and `owners` stand for an Ownership, which can't be sent to a thread. */
 export async function hasForeignObject(
   folder: string,
-  ways: readonly string[],
+  aliases: readonly string[],
   claims: readonly Claim[],
   owners: Owners,
   access: ListAccess,
@@ -18,7 +18,7 @@ export async function hasForeignObject(
   const reader = await openReader(access)
   try {
     for await (const { names } of pagesIn(folder, reader)) {
-      if (names.some((path) => owned.isForeignIn(folder, path, ways))) return true
+      if (names.some((path) => owned.isForeignIn(folder, path, aliases))) return true
     }
     return false
   } finally {

@@ -143,7 +143,7 @@ export function queryOf(
     uris,
     ...(pattern === undefined ? {} : { pattern }),
     sorts: isOrdered(op, work),
-    // Equal names behind several endpoints are one object. A choice at random may take each way to it.
+    // Equal names behind several endpoints are one object. A choice at random may use any of its endpoints.
     isDistinct: op.skew !== undefined || (uris.length > 1 && isOrdered(op, work)),
     runTag,
     putShards,

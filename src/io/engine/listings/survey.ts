@@ -155,7 +155,7 @@ function covers(walk: Pattern, pattern: Pattern): boolean {
   return (localPath(walk.folder) ?? walk.folder) === (localPath(pattern.folder) ?? pattern.folder)
 }
 
-/** One of a query's patterns in a walk. `lead`: the way from the folder of the walk to its own. */
+/** One of a query's patterns in a walk. `lead`: the path from the folder of the walk to its own. */
 interface Sought extends Pattern {
   readonly base: number
   readonly lead: string
@@ -248,7 +248,7 @@ class Collector {
       this.#hasLinks = true
       const file = linksTo && linkedFile(`${root}/${link}`, linksTo)
       if (file !== null) {
-        // Lanes never follow links, so they get the way to the file itself.
+        // Lanes never follow links, so they get the path of the file itself.
         this.sample.add(relative(root, file), base, -1)
         continue
       }

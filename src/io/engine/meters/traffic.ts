@@ -1,4 +1,4 @@
-/** Counts what devices and the network do during a stage, to tell whether the load reached the storage, and by which way. */
+/** Counts what devices and the network do during a stage, to tell whether the load reached the storage, and through what. */
 
 import { readFileSync } from 'node:fs'
 import type { NameRequests, NetworkUse, NfsUse } from '../../shared/results/evidence.ts'
@@ -68,8 +68,8 @@ export function measureTraffic(
       connections?.() ??
         mounts.flatMap(({ protocol, mountPoint }) => connectionsOfMount(protocol, mountOf(mountPoint)?.options ?? [])),
     )
-    const ways = network ? { network: withWholeBytes(network, whole) } : {}
-    if (devices === null || before === null || after === null) return ways
+    const ofNetwork = network ? { network: withWholeBytes(network, whole) } : {}
+    if (devices === null || before === null || after === null) return ofNetwork
     const moved = devices.map((device) => {
       const counted = trafficOf(device, before, after)
       if (counted === null) return null
@@ -79,7 +79,7 @@ export function measureTraffic(
       return { id: device.id, read: whole(read), written: whole(written), ...(requests && { requests }) }
     })
     const known = moved.filter((one) => one !== null)
-    if (known.length < moved.length) return ways
+    if (known.length < moved.length) return ofNetwork
     // On NFS and SMB, the kernel reads for the program.
     const isOwn = devices.every((device) => 'disk' in device)
     // The reads of a child only count for this process once it has ended.
@@ -87,7 +87,7 @@ export function measureTraffic(
     const ownRead = after.ownRead + runningRead - before.ownRead - childRead
     const traffic = { devices: known, ownRead: isOwn && ownRead >= 0 ? whole(ownRead) : null }
     return {
-      ...ways,
+      ...ofNetwork,
       traffic,
       ...(nfsMountPoints.length > 0 && { nfs: nfsUse(nfsMountPoints, before.mounts, after.mounts) }),
     }

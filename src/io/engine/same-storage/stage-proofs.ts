@@ -12,7 +12,7 @@ import { marksOf } from '../inventory/common-folders.ts'
 import type { Effects } from '../inventory/effects.ts'
 import { clashAmong } from '../inventory/foresight.ts'
 import { type Inventory, isGone, type ObjectRange } from '../inventory/inventory.ts'
-import { foldersOfTwins, provenWays, twinsAmong, withSameFolders } from '../inventory/twins.ts'
+import { foldersOfTwins, provenUris, twinsAmong, withSameFolders } from '../inventory/twins.ts'
 import type { Markers } from './markers.ts'
 
 interface Comparison {
@@ -85,7 +85,7 @@ function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolders: stri
   const proven = withSameFolders(inventory, sameFolders)
   const widened = (set: PreparedSet): PreparedSet => ({
     ...set,
-    baseUris: [...new Set([...provenWays(set, proven), ...set.baseUris])],
+    baseUris: [...new Set([...provenUris(set, proven), ...set.baseUris])],
   })
   const clash = clashAmong(setsIn(work).map(widened))
   if (clash === undefined) return null
@@ -95,9 +95,9 @@ function clashOfTwins(work: PrepareWork, inventory: Inventory, sameFolders: stri
 }
 
 /** The URIs of the one folder that both ranges are proven to be in. None without that proof. */
-function commonWays([one, other]: readonly [ObjectRange, ObjectRange], inventory: Inventory): string[] {
-  const others = provenWays(other.set, inventory)
-  return provenWays(one.set, inventory).filter((way) => others.includes(way))
+function commonUris([one, other]: readonly [ObjectRange, ObjectRange], inventory: Inventory): string[] {
+  const others = provenUris(other.set, inventory)
+  return provenUris(one.set, inventory).filter((uri) => others.includes(uri))
 }
 
 /** Before a load. If no prepare has proved that twins are one, the agents would remove an object twice, or read one that is gone. */
@@ -118,7 +118,7 @@ export async function doubleRemoval({ ops, store }: ExecuteWork, stage: ProvingS
 
   // Large twins stay two sets even after a prepare has proved that they have one folder.
   const proven = withSameFolders(inventory, sameFolders)
-  const same = pairs.map((pair) => commonWays(pair, proven)).find((ways) => ways.length > 0)
+  const same = pairs.map((pair) => commonUris(pair, proven)).find((uris) => uris.length > 0)
   if (same === undefined) return null
 
   const fault = `${same.join(' and ')} are one folder, so this stage would remove objects that belong to several sets`

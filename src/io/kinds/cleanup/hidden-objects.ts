@@ -183,12 +183,12 @@ async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[
 /** Own objects may still be there, because other agents may still be deleting theirs. */
 async function lookAt(lane: LaneContext, folder: string, owned: Ownership): Promise<AgentCause | null> {
   const others: string[] = []
-  const ways = owned.waysTo(folder, lane.job.context.targets)
+  const aliases = owned.aliasesOf(folder, lane.job.context.targets)
   let seen = 0
   try {
     for await (const batch of lane.openStore(folder).walk('')) {
       for (const name of batch)
-        if (!isKept(folder + name) && ways.every((way) => owned.isForeign(way + name))) others.push(name)
+        if (!isKept(folder + name) && aliases.every((alias) => owned.isForeign(alias + name))) others.push(name)
       seen += batch.length
       if (seen >= NAMES_MAX) break
     }

@@ -147,11 +147,11 @@ export class PutShare {
   /** Like `#taggedStart`, also for the other places of puts within this one. */
   #listedElsewhere({ folder }: OwnedPuts, path: string): string | null {
     for (const other of this.#all) {
-      const way = other.folder.slice(folder.length)
-      if (!other.folder.startsWith(folder) || !path.startsWith(way)) continue
+      const subfolder = other.folder.slice(folder.length)
+      if (!other.folder.startsWith(folder) || !path.startsWith(subfolder)) continue
 
-      const start = this.#taggedStart(other, path.slice(way.length))
-      if (start !== null) return way + start
+      const start = this.#taggedStart(other, path.slice(subfolder.length))
+      if (start !== null) return subfolder + start
     }
     return null
   }

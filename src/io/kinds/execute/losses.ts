@@ -44,7 +44,7 @@ export async function* lossesOfWorkload(
 
   const asked = { ...work, ops: destroying }
   for (const op of areFew(EMPTY_INVENTORY, work) ? listingOps(asked) : await compute(runtime, 'listingOps', asked)) {
-    // Its folders may be ways to one storage, so puts through any of them count.
+    // Its folders may lead to one storage, so puts through any of them count.
     const followsPuts = patternsOf(op).some(({ folder }) => runtime.ownership(context).putsInto(folder))
 
     for (const loss of unallowedLosses(op, runtime)) {
@@ -96,7 +96,7 @@ async function meetsForeign(
   const { watched, access } = await listingOf(folder, work, runtime, runtime.lease)
   const { claims } = runtime.ownership(context)
   const { containment } = runtime
-  const ways = patternsOf(op).map((pattern) => pattern.folder)
+  const aliases = patternsOf(op).map((pattern) => pattern.folder)
   const isFound = namesFolders(op)
     ? await inOwnThread(
         watched,
@@ -106,7 +106,7 @@ async function meetsForeign(
         context,
         access,
       )
-    : await inOwnThread(watched, 'hasForeignObject', folder, ways, claims, context, access)
+    : await inOwnThread(watched, 'hasForeignObject', folder, aliases, claims, context, access)
   if (!isFound) runtime.harmless.add(key)
   return isFound
 }

@@ -7,7 +7,7 @@ import type { StageContext } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
 import { ledgerTopic } from './topic.ts'
 
-/** Time between two ledgers that differ. It leaves 2 of the promised 10 ms for the way. */
+/** Time between two ledgers that differ. It leaves 2 of the promised 10 ms for the network. */
 const TELL_MS = 8
 /** Time between two equal ledgers, so that an idle writer isn't taken for dead. */
 const ALIVE_MS = 200

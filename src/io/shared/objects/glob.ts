@@ -8,7 +8,7 @@ import { IoError } from '../errors.ts'
 import { OPERATIONS } from '../operations.ts'
 import { devicePath } from '../schemes.ts'
 import type { WorkloadOp } from '../types.ts'
-import { splitName, waysTo } from '../uri.ts'
+import { splitName, withEachScheme } from '../uri.ts'
 import { Automaton, literalSteps, type State, type Step } from './automaton.ts'
 
 export interface Pattern {
@@ -47,9 +47,9 @@ export function pathsOf(op: Pick<WorkloadOp, 'uris' | 'pattern'>): Automaton {
   return new Automaton(patternsOf(op).map(({ folder, steps }) => [...literalSteps(folder), ...steps]))
 }
 
-/** The state of `pathsOf` after any of these folders, by any way to them. */
+/** The state of `pathsOf` after any of these folders, with any scheme that reaches them. */
 export function stateIn(paths: Automaton, folders: readonly string[]): State {
-  return paths.anyOf(folders.flatMap(waysTo).map((folder) => paths.after(paths.start, folder)))
+  return paths.anyOf(folders.flatMap(withEachScheme).map((folder) => paths.after(paths.start, folder)))
 }
 
 /** Where an op finds or puts its objects, one pattern per endpoint. */

@@ -75,11 +75,11 @@ export class Ownership {
   }
 
   /** The same for one of an entry's folders. They may be mounts or gateways of one storage, so each may show the puts of the others. */
-  isForeignIn(folder: string, path: string, ways: readonly string[]): boolean {
+  isForeignIn(folder: string, path: string, aliases: readonly string[]): boolean {
     if (!this.isForeign(folder + path)) return false
 
     const hasPutName = this.puts.some((puts) => puts.hasObject(path))
-    return !hasPutName || !ways.some((way) => this.has(way + path))
+    return !hasPutName || !aliases.some((alias) => this.has(alias + path))
   }
 
   /** The same for a folder, without a slash at its end. Those of a mkdir have names like puts; a prepare makes trees and shards. */
@@ -87,8 +87,8 @@ export class Ownership {
     return this.isForeign(uri) && !this.#isOwned(uri, (owned, path) => owned.hasFolder?.(`${path}/`) === true)
   }
 
-  /** This folder, also below the other endpoints, and those that share a set with it. They may be ways to one storage, and show each other's objects. */
-  waysTo(folder: string, endpoints?: readonly string[]): string[] {
+  /** This folder, also below the other endpoints, and those that share a set with it. They may lead to one storage, and show each other's objects. */
+  aliasesOf(folder: string, endpoints?: readonly string[]): string[] {
     const sets = this.claims.flatMap(({ objects, trees }) => [...objects, ...trees])
     const bases = sets.map(({ baseUris }) => baseUris.map(asFolder)).filter((all) => all.includes(folder))
     return [...new Set([folder, ...belowAllEndpoints([folder], endpoints), ...bases.flat()])]

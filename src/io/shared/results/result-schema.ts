@@ -111,7 +111,7 @@ const traffic = z.object({
   hasResults: z.literal(true).exactOptional(),
 })
 
-/** How a host has set up the way to a target. A key is missing if the system didn't say. */
+/** How a host has set up its access to a target. A key is missing if the system didn't say. */
 export const hostSettingsSchema = z.object({
   mountOptions: text(2000).optional(),
   scheduler: text(256).optional(),

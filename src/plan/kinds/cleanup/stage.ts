@@ -106,7 +106,7 @@ function temporaryOf({ prepared }: Whole): PrepareTemplate[] {
   return prepared.filter(({ objects }) => !objects.some(({ set }) => set.isKept === true))
 }
 
-/** Endpoints are ways to one set, so the first is enough. */
+/** All endpoints lead to one set, so the first is enough. */
 function dataSetsOf(folders: readonly string[], place: Place): Pick<CleanupWork, 'dataSets'> {
   if (folders.length === 0) return {}
   return { dataSets: folders.flatMap((folder) => basesOf(folder, null, place).slice(0, 1)) }

@@ -10,7 +10,7 @@ import {
   treeFiles,
   type ValidationWork,
   type WorkloadOp,
-  waysTo,
+  withEachScheme,
 } from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
@@ -93,8 +93,10 @@ function foldersToRead(op: WorkloadOp, { objects, trees }: ReturnType<typeof set
     if (kindOf(folder) !== 'files') return folder
 
     const isAbove = (base: string): boolean => isBelow(folder, base) && !isBelow(base, folder)
-    const set = [...objects, ...trees].find((one) => one.baseUris.flatMap(waysTo).some(isAbove) && mayMatch(op, one))
-    return set?.baseUris.flatMap(waysTo).find(isAbove) ?? folder
+    const set = [...objects, ...trees].find(
+      (one) => one.baseUris.flatMap(withEachScheme).some(isAbove) && mayMatch(op, one),
+    )
+    return set?.baseUris.flatMap(withEachScheme).find(isAbove) ?? folder
   })
 }
 
