@@ -194,7 +194,7 @@ describe('imports go down only', () => {
 
 it('there are no import cycles, not even of types', () => {
   const imports = new Map(source.map((file) => [file.name, ownImports(file)]))
-  const circles = [...imports.keys()].map((name) => circleFrom(name, imports)).filter((way) => way.length > 0)
+  const circles = [...imports.keys()].map((name) => circleFrom(name, imports)).filter((circle) => circle.length > 0)
   expect(circles).toEqual([])
 })
 
@@ -209,13 +209,13 @@ function ownImports(file: SourceFile): string[] {
     .map((target) => path.posix.join(folder, target))
 }
 
-/** The files on a way from `name` back to it, in order; none where there is no such way. */
+/** The files on a path from `name` back to it, in order; none where there is no such path. */
 function circleFrom(name: string, imports: ReadonlyMap<string, readonly string[]>): string[] {
   const cameFrom = new Map<string, string>()
   const next = [name]
   for (let file = next.shift(); file !== undefined; file = next.shift()) {
     for (const target of imports.get(file) ?? []) {
-      if (target === name) return [...wayTo(file, cameFrom), name]
+      if (target === name) return [...pathTo(file, cameFrom), name]
       if (cameFrom.has(target)) continue
       cameFrom.set(target, file)
       next.push(target)
@@ -224,9 +224,9 @@ function circleFrom(name: string, imports: ReadonlyMap<string, readonly string[]
   return []
 }
 
-function wayTo(file: string, cameFrom: ReadonlyMap<string, string>): string[] {
+function pathTo(file: string, cameFrom: ReadonlyMap<string, string>): string[] {
   const before = cameFrom.get(file)
-  return before === undefined ? [file] : [...wayTo(before, cameFrom), file]
+  return before === undefined ? [file] : [...pathTo(before, cameFrom), file]
 }
 
 describe('each thing has one mechanism', () => {

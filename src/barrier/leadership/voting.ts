@@ -22,7 +22,7 @@ export function onPrevote(step: Step, from: PeerId, message: Of<'prevote'>): voi
   const granted = voteIsForUs(step, from, message) && mayLead
   state.turnedDown = isLed ? { from, message, until: step.now + limits.prevoteGraceMs } : null
   const { leader, promised } = state
-  if (granted) makeWay(step, message.ballot)
+  if (granted) yieldTo(step, message.ballot)
   const known = message.plan === null ? 0 : knownUntil(state, from, message.plan)
   step.send(from, { type: 'prevote_reply', ballot: message.ballot, granted, leader, promised, known })
 }
@@ -43,7 +43,7 @@ function hasRival({ state, now }: Step, ballot: Ballot): boolean {
 }
 
 /** The candidate will ask for a vote next, so this peer doesn't stand itself for now. */
-function makeWay(step: Step, ballot: Ballot): void {
+function yieldTo(step: Step, ballot: Ballot): void {
   const { state, now } = step
   if (openPlan(state) === null) {
     state.favourite = { ballot, until: now + limits.idleGraceMs }

@@ -1,4 +1,4 @@
-/** This peer's way through its plan: it joins at the start, decisions move it on, and it ends. */
+/** This peer's course through its plan: it joins at the start, decisions move it on, and it ends. */
 
 import { sendWelcome } from '../agreement/catchup.ts'
 import { noteFarewell } from '../agreement/last-decision.ts'

@@ -316,7 +316,7 @@ const status = command({
   ],
 })
 
-const oneWayToAbort = 'choose one of --peer, --hosts, --slurm and --kubernetes'
+const chooseOneToAbort = 'choose one of --peer, --hosts, --slurm and --kubernetes'
 
 const abort = command({
   name: 'abort',
@@ -336,9 +336,9 @@ const abort = command({
     json,
   },
   rules: [
-    { given: ['peer'], with: ['hosts', 'hostsFile', 'slurm', 'kubernetes'], error: oneWayToAbort },
-    { given: ['hosts', 'hostsFile'], with: ['slurm', 'kubernetes'], error: oneWayToAbort },
-    { given: ['slurm'], with: ['kubernetes'], error: oneWayToAbort },
+    { given: ['peer'], with: ['hosts', 'hostsFile', 'slurm', 'kubernetes'], error: chooseOneToAbort },
+    { given: ['hosts', 'hostsFile'], with: ['slurm', 'kubernetes'], error: chooseOneToAbort },
+    { given: ['slurm'], with: ['kubernetes'], error: chooseOneToAbort },
     { given: ['namespace'], without: ['kubernetes'], error: '--namespace needs --kubernetes' },
   ],
   notes: [

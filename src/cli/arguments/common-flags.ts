@@ -199,7 +199,7 @@ export const port = flag(
 export function hostRules<const K extends string>(sshFlags: readonly K[], attach: readonly K[] = []) {
   const ssh = ['hosts', 'hostsFile', ...sshFlags] as const
   const oneEach = "--hosts: can't be combined with --agents or --http: each host has one agent"
-  const oneWay = 'choose one of --hosts, --slurm and --kubernetes'
+  const chooseOneLauncher = 'choose one of --hosts, --slurm and --kubernetes'
   const volumes = ['claim', 'storageClass'] as const
   return [
     {
@@ -208,8 +208,8 @@ export function hostRules<const K extends string>(sshFlags: readonly K[], attach
       error: '--detach needs --hosts, --slurm or --kubernetes',
     },
     { given: [...ssh, ...attach], with: ['agents', 'http'], error: oneEach },
-    { given: ssh, with: ['slurm', 'kubernetes'], error: oneWay },
-    { given: ['slurm'], with: ['kubernetes'], error: oneWay },
+    { given: ssh, with: ['slurm', 'kubernetes'], error: chooseOneLauncher },
+    { given: ['slurm'], with: ['kubernetes'], error: chooseOneLauncher },
     { given: ['slurm'], with: ['agents'], error: '--slurm: each node has one agent; use --nodes instead of --agents' },
     { given: ['slurm', 'kubernetes'], with: ['http'], error: "--http: can't be combined with --slurm or --kubernetes" },
     { given: ['nodes'], without: ['slurm'], error: '--nodes needs --slurm' },

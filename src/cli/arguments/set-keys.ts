@@ -62,13 +62,13 @@ export function faultOfSetting(spec: CommandSpec, word: string): string | null {
 
   const near = PLAN_KEYS.includes(first) ? undefined : nearestWord(first, REQUEST_KEYS)
   const advice =
-    ownWayTo(spec, rest.at(-1) ?? first) ??
+    flagInsteadOf(spec, rest.at(-1) ?? first) ??
     (near === undefined ? 'for other changes, give its plan to "paceline run"' : `did you mean ${near}?`)
   return `--set ${key}: paceline ${spec.name} only takes keys for requests (${setKeysOf(spec).join(', ')}); ${advice}`
 }
 
 /** For a command that makes its plan. */
-function ownWayTo(spec: CommandSpec, key: string): string | undefined {
+function flagInsteadOf(spec: CommandSpec, key: string): string | undefined {
   if (key === 'target') return `name the target without a flag: paceline ${spec.name} TARGET`
 
   const names = key === 'duration' ? ['duration', 'time'] : [key.replaceAll('_', '-')]
@@ -82,7 +82,7 @@ export function adviceOnKeyFlag(spec: CommandSpec, flag: string, value = 'VALUE'
 
   const word = flag.replace(/^--/, '').replace(/^[^.]+/, (first) => first.replaceAll('-', '_'))
   const key = ENTRY_KEYS.includes(word) && spec.name !== 'load' ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
-  if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return readsPlan(spec) ? undefined : ownWayTo(spec, key)
+  if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return readsPlan(spec) ? undefined : flagInsteadOf(spec, key)
 
   if (key === 'headers' || key === 'tags') return `use ${setFlag(`${key}.NAME`, 'VALUE')}`
   const isUsualInStages = key === 'duration' || key.startsWith('workload.')

@@ -1,4 +1,4 @@
-/** Compares runs: from the table of their measurements to all that the views show. README.md has the way. Pure. */
+/** Compares runs: from the table of their measurements to all that the views show. README.md has the steps. Pure. */
 
 import type { RunSummary } from '../../model/mod.ts'
 import type { PerfRow } from '../../results/mod.ts'

@@ -2,7 +2,7 @@
 
 import { COMMANDS, type CommandSpec, type FlagSpec } from '../command-table.ts'
 import { setKeysOf } from '../set-keys.ts'
-import { quoted, wayFor } from './words.ts'
+import { completionFor, quoted } from './words.ts'
 
 export function bashScript(): string {
   const values = COMMANDS.flatMap((command) =>
@@ -52,7 +52,7 @@ function commandCase({ name, flags, operand }: CommandSpec): string {
 }
 
 function reply(flag: FlagSpec | null): string {
-  return wayFor(flag?.value ?? '', {
+  return completionFor(flag?.value ?? '', {
     files: '_paceline_files -f;',
     folders: '_paceline_files -d;',
     anything: ':;',

@@ -2,7 +2,7 @@
 
 import { COMMANDS, type CommandSpec } from '../command-table.ts'
 import { setKeysOf } from '../set-keys.ts'
-import { wayFor } from './words.ts'
+import { completionFor } from './words.ts'
 
 export function fishScript(): string {
   const commands = COMMANDS.map(
@@ -29,7 +29,7 @@ function ofCommand(command: CommandSpec): string[] {
 }
 
 function argumentOf(placeholder: string, files: string): string {
-  return wayFor(placeholder, {
+  return completionFor(placeholder, {
     files,
     folders: `-x -a '(__fish_complete_directories)'`,
     anything: '-x',

@@ -3,14 +3,14 @@
 const FILES = new Set(['FILE', 'PLAN.yaml'])
 
 /** What a script says to complete the values of a placeholder. */
-interface Ways {
+interface Completions {
   readonly files: string
   readonly folders: string
   readonly anything: string
   readonly words: (words: readonly string[]) => string
 }
 
-export function wayFor(placeholder: string, { files, folders, anything, words }: Ways): string {
+export function completionFor(placeholder: string, { files, folders, anything, words }: Completions): string {
   if (placeholder.includes('|')) return words(placeholder.split('|'))
   if (FILES.has(placeholder)) return files
   return placeholder === 'DIR' || placeholder === 'TARGET' ? folders : anything

@@ -2,7 +2,7 @@
 
 import { COMMANDS, type CommandSpec, type FlagSpec } from '../command-table.ts'
 import { setKeysOf } from '../set-keys.ts'
-import { quoted, wayFor } from './words.ts'
+import { completionFor, quoted } from './words.ts'
 
 export function zshScript(): string {
   const commands = COMMANDS.map(({ name, summary }) => `    ${quoted(`${name}:${escaped(summary)}`)}`)
@@ -43,7 +43,7 @@ function flagSpec(command: CommandSpec, flag: FlagSpec): string {
 function valueSpec({ value }: FlagSpec): string {
   if (value === null) return ''
   const words = (all: readonly string[]) => `(${all.join(' ')})`
-  return `:${escaped(value)}:${wayFor(value, { files: '_files', folders: '_files -/', anything: ' ', words })}`
+  return `:${escaped(value)}:${completionFor(value, { files: '_files', folders: '_files -/', anything: ' ', words })}`
 }
 
 /** Brackets and colons have a meaning for _arguments and _describe. */

@@ -132,10 +132,12 @@ function lineThrough(points: readonly Placed[], stepsFrom: number | null): SVGEl
   const [first] = points
   if (first === undefined) return []
 
-  const way = points.map(({ left, top }) =>
+  const segments = points.map(({ left, top }) =>
     stepsFrom === null ? `L${left.toFixed(1)} ${top.toFixed(1)}` : `V${top.toFixed(1)}H${left.toFixed(1)}`,
   )
-  return [stroke(`M${(stepsFrom ?? first.left).toFixed(1)} ${first.top.toFixed(1)}${way.join('')}`, first.look, 'line')]
+  return [
+    stroke(`M${(stepsFrom ?? first.left).toFixed(1)} ${first.top.toFixed(1)}${segments.join('')}`, first.look, 'line'),
+  ]
 }
 
 function marksOf({ point: { isStrong, tone }, look, left, top }: Placed): SVGElement[] {
