@@ -20,16 +20,16 @@ const report = z.object({
  * a single thread. On some CPUs, the place of fio's buffer changes the speed of the kernel's copies several times over.
  * With `-refill`, it makes new contents for each write, as Paceline does.
  */
-export type FioWay = 'fio' | 'fio-align' | 'fio-refill' | 'fio-uring' | 'fio-ring1' | 'fio-ring1-refill'
+export type FioVariant = 'fio' | 'fio-align' | 'fio-refill' | 'fio-uring' | 'fio-ring1' | 'fio-ring1-refill'
 
 /** `folder` contains the files to read, or is empty for cases that create files. */
-export async function runFio(way: FioWay, one: Case, folder: string, timing: Timing): Promise<Figures> {
-  const rings = way === 'fio-uring' ? os.availableParallelism() : Number(way.startsWith('fio-ring1'))
+export async function runFio(variant: FioVariant, one: Case, folder: string, timing: Timing): Promise<Figures> {
+  const rings = variant === 'fio-uring' ? os.availableParallelism() : Number(variant.startsWith('fio-ring1'))
   const jobs = Math.min(one.threads, rings || one.threads)
   const engine =
     rings > 0
       ? ['--ioengine=io_uring', '--fixedbufs', `--iodepth=${Math.ceil(one.threads / jobs)}`]
-      : ['--ioengine=psync', `--iomem_align=${way === 'fio-align' ? 64 : 0}`]
+      : ['--ioengine=psync', `--iomem_align=${variant === 'fio-align' ? 64 : 0}`]
   const args = [
     '--name=bench',
     '--thread',
@@ -40,7 +40,7 @@ export async function runFio(way: FioWay, one: Case, folder: string, timing: Tim
     `--numjobs=${jobs}`,
     `--direct=${one.direct ? 1 : 0}`,
     ...engine,
-    ...(way.endsWith('-refill') ? ['--refill_buffers'] : []),
+    ...(variant.endsWith('-refill') ? ['--refill_buffers'] : []),
     // Of options that are given twice, fio takes the last.
     ...argumentsOf(one, jobs, folder, timing),
   ]

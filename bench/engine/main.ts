@@ -24,7 +24,7 @@ import { describeRatio, ITSELF, ratiosOf, repeatedRatio, takeTurns } from '../tu
 import { allCases, type Case, CURVE, MIB, READ_FILES, type Unit } from './cases.ts'
 import { hasElbencho, runElbencho, suitsElbencho } from './elbencho.ts'
 import { type Figures, rateOf, type Timing } from './figures.ts'
-import { type FioWay, runFio } from './fio.ts'
+import { type FioVariant, runFio } from './fio.ts'
 import { buildLimit, hasRing, runLimit } from './limit.ts'
 import { runPaceline } from './paceline.ts'
 import { ranWithSmallPages } from './pages.ts'
@@ -134,25 +134,25 @@ function systemsFor(one: Case, folder: string, limit: string | null): System[] {
     systems.push({ name: 'limit', run: (...args) => runLimit(limit, ...args) })
   if (limit !== null && one.kind === 'read' && one.random && !one.direct && suitsElbencho(one))
     systems.push({ name: 'limit-share', run: (...args) => runLimit(limit, ...args, 'share') })
-  for (const way of waysOfFio(one)) systems.push({ name: way, run: (...args) => runFio(way, ...args) })
+  for (const variant of variantsOfFio(one)) systems.push({ name: variant, run: (...args) => runFio(variant, ...args) })
   // elbencho refuses folders below /dev.
   if (usesFiles && suitsElbencho(one) && !folder.startsWith('/dev/') && hasElbencho())
     systems.push({ name: 'elbencho', run: runElbencho })
   return [...systems.filter(({ name }) => new RegExp(values.peers).test(name)), ...runtimes]
 }
 
-function waysOfFio(one: Case): FioWay[] {
+function variantsOfFio(one: Case): FioVariant[] {
   if (one.kind === 'start' || one.kind === 'folders' || !hasFio()) return []
   const copies = one.kind === 'small' ? one.step === 'create' || one.step === 'read' : one.kind !== 'null'
   const writes = one.kind === 'write' || (one.kind === 'read' && one.writePercent === 100)
 
-  const ways: FioWay[] = ['fio']
-  if (writes) ways.push('fio-refill')
-  if (!one.direct && copies) ways.push('fio-align')
-  if (one.direct && hasRing()) ways.push('fio-uring')
-  if (one.direct && hasRing() && one.threads > 1) ways.push('fio-ring1')
-  if (one.direct && hasRing() && writes) ways.push('fio-ring1-refill')
-  return ways
+  const variants: FioVariant[] = ['fio']
+  if (writes) variants.push('fio-refill')
+  if (!one.direct && copies) variants.push('fio-align')
+  if (one.direct && hasRing()) variants.push('fio-uring')
+  if (one.direct && hasRing() && one.threads > 1) variants.push('fio-ring1')
+  if (one.direct && hasRing() && writes) variants.push('fio-ring1-refill')
+  return variants
 }
 
 function hasRate(one: Case): boolean {
@@ -244,7 +244,7 @@ function curves(rows: readonly Row[]): string[] {
 
 const BEST = 'the fastest peer'
 
-/** Of fio's ways and elbencho, by its median in one case. The only peer of skewed reads is `uniform`. */
+/** Of fio's variants and elbencho, by its median in one case. The only peer of skewed reads is `uniform`. */
 function fastestPeer(rows: readonly Row[]): Row | undefined {
   const rate = (row: Row): number => median(ratesOf(row))
   const peers = rows.filter(

@@ -162,15 +162,17 @@ export class Crew implements AsyncDisposable {
   }
 
   /** Cuts peers off from all others for a while. */
-  cut(names: readonly string[], way: 'in' | 'out' | 'both', forMs: number): void {
+  cut(names: readonly string[], direction: 'in' | 'out' | 'both', forMs: number): void {
     for (const name of names) {
       const host = this.#hostOf(name)
       if (host === null) continue
-      this.#network?.isolate(host, way)
+      this.#network?.isolate(host, direction)
       for (const { name: other } of this.history.peers) {
         if (other === name) continue
-        if (way !== 'out') this.#cuts.push({ from: other, to: name, since: now(), until: Number.POSITIVE_INFINITY })
-        if (way !== 'in') this.#cuts.push({ from: name, to: other, since: now(), until: Number.POSITIVE_INFINITY })
+        if (direction !== 'out')
+          this.#cuts.push({ from: other, to: name, since: now(), until: Number.POSITIVE_INFINITY })
+        if (direction !== 'in')
+          this.#cuts.push({ from: name, to: other, since: now(), until: Number.POSITIVE_INFINITY })
       }
     }
     this.#later(forMs, () => this.heal())

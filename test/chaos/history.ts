@@ -43,7 +43,7 @@ export type When =
 export type Act =
   | { readonly kind: 'kill' | 'leave'; readonly who: Who }
   | { readonly kind: 'pause'; readonly who: Who; readonly forMs: number }
-  | { readonly kind: 'cut'; readonly who: Who; readonly way: 'in' | 'out' | 'both'; readonly forMs: number }
+  | { readonly kind: 'cut'; readonly who: Who; readonly direction: 'in' | 'out' | 'both'; readonly forMs: number }
   | { readonly kind: 'cut pairs'; readonly count: number; readonly forMs: number }
   | { readonly kind: 'split'; readonly leaderWith: 'few' | 'most'; readonly forMs: number }
   | { readonly kind: 'restart' | 'let go' | 'submit' | 'abort' | 'interrupt' | 'kill the submitter' }
@@ -208,7 +208,7 @@ class Draw {
   #cut(): Act {
     const prng = this.#prng
     const who = prng.pick(['leader', 'leader', 'other', 'few'] as const)
-    return { kind: 'cut', who, way: prng.pick(['in', 'out', 'both'] as const), forMs: prng.int(200, 12_000) }
+    return { kind: 'cut', who, direction: prng.pick(['in', 'out', 'both'] as const), forMs: prng.int(200, 12_000) }
   }
 
   #killOrPause(who: Who): Act {

@@ -90,11 +90,11 @@ class Draw {
   }
 
   #everybody(longestMs = 20_000): Act {
-    return { kind: 'cut', who: 'all', way: 'both', forMs: this.#prng.int(2000, longestMs) }
+    return { kind: 'cut', who: 'all', direction: 'both', forMs: this.#prng.int(2000, longestMs) }
   }
 
-  #one(way: 'in' | 'out' | 'both'): Act {
-    return { kind: 'cut', who: this.#prng.pick(['leader', 'other']), way, forMs: this.#prng.int(500, 12_000) }
+  #one(direction: 'in' | 'out' | 'both'): Act {
+    return { kind: 'cut', who: this.#prng.pick(['leader', 'other']), direction, forMs: this.#prng.int(500, 12_000) }
   }
 
   #pairs(): Act {

@@ -147,7 +147,7 @@ class Round {
       case 'pause':
         return crew.pause(this.#resolve(act.who, pick), act.forMs)
       case 'cut':
-        return crew.cut(this.#namesOf(act.who, pick), act.way, act.forMs)
+        return crew.cut(this.#namesOf(act.who, pick), act.direction, act.forMs)
       case 'cut pairs':
         return crew.cutPairs(this.#pairs(act.count, pick), act.forMs)
       case 'split':

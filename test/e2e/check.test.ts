@@ -10,7 +10,7 @@ import { expectPassed } from './outputs.ts'
 
 const namesIn = ({ folder }: Cluster, name: string) => readdirSync(path.join(folder, name), { recursive: true })
 
-it('two ways to one local folder hold every promise', { timeout: 120_000 }, async () => {
+it('two paths to one local folder hold every promise', { timeout: 120_000 }, async () => {
   await using cluster = await Cluster.create()
   writeFileSync(path.join(cluster.folder, 'data/mine'), 'data')
   symlinkSync('data', path.join(cluster.folder, 'link'))

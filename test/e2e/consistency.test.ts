@@ -59,7 +59,7 @@ afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]()
 })
 
-/** With two `ways`, agent c takes the second one. */
+/** With two `uris`, agent c takes the second one. */
 async function check([target, other]: readonly string[], stage: object, keys: object = {}) {
   const agents = [{ id: 'a' }, { id: 'b' }, { id: 'c', ...(other !== undefined && { target_override: other }) }]
   const distributed = { barrier_sync: { type: 'majority' }, agents }
@@ -78,14 +78,14 @@ async function check([target, other]: readonly string[], stage: object, keys: ob
  * On a busy machine, calls may not meet in a short stage. So a promise that shows too little gets a longer one; an alarm always counts.
  * Returns the exit code of the first stage, and each promise from its last one.
  */
-async function expectResults(ways: readonly string[], wanted: Record<string, string>, keys: object = {}) {
-  const first = await check(ways, { duration: '2s', max_duration: '40s', promises: Object.keys(wanted) }, keys)
+async function expectResults(uris: readonly string[], wanted: Record<string, string>, keys: object = {}) {
+  const first = await check(uris, { duration: '2s', max_duration: '40s', promises: Object.keys(wanted) }, keys)
   const results = { ...first.results }
   const tested = [...first.promises]
   for (const duration of ['8s', '25s']) {
     const promises = Object.keys(wanted).filter((name) => results[name] !== wanted[name] && results[name] !== 'broken')
     if (promises.length === 0) break
-    const longer = await check(ways, { duration, promises }, keys)
+    const longer = await check(uris, { duration, promises }, keys)
     Object.assign(results, longer.results)
     tested.push(...longer.promises)
   }
@@ -109,8 +109,8 @@ it.skipIf(!hasBindfs)('two bindfs mounts of one folder break both locks, and kee
   const dir = folder('behind')
   const mounts = ['1', '2'].map((name) => path.join(cluster.folder, 'data', name))
   for (const mount of mounts) await bindfs(dir, mount)
-  const ways = mounts.map((mount) => `file://${mount}/`)
-  const { code } = await expectResults(ways, { exclusive_create: 'held', flock: 'broken', range_lock: 'broken' })
+  const uris = mounts.map((mount) => `file://${mount}/`)
+  const { code } = await expectResults(uris, { exclusive_create: 'held', flock: 'broken', range_lock: 'broken' })
   expect(code).toBe(7)
 })
 
@@ -142,11 +142,11 @@ it.each<[string, Lies, 'override' | 'endpoints' | 'one gateway', string]>([
   ['two gateways with a lock each', { conditions: 'locked by gateway' }, 'override', 'broken'],
   ['the same gateways in multi_endpoint', { conditions: 'locked by gateway' }, 'endpoints', 'broken'],
   ['one such gateway that drops answers', { conditions: 'locked by gateway', mutesEvery: 7 }, 'one gateway', 'held'],
-])('%s: the races are judged', async (_, lies, way, result) => {
+])('%s: the races are judged', async (_, lies, given, result) => {
   server.reset(lies)
-  const keys = way === 'endpoints' ? { multi_endpoint: { endpoints: gateways } } : {}
-  const ways = way === 'override' ? gateways : gateways.slice(0, 1)
-  await expectResults(ways, all(RACES, result), keys)
+  const keys = given === 'endpoints' ? { multi_endpoint: { endpoints: gateways } } : {}
+  const uris = given === 'override' ? gateways : gateways.slice(0, 1)
+  await expectResults(uris, all(RACES, result), keys)
 })
 
 it.skipIf(!hasProgram('azurite-blob'))('Azurite keeps all promises', async () => {

@@ -11,7 +11,7 @@ import { Cluster } from './cluster.ts'
 const SMALL = '--agents 2 --time 1s --block-size 64KiB --concurrency 1'.split(' ')
 const namesIn = ({ folder }: Cluster, name: string) => readdirSync(path.join(folder, name), { recursive: true })
 
-it('two ways to one folder take turns, and report rebuilds the answer', { timeout: 180_000 }, async () => {
+it('two paths to one folder take turns, and report rebuilds the answer', { timeout: 180_000 }, async () => {
   await using cluster = await Cluster.create()
   symlinkSync('data', path.join(cluster.folder, 'link'))
   const program = cluster.command(['diagnose', 'data', 'link', ...SMALL, '--json'])

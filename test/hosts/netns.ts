@@ -178,9 +178,9 @@ export class HostNetwork implements AsyncDisposable {
   }
 
   /** Drops everything that comes in, goes out, or both. */
-  isolate(host: Host, way: 'in' | 'out' | 'both' = 'both'): void {
-    if (way !== 'out') nft(host, `add rule ${TABLE} cuts iifname != "lo" drop`)
-    if (way !== 'in') nft(host, `add rule ${TABLE} leaving oifname != "lo" drop`)
+  isolate(host: Host, direction: 'in' | 'out' | 'both' = 'both'): void {
+    if (direction !== 'out') nft(host, `add rule ${TABLE} cuts iifname != "lo" drop`)
+    if (direction !== 'in') nft(host, `add rule ${TABLE} leaving oifname != "lo" drop`)
   }
 
   /** Ends all cuts of one host, or of all. Loss, bandwidth and delay stay. */

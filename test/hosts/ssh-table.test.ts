@@ -23,8 +23,8 @@ const PROGRAMS = {
 const asking = (program: keyof typeof PROGRAMS, when = 'force'): string =>
   `SSH_ASKPASS=$PWD/${program} SSH_ASKPASS_REQUIRE=${when}`
 
-/** Ways to h1. A semicolon ends a line of the configuration. */
-const WAYS = {
+/** Routes to h1. A semicolon ends a line of the configuration. */
+const ROUTES = {
   jump: 'Host h*; ProxyJump jump',
   uri: 'Host h*; ProxyJump ssh://ann@jump:22',
   list: 'Host h1; ProxyJump jump,h2',
@@ -57,35 +57,35 @@ interface Row {
 }
 
 const QUICK_ROWS: readonly Row[] = [
-  { what: 'PAM behind a ProxyCommand', traits: PAM, config: WAYS.command, refusal: DENIED },
+  { what: 'PAM behind a ProxyCommand', traits: PAM, config: ROUTES.command, refusal: DENIED },
   { what: "a service account's shell", traits: [], variables: 'SHELL=/bin/false' },
 ]
 
 const ROWS: readonly Row[] = [
-  ...Object.entries(WAYS).flatMap(([way, config]): Row[] => [
-    { what: `${way}: a key`, traits: ['jump'], config },
-    { what: `${way}: a refused key`, traits: NO_KEY, config, refusal: DENIED },
-    { what: `${way}: an expired master`, traits: PASSWORD, config: `${config}; ${PERSISTS}`, refusal: DENIED },
+  ...Object.entries(ROUTES).flatMap(([route, config]): Row[] => [
+    { what: `${route}: a key`, traits: ['jump'], config },
+    { what: `${route}: a refused key`, traits: NO_KEY, config, refusal: DENIED },
+    { what: `${route}: an expired master`, traits: PASSWORD, config: `${config}; ${PERSISTS}`, refusal: DENIED },
   ]),
-  ...(['chain', 'script'] as const).flatMap((way): Row[] => {
-    const site = { traits: PAM, config: WAYS[way] }
+  ...(['chain', 'script'] as const).flatMap((route): Row[] => {
+    const site = { traits: PAM, config: ROUTES[route] }
     return [
-      { ...site, what: `${way}: PAM`, refusal: DENIED },
-      { ...site, what: `${way}: a right answer`, variables: asking('right') },
-      { ...site, what: `${way}: a wrong answer`, variables: asking('wrong'), refusal: /is wrong/, wrongPasswords: 1 },
-      { ...site, what: `${way}: a cancelled dialog`, variables: asking('cancelled'), refusal: /gave no password/ },
+      { ...site, what: `${route}: PAM`, refusal: DENIED },
+      { ...site, what: `${route}: a right answer`, variables: asking('right') },
+      { ...site, what: `${route}: a wrong answer`, variables: asking('wrong'), refusal: /is wrong/, wrongPasswords: 1 },
+      { ...site, what: `${route}: a cancelled dialog`, variables: asking('cancelled'), refusal: /gave no password/ },
     ]
   }),
   {
     what: 'an open master of the second jump host',
     traits: ['jump', 'password@h2'],
-    config: `${WAYS.list}; ${PERSISTS}`,
+    config: `${ROUTES.list}; ${PERSISTS}`,
     before: ['laptop', `${asking('right')} ssh -J jump h2 true > /dev/null 2>&1`],
   },
   {
     what: 'an open master of the host',
     traits: [...PASSWORD, 'password@h1'],
-    config: `${WAYS.jump}; ${PERSISTS}`,
+    config: `${ROUTES.jump}; ${PERSISTS}`,
     before: ['laptop', `${asking('right')} ssh h1 true > /dev/null 2>&1`],
   },
   {
@@ -93,13 +93,13 @@ const ROWS: readonly Row[] = [
     traits: PASSWORD,
     config: `Host h1; ProxyCommand env ${asking('right')} ssh -W %h:%p jump`,
   },
-  { what: 'LogLevel QUIET', traits: NO_KEY, config: `${WAYS.chain}; Host *; LogLevel QUIET`, refusal: DENIED },
-  { what: 'an unknown jump host', traits: ['jump', 'unknown-key@jump'], config: WAYS.script, refusal: /Host key/ },
+  { what: 'LogLevel QUIET', traits: NO_KEY, config: `${ROUTES.chain}; Host *; LogLevel QUIET`, refusal: DENIED },
+  { what: 'an unknown jump host', traits: ['jump', 'unknown-key@jump'], config: ROUTES.script, refusal: /Host key/ },
   { what: 'a missing proxy', traits: [], config: 'ProxyCommand missing %h', refusal: /program of your ProxyCommand/ },
   {
     what: 'an expired account on the jump host',
     traits: ['jump', 'pam@jump'],
-    config: WAYS.jump,
+    config: ROUTES.jump,
     before: ['root@jump', 'chage -E 1 ann'],
     refusal: /account has expired/,
   },
@@ -117,11 +117,11 @@ const ROWS: readonly Row[] = [
     config: 'Match host h1 exec "[[ 1 ]]"; ProxyJump jump',
     variables: 'SHELL=/bin/bash',
   },
-  { what: 'tcsh', traits: ['jump'], config: WAYS.chain, variables: 'SHELL=/bin/tcsh' },
+  { what: 'tcsh', traits: ['jump'], config: ROUTES.chain, variables: 'SHELL=/bin/tcsh' },
   {
     what: 'a temp folder with noexec',
     traits: PASSWORD,
-    config: WAYS.command,
+    config: ROUTES.command,
     before: ['laptop', noexec('/run')],
     refusal: DENIED,
   },
@@ -129,7 +129,7 @@ const ROWS: readonly Row[] = [
   {
     what: 'noexec everywhere, and a jump host',
     traits: PASSWORD,
-    config: WAYS.command,
+    config: ROUTES.command,
     before: ['laptop', noexec('/run /var/tmp $HOME')],
     refusal: /set TMPDIR/,
   },
@@ -196,8 +196,8 @@ describe.skipIf(whyNoSsh() !== null)('a login ends like that of plain ssh', () =
 })
 
 describe.skipIf(whyNoSsh() !== null)('logins through a jump host', { tags: ['soak'] }, () => {
-  it.for([WAYS.jump, WAYS.script])('send one wrong password for all hosts: %s', async (way) => {
-    await using site = await siteWith(PAM, `${way}; ${PERSISTS}`, 3)
+  it.for([ROUTES.jump, ROUTES.script])('send one wrong password for all hosts: %s', async (route) => {
+    await using site = await siteWith(PAM, `${route}; ${PERSISTS}`, 3)
     const { text } = await site.run('laptop', `${asking('wrong', 'prefer')} ${LOG_IN} h1 h2 h3`)
 
     expect(text.match(/is wrong/g), text).toHaveLength(3)
@@ -205,17 +205,17 @@ describe.skipIf(whyNoSsh() !== null)('logins through a jump host', { tags: ['soa
   })
 
   it('share a one-time code, if the configuration shares connections', async () => {
-    await using site = await siteWith(PAM, `${WAYS.jump}; ${PERSISTS}`, 2)
+    await using site = await siteWith(PAM, `${ROUTES.jump}; ${PERSISTS}`, 2)
     expect((await site.run('laptop', `${asking('right-once')} ${LOG_IN} h1 h2`)).text).toBe('reached h1\nreached h2\n')
   })
 
-  it.for([WAYS.command, WAYS.script])("don't depend on a host that refuses: %s", async (way) => {
-    await using site = await siteWith(['jump', 'password@h1'], `${way}; ${SHARES}`, 2)
+  it.for([ROUTES.command, ROUTES.script])("don't depend on a host that refuses: %s", async (route) => {
+    await using site = await siteWith(['jump', 'password@h1'], `${route}; ${SHARES}`, 2)
     expect((await site.run('laptop', `${LOG_IN} h1 h2`)).text).toMatch(/^h1: ann@h1: Permission.*\nreached h2\n$/)
   })
 
   it('name a jump host that is off', async () => {
-    await using site = await siteWith(['jump', 'off@jump'], WAYS.command)
+    await using site = await siteWith(['jump', 'off@jump'], ROUTES.command)
     expect((await site.run('laptop', `SHELL=/usr/sbin/nologin ${LOG_IN} h1`)).text).toContain('connect to host jump')
   })
 
@@ -223,14 +223,14 @@ describe.skipIf(whyNoSsh() !== null)('logins through a jump host', { tags: ['soa
     ['right', /told h1/],
     ['right-once', DENIED],
   ] as const)('send no empty password after the end of the command: %s', async ([program, said]) => {
-    await using site = await siteWith(PASSWORD, WAYS.script)
+    await using site = await siteWith(PASSWORD, ROUTES.script)
     expect((await site.run('laptop', `${asking(program)} ${LOG_IN} h1 --last`)).text).toMatch(said)
     expect(await triesOn(site, 'jump')).toMatchObject({ wrongPasswords: 0 })
     await expectTidy(site)
   })
 
   it('end with a command that is killed while they are under way', async () => {
-    await using site = await siteWith(PASSWORD, WAYS.script)
+    await using site = await siteWith(PASSWORD, ROUTES.script)
     writeFileSync(path.join(site.folder, 'proxy'), '#!/bin/sh\necho $$ > /run/proxy\nexec sleep 600\n')
     const command = site.start(['sh', '-c', `exec ${LOG_IN} h1`])
     await site.run('laptop', 'until [ -s /run/proxy ]; do sleep 0.05; done')

@@ -111,14 +111,14 @@ export class Storage {
   receive(url: URL, operation: Operation, line: Line): void {
     const agent = url.hostname.slice(0, -'.invalid'.length)
     const endpoint = Number(url.port) - 1
-    const isOnWay = (one: Fault): boolean => (one.agent ?? agent) === agent && (one.endpoint ?? endpoint) === endpoint
+    const isOnPath = (one: Fault): boolean => (one.agent ?? agent) === agent && (one.endpoint ?? endpoint) === endpoint
     const { isFixed, lanes, rate, error } = this.#history
     const { request } = operation
     const latencyMs =
       (isFixed || this.#load === null ? QUICK_MS : (1000 * lanes) / rate) * this.#random.between(0.9, 1.1)
     const ms = now() - (this.#load?.startAt ?? 0)
     const fault = this.#load?.faults.find(
-      (one) => ms >= one.fromMs && ms < one.untilMs && isOnWay(one) && this.#isIn(one, request),
+      (one) => ms >= one.fromMs && ms < one.untilMs && isOnPath(one) && this.#isIn(one, request),
     )
     const sender = `${agent} ${request.method}`
     const continues = this.#follow(sender, request.path, fault)

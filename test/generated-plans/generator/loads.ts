@@ -18,7 +18,7 @@ import { creates, needsObjects, takesAway } from '../entries.ts'
 import { topFolderOf } from '../names.ts'
 import { jobsOf } from './jobs.ts'
 import { drawContents } from './prepares.ts'
-import { drawWayTo } from './settings.ts'
+import { drawUriOf } from './settings.ts'
 
 type Weights = readonly (readonly [Op, number])[]
 
@@ -120,7 +120,7 @@ function drawEntry(random: Prng, given: Case, folder: string): Entry {
   if ((op === 'put' || op === 'write') && !isBucket(given.site) && random.chance(0.05)) entry.sync = true
   const hasCalls = (op === 'put' || op === 'get') && entry.range_size === undefined && !isBucket(given.site)
   if (hasCalls && given.seed % 5 === 0) entry.block_size = 4096
-  entry.path = drawWayTo(random, given, entry.path)
+  entry.path = drawUriOf(random, given, entry.path)
   if (given.site.includes('with two') && random.chance(0.08)) entry.use_multi_endpoint = false
   return entry
 }

@@ -2,7 +2,7 @@
 
 import type { Prng } from '../../sim/prng.ts'
 import { type Case, isBucket, type ObjectSet, type Prepare, TENANTS, type Tree } from '../case.ts'
-import { drawWayTo } from './settings.ts'
+import { drawUriOf } from './settings.ts'
 
 export function drawPrepare(random: Prng, given: Case): Prepare {
   const prepare: Prepare = {}
@@ -23,7 +23,7 @@ export function drawPrepare(random: Prng, given: Case): Prepare {
 
 function drawSet(random: Prng, given: Case, folder: string): ObjectSet {
   const set: ObjectSet = {
-    base_uri: drawWayTo(random, given, folder),
+    base_uri: drawUriOf(random, given, folder),
     count: random.chance(0.1) ? random.int(1, 5) : random.int(12, 90),
     ...drawContents(random),
   }

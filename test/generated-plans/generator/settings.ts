@@ -77,7 +77,7 @@ function drawSharing(random: Prng, site: SiteKind): Plan['distributed'] {
 }
 
 /** Sometimes turns a path into a URI. On files, its scheme may differ from that of the target. */
-export function drawWayTo(random: Prng, { site, plan }: Case, path: string): string {
+export function drawUriOf(random: Prng, { site, plan }: Case, path: string): string {
   if ((site !== 'folder' && site !== 'bucket') || !random.chance(0.12)) return path
   return site === 'bucket' ? plan.target + path : `${random.pick(['file', 'direct'])}://${ROOT}/shared/bench/${path}`
 }

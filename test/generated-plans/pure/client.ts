@@ -1,4 +1,4 @@
-/** One agent's way to the storage in memory. It counts what succeeds, and gives listings the stores that they need. */
+/** One agent's client of the storage in memory. It counts what succeeds, and gives listings the stores that they need. */
 
 import type { Reader } from '../../../src/io/engine/listings/listing.ts'
 import { FileStore } from '../../../src/io/stores/file.ts'

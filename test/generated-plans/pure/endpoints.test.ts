@@ -8,18 +8,18 @@ import { judge } from '../oracle/judge.ts'
 import { playPure } from './play.ts'
 
 const endpoints = [1, 2].map((number) => `s3://gateway-${number}.invalid:9000/bucket/bench/`)
-const WAYS = {
+const ENDPOINTS = {
   all: { base_uri: 'data/' },
   first: { base_uri: 'data/', use_multi_endpoint: false },
   second: { base_uri: `${endpoints[1]}data/`, use_multi_endpoint: false },
 }
 
-/** Each prepare has another size. `counts`: by the way, in their order. */
-function caseOf(counts: Partial<Record<keyof typeof WAYS, number>>, ...later: object[]): Case {
-  const prepares = Object.entries(counts).map(([way, count], at) => ({
-    name: way,
+/** Each prepare has another size. `counts`: by endpoint, in their order. */
+function caseOf(counts: Partial<Record<keyof typeof ENDPOINTS, number>>, ...later: object[]): Case {
+  const prepares = Object.entries(counts).map(([name, count], at) => ({
+    name: name,
     type: 'prepare',
-    ensure_objects: [{ ...WAYS[way as keyof typeof WAYS], count, size: 4096 * (at + 1) }],
+    ensure_objects: [{ ...ENDPOINTS[name as keyof typeof ENDPOINTS], count, size: 4096 * (at + 1) }],
   }))
   const plan = {
     target: endpoints[0],

@@ -25,7 +25,7 @@ import { HALT, RESULT, ROW } from '../../../src/io/system/rows.ts'
 import { allowing, onCleanup, RANDOM, tempFolder } from '../helpers.ts'
 
 const SIZES = { lanes: 1, rows: 16, files: 8, rings: [], hasFillers: false, transferBytes: 1 << 20 } as const
-const WAYS = [['the C module', openLanes] as const, ['workers', openWorkers] as const]
+const IMPLEMENTATIONS = [['the C module', openLanes] as const, ['workers', openWorkers] as const]
 
 type Asked = Partial<Pick<Operation, 'size' | 'range' | 'pick' | 'keeps' | 'verifies'>> & { readonly known?: number }
 
@@ -69,7 +69,7 @@ function worker(open: typeof openLanes, scheme = 'file') {
   return { folder, store, ask }
 }
 
-describe.skipIf(native() === null).each(WAYS)('%s', (_name, open) => {
+describe.skipIf(native() === null).each(IMPLEMENTATIONS)('%s', (_name, open) => {
   it('writes objects that others can verify, whatever their size', () => {
     const { folder, store, ask } = worker(open)
     for (const size of [0, 1, 4096, 100_000, 3_000_001]) {

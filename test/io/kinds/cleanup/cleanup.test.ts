@@ -81,7 +81,7 @@ it("names a foreign file in an agent's own folder, and a copy of a put, and dele
   expect(readdirSync(folder, { recursive: true }).sort()).toEqual(['agent-1', 'up', ...foreign].sort())
 })
 
-it("doesn't call the objects of a slower agent foreign, if two targets are ways to one storage", async () => {
+it("doesn't call the objects of a slower agent foreign, if two targets lead to one storage", async () => {
   const folder = tempFolder()
   mkdirSync(`${folder}/data`)
   symlinkSync('data', `${folder}/link`)

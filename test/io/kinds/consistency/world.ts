@@ -91,7 +91,7 @@ export async function play(setting: Setting): Promise<Played> {
     const caller = new Caller({
       ...common,
       holdMs: 5000,
-      async measure(_op, _name, _way, call) {
+      async measure(_op, _name, _endpoint, call) {
         calls++
         const outcome = await call()
         if (outcome.is === 'unknown' && !outcome.isConflict) failed++

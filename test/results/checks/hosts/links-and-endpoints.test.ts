@@ -26,12 +26,13 @@ const stageOf = (agents: readonly object[], classes: readonly string[] = []) =>
 const causesIn = (stage: StageSummary) => hostCausesIn({ outline: NO_OUTLINE, stages: [stage] }).get(1) ?? []
 
 describe('an endpoint', () => {
-  const way = (uri: string, ms: number, more: object = {}) => {
+  const endpointAt = (uri: string, ms: number, more: object = {}) => {
     const times = { meanUs: 1100 * ms, p50Us: 1000 * ms, p90Us: 1500 * ms, p99Us: 3000 * ms }
     return { uri, ops: 200, bytes: 200_000, errors: 0, ...times, ...more }
   }
   const seeing = (...endpoints: object[]) => ({ endpoints, hasEndpointsAlike: true })
-  const withThird = (ms: number, more: object = {}) => seeing(way('gw1', 5), way('gw2', 6), way('gw3', ms, more))
+  const withThird = (ms: number, more: object = {}) =>
+    seeing(endpointAt('gw1', 5), endpointAt('gw2', 6), endpointAt('gw3', ms, more))
   const told = (agents: readonly object[], classes?: string[]) =>
     causesIn(stageOf(agents, classes)).map((cause) => sentenceOf(cause).text)
   const dead = { ops: 0, bytes: 0, errors: 6 }
@@ -47,7 +48,9 @@ describe('an endpoint', () => {
   })
 
   it('is not blamed for the slow host that uses it', () => {
-    expect(told([seeing(way('gw1', 5), way('gw2', 5)), seeing(way('gw3', 90), way('gw4', 90))])).toEqual([])
+    expect(
+      told([seeing(endpointAt('gw1', 5), endpointAt('gw2', 5)), seeing(endpointAt('gw3', 90), endpointAt('gw4', 90))]),
+    ).toEqual([])
   })
 
   it('is not blamed for other work, more work, few samples, or the scheduler', () => {
@@ -64,13 +67,15 @@ describe('an endpoint', () => {
       '100 % of the attempts at gw3 failed while other endpoints worked',
     ])
     expect(told([withThird(0, dead)], ['missing'])).toEqual([])
-    expect(told([seeing(way('gw1', 0, dead), way('gw2', 0, dead))], ['unreachable'])).toEqual([])
-    expect(told([seeing(way('gw1', 5, { errors: 60 }), way('gw2', 5, { errors: 90 }))], ['busy'])).toEqual([])
+    expect(told([seeing(endpointAt('gw1', 0, dead), endpointAt('gw2', 0, dead))], ['unreachable'])).toEqual([])
+    expect(
+      told([seeing(endpointAt('gw1', 5, { errors: 60 }), endpointAt('gw2', 5, { errors: 90 }))], ['busy']),
+    ).toEqual([])
   })
 
   it('may be an address of a name, whose requests are compared by their kind', () => {
     const at = (address: string, request: string, ms: number, more: object = {}) =>
-      way('http://gw', ms, { address, request, ...more })
+      endpointAt('http://gw', ms, { address, request, ...more })
     const usual = [at('192.0.2.1', 'get', 5), at('192.0.2.2', 'put', 80), at('192.0.2.1', 'connect', 0, dead)]
     expect(told([{ addresses: usual }])).toEqual([])
     expect(told([{ addresses: [...usual, at('192.0.2.3', 'get', 50), at('192.0.2.4', 'connect', 0, dead)] }])).toEqual([
