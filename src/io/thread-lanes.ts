@@ -14,6 +14,7 @@ import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/deta
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
+import { FileLane } from './lanes/file-lane.ts'
 import { hasHugeBuffers } from './lanes/huge-pages.ts'
 import type { FromThread, Job, LaneAssignment, LaneWork, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
@@ -24,9 +25,8 @@ import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
 import { RunningLoad } from './lanes/load/running-load.ts'
 import { describeWorkload } from './lanes/load/workload-load.ts'
+import { runObjectLane } from './lanes/object-lane.ts'
 import { renewerThrough } from './lanes/renewals.ts'
-import { runRequests } from './lanes/request-lane.ts'
-import { RowLane } from './lanes/row-lane.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
 import { spunMs } from './lanes/spinning.ts'
 import { noteStop } from './lanes/stop-time.ts'
@@ -147,7 +147,7 @@ async function runJob(job: Job): Promise<void> {
   try {
     state.entries = kindOf(job).describe(job, job.work)
     const lanes = job.assignments.map((assignment, at) => createLane(state, assignment, state.boards[at] as Board))
-    if (job.usesRows) {
+    if (job.usesQueues) {
       state.load = startLoad(state)
       if (state.load !== null) state.outages.shareList(state.load.memory.watchList)
       const rings = state.load === null ? [] : job.kept.rings
@@ -157,12 +157,12 @@ async function runJob(job: Job): Promise<void> {
       threads = openLanes({ lanes: lanes.length, ...job.kept, rings, files, schedules })
     }
     // With thousands of lanes, this would delay the start.
-    const rowLanes = job.remote === null && threads !== null ? rowLanesOf(state, lanes, threads) : null
+    const fileLanes = job.remote === null && threads !== null ? fileLanesOf(state, lanes, threads) : null
     if (isWorkload(job.work) && job.work.connectsAhead === true) await remote?.connect(lanes.length)
     send({ kind: 'ready', id: job.id, at: now(), receivedAt })
     if (remote !== null) await renewUntilStart(state, remote)
     Atomics.wait(control, CONTROL.GO, 0)
-    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, { lanes, rowLanes, threads }, news)
+    if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, { lanes, fileLanes, threads }, news)
   } catch (error) {
     stopAll(control)
     outcome.failure ??= { code: failureCode(error), message: messageOf(error) }
@@ -280,14 +280,14 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   })
 }
 
-/** `rowLanes`: null if some lanes send requests. `threads`: null if all do. */
+/** `fileLanes`: null if some lanes use object storage. `threads`: null if all do. */
 interface ArmedLanes {
   readonly lanes: readonly CreatedLane[]
-  readonly rowLanes: readonly RowLane[] | null
+  readonly fileLanes: readonly FileLane[] | null
   readonly threads: LaneThreads | null
 }
 
-async function runLanes(state: JobState, { lanes, rowLanes, threads }: ArmedLanes, news: NewsClock): Promise<void> {
+async function runLanes(state: JobState, { lanes, fileLanes, threads }: ArmedLanes, news: NewsClock): Promise<void> {
   const { job, timing } = state
   const clock = new Float64Array(job.clock)
   timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.assignments[0]?.index ?? 0)] ?? 0)
@@ -295,7 +295,7 @@ async function runLanes(state: JobState, { lanes, rowLanes, threads }: ArmedLane
   const [first] = lanes
   if (first === undefined) return
   news.keepSending()
-  if (rowLanes !== null && threads !== null) runRows(state, rowLanes, threads, news)
+  if (fileLanes !== null && threads !== null) runFileLanes(state, fileLanes, threads, news)
   else await runTogether(state, lanes, threads)
   if (Atomics.load(state.control, CONTROL.STOP) === GIVE_UP) return
   state.outcome.hasHugeBuffers = hasHugeBuffers(job)
@@ -303,16 +303,16 @@ async function runLanes(state: JobState, { lanes, rowLanes, threads }: ArmedLane
   await kindOf(job).end?.(first.lane, job.work, lanes.length, state.outcome.diagnostics)
 }
 
-function rowLanesOf({ load }: JobState, created: readonly CreatedLane[], { queues }: LaneThreads): RowLane[] {
+function fileLanesOf({ load }: JobState, created: readonly CreatedLane[], { queues }: LaneThreads): FileLane[] {
   return created.flatMap(({ lane, script }, at) => {
     const queue = queues[at]
     lane.recorder.set(HEAD.IN_RING, Number(queue?.isInRing === true))
-    return queue === undefined ? [] : [new RowLane(lane, script, queue, load)]
+    return queue === undefined ? [] : [new FileLane(lane, script, queue, load)]
   })
 }
 
 /** Looks after the threads that work on files until all lanes are done. */
-function runRows(state: JobState, all: readonly RowLane[], threads: LaneThreads, news: NewsClock): void {
+function runFileLanes(state: JobState, all: readonly FileLane[], threads: LaneThreads, news: NewsClock): void {
   const { control, cursors, timing, job, load } = state
   let open = all
   for (const lane of open) lane.begin()
@@ -358,7 +358,7 @@ async function runTogether(state: JobState, lanes: readonly CreatedLane[], threa
     lanes.map(({ lane, script }, at) => {
       script.begin()
       const queue = threads?.queues[at]
-      return runRequests(lane, script, queue === undefined ? null : { queue, wake: () => threads?.turn(0) })
+      return runObjectLane(lane, script, queue === undefined ? null : { queue, wake: () => threads?.turn(0) })
     }),
   )
   const share = outcome.busy()

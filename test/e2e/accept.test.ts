@@ -14,7 +14,7 @@ import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { REQUIREMENTS } from '../../src/cli/arguments/record-commands.ts'
 import { planInFolder } from '../../src/plan/mod.ts'
-import { type AcceptanceRecord, hasRows } from '../../src/report/mod.ts'
+import { type AcceptanceRecord, hasRequests } from '../../src/report/mod.ts'
 import { Cluster, type Program } from './cluster.ts'
 
 const textOf = (file: string): string => readFileSync(path.join(REQUIREMENTS, file), 'utf8')
@@ -38,7 +38,7 @@ async function recordFrom(program: Program): Promise<AcceptanceRecord> {
 
 it.each(readdirSync(REQUIREMENTS))("%s has limits and a source, and isn't a certification", (file) => {
   const { outline, notices } = planInFolder(textOf(file), file, '/mnt', '/mnt/new')
-  expect([hasRows(outline), notices]).toEqual([true, []])
+  expect([hasRequests(outline), notices]).toEqual([true, []])
   expect(outline.source).toContain('not a certification')
   expect(textOf(file)).toContain('We assumed')
 })

@@ -140,7 +140,7 @@ export const mutations: readonly VerdictMutation[] = [
   bug(
     'a lane takes a failed request for a success',
     'execute: without a command',
-    'io/lanes/request-lane.ts',
+    'io/lanes/object-lane.ts',
     '        op.error = error\n',
     '        op.answer = 0\n',
   ),

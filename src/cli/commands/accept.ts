@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { type Plan, PlanError, planInFolder, planOfText, readPlanFile, readPlanText } from '../../plan/mod.ts'
-import { hasRows, type RecordedRun } from '../../report/mod.ts'
+import { hasRequests, type RecordedRun } from '../../report/mod.ts'
 import { inputError, PacelineError, usageError } from '../../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeFailure } from '../../shared/failure.ts'
@@ -120,7 +120,8 @@ async function prepare(
 
   const together = runIn(parents, runIdAt(0))
   const { outline } = together.plan
-  if (!hasRows(outline)) throw new PlanError('PLAN_INVALID', `${file} has no limit to accept. Add expect to a stage`)
+  if (!hasRequests(outline))
+    throw new PlanError('PLAN_INVALID', `${file} has no limit to accept. Add expect to a stage`)
 
   const hasPromises = outline.stages.some(({ promises = [] }) => promises.length > 0)
   return hasPromises ? [together] : parents.map((parent, at) => runIn([parent], runIdAt(at)))

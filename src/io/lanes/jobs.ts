@@ -187,7 +187,7 @@ export interface GatewayLoads {
 /** What lanes on files may use. */
 export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse'> {
   /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
-  readonly rows: number
+  readonly queueLength: number
   readonly files: number
   /** Folders that each lane keeps open while it runs its load: a power of two. */
   readonly laneFolders: number
@@ -216,7 +216,7 @@ export interface Job {
   readonly assignments: readonly LaneAssignment[]
   readonly slots: number
   /** True if threads of the C module work on files. */
-  readonly usesRows: boolean
+  readonly usesQueues: boolean
   /** Null if nothing is on object storage. */
   readonly remote: RemoteSettings | null
   /** CONTROL positions, Int32. */

@@ -8,7 +8,7 @@ import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { native } from '../system/native.ts'
 import { openFilesMax } from '../system/open-files.ts'
 import type { KeptFiles, LaneWork } from './jobs.ts'
-import { isWorkload, mayRequest, needsRows, partsOf, transferBytes, urisOf } from './lane-plan.ts'
+import { isWorkload, mayRequest, needsQueues, partsOf, transferBytes, urisOf } from './lane-plan.ts'
 
 export interface LaneLimit {
   readonly most: number
@@ -38,12 +38,12 @@ const KEPT_MAX = 8192
 const RANDOM_KEPT_MAX = 2 ** 20
 const LANE_FOLDERS_MAX = 1024
 /** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
-const ROWS_MAX = 256
-const ROWS_MIN = 64
-/** Only direct blocks have more than LANES_MAX lanes. Those write no rows ahead, and their few rows then fit into one page. */
-const DEEP_ROWS = 16
+const QUEUE_LENGTH_MAX = 256
+const QUEUE_LENGTH_MIN = 64
+/** Only direct blocks have more than LANES_MAX lanes. Those write no requests ahead, and their few requests then fit into one page. */
+const DEEP_QUEUE_LENGTH = 16
 /** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
-const ROWS_OF_ALL = 32_768
+const REQUESTS_OF_ALL = 32_768
 
 /** As "8,192". `toLocaleString` would load the locale data, which takes each agent 30 ms. */
 const format = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
@@ -68,7 +68,7 @@ export function laneLimit(work: LaneWork, jobs?: AgentJobs, openMax = openFilesM
     most: lanesWithin(openMax - OTHER_FILES, work, jobs),
     reason: `ulimit -n lets the agent have only ${format(openMax)} files open`,
   }
-  if (!needsRows(work)) return ofDescriptors
+  if (!needsQueues(work)) return ofDescriptors
 
   // Without the C module, each lane is a thread of JavaScript.
   const ofEngine =
@@ -120,7 +120,10 @@ export function keptFiles(
   const isRandom = isWorkload(work) && work.ops.some(({ order = 'random' }) => order === 'random')
   const folders = Math.max(1, Math.min(HELD_FOLDERS_MAX, Math.floor(left / 4 / threads)))
   return {
-    rows: lanes > LANES_MAX ? DEEP_ROWS : Math.max(ROWS_MIN, Math.min(ROWS_MAX, powerBelow(ROWS_OF_ALL / lanes))),
+    queueLength:
+      lanes > LANES_MAX
+        ? DEEP_QUEUE_LENGTH
+        : Math.max(QUEUE_LENGTH_MIN, Math.min(QUEUE_LENGTH_MAX, powerBelow(REQUESTS_OF_ALL / lanes))),
     files: powerBelow(Math.min(KEPT_MAX, left / 2) / lanes),
     laneFolders: powerBelow(Math.min(LANE_FOLDERS_MAX, left / 8 / lanes)),
     transferBytes: transferBytes(work),

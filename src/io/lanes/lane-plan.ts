@@ -37,7 +37,7 @@ export function needsRequests(work: LaneWork): boolean {
 }
 
 /** True if some of the stage's objects need no requests. */
-export function needsRows(work: LaneWork): boolean {
+export function needsQueues(work: LaneWork): boolean {
   return !urisOf(work).every(isRemote)
 }
 

@@ -1,13 +1,13 @@
 /** Shows on a lane's board how far its unfinished operation is. */
 
 import type { CallProgress } from '../stores/types.ts'
-import type { RowQueue } from '../system/queue.ts'
-import { MARK_TIME } from '../system/rows.ts'
+import type { RequestQueue } from '../system/queue.ts'
+import { MARK_TIME } from '../system/queue-layout.ts'
 import { FILE_CALL, HEAD } from './counters/board.ts'
 import type { LaneContext } from './lane.ts'
 
 /** For an operation on files. */
-export function showRow(lane: LaneContext, queue: RowQueue): void {
+export function showFileProgress(lane: LaneContext, queue: RequestQueue): void {
   const { recorder, timing } = lane
   const busy = queue.time(MARK_TIME.BUSY)
   if (busy === 0) {
@@ -28,7 +28,7 @@ export function showNothing({ recorder }: LaneContext): void {
 }
 
 /** For operations on object storage, one attempt at a time. Times are by the thread's clock, ms. */
-export class RequestProgress implements CallProgress {
+export class HttpProgress implements CallProgress {
   readonly #lane: LaneContext
   #begunAt = 0
   #movedAt = 0

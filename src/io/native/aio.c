@@ -22,7 +22,7 @@ static int32_t submit(Aio *aio, struct iocb request) {
   return taken < 0 ? taken : 0;
 }
 
-static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool may_wait) {
+static int32_t send_request(KernelQueue *q, uint32_t number, const Request *r, Transfer first, bool may_wait) {
   (void)may_wait;
   return submit((Aio *)q, (struct iocb){
     .aio_data = number,
@@ -67,7 +67,7 @@ static void close_aio(KernelQueue *q) {
 KernelQueue *open_aio(uint32_t count, int doorbell) {
   Aio *aio = calloc(1, sizeof *aio + (count + 1) * sizeof(struct io_event));
   if (!aio) return 0;
-  aio->queue = (KernelQueue){send_row, flush, listen_to_doorbell, collect, close_aio};
+  aio->queue = (KernelQueue){send_request, flush, listen_to_doorbell, collect, close_aio};
   aio->lanes = count;
   aio->doorbell = doorbell;
 

@@ -84,8 +84,8 @@ __attribute__((noinline)) static Int number_at(const Load *load, const Part *p, 
   return page * PAGE_NUMBERS + at * 32 + __builtin_ctz(word);
 }
 
-/** Points the row to a file. Returns true, which is what its callers answer once they have found one. */
-static bool point(const Chooser *c, Row *r, Int part, Int position) {
+/** Points the request to a file. Returns true, which is what its callers answer once they have found one. */
+static bool point(const Chooser *c, Request *r, Int part, Int position) {
   const Part *p = part_at(c, part);
   Int number = p->number_first + position * p->number_step;
   if (RARELY(p->pages > 0)) number = number_at(c->load, p, number);
@@ -106,7 +106,7 @@ static Int part_of(const Chooser *c, const Entry *e, Int *turn) {
 typedef struct { double position, block, width, position_step, block_step; } Run;
 
 /** As `blockAt` in lanes/load/block-runs.ts. */
-__attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry *e, Row *r, Int part, Int turn) {
+__attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry *e, Request *r, Int part, Int turn) {
   const Part *p = part_at(c, part);
   const double *starts = AT(double, c->load, p->starts);
   Int rank = p->run_first + turn * p->run_step;
@@ -114,12 +114,12 @@ __attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry
   const Run *run = AT(Run, c->load, p->runs) + index;
 
   Int within = rank - (Int)starts[index];
-  Int row = within / (Int)run->width;
-  r->offset = (run->block + row * run->block_step + within % (Int)run->width) * e->block;
-  return point(c, r, part, run->position + row * run->position_step);
+  Int request = within / (Int)run->width;
+  r->offset = (run->block + request * run->block_step + within % (Int)run->width) * e->block;
+  return point(c, r, part, run->position + request * run->position_step);
 }
 
-static bool point_to_turn(const Chooser *c, const Entry *e, Row *r, Int turn) {
+static bool point_to_turn(const Chooser *c, const Entry *e, Request *r, Int turn) {
   Int part = part_of(c, e, &turn), index = turn;
   const Part *p = part_at(c, part);
   if (p->starts) {
@@ -143,7 +143,7 @@ static Int select_in(Chooser *c, const Part *p) {
 
 static Int unremoved(const Progress *p) { return p->made - p->removed; }
 
-static bool choose_any(Chooser *c, const Entry *e, Row *r) {
+static bool choose_any(Chooser *c, const Entry *e, Request *r) {
   const Int *own = AT(Int, c->load, e->own);
   Int all = e->turns;
   for (Int i = 0; RARELY(i < e->own_count); i++) all += unremoved(&c->progress[own[i]]);
@@ -196,7 +196,7 @@ __attribute__((noinline)) static Int exchange_turn(const Chooser *c, const Entry
   return p->has_piles ? turn - within + take_from_piles(c, e, own, p->turns) : turn;
 }
 
-static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
+static bool choose_once(Chooser *c, Entry *e, Progress *own, Request *r) {
   if (own->count > 0 || take(c, e, own)) {
     own->count--;
     Int turn = shuffled(own->first++, e->turns, e->shuffle);
@@ -213,7 +213,7 @@ static bool choose_once(Chooser *c, Entry *e, Progress *own, Row *r) {
   return false;
 }
 
-static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
+static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Request *r) {
   // Outside of epochs, each file is renamed and at once renamed back.
   Int visits = e->kind == RENAME && !e->is_epoch ? 2 : 1;
   if (RARELY(own->cursor)) {
@@ -233,16 +233,16 @@ static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Row *r) {
   return true;
 }
 
-static bool choose_drawn(Chooser *c, const Entry *e, const Progress *own, Row *r) {
+static bool choose_drawn(Chooser *c, const Entry *e, const Progress *own, Request *r) {
   return own->count > 0 && point_to_turn(c, e, r, own->first + below(c, own->count));
 }
 
-__attribute__((noinline)) static bool choose_skewed(Chooser *c, const Entry *e, Row *r) {
+__attribute__((noinline)) static bool choose_skewed(Chooser *c, const Entry *e, Request *r) {
   const Skew *skew = AT(Skew, c->load, e->skew);
   return point_to_turn(c, e, r, scatter(skew, draw_rank(skew, &c->random)));
 }
 
-static bool choose_file(Chooser *c, Entry *e, Progress *own, Row *r) {
+static bool choose_file(Chooser *c, Entry *e, Progress *own, Request *r) {
   switch ((enum Order)__builtin_expect(e->order, RANDOM)) {
     case RANDOM: return choose_any(c, e, r);
     case ONCE: return choose_once(c, e, own, r);
@@ -277,7 +277,7 @@ static const SizeChoice *size_choice_for(const Chooser *c, const Entry *e, uint3
 }
 
 /** As `putSizeOf` in shared/objects/put-sizes.ts. A put that replaces a file draws a new size each time. */
-static Int put_size(Chooser *c, const Entry *e, const Row *r) {
+static Int put_size(Chooser *c, const Entry *e, const Request *r) {
   uint32_t number = e->order == FRESH ? (uint64_t)r->number : random_bits(&c->random);
   uint32_t bits = mix(c->progress[r->entry].size_seed ^ mix(number));
 
@@ -286,7 +286,7 @@ static Int put_size(Chooser *c, const Entry *e, const Row *r) {
   return s->least + (Int)(bits / 0x1p32 * (s->most - s->least + 1));
 }
 
-static void choose_bytes(Chooser *c, const Entry *e, Row *r) {
+static void choose_bytes(Chooser *c, const Entry *e, Request *r) {
   if (RARELY(e->kind == PUT && e->size_choices)) r->size = put_size(c, e, r);
   if (RARELY(e->block == 0)) return;
   if (RARELY(e->order != RANDOM) && has_blocks_as_turns(part_at(c, r->part))) return;
@@ -301,7 +301,7 @@ static uint32_t next_variant(Progress *own) {
   return mix(own->seed + (own->period == 1 ? written : written / own->period));
 }
 
-bool choose(Chooser *c, Row *r) {
+bool choose(Chooser *c, Request *r) {
   while (MOSTLY(c->weights > 0)) {
     Int index = 0;
     if (c->load->entry_count > 1) {
@@ -322,7 +322,7 @@ bool choose(Chooser *c, Row *r) {
   return false;
 }
 
-bool peek(const Chooser *c, Row *r) {
+bool peek(const Chooser *c, Request *r) {
   if (c->load->entry_count > PEEKED_ENTRIES_MAX) return false;
 
   Progress progress[PEEKED_ENTRIES_MAX];

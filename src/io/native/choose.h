@@ -3,7 +3,7 @@
 #define CHOOSE_H
 
 #include "load.h"
-#include "row.h"
+#include "request.h"
 
 typedef struct {
   Load *load;
@@ -15,11 +15,11 @@ typedef struct {
 
 Chooser new_chooser(Load *load, Int lane);
 /**
- * Sets `entry`, `part`, `number`, `size`, `offset` and `pick` of the row. For a rename, `offset` is its turn, and `pick` is 1 on the way
+ * Sets `entry`, `part`, `number`, `size`, `offset` and `pick` of the request. For a rename, `offset` is its turn, and `pick` is 1 on the way
  * back. If lanes share a stretch, `pick` counts the blocks that they have taken before. False if the lane has nothing left to do.
  */
-bool choose(Chooser *c, Row *r);
+bool choose(Chooser *c, Request *r);
 /** What `choose` would give now, without taking it. Another lane may take it first. False if that isn't known. */
-bool peek(const Chooser *c, Row *r);
+bool peek(const Chooser *c, Request *r);
 
 #endif

@@ -35,7 +35,7 @@ uint32_t hash_more(uint32_t h, const char *text) {
 }
 
 /** The name of a copy ends with "_of" and the two hashes of its source. */
-static bool name_copy(Row *r, const char *name) {
+static bool name_copy(Request *r, const char *name) {
   enum { DIGITS = 16, SUFFIX = DIGITS + 3 };
   size_t length = strlen(name);
   const char *digits = name + length - (length < DIGITS ? length : DIGITS);
@@ -46,7 +46,7 @@ static bool name_copy(Row *r, const char *name) {
   return true;
 }
 
-void name_contents(Row *r, const char *name, uint32_t folder_hash) {
+void name_contents(Request *r, const char *name, uint32_t folder_hash) {
   if (name_copy(r, name)) return;
   r->name = mix(hash_more(0x811c9dc5, name));
   r->place = mix(r->name ^ folder_hash);

@@ -2,7 +2,7 @@
 #ifndef CONTENTS_H
 #define CONTENTS_H
 
-#include "row.h"
+#include "request.h"
 
 /**
  * `copies`: how often each block is written. `filled`: bytes of each page that aren't zero, a multiple of 64. `halvings`: see
@@ -11,7 +11,7 @@
 typedef struct { uint32_t name, place, copies, filled, halvings, variant; bool is_exact; } Contents;
 
 /** A form is `copies` with `filled` in its upper half. */
-static inline Contents contents_of(const Row *r, uint32_t form) {
+static inline Contents contents_of(const Request *r, uint32_t form) {
   bool is_exact = r->flags & EXACT;
   return (Contents){r->name, r->place, form & 0xffff, form >> 16, 0, is_exact ? r->variant : 0, is_exact};
 }
@@ -22,7 +22,7 @@ uint32_t mix(uint32_t h);
 /** Continues the hash of `hashText` in shared/random.ts, without its final mix. */
 uint32_t hash_more(uint32_t h, const char *text);
 /** Sets `name` and `place` as `contentKey` does. */
-void name_contents(Row *r, const char *name, uint32_t folder_hash);
+void name_contents(Request *r, const char *name, uint32_t folder_hash);
 
 /** The page from which all contents are made. */
 extern uint32_t base_page[PAGE / 4];

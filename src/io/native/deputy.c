@@ -22,21 +22,21 @@ void appoint_deputy(Deputy *d, Lane *l, Histograms *of_ring, int doorbell, bool 
   set_at_once(d, true);
 }
 
-void run_errand(Deputy *d, enum Errand errand, Row *r, int32_t got) {
+void run_errand(Deputy *d, enum Errand errand, Request *r, int32_t got) {
   Lane *l = d->lane;
   set_at_once(d, false);
-  if (errand == NEXT_ROW) perform_rows(l, clock_of(l), true);
-  else if (errand == WHOLE_ROW) finish_row(l, r);
+  if (errand == NEXT_REQUEST) perform_requests(l, clock_of(l), true);
+  else if (errand == WHOLE_REQUEST) finish_request(l, r);
   else {
     r->result = end_block(&l->io, r, got);
     r->ended = clock_of(l) - l->io.apart;
-    end_row(l, r);
+    end_request(l, r);
   }
   set_at_once(d, true);
 }
 
 static void run_and_report(Deputy *d, enum Errand errand) {
-  run_errand(d, errand, d->row, d->got);
+  run_errand(d, errand, d->request, d->got);
   atomic_store(&d->errand, NO_ERRAND);
   ring_doorbell(d->doorbell);
 }
@@ -52,8 +52,8 @@ static void *serve(void *argument) {
   return 0;
 }
 
-void send_deputy(Deputy *d, enum Errand errand, Row *r, int32_t got) {
-  d->row = r;
+void send_deputy(Deputy *d, enum Errand errand, Request *r, int32_t got) {
+  d->request = r;
   d->got = got;
   atomic_store(&d->errand, errand);
   if (atomic_exchange(&d->is_alive, 1)) futex_wake(&d->errand, 1);

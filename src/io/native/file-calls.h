@@ -1,15 +1,15 @@
-// What one lane needs for its system calls, and the simple calls that several kinds of rows make. All return -errno if they fail.
+// What one lane needs for its system calls, and the simple calls that several kinds of requests make. All return -errno if they fail.
 #ifndef FILE_CALLS_H
 #define FILE_CALLS_H
 
 #include "filler.h"
 #include "job-files.h"
-#include "row.h"
+#include "request.h"
 
 /** OPENS_SAFELY never follows links, and never blocks on a pipe that somebody put there. */
 #define OPENS_SAFELY (O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
 #define LAST_ERROR (-(int64_t)errno)
-#define DIRECT_FLAG(row) ((row)->flags & DIRECT ? O_DIRECT : 0)
+#define DIRECT_FLAG(request) ((request)->flags & DIRECT ? O_DIRECT : 0)
 
 enum { SECTOR = 512 };
 
@@ -22,8 +22,8 @@ typedef struct {
   char *buffer; size_t buffer_bytes; // aligned to a large page, if it may get one
   File *held; uint32_t held_count;   // a power of two; one more is for files that don't stay open
   JobFiles *job;                     // null without jobs. Otherwise the held files are borrowed from it
-  File *current;                     // of the RANGE or WRITE row in progress
-  /** The forms that the current row may find when it verifies; null: only its own. */
+  File *current;                     // of the RANGE or WRITE request in progress
+  /** The forms that the current request may find when it verifies; null: only its own. */
   const int64_t *forms; uint32_t form_count;
   uint64_t refuted; // a bit for each of them that the data doesn't have
   bool keeps_pages; // the buffer has asked for large pages, or must not
@@ -33,9 +33,9 @@ typedef struct {
   bool at_once;     // the ring's thread makes the calls: opening or closing a file fails with -EAGAIN if it would have to wait
   bool expects_new; // whether the last file that was put was new
   bool was_missing; // whether the last file that a prepare looked for wasn't there
-  double apart;     // time that the current row has spent on contents, ms
+  double apart;     // time that the current request has spent on contents, ms
   Filler *filler;   // null if the lane makes all contents itself
-  Piece upcoming;   // what the row after this one will probably write first
+  Piece upcoming;   // what the request after this one will probably write first
 } Files;
 
 int open_in(int folder, const char *name, int flags);

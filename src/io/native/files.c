@@ -20,14 +20,14 @@ static uint64_t up(uint64_t bytes, uint64_t unit) { return (bytes + unit - 1) / 
 
 static double clock_of(const Files *io) { return ms_since(io->origin); }
 
-/** Between the chunks of a long row, of which `total` bytes are done. Also tells JavaScript that the storage still answers. */
+/** Between the chunks of a long request, of which `total` bytes are done. Also tells JavaScript that the storage still answers. */
 static bool is_stopped(Files *io, uint64_t total) {
   note_bytes(io->marks, io->origin, total);
   return GET_NOW(io->marks->stop) != 0;
 }
 
 /** Direct I/O bypasses the client's cache of attributes too: network file systems then ask their server. */
-static int64_t stat_file(const Row *r, const char *name) {
+static int64_t stat_file(const Request *r, const char *name) {
   struct statx s;
   int flags = AT_SYMLINK_NOFOLLOW | (r->flags & DIRECT ? AT_STATX_FORCE_SYNC : 0);
   int64_t failed = call(SYS_statx, r->folder, (long)name, flags, STATX_TYPE | STATX_SIZE, (long)&s);
@@ -39,10 +39,10 @@ static int unit_of(int fd) {
   return unit > 0 ? unit : PAGE;
 }
 
-static int open_as(const Row *r, const char *name, int flags) { return open_in(r->folder, name, flags | DIRECT_FLAG(r)); }
+static int open_as(const Request *r, const char *name, int flags) { return open_in(r->folder, name, flags | DIRECT_FLAG(r)); }
 
-/** Compares what was read at `offset` with each form that the file may still have. The time for this isn't part of the row's. */
-__attribute__((noinline)) static bool compare(Files *io, Row *r, int64_t length, uint64_t offset) {
+/** Compares what was read at `offset` with each form that the file may still have. The time for this isn't part of the request's. */
+__attribute__((noinline)) static bool compare(Files *io, Request *r, int64_t length, uint64_t offset) {
   double from = clock_of(io);
   bool is_right = false;
   r->detail = offset;
@@ -57,12 +57,12 @@ __attribute__((noinline)) static bool compare(Files *io, Row *r, int64_t length,
   return is_right;
 }
 
-static bool is_right(Files *io, Row *r, int64_t length, uint64_t offset) {
+static bool is_right(Files *io, Request *r, int64_t length, uint64_t offset) {
   return !(r->flags & VERIFY) || length <= 0 || compare(io, r, length, offset);
 }
 
 /** Reads stop at the planned size, so only this finds a file that has grown. Returns 0 or the failure. */
-static int64_t check_size(Files *io, Row *r, int fd) {
+static int64_t check_size(Files *io, Request *r, int fd) {
   if ((r->flags & (VERIFY | DEVICE)) != VERIFY || r->size < 0) return 0;
   double from = clock_of(io);
   // A job has asked when it opened the file. A request for each block would hold up its thread.
@@ -74,20 +74,20 @@ static int64_t check_size(Files *io, Row *r, int fd) {
 }
 
 /** The most that one call transfers: a whole block if the buffer holds it, with the rest of its first and last page. */
-static uint64_t chunk_of(const Files *io, const Row *r) {
+static uint64_t chunk_of(const Files *io, const Request *r) {
   uint64_t room = io->buffer_bytes - PAGE;
   if (RARELY(r->flags & IN_BLOCKS)) return r->length < room ? (uint64_t)r->length : room;
   return r->kind == RANGE || r->kind == WRITE || room < CHUNK ? room : CHUNK;
 }
 
 /** How much to ask for in one call. */
-static uint64_t wanted(const Files *io, const Row *r, uint64_t left, int unit) {
+static uint64_t wanted(const Files *io, const Request *r, uint64_t left, int unit) {
   uint64_t most = chunk_of(io, r);
   return RARELY(left >= most) ? most : RARELY(unit) ? up(left, unit) : left;
 }
 
 /** Reads `length` bytes at `offset`, or up to the end of the file. read(2) may return less than there is at any time. */
-static int64_t read_all(Files *io, Row *r, int fd, int unit, uint64_t offset, uint64_t length) {
+static int64_t read_all(Files *io, Request *r, int fd, int unit, uint64_t offset, uint64_t length) {
   uint64_t total = 0;
   while (total < length) {
     if (total > 0 && is_stopped(io, total)) return CANCELLED;
@@ -103,7 +103,7 @@ static int64_t read_all(Files *io, Row *r, int fd, int unit, uint64_t offset, ui
   return total;
 }
 
-static int64_t get(Files *io, Row *r, const char *name) {
+static int64_t get(Files *io, Request *r, const char *name) {
   int fd = open_as(r, name, O_RDONLY);
   if (fd < 0) return fd;
   bool direct = r->flags & DIRECT;
@@ -119,22 +119,22 @@ static int64_t get(Files *io, Row *r, const char *name) {
   return TRUNCATED;
 }
 
-/** The pages of up to one chunk at `offset`. `f`: the open file of a WRITE row, if the row doesn't know its size. */
-static Piece piece_at(const Files *io, const Row *r, const File *f, uint64_t offset, uint64_t left) {
+/** The pages of up to one chunk at `offset`. `f`: the open file of a WRITE request, if the request doesn't know its size. */
+static Piece piece_at(const Files *io, const Request *r, const File *f, uint64_t offset, uint64_t left) {
   Contents c = contents_of(r, r->form);
   c.halvings = halvings_for(r->kind == WRITE && r->size < 0 ? f->size : r->size, c.copies);
   c.variant = r->variant;
   return (Piece){c, offset / PAGE, up(offset % PAGE + wanted(io, r, left, 0), PAGE) / PAGE};
 }
 
-/** Orders what follows the chunk at `offset`: the next one of the row, or the first one of the next row. */
-__attribute__((noinline)) static void order_next(Files *io, const Row *r, uint64_t offset, uint64_t left) {
+/** Orders what follows the chunk at `offset`: the next one of the request, or the first one of the next request. */
+__attribute__((noinline)) static void order_next(Files *io, const Request *r, uint64_t offset, uint64_t left) {
   uint64_t length = wanted(io, r, left, 0);
   order_piece(io->filler, length < left ? piece_at(io, r, io->current, offset + length, left - length) : io->upcoming);
 }
 
 /** Makes the contents of up to one chunk at `offset`. They begin at `offset` % PAGE in the buffer. */
-static void fill(Files *io, const Row *r, uint64_t offset, uint64_t left) {
+static void fill(Files *io, const Request *r, uint64_t offset, uint64_t left) {
   if (left == 0) return;
   Piece piece = piece_at(io, r, io->current, offset, left);
 
@@ -144,7 +144,7 @@ static void fill(Files *io, const Row *r, uint64_t offset, uint64_t left) {
 }
 
 /** The contents of the first chunk are in the buffer, and `done` bytes of it are written. */
-static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint64_t length, uint64_t done) {
+static int64_t write_all(Files *io, const Request *r, int fd, uint64_t offset, uint64_t length, uint64_t done) {
   for (uint64_t chunk = chunk_of(io, r), at = 0; at < length; at += chunk) {
     if (at > 0) {
       double from = clock_of(io);
@@ -163,7 +163,7 @@ static int64_t write_all(Files *io, const Row *r, int fd, uint64_t offset, uint6
 }
 
 /** Reads are rounded up to the unit, but writes can't be. */
-static bool is_aligned(const File *f, const Row *r) {
+static bool is_aligned(const File *f, const Request *r) {
   int64_t ends = (int64_t)r->offset | (r->kind == WRITE ? (int64_t)r->length : 0);
   return (ends & (f->unit - 1)) == 0;
 }
@@ -180,7 +180,7 @@ static void guess_unit(File *f) {
 }
 
 /** For a block that doesn't begin and end at multiples of the unit. Returns 0 or the failure. */
-__attribute__((noinline)) static int64_t check_odd_block(Files *io, File *f, Row *r) {
+__attribute__((noinline)) static int64_t check_odd_block(Files *io, File *f, Request *r) {
   bool reads_all = r->kind == RANGE && r->length == (r->size < 0 ? f->size : r->size);
   if (f->unit_is == IS_UNTRIED && !reads_all) guess_unit(f);
   if (is_aligned(f, r)) return 0;
@@ -190,13 +190,13 @@ __attribute__((noinline)) static int64_t check_odd_block(Files *io, File *f, Row
   return MISALIGNED;
 }
 
-/** For a row that doesn't know the size of its file. */
-static void pick_block(Row *r, const File *f) {
+/** For a request that doesn't know the size of its file. */
+static void pick_block(Request *r, const File *f) {
   if (r->length > f->size) r->length = f->size;
   r->offset = (uint64_t)(r->pick * (uint64_t)(f->size / r->length)) * r->length;
 }
 
-Piece first_piece(Files *io, Row *r) {
+Piece first_piece(Files *io, Request *r) {
   if (r->kind == PUT && !(r->flags & SPARSE)) return piece_at(io, r, 0, 0, r->size);
   if (r->kind != WRITE) return (Piece){0};
 
@@ -206,8 +206,8 @@ Piece first_piece(Files *io, Row *r) {
   return piece_at(io, r, f, r->offset, r->length);
 }
 
-/** Opens the file of a RANGE or WRITE row unless it is open, and chooses the range if the row doesn't know the size. */
-static int64_t open_block(Files *io, Row *r, const char *name) {
+/** Opens the file of a RANGE or WRITE request unless it is open, and chooses the range if the request doesn't know the size. */
+static int64_t open_block(Files *io, Request *r, const char *name) {
   int64_t failed = hold_file(io, r, name);
   if (failed) return failed;
   File *f = io->current;
@@ -219,7 +219,7 @@ static int64_t open_block(Files *io, Row *r, const char *name) {
   return MOSTLY(f->unit == 0 || (ends & (f->unit - 1)) == 0) ? 0 : check_odd_block(io, f, r);
 }
 
-int64_t begin_block(Files *io, Row *r, const char *name, Transfer *first) {
+int64_t begin_block(Files *io, Request *r, const char *name, Transfer *first) {
   // A write has opened its file to make its contents.
   int64_t failed = r->kind == RANGE ? open_block(io, r, name) : 0;
   if (failed) return failed;
@@ -228,7 +228,7 @@ int64_t begin_block(Files *io, Row *r, const char *name, Transfer *first) {
   return 0;
 }
 
-static int64_t end_read(Files *io, Row *r, const File *f, int64_t got) {
+static int64_t end_read(Files *io, Request *r, const File *f, int64_t got) {
   int64_t done = got > r->length ? r->length : got;
   if (!is_right(io, r, done, r->offset)) return CORRUPT;
   if (done > 0 && done < r->length) {
@@ -240,7 +240,7 @@ static int64_t end_read(Files *io, Row *r, const File *f, int64_t got) {
   return wrong ? wrong : done;
 }
 
-static int64_t end_write(Files *io, Row *r, File *f, int64_t got) {
+static int64_t end_write(Files *io, Request *r, File *f, int64_t got) {
   int64_t failed = got < 0 ? got : got < r->length ? write_all(io, r, f->fd, r->offset, r->length, got) : 0;
   // The first sync of a file also writes what an earlier stage has left in the cache.
   bool is_much = r->length > PROGRESS_BYTES || !f->is_written;
@@ -250,7 +250,7 @@ static int64_t end_write(Files *io, Row *r, File *f, int64_t got) {
   return failed ? failed : (int64_t)r->length;
 }
 
-double end_block(Files *io, Row *r, int64_t got) {
+double end_block(Files *io, Request *r, int64_t got) {
   File *f = io->current;
   bool is_whole = got == (int64_t)r->length && !(r->flags & (VERIFY | SYNC | SYNC_END)) && r->owner != 0;
   if (MOSTLY(is_whole)) return r->length;
@@ -269,11 +269,11 @@ double end_block(Files *io, Row *r, int64_t got) {
   return done >= 0 && closed ? closed : done;
 }
 
-__attribute__((noinline)) static double transfer_large_block(Files *io, Row *r, long number, Transfer first) {
+__attribute__((noinline)) static double transfer_large_block(Files *io, Request *r, long number, Transfer first) {
   return end_block(io, r, call_on(io, true, number, first.fd, (long)first.data, first.length, r->offset));
 }
 
-static double transfer_block(Files *io, Row *r, const char *name) {
+static double transfer_block(Files *io, Request *r, const char *name) {
   Transfer first;
   int64_t failed = begin_block(io, r, name, &first);
   if (failed) return failed;
@@ -283,7 +283,7 @@ static double transfer_block(Files *io, Row *r, const char *name) {
 }
 
 /** Not all file systems report holes, so this also looks at some pages. Random contents never begin a page with zeros. */
-__attribute__((noinline)) static bool has_holes(const Row *r, const char *name) {
+__attribute__((noinline)) static bool has_holes(const Request *r, const char *name) {
   enum { PROBES = 64 };
   int fd = open_in(r->folder, name, O_RDONLY);
   if (fd < 0) return true;
@@ -299,7 +299,7 @@ __attribute__((noinline)) static bool has_holes(const Row *r, const char *name) 
 }
 
 /** Blocks that were only reserved count as space, but as a hole too. False if the file system doesn't say. */
-__attribute__((noinline)) static bool has_unwritten_blocks(const Row *r, const char *name) {
+__attribute__((noinline)) static bool has_unwritten_blocks(const Request *r, const char *name) {
   int fd = open_in(r->folder, name, O_RDONLY);
   if (fd < 0) return false;
   int64_t hole = call(SYS_lseek, fd, 0, SEEK_HOLE, 0, 0);
@@ -308,7 +308,7 @@ __attribute__((noinline)) static bool has_unwritten_blocks(const Row *r, const c
 }
 
 /** Whether a prepare can keep the file. One that takes less space than its size is compressed, or was made with `fill: none`. */
-static bool is_there(Files *io, const Row *r, const char *name) {
+static bool is_there(Files *io, const Request *r, const char *name) {
   struct statx s;
   int64_t failed = look(r->folder, name, STATX_TYPE | STATX_SIZE | STATX_BLOCKS, &s);
   io->was_missing = failed == -ENOENT;
@@ -324,14 +324,14 @@ static bool is_there(Files *io, const Row *r, const char *name) {
 }
 
 /** A mounted bucket only replaces a file if the open empties it. That leaves no time to check the open file, so this checks its name. */
-__attribute__((noinline, cold)) static int64_t open_to_replace(const Row *r, const char *name) {
+__attribute__((noinline, cold)) static int64_t open_to_replace(const Request *r, const char *name) {
   struct statx s;
   bool is_plain = look(r->folder, name, STATX_TYPE | STATX_NLINK, &s) == 0 && S_ISREG(s.stx_mode) && s.stx_nlink <= 1;
   return is_plain ? open_as(r, name, O_WRONLY | O_TRUNC) : -EPERM;
 }
 
 /** Creates the file, or empties the one that is there. Tries first what was right for the last file. */
-static int64_t open_to_put(Files *io, const Row *r, const char *name) {
+static int64_t open_to_put(Files *io, const Request *r, const char *name) {
   int fd;
   if (r->flags & KEEP && io->was_missing) {
     if ((fd = open_as(r, name, O_WRONLY | O_CREAT | O_EXCL)) >= 0) return fd;
@@ -353,7 +353,7 @@ static int64_t make_sparse(Files *io, int fd, int64_t size) {
   return found < 0 ? found : found >= size ? 0 : -ENOTSUP;
 }
 
-static int64_t write_file(Files *io, const Row *r, int fd) {
+static int64_t write_file(Files *io, const Request *r, int fd) {
   if (r->flags & SPARSE) {
     if (r->flags & RESERVE && call_on(io, r->length > CHUNK, SYS_fallocate, fd, 0, 0, r->length) == 0) return 0;
     return make_sparse(io, fd, r->length);
@@ -373,7 +373,7 @@ static int64_t write_file(Files *io, const Row *r, int fd) {
   return !failed && length != size ? call(SYS_ftruncate, fd, size, 0, 0, 0) : failed;
 }
 
-/** Waits for a lease, which isn't part of the row's time. False if the stage is stopped without one. */
+/** Waits for a lease, which isn't part of the request's time. False if the stage is stopped without one. */
 __attribute__((noinline, cold)) static bool gets_lease(Files *io) {
   enum { LOOK_NS = 20000000 };
   while (clock_of(io) >= GET_NOW(io->marks->lease)) {
@@ -386,7 +386,7 @@ __attribute__((noinline, cold)) static bool gets_lease(Files *io) {
   return true;
 }
 
-static int64_t put(Files *io, Row *r, const char *name) {
+static int64_t put(Files *io, Request *r, const char *name) {
   int64_t fd = open_to_put(io, r, name);
   if (fd < 0) return fd;
   int64_t failed = write_file(io, r, fd);
@@ -441,10 +441,10 @@ static int64_t list(Files *io, int folder) {
 }
 
 /**
- * A device reads and writes the buffer in one piece if it is in one large page. That doubles the rate of direct I/O. Other rows gain
+ * A device reads and writes the buffer in one piece if it is in one large page. That doubles the rate of direct I/O. Other requests gain
  * nothing, and would take 2 MiB for each lane.
  */
-static void prefer_large_pages(Files *io, const Row *r) {
+static void prefer_large_pages(Files *io, const Request *r) {
   double bytes = r->kind == RANGE || r->kind == WRITE ? r->length : r->kind == GET || r->kind == PUT ? r->size : 0;
   if (bytes >= 0 && bytes <= PAGE) return;
   // Results only mention large pages from this size on (lanes/huge-pages.ts). Below it, a job must have the pages of fio.
@@ -458,12 +458,12 @@ static void prefer_large_pages(Files *io, const Row *r) {
 }
 
 void touch_buffer(Files *io, uint64_t block) {
-  Row r = {.kind = RANGE, .length = block};
+  Request r = {.kind = RANGE, .length = block};
   if (!io->keeps_pages) prefer_large_pages(io, &r);
   for (uint64_t at = 0; at < wanted(io, &r, block, 0); at += PAGE) io->buffer[at] = 0;
 }
 
-int64_t make_ready(Files *io, Row *r, const char *name) {
+int64_t make_ready(Files *io, Request *r, const char *name) {
   io->refuted = 0;
   if (RARELY(r->flags & DIRECT && !io->keeps_pages)) prefer_large_pages(io, r);
   if (r->kind == WRITE) {
@@ -481,7 +481,7 @@ int64_t make_ready(Files *io, Row *r, const char *name) {
 }
 
 /** null:// only makes the contents, which is all that its latencies show. */
-static int64_t make_all(Files *io, const Row *r) {
+static int64_t make_all(Files *io, const Request *r) {
   for (uint64_t at = 0; at < r->size; at += chunk_of(io, r)) {
     if (at > 0 && is_stopped(io, at)) return CANCELLED;
     fill(io, r, at, r->size - at);
@@ -489,7 +489,7 @@ static int64_t make_all(Files *io, const Row *r) {
   return r->length;
 }
 
-double perform(Files *io, Row *r, const char *name) {
+double perform(Files *io, Request *r, const char *name) {
   if (MOSTLY(r->kind == RANGE || r->kind == WRITE)) return transfer_block(io, r, name);
   switch ((enum Kind)r->kind) {
     case NOTHING: return make_all(io, r);

@@ -52,27 +52,27 @@ bool return_borrowed(Files *io) {
 }
 
 /** Files of different owners begin at different places, so that a few of each don't replace one another. */
-static File *place_of(Files *io, const Row *r) {
+static File *place_of(Files *io, const Request *r) {
   return &io->held[RARELY(r->owner == 0) ? io->held_count : ((int64_t)r->number + (uint32_t)r->owner * 0x9e3779b1) & (io->held_count - 1)];
 }
 
-File *held_file(Files *io, const Row *r) {
+File *held_file(Files *io, const Request *r) {
   File *f = place_of(io, r);
   return MOSTLY(f->fd >= 0 && f->owner == r->owner && f->number == r->number) ? f : 0;
 }
 
 /** Null also if the lane must first close its last file. */
-__attribute__((noinline)) static File *borrow_instead(Files *io, File *f, const Row *r) {
+__attribute__((noinline)) static File *borrow_instead(Files *io, File *f, const Request *r) {
   if (f->shared) give_file_back(io->job, f, false);
   return f->fd < 0 && borrow_file(io->job, r, f) ? f : 0;
 }
 
-File *find_file(Files *io, const Row *r) {
+File *find_file(Files *io, const Request *r) {
   File *f = held_file(io, r);
   return MOSTLY(f || !io->job) ? f : borrow_instead(io, place_of(io, r), r);
 }
 
-static int64_t open_file(Files *io, File *f, const Row *r, const char *name) {
+static int64_t open_file(Files *io, File *f, const Request *r, const char *name) {
   int flags = (r->kind == WRITE ? O_WRONLY : O_RDONLY) | DIRECT_FLAG(r);
   int fd = io->at_once ? open_at_once(r->folder, name, flags | OPENS_SAFELY) : open_in(r->folder, name, flags);
   if (fd < 0) return fd;
@@ -92,7 +92,7 @@ static int64_t open_file(Files *io, File *f, const Row *r, const char *name) {
   return 0;
 }
 
-__attribute__((noinline)) static int64_t replace_file(Files *io, File *f, const Row *r, const char *name) {
+__attribute__((noinline)) static int64_t replace_file(Files *io, File *f, const Request *r, const char *name) {
   if (f->shared) give_file_back(io->job, f, false);
   int64_t failed = release_file(io, f);
   if (failed) return failed;
@@ -107,7 +107,7 @@ __attribute__((noinline)) static int64_t replace_file(Files *io, File *f, const 
   return failed;
 }
 
-int64_t hold_file(Files *io, const Row *r, const char *name) {
+int64_t hold_file(Files *io, const Request *r, const char *name) {
   io->current = place_of(io, r);
   return MOSTLY(held_file(io, r)) ? 0 : replace_file(io, io->current, r, name);
 }

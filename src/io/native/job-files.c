@@ -32,7 +32,7 @@ static void lend(SharedFile *s, File *into) {
   *into = s->file;
 }
 
-bool borrow_file(JobFiles *job, const Row *r, File *into) {
+bool borrow_file(JobFiles *job, const Request *r, File *into) {
   lock_word(&job->lock);
   SharedFile *s = *bucket_of(job, r->owner, r->number);
   while (s && (s->file.owner != r->owner || s->file.number != r->number)) s = s->next;

@@ -5,14 +5,14 @@
 #define JOB_FILES_H
 
 #include "load.h"
-#include "row.h"
+#include "request.h"
 
-/** How a file's `unit` is known. If the system names none, a page fits in any case, and less is tried out when a row needs it. */
+/** How a file's `unit` is known. If the system names none, a page fits in any case, and less is tried out when a request needs it. */
 enum { IS_KNOWN, IS_UNTRIED, IS_GUESSED };
 
 typedef struct SharedFile SharedFile;
 
-/** An open file. `unit`: what direct I/O must be aligned to, or 0. `name`, `place`: see Row. */
+/** An open file. `unit`: what direct I/O must be aligned to, or 0. `name`, `place`: see Request. */
 typedef struct {
   int fd, unit;
   int32_t owner;
@@ -27,8 +27,8 @@ typedef struct {
 void lock_word(_Atomic uint32_t *word);
 void unlock_word(_Atomic uint32_t *word);
 
-/** False if the job doesn't have the file of the row. */
-bool borrow_file(JobFiles *job, const Row *r, File *into);
+/** False if the job doesn't have the file of the request. */
+bool borrow_file(JobFiles *job, const Request *r, File *into);
 /** Adds a file that the lane has just opened. Above the job's limit, it only stays open while lanes use it. */
 void share_file(JobFiles *job, File *f);
 /** Sets `fd` to -1, unless the lane was the last user. `is_done`: no lane may borrow it again, as after a failure. */

@@ -13,8 +13,8 @@ typedef struct {
 typedef struct KernelQueue KernelQueue;
 
 struct KernelQueue {
-  /** Sends the first transfer of a row, and may block meanwhile. `may_wait`: for the next `send` or `collect`. Returns 0 or -errno. */
-  int32_t (*send)(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool may_wait);
+  /** Sends the first transfer of a request, and may block meanwhile. `may_wait`: for the next `send` or `collect`. Returns 0 or -errno. */
+  int32_t (*send)(KernelQueue *q, uint32_t number, const Request *r, Transfer first, bool may_wait);
   /** Sends the requests that wait. */
   void (*flush)(KernelQueue *q);
   /** Asks for one completion when the doorbell rings. A new queue listens already. */

@@ -31,7 +31,7 @@ static bool join_load(Lane *l, Load *load, Int index) {
 }
 
 Lane *new_lane(Sizes s, Load *load, Int index) {
-  size_t shared = sizeof(Marks) + (s.rows + 1) * (sizeof(Row) + NAME);
+  size_t shared = sizeof(Marks) + (s.queue_length + 1) * (sizeof(Request) + NAME);
   // Blocks of one page gain nothing from large pages. Room for those would cost 8 KiB of page tables for each lane.
   bool is_small = load && has_only_blocks_up_to(load, PAGE);
   size_t alignment = is_small ? (size_t)getpagesize() : LARGE_PAGE;
@@ -39,7 +39,7 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   size_t mapped = shared + alignment + (s.has_filler ? 2 : 1) * buffer_room;
   Lane *l = calloc(1, sizeof(Lane) + (s.files + 1) * sizeof(File));
   if (!l) return 0;
-  // One mapping for the rows and the buffer: lanes start sooner than with two.
+  // One mapping for the requests and the buffer: lanes start sooner than with two.
   char *m = mmap(0, mapped, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (m == MAP_FAILED) return free(l), (Lane *)0;
   // If large pages are the default, each lane would take 2 MiB for its first byte.
@@ -50,9 +50,9 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   l->occupancy.next = __builtin_inf();
   l->marks = (Marks *)m;
   l->marks->lease = __builtin_inf();
-  l->rows = (Row *)(l->marks + 1);
-  l->names = (void *)(l->rows + s.rows + 1);
-  l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.rows - 1;
+  l->requests = (Request *)(l->marks + 1);
+  l->names = (void *)(l->requests + s.queue_length + 1);
+  l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.queue_length - 1;
   l->io = (Files){.marks = l->marks, .origin = s.origin, .buffer = m + shared + -(uintptr_t)(m + shared) % alignment,
     .buffer_bytes = s.buffer_bytes, .held = (File *)(l + 1), .held_count = s.files, .expects_new = true,
     .keeps_pages = s.keeps_pages || is_small, .is_on_fuse = s.is_on_fuse};
@@ -107,8 +107,8 @@ double await_start(Lane *l) {
   return l->marks->begun = t;
 }
 
-/** When the row may begin, or when the time is up. */
-static double start_of(const Lane *l, const Row *r) {
+/** When the request may begin, or when the time is up. */
+static double start_of(const Lane *l, const Request *r) {
   const Marks *m = l->marks;
   double start = r->start > m->resume ? r->start : m->resume;
   return r->kind == CLOSE || r->result == KEPT ? 0 : start < m->deadline ? start : m->deadline;
@@ -144,7 +144,7 @@ __attribute__((noinline, cold)) static double enter(Lane *l, Entry *e, double t)
   return t;
 }
 
-__attribute__((noinline, cold)) static Row *end_load(Lane *l, double t) {
+__attribute__((noinline, cold)) static Request *end_load(Lane *l, double t) {
   leave_entry(l);
   close_folders(&l->folders, true);
   l->io.forms = 0;
@@ -156,7 +156,7 @@ __attribute__((noinline, cold)) static Row *end_load(Lane *l, double t) {
 }
 
 /** null:// only makes the contents, and answers as a file would. */
-static void pretend(Row *r) {
+static void pretend(Request *r) {
   bool is_block = r->kind == RANGE || r->kind == WRITE, has_answer = r->kind == GET || r->kind == STAT || r->kind == PUT;
   if (!is_block) r->length = has_answer && r->size > 0 ? r->size : 0;
   if (r->kind == PUT || r->kind == WRITE) r->size = r->flags & SPARSE ? 0 : r->length;
@@ -164,8 +164,8 @@ static void pretend(Row *r) {
   r->kind = NOTHING;
 }
 
-/** Gives a row that was chosen what its entry and its part say. */
-static void describe_row(const Load *load, const Entry *e, const Part *p, const Base *b, Row *r) {
+/** Gives a request that was chosen what its entry and its part say. */
+static void describe_request(const Load *load, const Entry *e, const Part *p, const Base *b, Request *r) {
   r->kind = e->kind;
   r->flags = e->flags | b->flags | p->flags;
   r->op = e->op;
@@ -176,13 +176,13 @@ static void describe_row(const Load *load, const Entry *e, const Part *p, const 
   r->form = AT(Int, load, p->forms)[0];
 }
 
-/** What the lane will probably write first after its current row. */
+/** What the lane will probably write first after its current request. */
 __attribute__((noinline)) static Piece foresee(Lane *l) {
-  Row next = {0};
+  Request next = {0};
   if (!peek(&l->chooser, &next)) return (Piece){0};
 
   const Part *p = AT(Part, l->load, l->load->parts) + next.part;
-  describe_row(l->load, AT(Entry, l->load, l->load->entries) + next.entry, p, base_of(&l->folders, p, next.number), &next);
+  describe_request(l->load, AT(Entry, l->load, l->load->entries) + next.entry, p, base_of(&l->folders, p, next.number), &next);
   if (next.kind != PUT && next.kind != WRITE) return (Piece){0};
 
   const File *f = next.kind == WRITE ? held_file(&l->io, &next) : 0;
@@ -193,11 +193,11 @@ __attribute__((noinline)) static Piece foresee(Lane *l) {
   return first_piece(&l->io, &next);
 }
 
-/** Completes the row that was chosen. Returns 0, 1 if that took time, or a failure. */
-static int64_t aim(Lane *l, const Entry *e, Row *r) {
+/** Completes the request that was chosen. Returns 0, 1 if that took time, or a failure. */
+static int64_t aim(Lane *l, const Entry *e, Request *r) {
   const Part *p = AT(Part, l->load, l->load->parts) + r->part;
   const Base *b = base_of(&l->folders, p, r->number);
-  describe_row(l->load, e, p, b, r);
+  describe_request(l->load, e, p, b, r);
   if (RARELY(r->flags & EXACT) && r->flags & VERIFY) r->variant = p->variant;
   l->endpoint = b->endpoint;
   l->io.forms = AT(Int, l->load, p->forms), l->io.form_count = p->form_count;
@@ -224,33 +224,33 @@ __attribute__((noinline)) static double await_turn(Lane *l, double t) {
 static bool moves_data(enum Kind kind) { return kind == RANGE || kind == GET || kind == PUT || kind == WRITE; }
 
 /** As `#bytesOf` in kinds/execute/lane-pace.ts. */
-static Int bytes_of(const Lane *l, const Entry *e, const Row *r) {
+static Int bytes_of(const Lane *l, const Entry *e, const Request *r) {
   if (!moves_data(e->kind)) return 0;
   if (r->size < 0) return e->block > 0 ? e->block : GET_NOW(l->schedule->guess);
   return e->block > 0 && e->block < r->size ? e->block : (Int)r->size;
 }
 
-/** Returns when the row that was just chosen is due. */
-__attribute__((noinline)) static double take_time(Lane *l, const Entry *e, const Row *r) {
+/** Returns when the request that was just chosen is due. */
+__attribute__((noinline)) static double take_time(Lane *l, const Entry *e, const Request *r) {
   l->taken_bytes = bytes_of(l, e, r);
   return l->marks->start + take_due(l->schedule, l->taken_bytes);
 }
 
-/** For a row that is due at `due`, or 0 without a fixed rate. As `#isInWarmup` in kinds/execute/lane.ts. */
+/** For a request that is due at `due`, or 0 without a fixed rate. As `#isInWarmup` in kinds/execute/lane.ts. */
 static bool is_in_warmup(const Marks *m, double due, double begun) {
   if (due > 0) return due < m->measured_from && begun < m->warm_until;
   return begun < m->measured_from;
 }
 
-/** Chooses a row and its time. False if the lane has no file left. */
-static bool choose_row(Lane *l, Row *r) {
+/** Chooses a request and its time. False if the lane has no file left. */
+static bool choose_request(Lane *l, Request *r) {
   if (RARELY(!choose(&l->chooser, r))) return false;
   // The time comes after the file: a lane that has no file left would take a time with it.
   r->start = RARELY(l->schedule) ? take_time(l, AT(Entry, l->load, l->load->entries) + r->entry, r) : 0;
   return true;
 }
 
-/** Counts the lane's next row against its allowance, unless it belongs to the warm-up. False if no more rows are allowed. */
+/** Counts the lane's next request against its allowance, unless it belongs to the warm-up. False if no more requests are allowed. */
 static bool admit(Lane *l, double due, double t) {
   l->is_warm = is_in_warmup(l->marks, due, t);
   if (l->is_warm) return true;
@@ -259,16 +259,16 @@ static bool admit(Lane *l, double due, double t) {
   return false;
 }
 
-/** Undoes `admit` for a row that isn't performed. */
+/** Undoes `admit` for a request that isn't performed. */
 static void give_back(Lane *l) {
   if (!l->is_warm) atomic_fetch_sub(&l->allowance->taken, 1);
 }
 
-/** As `choose_row`, for a lane with an allowance. */
-__attribute__((noinline)) static bool choose_counted(Lane *l, Row *r, double t) {
+/** As `choose_request`, for a lane with an allowance. */
+__attribute__((noinline)) static bool choose_counted(Lane *l, Request *r, double t) {
   double due = l->schedule ? l->marks->start + next_due(l->schedule) : 0;
   if (!admit(l, due, t)) return false;
-  if (!choose_row(l, r)) {
+  if (!choose_request(l, r)) {
     give_back(l);
     return false;
   }
@@ -277,17 +277,17 @@ __attribute__((noinline)) static bool choose_counted(Lane *l, Row *r, double t) 
 }
 
 /** Chooses nothing that would start too late: another lane or stage may need the file. */
-static Row *next_of_load(Lane *l, double *t, int64_t *state) {
+static Request *next_of_load(Lane *l, double *t, int64_t *state) {
   Marks *m = l->marks;
   Load *load = l->load;
-  Row *r = &l->own;
+  Request *r = &l->own;
   leave_entry(l);
   if (RARELY(!has_room(l))) return 0;
   if (RARELY(m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
   else if (RARELY(l->schedule) && !l->must_not_wait) *t = await_turn(l, *t);
   if (is_over(l, *t)) return end_load(l, *t);
   if (RARELY(l->schedule) && l->must_not_wait && !has_more_due(l)) return 0;
-  bool is_chosen = MOSTLY(!l->allowance) ? choose_row(l, r) : choose_counted(l, r, *t);
+  bool is_chosen = MOSTLY(!l->allowance) ? choose_request(l, r) : choose_counted(l, r, *t);
   if (RARELY(!is_chosen)) return end_load(l, *t);
   Entry *e = AT(Entry, load, load->entries) + r->entry;
   if (RARELY(e->limit > 0)) *t = enter(l, e, wait_until(l, r->start < m->deadline ? r->start : m->deadline));
@@ -298,7 +298,7 @@ static Row *next_of_load(Lane *l, double *t, int64_t *state) {
 }
 
 /** `state`: what `aim` has returned. */
-static void ready_row(Lane *l, Row *r, int64_t state, double *t) {
+static void ready_request(Lane *l, Request *r, int64_t state, double *t) {
   if (MOSTLY(state >= 0 && !is_over(l, *t))) {
     if (RARELY(l->io.filler)) l->io.upcoming = r == &l->own ? foresee(l) : (Piece){0};
     int64_t ready = make_ready(&l->io, r, name_of(l, r));
@@ -308,21 +308,21 @@ static void ready_row(Lane *l, Row *r, int64_t state, double *t) {
   r->result = state < 0 ? state : 0;
 }
 
-Row *next_row(Lane *l, double *t) {
+Request *next_request(Lane *l, double *t) {
   Marks *m = l->marks;
   uint32_t halt = atomic_load_explicit(&m->halt, memory_order_acquire), tail = GET_NOW(m->tail);
   int64_t state = 0;
-  Row *r = 0;
-  if (RARELY(halt == AGAIN)) r = &l->rows[l->mask + 1], l->io.forms = 0;
+  Request *r = 0;
+  if (RARELY(halt == AGAIN)) r = &l->requests[l->mask + 1], l->io.forms = 0;
   else if (MOSTLY(halt == RUNS && GET_NOW(m->loading))) r = next_of_load(l, t, &state);
-  else if (halt == RUNS && atomic_load(&m->head) != tail) r = &l->rows[tail & l->mask];
+  else if (halt == RUNS && atomic_load(&m->head) != tail) r = &l->requests[tail & l->mask];
   if (RARELY(!r)) return SET(m->busy, 0), r;
   if (RARELY(r != &l->own)) SET(m->due, r->start), SET(m->busy_op, r->op), SET(m->busy, *t);
-  ready_row(l, r, state, t);
+  ready_request(l, r, state, t);
   return r;
 }
 
-bool begin_row(Lane *l, Row *r, double turn, double t) {
+bool begin_request(Lane *l, Request *r, double turn, double t) {
   r->begun = r->ended = t;
   l->io.apart = 0;
   l->marks->silence = 0;
@@ -340,14 +340,14 @@ __attribute__((noinline, cold)) static void forget_handles(Lane *l, double failu
   if (!is_about_one_name) close_held(&l->io);
 }
 
-/** Whether the row's object has failed before, so that its success ends an outage. */
-__attribute__((noinline, cold)) static bool is_watched(const Load *load, const Row *r) {
+/** Whether the request's object has failed before, so that its success ends an outage. */
+__attribute__((noinline, cold)) static bool is_watched(const Load *load, const Request *r) {
   uint32_t key = ((r->part + 1) * 0x9e3779b1u + (uint32_t)(Int)r->number) | 1u << 30;
   return GET_NOW(AT(_Atomic uint32_t, load, load->watched)[key % WATCHED]) == key;
 }
 
 /** As `isWithin` in shared/objects/sizes.ts. JavaScript makes the error. */
-__attribute__((noinline)) static bool has_possible_size(const Load *load, const Row *r) {
+__attribute__((noinline)) static bool has_possible_size(const Load *load, const Request *r) {
   const Part *p = &AT(Part, load, load->parts)[r->part];
   const Int *ranges = AT(Int, load, p->size_ranges);
 
@@ -358,13 +358,13 @@ __attribute__((noinline)) static bool has_possible_size(const Load *load, const 
 }
 
 /** As `EndpointCounts` in lanes/counters/details.ts. */
-__attribute__((noinline)) static void count_for_endpoint(Lane *l, const Row *r, int64_t bytes) {
+__attribute__((noinline)) static void count_for_endpoint(Lane *l, const Request *r, int64_t bytes) {
   int64_t ns = (r->ended - r->begun) * 1e6;
   count(&l->tallies, entry_keys_of(l->load) + l->endpoint, r->kind == LIST ? 0 : bytes, ns > 0 ? ns : 0);
 }
 
 /** Counts a success of the load. False if JavaScript must look at it. */
-static bool count_plain(Lane *l, const Row *r) {
+static bool count_plain(Lane *l, const Request *r) {
   Marks *m = l->marks;
   bool is_paced = r->start > 0;
   if (RARELY(r->result < 0 || l->load->tells_all || r->ended - r->begun > l->load->slow_ms || r->ended > m->deadline)) return false;
@@ -383,19 +383,19 @@ static bool count_plain(Lane *l, const Row *r) {
   return true;
 }
 
-__attribute__((noinline, cold)) static void tell(Lane *l, const Row *r) {
+__attribute__((noinline, cold)) static void tell(Lane *l, const Request *r) {
   Marks *m = l->marks;
   uint32_t told = GET_NOW(m->told);
   bool failed = has_failed(r->result);
-  l->rows[told & l->mask] = *r;
-  if (l->is_warm) l->rows[told & l->mask].flags |= WARM;
+  l->requests[told & l->mask] = *r;
+  if (l->is_warm) l->requests[told & l->mask].flags |= WARM;
   if (failed) atomic_store(&m->halt, HALTED);
   atomic_store(&m->told, ++told);
   if (failed || told - atomic_load(&m->heard) == (l->mask + 1) / 2) ring_bell();
 }
 
-/** Counts how long a row of the schedule has waited for this lane. As `LaneWaits` in lanes/counters/lane-waits.ts. */
-__attribute__((noinline)) static void note_wait(Lane *l, const Row *r) {
+/** Counts how long a request of the schedule has waited for this lane. As `LaneWaits` in lanes/counters/lane-waits.ts. */
+__attribute__((noinline)) static void note_wait(Lane *l, const Request *r) {
   Marks *m = l->marks;
   if (r->result == NOT_DONE) return;
   if (r != &l->own) {
@@ -415,33 +415,33 @@ __attribute__((noinline)) static void note_wait(Lane *l, const Row *r) {
   SET(m->queued_ms, GET_NOW(m->queued_ms) + turn - r->start);
 }
 
-/** A row that has failed keeps its bytes. Otherwise errors would speed up the load. */
-__attribute__((noinline)) static void settle_row(Lane *l, const Row *r) {
+/** A request that has failed keeps its bytes. Otherwise errors would speed up the load. */
+__attribute__((noinline)) static void settle_request(Lane *l, const Request *r) {
   if (r != &l->own || r->result < 0 || !is_in_bytes(l->schedule)) return;
   if (moves_data(AT(Entry, l->load, l->load->entries)[r->entry].kind)) settle_bytes(l->schedule, l->taken_bytes, r->result);
 }
 
-/** The time was up before a row of the load could begin. JavaScript counts its wait if it was due, and the gap in its job's writes. */
-__attribute__((noinline, cold)) static void drop_row(Lane *l, const Row *r) {
+/** The time was up before a request of the load could begin. JavaScript counts its wait if it was due, and the gap in its job's writes. */
+__attribute__((noinline, cold)) static void drop_request(Lane *l, const Request *r) {
   if (l->allowance) give_back(l);
   if (l->schedule || l->chooser.progress[r->entry].cursor) tell(l, r);
 }
 
-static void count_kept(Lane *l, const Row *r) {
+static void count_kept(Lane *l, const Request *r) {
   Part *p = AT(Part, l->load, l->load->parts) + r->part;
   atomic_fetch_add(&p->kept, 1);
   SET(l->marks->kept, GET_NOW(l->marks->kept) + 1);
 }
 
-void end_row(Lane *l, Row *r) {
+void end_request(Lane *l, Request *r) {
   Marks *m = l->marks;
   if (RARELY(l->schedule)) {
     note_wait(l, r);
-    settle_row(l, r);
+    settle_request(l, r);
   }
   if (MOSTLY(r == &l->own && count_plain(l, r))) return;
   r->moving = moving_ms(m, r, l->io.apart);
-  bool is_again = r == &l->rows[l->mask + 1], failed = has_failed(r->result);
+  bool is_again = r == &l->requests[l->mask + 1], failed = has_failed(r->result);
   if (failed) forget_handles(l, r->result);
   if (r != &l->own) {
     if (failed || is_again) atomic_store(&m->halt, HALTED);
@@ -449,14 +449,14 @@ void end_row(Lane *l, Row *r) {
     if (failed || is_again) ring_bell();
   } else if (r->result == KEPT) count_kept(l, r);
   else if (r->result != NOT_DONE) tell(l, r);
-  else drop_row(l, r);
+  else drop_request(l, r);
 }
 
 /**
  * The lane's own handles may be from before a remount, while the storage works again: tries once more with new ones. A write isn't
  * repeated, because earlier writes through that handle may be lost.
  */
-__attribute__((noinline, cold)) static double perform_anew(Lane *l, Row *r) {
+__attribute__((noinline, cold)) static double perform_anew(Lane *l, Request *r) {
   if (r != &l->own || r->kind == WRITE) return r->result;
   forget_handles(l, r->result);
   if (aim(l, AT(Entry, l->load, l->load->entries) + r->entry, r) < 0) return r->result;
@@ -464,7 +464,7 @@ __attribute__((noinline, cold)) static double perform_anew(Lane *l, Row *r) {
   return ready < 0 ? ready : perform(&l->io, r, l->own_name);
 }
 
-static double perform_row(Lane *l, Row *r, double t) {
+static double perform_request(Lane *l, Request *r, double t) {
   double turn = t;
   if (RARELY(r->start > t || l->marks->resume > t)) {
     double start = start_of(l, r);
@@ -475,20 +475,20 @@ static double perform_row(Lane *l, Row *r, double t) {
     t = await_lease(l, t);
     turn = t;
   }
-  if (MOSTLY(begin_row(l, r, turn, t))) {
+  if (MOSTLY(begin_request(l, r, turn, t))) {
     r->result = perform(&l->io, r, name_of(l, r));
     if (RARELY(r->result < 0) && (r->result == -ESTALE || r->result == -ENOTCONN)) r->result = perform_anew(l, r);
     t = clock_of(l);
     r->ended = t - l->io.apart;
   }
-  end_row(l, r);
+  end_request(l, r);
   return t;
 }
 
 /** All calls are inlined, because the CPU mispredicts each return after a system call. */
-__attribute__((flatten)) double perform_rows(Lane *l, double t, bool only_one) {
-  for (Row *r; (r = next_row(l, &t)) != 0;) {
-    t = perform_row(l, r, t);
+__attribute__((flatten)) double perform_requests(Lane *l, double t, bool only_one) {
+  for (Request *r; (r = next_request(l, &t)) != 0;) {
+    t = perform_request(l, r, t);
     if (RARELY(t >= l->occupancy.next)) {
       read_occupancy(&l->occupancy, l->marks, t, l->timer.spun_ns);
       t = clock_of(l);
@@ -498,11 +498,11 @@ __attribute__((flatten)) double perform_rows(Lane *l, double t, bool only_one) {
   return t;
 }
 
-void finish_row(Lane *l, Row *r) {
+void finish_request(Lane *l, Request *r) {
   double t = clock_of(l);
   if (r->result == -EAGAIN || r->result == NO_FOLDER) {
     int64_t state = r == &l->own ? aim(l, AT(Entry, l->load, l->load->entries) + r->entry, r) : 0;
-    ready_row(l, r, state, &t);
+    ready_request(l, r, state, &t);
   }
-  perform_row(l, r, t);
+  perform_request(l, r, t);
 }

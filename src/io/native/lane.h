@@ -1,4 +1,4 @@
-// One lane: where its next row comes from, and what becomes of a finished one.
+// One lane: where its next request comes from, and what becomes of a finished one.
 #ifndef LANE_H
 #define LANE_H
 
@@ -16,7 +16,7 @@ enum { NAP_NS = 100000000 }; // a lane that waits notices a stop within this tim
 enum Interface { BLOCKING, URING, AIO };
 
 typedef struct {
-  uint32_t rows;         // a power of two
+  uint32_t queue_length;     // a power of two
   uint32_t files;        // that stay open, a power of two
   uint32_t buffer_bytes; // a multiple of the page size: the largest transfer, and one more page
   double origin;         // see ms_since
@@ -26,28 +26,28 @@ typedef struct {
 } Sizes;
 
 typedef struct {
-  /** What JavaScript sees, in this order: Marks, `rows` + 1 rows, and as many names. */
+  /** What JavaScript sees, in this order: Marks, `queue_length` + 1 requests, and as many names. */
   Marks *marks;
-  Row *rows;
+  Request *requests;
   char (*names)[NAME];
   size_t shared_bytes, mapped_bytes;
   uint32_t mask;
   Files io;
 
-  /** Null for a lane that only gets scripted rows. */
+  /** Null for a lane that only gets scripted requests. */
   Load *load;
   Chooser chooser;
   Folders folders;
   Tallies tallies;
-  Row own; char own_name[NAME]; // the current row of the load
+  Request own; char own_name[NAME]; // the current request of the load
   Int endpoint;
   Schedule *schedule; // null without a fixed rate
-  Int taken_bytes;    // what the current row has taken of it
+  Int taken_bytes;    // what the current request has taken of it
   double free_at;     // see lanes/counters/lane-waits.ts
   Entry *entered;     // whose limit of concurrency this lane counts against
   Allowance *allowance; // null without a limit of operations
-  bool is_warm;       // with an allowance: the current row belongs to the warm-up, so it doesn't count
-  bool must_not_wait; // the thread of a ring chooses its rows, and does the waiting for a fixed rate
+  bool is_warm;       // with an allowance: the current request belongs to the warm-up, so it doesn't count
+  bool must_not_wait; // the thread of a ring chooses its requests, and does the waiting for a fixed rate
   Timer timer;
   Occupancy occupancy; // only if the lane has a thread to itself
   Filler filler;
@@ -63,28 +63,28 @@ static inline size_t entry_keys_of(const Load *load) { return load->entry_count 
 static inline size_t keys_of(const Load *load) { return entry_keys_of(load) + load->endpoints; }
 static inline double clock_of(const Lane *l) { return ms_since(l->io.origin); }
 static inline bool lacks_lease(const Lane *l, double t) { return t >= GET_NOW(l->marks->lease); }
-static inline const char *name_of(const Lane *l, const Row *r) { return r == &l->own ? l->own_name : l->names[r - l->rows]; }
+static inline const char *name_of(const Lane *l, const Request *r) { return r == &l->own ? l->own_name : l->names[r - l->requests]; }
 
-/** Whether `next_row` has something to do. Any thread may ask. */
+/** Whether `next_request` has something to do. Any thread may ask. */
 bool has_work(const Lane *l);
 /** Waits for the common start. Returns the time. */
 double await_start(Lane *l);
 /**
- * The next row, ready to be performed; null if there is none at the moment. Its `result` is 0, or it is already known. `t`: the time,
+ * The next request, ready to be performed; null if there is none at the moment. Its `result` is 0, or it is already known. `t`: the time,
  * which is read again after anything slow.
  */
-Row *next_row(Lane *l, double *t);
+Request *next_request(Lane *l, double *t);
 /**
- * Begins a row at `t`. False if its result is known without performing it. `turn`: when it was due and the lane was free. If that was
- * before the deadline, a late timer doesn't cancel the row.
+ * Begins a request at `t`. False if its result is known without performing it. `turn`: when it was due and the lane was free. If that was
+ * before the deadline, a late timer doesn't cancel the request.
  */
-bool begin_row(Lane *l, Row *r, double turn, double t);
-/** Counts a row, or leaves it to JavaScript. */
-void end_row(Lane *l, Row *r);
-/** Performs rows by blocking system calls until there are none, or only one. `t`: the time. Returns it again. */
-double perform_rows(Lane *l, double t, bool only_one);
-/** The same for a row from `next_row`. If its folder or file couldn't be opened at once, this tries again. */
-void finish_row(Lane *l, Row *r);
+bool begin_request(Lane *l, Request *r, double turn, double t);
+/** Counts a request, or leaves it to JavaScript. */
+void end_request(Lane *l, Request *r);
+/** Performs requests by blocking system calls until there are none, or only one. `t`: the time. Returns it again. */
+double perform_requests(Lane *l, double t, bool only_one);
+/** The same for a request from `next_request`. If its folder or file couldn't be opened at once, this tries again. */
+void finish_request(Lane *l, Request *r);
 
 /** Changes whenever a lane needs JavaScript. */
 extern _Atomic uint32_t bell;

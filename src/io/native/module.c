@@ -70,7 +70,7 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
 }
 
 /**
- * open(count, rows, files, bufferBytes, origin, fillers, interface, usualPages, onFuse): the memory of lanes that share a thread; none if the
+ * open(count, queueLength, files, bufferBytes, origin, fillers, interface, usualPages, onFuse): the memory of lanes that share a thread; none if the
  * interface is denied.
  */
 static napi_value open_some(napi_env env, napi_callback_info info) {

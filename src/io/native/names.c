@@ -129,7 +129,7 @@ static Dir write_name(const Folders *f, const Part *p, const Base *b, Int number
   return (Dir){.index = p->depth > 0 ? number / p->per_folder % p->folder_count : 0};
 }
 
-int64_t locate(Folders *f, const Part *p, Row *r, char *name) {
+int64_t locate(Folders *f, const Part *p, Request *r, char *name) {
   const Base *b = base_of(f, p, r->number);
   Text t = {name, name + NAME_MAX};
   Dir dir = write_name(f, p, b, r->number, &t);
@@ -152,7 +152,7 @@ int64_t locate(Folders *f, const Part *p, Row *r, char *name) {
   return !is_held;
 }
 
-bool name_ahead(const Folders *f, const Part *p, Row *r) {
+bool name_ahead(const Folders *f, const Part *p, Request *r) {
   const Base *b = base_of(f, p, r->number);
   char name[NAME];
   Text t = {name, name + NAME_MAX};
@@ -165,7 +165,7 @@ bool name_ahead(const Folders *f, const Part *p, Row *r) {
   return true;
 }
 
-void name_rename(const char *tag, const Row *r, Int turn, bool is_back, char *name) {
+void name_rename(const char *tag, const Request *r, Int turn, bool is_back, char *name) {
   char other[NAME - NAME_MAX - 1];
   Text t = {other, other + sizeof other - 2};
   add(&t, tag);

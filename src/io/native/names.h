@@ -3,7 +3,7 @@
 #define NAMES_H
 
 #include "load.h"
-#include "row.h"
+#include "request.h"
 
 /** `hash`: of its URI, for contents. */
 typedef struct { uint64_t key; int fd; uint32_t hash; } Folder;
@@ -12,13 +12,13 @@ typedef struct { uint64_t key; int fd; uint32_t hash; } Folder;
 typedef struct { const Load *load; Int lane; Folder *held, *last; bool at_once; } Folders;
 
 const Base *base_of(const Folders *f, const Part *p, Int number);
-/** Writes the name, and sets `folder` and the hashes of the row. Returns 0, 1 if it had to open the folder, or a failure. */
-int64_t locate(Folders *f, const Part *p, Row *r, char *name);
+/** Writes the name, and sets `folder` and the hashes of the request. Returns 0, 1 if it had to open the folder, or a failure. */
+int64_t locate(Folders *f, const Part *p, Request *r, char *name);
 /** Only sets the hashes of a file, and opens nothing. False if its name is too long. */
-bool name_ahead(const Folders *f, const Part *p, Row *r);
+bool name_ahead(const Folders *f, const Part *p, Request *r);
 /** Adds the other name of a rename: `tag`, the entry and `turn`. `is_back`: it comes first. */
-void name_rename(const char *tag, const Row *r, Int turn, bool is_back, char *name);
-/** Closes the folder of the last row, or all. */
+void name_rename(const char *tag, const Request *r, Int turn, bool is_back, char *name);
+/** Closes the folder of the last request, or all. */
 void close_folders(Folders *f, bool all);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef OCCUPANCY_H
 #define OCCUPANCY_H
 
-#include "row.h"
+#include "request.h"
 
 /** Times are ms. `next`: when to read again. `from`: of the first reading, 0 before it. `ns`: what that has found. */
 typedef struct { double next, from, ns; } Occupancy;

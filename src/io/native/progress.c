@@ -28,7 +28,7 @@ __attribute__((noinline)) void end_long_call(Marks *m, double origin) {
   SET(m->long_call, 0);
 }
 
-__attribute__((noinline)) double moving_ms(const Marks *m, const Row *r, double apart) {
+__attribute__((noinline)) double moving_ms(const Marks *m, const Request *r, double apart) {
   double moved = GET_NOW(m->moved);
   if (moved <= r->begun) return 0;
 

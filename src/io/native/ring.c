@@ -18,7 +18,7 @@ enum { BATCH_MAX = 32, BATCHED_BLOCK_MAX = 16 << 10 };
 
 /** What a lane has in progress, and who has it. A lane with NOBODY waits for JavaScript. */
 typedef struct {
-  Row *row;
+  Request *request;
   enum { NOBODY, FREE_LIST, CLOCK, KERNEL, DEPUTY } with;
   uint32_t next_free;
 } Running;
@@ -39,9 +39,9 @@ struct Ring {
   /** `size`: requests that the queue holds back, at `offsets`. `most`: see BATCH_MS_EACH. */
   struct { bool is_allowed; uint32_t size; double most, offsets[BATCH_MAX]; } batch;
   Timer timer;
-  /** Lanes that can begin a row. The one that has been free for longest goes first. */
+  /** Lanes that can begin a request. The one that has been free for longest goes first. */
   struct { uint32_t first, last, count; } free;
-  /** At a fixed rate, one lane waits for the CLOCK, and the free ones wait behind it. So rows begin in order. `at` 0: none waits. */
+  /** At a fixed rate, one lane waits for the CLOCK, and the free ones wait behind it. So requests begin in order. `at` 0: none waits. */
   struct { uint32_t number; double at; } due;
   Occupancy occupancy;
   Running running[];
@@ -111,7 +111,7 @@ static uint32_t take_free(Ring *ring) {
   return number;
 }
 
-__attribute__((noinline, cold)) static void hand_over(Ring *ring, uint32_t number, enum Errand errand, Row *r, int32_t got) {
+__attribute__((noinline, cold)) static void hand_over(Ring *ring, uint32_t number, enum Errand errand, Request *r, int32_t got) {
   Deputy *deputy = &ring->deputies[number];
   bool ends_job = r && r->kind == CLOSE && !deputy->opens_files && ring->away == 0 && ring->due.at == 0;
 
@@ -128,15 +128,15 @@ __attribute__((noinline, cold)) static void hand_over(Ring *ring, uint32_t numbe
 }
 
 /**
- * While other lanes of the job are with the kernel, a CLOSE row leaves the job's files to them. Otherwise each lane of a deep job would
- * start a deputy at the end. False if the row has more to do.
+ * While other lanes of the job are with the kernel, a CLOSE request leaves the job's files to them. Otherwise each lane of a deep job would
+ * start a deputy at the end. False if the request has more to do.
  */
-__attribute__((noinline, cold)) static bool leave_job(Ring *ring, uint32_t number, Row *r) {
+__attribute__((noinline, cold)) static bool leave_job(Ring *ring, uint32_t number, Request *r) {
   Lane *l = ring->lanes[number];
   if (ring->deputies[number].opens_files || ring->in_kernel == 0 || !return_borrowed(&l->io)) return false;
 
-  begin_row(l, r, ring->now, ring->now);
-  end_row(l, r);
+  begin_request(l, r, ring->now, ring->now);
+  end_request(l, r);
   add_free(ring, number);
   return true;
 }
@@ -144,16 +144,16 @@ __attribute__((noinline, cold)) static bool leave_job(Ring *ring, uint32_t numbe
 /** `t`: when the kernel reported the result. */
 static void complete(Ring *ring, uint32_t number, int32_t got, double t) {
   Lane *l = ring->lanes[number];
-  Row *r = ring->running[number].row;
+  Request *r = ring->running[number].request;
   ring->away--;
   ring->in_kernel--;
   if (RARELY(r->length > CHUNK)) end_long_call(l->marks, l->io.origin);
-  if (RARELY(has_more_to_do(r, got))) return hand_over(ring, number, REST_OF_ROW, r, got);
+  if (RARELY(has_more_to_do(r, got))) return hand_over(ring, number, REST_OF_REQUEST, r, got);
 
   r->ended = t;
   r->result = end_block(&l->io, r, got);
   if (r->flags & VERIFY) read_clock(ring);
-  end_row(l, r);
+  end_request(l, r);
   add_free(ring, number);
 }
 
@@ -166,7 +166,7 @@ static bool is_near_batch(const Ring *ring, double offset) {
 }
 
 /** Whether the newest request may wait for others. A batch is never larger than what the device has already, so the device stays busy. */
-static bool joins_batch(Ring *ring, const Row *r) {
+static bool joins_batch(Ring *ring, const Request *r) {
   if (RARELY(ring->batch.size == BATCH_MAX || is_near_batch(ring, r->offset))) {
     ring->queue->flush(ring->queue);
     ring->batch.size = 0;
@@ -181,23 +181,23 @@ static bool joins_batch(Ring *ring, const Row *r) {
   return waits;
 }
 
-/** Gives a row to the kernel, or else to the lane's deputy. `turn`: see `begin_row`. */
-static void send_row(Ring *ring, uint32_t number, Row *r, double turn) {
+/** Gives a request to the kernel, or else to the lane's deputy. `turn`: see `begin_request`. */
+static void send_request(Ring *ring, uint32_t number, Request *r, double turn) {
   Lane *l = ring->lanes[number];
   bool is_block = r->kind == RANGE || r->kind == WRITE;
   if (RARELY(r->kind == CLOSE) && leave_job(ring, number, r)) return;
-  if (RARELY(!is_block || r->result != 0 || lacks_lease(l, ring->now))) return hand_over(ring, number, WHOLE_ROW, r, 0);
-  if (RARELY(!begin_row(l, r, turn, ring->now))) {
-    end_row(l, r);
+  if (RARELY(!is_block || r->result != 0 || lacks_lease(l, ring->now))) return hand_over(ring, number, WHOLE_REQUEST, r, 0);
+  if (RARELY(!begin_request(l, r, turn, ring->now))) {
+    end_request(l, r);
     return add_free(ring, number);
   }
 
   Transfer first;
   r->result = begin_block(&l->io, r, name_of(l, r), &first);
-  if (RARELY(r->result != 0)) return hand_over(ring, number, WHOLE_ROW, r, 0);
+  if (RARELY(r->result != 0)) return hand_over(ring, number, WHOLE_REQUEST, r, 0);
 
   if (RARELY(r->length > CHUNK)) begin_long_call(l->marks, l->io.origin);
-  ring->running[number] = (Running){.row = r, .with = KERNEL};
+  ring->running[number] = (Running){.request = r, .with = KERNEL};
   ring->away++;
   ring->in_kernel++;
   int32_t failed = ring->queue->send(ring->queue, number, r, first, joins_batch(ring, r));
@@ -205,10 +205,10 @@ static void send_row(Ring *ring, uint32_t number, Row *r, double turn) {
 }
 
 /** `r`: null if the lane only waits for its deadline. */
-static void await_clock(Ring *ring, uint32_t number, Row *r) {
+static void await_clock(Ring *ring, uint32_t number, Request *r) {
   Marks *m = ring->lanes[number]->marks;
   SET(m->busy, 0);
-  ring->running[number] = (Running){.row = r, .with = CLOCK};
+  ring->running[number] = (Running){.request = r, .with = CLOCK};
   begin_wait(&ring->timer);
   ring->due.number = number;
   ring->due.at = r && r->start < m->deadline ? r->start : m->deadline;
@@ -218,17 +218,17 @@ static void begin_next(Ring *ring, uint32_t number) {
   Lane *l = ring->lanes[number];
   ring->running[number].with = NOBODY;
   if (RARELY(!has_work(l))) return;
-  if (RARELY(l->marks->resume > ring->now)) return hand_over(ring, number, NEXT_ROW, 0, 0);
+  if (RARELY(l->marks->resume > ring->now)) return hand_over(ring, number, NEXT_REQUEST, 0, 0);
 
-  Row *r = next_row(l, &ring->now);
+  Request *r = next_request(l, &ring->now);
   if (RARELY(!r)) {
     if (l->schedule && GET_NOW(l->marks->loading)) await_clock(ring, number, 0);
   } else if (MOSTLY(r->start <= ring->now)) {
-    send_row(ring, number, r, ring->now);
+    send_request(ring, number, r, ring->now);
   } else if (r == &l->own) {
     await_clock(ring, number, r);
   } else {
-    hand_over(ring, number, WHOLE_ROW, r, 0);
+    hand_over(ring, number, WHOLE_REQUEST, r, 0);
   }
 }
 
@@ -239,13 +239,13 @@ static bool begin_due(Ring *ring) {
   if (ring->now < turn && !GET_NOW(ring->lanes[number]->marks->stop)) return false;
 
   ring->due.at = 0;
-  if (ring->running[number].row) send_row(ring, number, ring->running[number].row, turn);
+  if (ring->running[number].request) send_request(ring, number, ring->running[number].request, turn);
   else begin_next(ring, number);
   return true;
 }
 
-/** Begins the rows that are due. Returns how long the thread may then wait for completions: see `collect` in kernel-queue.h. */
-static double begin_rows(Ring *ring) {
+/** Begins the requests that are due. Returns how long the thread may then wait for completions: see `collect` in kernel-queue.h. */
+static double begin_requests(Ring *ring) {
   while (ring->free.count > 0 || ring->due.at > 0) {
     double from = ring->now;
 
@@ -272,10 +272,10 @@ static void gather(Ring *ring) {
     if (ring->running[i].with != NOBODY || !has_work(l)) continue;
 
     // A retry has its own time, so it doesn't wait behind the schedule.
-    if (l->schedule && atomic_load(&l->marks->halt) == AGAIN) hand_over(ring, i, NEXT_ROW, 0, 0);
+    if (l->schedule && atomic_load(&l->marks->halt) == AGAIN) hand_over(ring, i, NEXT_REQUEST, 0, 0);
     else add_free(ring, i);
   }
-  // A deputy may have ended its row only just now.
+  // A deputy may have ended its request only just now.
   read_clock(ring);
 }
 
@@ -298,7 +298,7 @@ static void plan_batches(Ring *ring, uint32_t count, double t) {
   double newest = 0;
   for (uint32_t i = 0; i < count; i++) {
     uint32_t number = ring->completions[i].number;
-    if (number < ring->count && ring->running[number].row->begun > newest) newest = ring->running[number].row->begun;
+    if (number < ring->count && ring->running[number].request->begun > newest) newest = ring->running[number].request->begun;
   }
   if (newest > 0) ring->batch.most = (t - newest) / BATCH_MS_EACH;
 }
@@ -307,13 +307,13 @@ void perform_together(Ring *ring) {
   if (ring->occupancy.next == 0) ring->occupancy = new_occupancy(ring->lanes[0]->marks);
   gather(ring);
   for (;;) {
-    double ns = begin_rows(ring);
+    double ns = begin_requests(ring);
     if (ns < 0 && ring->away == 0) return;
 
     double before = ring->now;
     uint32_t count = ring->queue->collect(ring->queue, ring->completions, ns);
     double t = read_clock(ring);
-    // Shortly before a row is due, the thread reads the clock instead of sleeping.
+    // Shortly before a request is due, the thread reads the clock instead of sleeping.
     if (RARELY(ring->due.at > before) && ns == 0) ring->timer.spun_ns += (t - before) * 1e6;
     if (RARELY(ns > 0) && count == 0) note_sleep(&ring->timer, ns, (t - before) * 1e6);
     plan_batches(ring, count, t);

@@ -14,7 +14,7 @@ typedef struct Ring Ring;
 Ring *open_ring(Lane **lanes, uint32_t count, enum Interface interface, int doorbell);
 void close_ring(Ring *ring);
 /**
- * Keeps one row of each lane in progress, until no lane has any. The thread only waits for all lanes at once, and leaves all other waits to
+ * Keeps one request of each lane in progress, until no lane has any. The thread only waits for all lanes at once, and leaves all other waits to
  * their deputies. The load must have no limit of concurrency, and the lanes must have the same schedule or none.
  */
 void perform_together(Ring *ring);

@@ -2,7 +2,7 @@
 #ifndef TALLY_H
 #define TALLY_H
 
-#include "row.h"
+#include "request.h"
 
 enum {
   SIZE_BUCKETS = 9,  // as in shared/objects/sizes.ts

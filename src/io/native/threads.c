@@ -42,7 +42,7 @@ uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms) {
   for (uint32_t i = 0; i < count; i++) {
     bool sleeps = atomic_load(&all[i]->sleeps);
     if (sleeps && any_has_work(all[i])) wake(all[i]);
-    // A ring may be waiting for slow rows of some lanes, while others can go on now.
+    // A ring may be waiting for slow requests of some lanes, while others can go on now.
     if (!sleeps && all[i]->doorbell >= 0) ring_doorbell(all[i]->doorbell);
   }
   if (atomic_load(&bell) == seen && ms > 0) futex_wait(&bell, seen, ms * 1e6);
@@ -52,8 +52,8 @@ uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms) {
 static void work_alone(Thread *thread) {
   Lane *l = thread->lanes[0];
   if (!await_work(thread)) return;
-  bool is_paced = l->load ? l->schedule != 0 : atomic_load(&l->marks->halt) == RUNS && l->rows[0].start > 0;
-  perform_rows(l, await_start(l), true);
+  bool is_paced = l->load ? l->schedule != 0 : atomic_load(&l->marks->halt) == RUNS && l->requests[0].start > 0;
+  perform_requests(l, await_start(l), true);
   SET(l->marks->busy, 0);
   if (!is_paced) sleep_ns(OTHERS_BEGIN_NS);
   be_usual();
@@ -61,7 +61,7 @@ static void work_alone(Thread *thread) {
   for (double last = clock_of(l); await_work(thread);) {
     double t = clock_of(l);
     SET(l->marks->waited, GET_NOW(l->marks->waited) + t - last);
-    last = perform_rows(l, t, false);
+    last = perform_requests(l, t, false);
   }
 }
 
@@ -93,7 +93,7 @@ static void *work(void *arg) {
   prctl(PR_SET_NAME, "lane", 0, 0, 0);
   // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
   prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
-  // By default, Linux lets timers expire up to 50 µs late. The thread would have to spin that long before each row of a fixed rate.
+  // By default, Linux lets timers expire up to 50 µs late. The thread would have to spin that long before each request of a fixed rate.
   prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
   if (thread->interface == BLOCKING) work_alone(thread);
   else work_together(thread);

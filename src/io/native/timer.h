@@ -1,4 +1,4 @@
-// A thread wakes up some time after its timer has expired. So before a row is due, it sleeps a little less, and then reads the clock
+// A thread wakes up some time after its timer has expired. So before a request is due, it sleeps a little less, and then reads the clock
 // until the time has come. That costs CPU time, so each thread learns how late it wakes up on this host.
 #ifndef TIMER_H
 #define TIMER_H
@@ -10,7 +10,7 @@ typedef struct { double spin_ns, spun_ns; } Timer;
 
 static inline Timer new_timer(void) { return (Timer){.spin_ns = SPIN_NS_FIRST}; }
 
-/** Before each wait for a row. One late sleep undoes 5 of these steps, so `spin_ns` settles where a timer makes 1 row in 5 a little late. */
+/** Before each wait for a request. One late sleep undoes 5 of these steps, so `spin_ns` settles where a timer makes 1 request in 5 a little late. */
 static inline void begin_wait(Timer *timer) {
   if (timer->spin_ns > SPIN_NS_MIN) timer->spin_ns *= 0.99;
 }

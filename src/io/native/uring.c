@@ -42,7 +42,7 @@ static void enter(Uring *u, uint32_t results, uint32_t flags, const struct io_ur
 
 static void flush(KernelQueue *q) { enter((Uring *)q, 0, 0, 0); }
 
-static int32_t send_row(KernelQueue *q, uint32_t number, const Row *r, Transfer first, bool may_wait) {
+static int32_t send_request(KernelQueue *q, uint32_t number, const Request *r, Transfer first, bool may_wait) {
   Uring *u = (Uring *)q;
   bool is_pinned = u->has_pinned && first.data + first.length <= u->lanes[number]->io.buffer + PINNED;
   uint8_t write = is_pinned ? IORING_OP_WRITE_FIXED : IORING_OP_WRITE;
@@ -167,7 +167,7 @@ static void allow_workers(const Uring *u) {
 KernelQueue *open_uring(Lane **lanes, uint32_t count, int doorbell) {
   Uring *u = calloc(1, sizeof *u);
   if (!u) return 0;
-  u->queue = (KernelQueue){send_row, flush, listen_to_doorbell, collect, close_uring};
+  u->queue = (KernelQueue){send_request, flush, listen_to_doorbell, collect, close_uring};
   u->lanes = lanes;
   u->count = count;
   u->doorbell = doorbell;

@@ -35,8 +35,8 @@ export interface OpTraits {
   readonly isOnBlocks?: true
   /** The operation that creates what this one removes. */
   readonly maker?: 'put' | 'mkdir'
-  /** The kind of row that performs it on files: a key of `KIND` in system/rows.ts. */
-  readonly row?: string
+  /** The kind of request that performs it on files: a key of `KIND` in system/queue-layout.ts. */
+  readonly request?: string
   /** Its name in operation logs, if that isn't its own name in capitals. */
   readonly logName?: string
   /** A replay repeats it. */
@@ -57,24 +57,39 @@ const onFiles = { group: 'meta', needs: 'files' } as const
 
 /** In the order in which results list them. */
 const TABLE = {
-  get: { ...common, group: 'get', does: 'read', row: 'GET' },
-  put: { ...common, group: 'put', does: 'create', makesNames: true, row: 'PUT', fio: 'too' },
-  stat: { ...common, group: 'meta', does: 'read', row: 'STAT', logName: 'HEAD', fio: 'too', acceptsFolders: true },
-  list: { ...common, group: 'meta', does: 'read', row: 'LIST', isOnFolders: true },
-  delete: { ...common, group: 'meta', does: 'remove', destroys: 'deletes', row: 'REMOVE', maker: 'put', fio: 'too' },
+  get: { ...common, group: 'get', does: 'read', request: 'GET' },
+  put: { ...common, group: 'put', does: 'create', makesNames: true, request: 'PUT', fio: 'too' },
+  stat: { ...common, group: 'meta', does: 'read', request: 'STAT', logName: 'HEAD', fio: 'too', acceptsFolders: true },
+  list: { ...common, group: 'meta', does: 'read', request: 'LIST', isOnFolders: true },
+  delete: {
+    ...common,
+    group: 'meta',
+    does: 'remove',
+    destroys: 'deletes',
+    request: 'REMOVE',
+    maker: 'put',
+    fio: 'too',
+  },
   copy: { ...onObjects, does: 'create' },
   tag: { ...onObjects, does: 'annotate', destroys: 'replaces the tags of' },
   versions: { ...onObjects, does: 'read', isOnFolders: true },
   // Lanes perform it as a get with a range.
   read: { ...onBlocks, group: 'get', does: 'read' },
-  write: { ...onBlocks, group: 'put', does: 'rewrite', destroys: 'overwrites blocks of', needs: 'files', row: 'WRITE' },
+  write: {
+    ...onBlocks,
+    group: 'put',
+    does: 'rewrite',
+    destroys: 'overwrites blocks of',
+    needs: 'files',
+    request: 'WRITE',
+  },
   trim: ofFio,
   sync: { ...ofFio, isPartOfWrites: true },
-  mkdir: { ...onFiles, does: 'create', makesNames: true, row: 'MKDIR', isOnFolders: true, fio: 'too' },
+  mkdir: { ...onFiles, does: 'create', makesNames: true, request: 'MKDIR', isOnFolders: true, fio: 'too' },
   // It only removes empty folders that a mkdir of the same run has made.
-  rmdir: { ...onFiles, does: 'remove', row: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
-  rename: { ...onFiles, does: 'rename', destroys: 'renames', row: 'RENAME', acceptsFolders: true },
-  setattr: { ...onFiles, does: 'annotate', destroys: 'changes the times of', row: 'SETATTR' },
+  rmdir: { ...onFiles, does: 'remove', request: 'RMDIR', isOnFolders: true, maker: 'mkdir', fio: 'too' },
+  rename: { ...onFiles, does: 'rename', destroys: 'renames', request: 'RENAME', acceptsFolders: true },
+  setattr: { ...onFiles, does: 'annotate', destroys: 'changes the times of', request: 'SETATTR' },
   truncate: ofFio,
   allocate: ofFio,
 } as const satisfies Readonly<Record<string, OpTraits>>
@@ -85,9 +100,9 @@ type Table = typeof TABLE
 export type MeasuredOp = keyof Table
 /** Operations that the engine performs. */
 export type OpName = { [Op in MeasuredOp]: Table[Op] extends { fio: 'only' } ? never : Op }[MeasuredOp]
-type RowName = Extract<Table[MeasuredOp], { row: string }>['row']
+type RequestKind = Extract<Table[MeasuredOp], { request: string }>['request']
 
-export const OPERATIONS: Readonly<Record<MeasuredOp, OpTraits & { readonly row?: RowName }>> = TABLE
+export const OPERATIONS: Readonly<Record<MeasuredOp, OpTraits & { readonly request?: RequestKind }>> = TABLE
 
 export const MEASURED_OPS = Object.keys(TABLE) as readonly MeasuredOp[]
 

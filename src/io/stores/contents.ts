@@ -1,10 +1,10 @@
-/** Tells a row what contents its object has. */
+/** Tells a request what contents its object has. */
 
 import { contentKey, formOf } from '../shared/contents/content.ts'
-import { ROW_WORD, UPPER_HALF } from '../system/rows.ts'
+import { REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'
 import type { Operation } from './operation.ts'
 
-/** `word`: where the row begins in `words`. */
+/** `word`: where the request begins in `words`. */
 export function writeContents(
   { data, ref, variant, region }: Operation,
   base: string,
@@ -14,8 +14,8 @@ export function writeContents(
   const { copies, filled } = data === null ? { copies: 1, filled: 0 } : formOf(data)
   const { name, place } =
     region === null ? contentKey(base + ref.dir, ref.file) : { name: region.key, place: region.key }
-  words[word + ROW_WORD.NAME] = name
-  words[word + ROW_WORD.PLACE] = place
-  words[word + ROW_WORD.FORM] = copies | (filled << UPPER_HALF)
-  words[word + ROW_WORD.VARIANT] = variant
+  words[word + REQUEST_WORD.NAME] = name
+  words[word + REQUEST_WORD.PLACE] = place
+  words[word + REQUEST_WORD.FORM] = copies | (filled << UPPER_HALF)
+  words[word + REQUEST_WORD.VARIANT] = variant
 }

@@ -8,19 +8,19 @@ import { OPERATIONS, OPS } from '../shared/operations.ts'
 import { supports } from '../shared/schemes.ts'
 import { asFolder, parseUri } from '../shared/uri.ts'
 import { fsPath, showName } from '../system/names.ts'
-import type { RowQueue } from '../system/queue.ts'
-import { FLAG, KIND, ROW, ROW_WORD, UPPER_HALF } from '../system/rows.ts'
+import type { RequestQueue } from '../system/queue.ts'
+import { FLAG, KIND, REQUEST, REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'
 import { writeContents } from './contents.ts'
 import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'
-import type { Operation, RowStore, Step } from './operation.ts'
+import type { Operation, QueueStore, Step } from './operation.ts'
 import type { ObjectRef } from './types.ts'
 
 /** Names in one batch of a walk. */
 const BATCH = 1024
 
 const KINDS: Readonly<Partial<Record<Step, number>>> = {
-  ...Object.fromEntries(OPS.map((op) => [op, KIND[OPERATIONS[op].row ?? 'REFUSED']])),
+  ...Object.fromEntries(OPS.map((op) => [op, KIND[OPERATIONS[op].request ?? 'REFUSED']])),
   close: KIND.CLOSE,
 }
 
@@ -42,7 +42,7 @@ export function flagsOf({
 /** Counts the kinds of files that lanes of this thread keep open. */
 let owners = 0
 
-export class FileStore implements RowStore {
+export class FileStore implements QueueStore {
   readonly base: string
   readonly hasFolders = true
   readonly #root: string
@@ -64,25 +64,25 @@ export class FileStore implements RowStore {
       throw new IoError('BAD_URI', `Cannot use ${base}: this system has no O_DIRECT`)
   }
 
-  write(op: Operation, queue: RowQueue, slot: number): void {
+  write(op: Operation, queue: RequestQueue, slot: number): void {
     const { words, times } = queue
     const { ref, step, range, renaming } = op
     const at = queue.at(slot)
     const word = 2 * at
     const kind = kindOf(step, range)
     let flags = this.#flags | flagsOf(op) | (op.region === null ? 0 : FLAG.DEVICE)
-    times[at + ROW.SIZE] = step === 'put' ? op.size : ref.size
+    times[at + REQUEST.SIZE] = step === 'put' ? op.size : ref.size
     if (kind === KIND.RANGE || kind === KIND.WRITE) {
       this.#writeBlock(op, queue, at)
       // Direct I/O can't write the end of a file that isn't a whole page.
       if (op.isPiece && range % PAGE_BYTES !== 0) flags &= ~FLAG.DIRECT
     } else if (step === 'put' && op.sparseBytes >= 0) {
-      times[at + ROW.LENGTH] = op.sparseBytes
+      times[at + REQUEST.LENGTH] = op.sparseBytes
       flags |= FLAG.SPARSE | (op.isPiece ? FLAG.RESERVE : 0)
-    } else times[at + ROW.LENGTH] = op.callBytes
+    } else times[at + REQUEST.LENGTH] = op.callBytes
     if (op.verifies && op.variant !== UNKNOWN_VARIANT) flags |= FLAG.EXACT
     if (op.verifies || step === 'put' || step === 'write') writeContents(op, this.base, words, word)
-    words[word + ROW_WORD.KIND] = kind | (flags << UPPER_HALF)
+    words[word + REQUEST_WORD.KIND] = kind | (flags << UPPER_HALF)
     if (step === 'close') return
     // A cleanup names a folder by its path.
     if (step === 'rmdir' && ref.file === '') this.#writeFolder(op, queue, slot, ref.dir)
@@ -91,20 +91,20 @@ export class FileStore implements RowStore {
     else this.#writeName(op, queue, slot, ref.dir, ref.file, renaming.other)
   }
 
-  #writeBlock(op: Operation, { words, times }: RowQueue, at: number): void {
+  #writeBlock(op: Operation, { words, times }: RequestQueue, at: number): void {
     const { size, number, collectionIndex } = op.ref
-    times[at + ROW.OFFSET] = op.offsetIn(size) + (op.region?.offset ?? 0)
-    times[at + ROW.LENGTH] = size < 0 ? op.range : Math.min(op.range, size)
-    times[at + ROW.PICK] = op.pick
+    times[at + REQUEST.OFFSET] = op.offsetIn(size) + (op.region?.offset ?? 0)
+    times[at + REQUEST.LENGTH] = size < 0 ? op.range : Math.min(op.range, size)
+    times[at + REQUEST.PICK] = op.pick
     if (number < 0 || op.isPiece) return
     // The file stays open. Owners below 0 are those of the lane's load.
     const key = 2 * collectionIndex + (op.step === 'write' ? 1 : 0)
     if (!this.#owners.has(key)) this.#owners.set(key, ++owners)
-    words[2 * at + ROW_WORD.OWNER] = this.#owners.get(key) ?? 0
-    times[at + ROW.NUMBER] = number
+    words[2 * at + REQUEST_WORD.OWNER] = this.#owners.get(key) ?? 0
+    times[at + REQUEST.NUMBER] = number
   }
 
-  #writeName(op: Operation, queue: RowQueue, slot: number, dir: string, name: string, newName?: string): void {
+  #writeName(op: Operation, queue: RequestQueue, slot: number, dir: string, name: string, newName?: string): void {
     const held = this.#folders.hold(
       dir === '' ? this.#root : this.#root + dir,
       op.step === 'put' || op.step === 'mkdir',
@@ -112,11 +112,11 @@ export class FileStore implements RowStore {
     // It stays open until the operation has ended.
     held.users++
     op.folder = held
-    queue.words[2 * queue.at(slot) + ROW_WORD.FOLDER] = held.fd
+    queue.words[2 * queue.at(slot) + REQUEST_WORD.FOLDER] = held.fd
     queue.writeName(slot, held.prefix, name, newName)
   }
 
-  #writeFolder(op: Operation, queue: RowQueue, slot: number, dir: string): void {
+  #writeFolder(op: Operation, queue: RequestQueue, slot: number, dir: string): void {
     const cut = dir.lastIndexOf('/', dir.length - 2) + 1
     this.#folders.forget(this.#root + dir)
     this.#writeName(op, queue, slot, dir.slice(0, cut), dir.slice(cut, -1))

@@ -1,19 +1,19 @@
 /** `null:` stores nothing and finds every object, to measure the engine itself. Contents are made, and thrown away. */
 
-import type { RowQueue } from '../system/queue.ts'
-import { KIND, ROW, ROW_WORD } from '../system/rows.ts'
+import type { RequestQueue } from '../system/queue.ts'
+import { KIND, REQUEST, REQUEST_WORD } from '../system/queue-layout.ts'
 import { writeContents } from './contents.ts'
-import type { Operation, RowStore } from './operation.ts'
+import type { Operation, QueueStore } from './operation.ts'
 import type { ObjectRef } from './types.ts'
 
-export class NullStore implements RowStore {
+export class NullStore implements QueueStore {
   readonly base: string
 
   constructor(base: string) {
     this.base = base
   }
 
-  write(op: Operation, queue: RowQueue, slot: number): void {
+  write(op: Operation, queue: RequestQueue, slot: number): void {
     const { words, times } = queue
     const at = queue.at(slot)
     const { step, range, ref } = op
@@ -21,10 +21,10 @@ export class NullStore implements RowStore {
     const hasAnswer = step === 'get' || step === 'stat' || step === 'put' || step === 'write'
     const length = !hasAnswer ? 0 : range > 0 && (size < 0 || size > range) ? range : Math.max(0, size)
     const isWritten = (step === 'put' && op.sparseBytes < 0) || step === 'write'
-    times[at + ROW.SIZE] = isWritten ? length : 0
-    times[at + ROW.LENGTH] = length
+    times[at + REQUEST.SIZE] = isWritten ? length : 0
+    times[at + REQUEST.LENGTH] = length
     if (isWritten) writeContents(op, this.base, words, 2 * at)
-    words[2 * at + ROW_WORD.KIND] = step === 'close' ? KIND.CLOSE : KIND.NOTHING
+    words[2 * at + REQUEST_WORD.KIND] = step === 'close' ? KIND.CLOSE : KIND.NOTHING
   }
 
   *walk(): Iterable<readonly string[]> {}

@@ -2,7 +2,7 @@
 
 import { givenTimeoutMs, SILENCE_MS, type TimeLimits } from '../shared/progress.ts'
 import type { DataSpec, OpName, OpOptions, SizeSpec } from '../shared/types.ts'
-import type { RowQueue } from '../system/queue.ts'
+import type { RequestQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
 
 /** `bulk`: deletes many objects of a store. `close`: closes the files that the lane holds. */
@@ -174,9 +174,9 @@ export class Operation {
 }
 
 /** Objects that the threads of native/lane.c reach, or that need no storage. */
-export interface RowStore extends Store {
+export interface QueueStore extends Store {
   /** Writes what the operation has to do. Throws if it can't be done. */
-  write(op: Operation, queue: RowQueue, slot: number): void
+  write(op: Operation, queue: RequestQueue, slot: number): void
   /** Call it when the operation has ended. */
   end?(op: Operation): void
 }

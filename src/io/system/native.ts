@@ -5,15 +5,15 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { basePage, type Fill } from '../shared/contents/content.ts'
 import { PAGE_BYTES } from '../shared/limits.ts'
-import { type LaneSizes, type LaneThreads, RowQueue } from './queue.ts'
-import { openWorkers } from './row-workers.ts'
-import { NAME_BYTES } from './rows.ts'
+import { type LaneSizes, type LaneThreads, RequestQueue } from './queue.ts'
+import { NAME_BYTES } from './queue-layout.ts'
+import { openWorkers } from './queue-workers.ts'
 
 /** See native/module.c. A queue's memory isn't shared for JavaScript, but threads of the module use it too. */
 export interface Native {
   open(
     count: number,
-    rows: number,
+    queueLength: number,
     files: number,
     bufferBytes: number,
     origin: number,
@@ -86,13 +86,13 @@ export const INTERFACES = ['blocking', 'uring', 'aio'] as const
 export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
-  const { lanes, rows, files, rings, transferBytes, hasFillers, hugePages = true, isOnFuse = false } = sizes
+  const { lanes, queueLength, files, rings, transferBytes, hasFillers, hugePages = true, isOnFuse = false } = sizes
   const origin = library.clock() - performance.now() * NS_PER_MS
-  const open = (count: number, through: (typeof INTERFACES)[number]): RowQueue[] =>
+  const open = (count: number, through: (typeof INTERFACES)[number]): RequestQueue[] =>
     library
       .open(
         count,
-        rows,
+        queueLength,
         files,
         transferBytes + PAGE_BYTES,
         origin,
@@ -101,8 +101,8 @@ export function openLanes(sizes: LaneSizes): LaneThreads {
         Number(!hugePages),
         Number(isOnFuse),
       )
-      .map((memory) => new RowQueue(memory, rows, NAME_BYTES, through !== 'blocking'))
-  const queues: RowQueue[] = []
+      .map((memory) => new RequestQueue(memory, queueLength, NAME_BYTES, through !== 'blocking'))
+  const queues: RequestQueue[] = []
   for (const ring of rings) {
     const end = queues.length + ring.lanes
     for (const through of ring.interfaces) if (queues.length < end) queues.push(...open(ring.lanes, through))

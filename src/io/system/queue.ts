@@ -1,8 +1,18 @@
-/** The JavaScript side of a lane's queue: see native/row.h. */
+/** The JavaScript side of a lane's queue: see native/request.h. */
 
 import type { SharedSchedule } from '../shared/schedule.ts'
 import { encodeName } from './names.ts'
-import { HALT, KIND, MARK, MARK_TIME, MARKS_BYTES, NAME_BYTES, ROW, ROW_BYTES, ROW_WORD } from './rows.ts'
+import {
+  HALT,
+  KIND,
+  MARK,
+  MARK_TIME,
+  MARKS_BYTES,
+  NAME_BYTES,
+  REQUEST,
+  REQUEST_BYTES,
+  REQUEST_WORD,
+} from './queue-layout.ts'
 import { systemError } from './system-error.ts'
 
 const PLAIN = /^[ -~]*$/
@@ -20,11 +30,11 @@ interface Times {
   readonly warmUntil?: number
 }
 
-export class RowQueue {
+export class RequestQueue {
   /** The whole memory, as words of 4 bytes, and of 8 bytes. */
   readonly words: Int32Array
   readonly times: Float64Array
-  /** A row after the ring, for repeating another one. */
+  /** A request after the ring, for repeating another one. */
   readonly extra: number
   readonly mask: number
   /** Whether the lane works in a ring: see native/ring.h. */
@@ -33,20 +43,20 @@ export class RowQueue {
   /** Bytes for each name. */
   readonly #nameBytes: number
 
-  /** `rows`: a power of two. `nameBytes`: with more than NAME_BYTES, whole paths are written instead of names. */
-  constructor(memory: ArrayBuffer | SharedArrayBuffer, rows: number, nameBytes = NAME_BYTES, isInRing = false) {
+  /** `queueLength`: a power of two. `nameBytes`: with more than NAME_BYTES, whole paths are written instead of names. */
+  constructor(memory: ArrayBuffer | SharedArrayBuffer, queueLength: number, nameBytes = NAME_BYTES, isInRing = false) {
     this.#nameBytes = nameBytes
     this.words = new Int32Array(memory)
     this.times = new Float64Array(memory)
     this.#bytes = new Uint8Array(memory)
-    this.extra = rows
-    this.mask = rows - 1
+    this.extra = queueLength
+    this.mask = queueLength - 1
     this.isInRing = isInRing
   }
 
-  /** Where a row begins in `times`; twice that in `words`. */
+  /** Where a request begins in `times`; twice that in `words`. */
   at(slot: number): number {
-    return (MARKS_BYTES + slot * ROW_BYTES) / 8
+    return (MARKS_BYTES + slot * REQUEST_BYTES) / 8
   }
 
   /** Lets the lane begin. Times are ms. */
@@ -63,7 +73,7 @@ export class RowQueue {
     this.resume(HALT.RUNS, 0)
   }
 
-  /** From this time on, ms, rows wait for a later one. */
+  /** From this time on, ms, requests wait for a later one. */
   renew(leaseEnd: number): void {
     this.times[MARK_TIME.LEASE] = leaseEnd
   }
@@ -86,7 +96,7 @@ export class RowQueue {
     return this.times[position] as number
   }
 
-  /** Gives the rows of the load up to `told` back to the lane. */
+  /** Gives the requests of the load up to `told` back to the lane. */
   hear(told: number): void {
     Atomics.store(this.words, MARK.HEARD, told)
   }
@@ -100,21 +110,21 @@ export class RowQueue {
     Atomics.store(this.words, MARK.STOP, 1)
   }
 
-  /** Hands over all rows up to `written`. */
+  /** Hands over all requests up to `written`. */
   offer(written: number): void {
     Atomics.store(this.words, MARK.HEAD, written)
   }
 
-  /** Begins a row. `start`: not before this time, ms. `op`: what it counts as while it is in progress. */
+  /** Begins a request. `start`: not before this time, ms. `op`: what it counts as while it is in progress. */
   clear(slot: number, start: number, op: number): void {
     const at = this.at(slot)
-    this.times[at + ROW.START] = start
-    this.words[2 * at + ROW_WORD.OWNER] = 0
-    this.words[2 * at + ROW_WORD.OP] = op
+    this.times[at + REQUEST.START] = start
+    this.words[2 * at + REQUEST_WORD.OWNER] = 0
+    this.words[2 * at + REQUEST_WORD.OP] = op
   }
 
   #nameStart(slot: number): number {
-    return MARKS_BYTES + (this.extra + 1) * ROW_BYTES + slot * this.#nameBytes
+    return MARKS_BYTES + (this.extra + 1) * REQUEST_BYTES + slot * this.#nameBytes
   }
 
   /** Writes a file name, and the new one of a rename. Throws a system error if it can't be one: slashes could lead out of the folder. */
@@ -153,14 +163,14 @@ export class RowQueue {
     return Buffer.from(this.#bytes.slice(start, this.#bytes.indexOf(0, start)))
   }
 
-  /** Makes a row fail in its turn, because its operation can't be done. */
+  /** Makes a request fail in its turn, because its operation can't be done. */
   refuse(slot: number): void {
-    this.words[2 * this.at(slot) + ROW_WORD.KIND] = KIND.REFUSED
+    this.words[2 * this.at(slot) + REQUEST_WORD.KIND] = KIND.REFUSED
   }
 }
 
 export interface LaneThreads {
-  readonly queues: readonly RowQueue[]
+  readonly queues: readonly RequestQueue[]
   /** Wakes lanes that have something to do, and waits until one needs this thread, at most `ms`. */
   turn(ms: number): void
   /** Ends the threads. Don't touch the queues afterwards. */
@@ -175,8 +185,8 @@ export interface RingPlan {
 
 export interface LaneSizes {
   readonly lanes: number
-  /** Rows of each queue, and files that each lane keeps open: powers of two. */
-  readonly rows: number
+  /** Requests of each queue, and files that each lane keeps open: powers of two. */
+  readonly queueLength: number
   readonly files: number
   /** The most that one system call transfers: a multiple of the page size. */
   readonly transferBytes: number

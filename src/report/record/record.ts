@@ -49,7 +49,7 @@ export function recordOf(given: readonly RecordedRun[]): AcceptanceRecord {
 }
 
 /** Whether a plan has any limit or promise. */
-export function hasRows({ stages }: Outline): boolean {
+export function hasRequests({ stages }: Outline): boolean {
   return stages.some((stage) => requirementsOf(stage).length > 0)
 }
 

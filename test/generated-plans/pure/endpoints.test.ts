@@ -17,7 +17,7 @@ const ENDPOINTS = {
 /** Each prepare has another size. `counts`: by endpoint, in their order. */
 function caseOf(counts: Partial<Record<keyof typeof ENDPOINTS, number>>, ...later: object[]): Case {
   const prepares = Object.entries(counts).map(([name, count], at) => ({
-    name: name,
+    name,
     type: 'prepare',
     ensure_objects: [{ ...ENDPOINTS[name as keyof typeof ENDPOINTS], count, size: 4096 * (at + 1) }],
   }))

@@ -2,32 +2,32 @@
 
 import { writeFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
-import { errorOf } from '../../../src/io/lanes/row-errors.ts'
+import { errorOf } from '../../../src/io/lanes/request-errors.ts'
 import { messageOf } from '../../../src/io/shared/errors.ts'
 import { whyNotDirect } from '../../../src/io/stores/direct.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
-import { openWorkers } from '../../../src/io/system/row-workers.ts'
-import { FLAG, KIND, RESULT, ROW, ROW_WORD, UPPER_HALF } from '../../../src/io/system/rows.ts'
+import { FLAG, KIND, REQUEST, REQUEST_WORD, RESULT, UPPER_HALF } from '../../../src/io/system/queue-layout.ts'
+import { openWorkers } from '../../../src/io/system/queue-workers.ts'
 import { allowing, isRoot, mountDisk, onCleanup } from '../helpers.ts'
 
 vi.mock('../../../src/io/system/native.ts', async (original) => ({ ...(await original<object>()), native: () => null }))
 
 /** The result and the detail of one block in a worker. */
 function blockInWorker(folder: string, kind: number, offset: number): number[] {
-  const threads = openWorkers({ lanes: 1, rows: 4, files: 1, transferBytes: 4096, rings: [], hasFillers: false })
+  const threads = openWorkers({ lanes: 1, queueLength: 4, files: 1, transferBytes: 4096, rings: [], hasFillers: false })
   onCleanup(() => threads.close())
   const [queue] = threads.queues
   if (queue === undefined) throw new Error('The worker has no queue')
   const at = queue.at(0)
   queue.clear(0, 0, 0)
   queue.writeName(0, `${folder}/`, 'file')
-  queue.words[2 * at + ROW_WORD.KIND] = kind | (FLAG.DIRECT << UPPER_HALF)
-  queue.words[2 * at + ROW_WORD.FORM] = 1
-  queue.times.set([offset, 512, 8192], at + ROW.OFFSET)
+  queue.words[2 * at + REQUEST_WORD.KIND] = kind | (FLAG.DIRECT << UPPER_HALF)
+  queue.words[2 * at + REQUEST_WORD.FORM] = 1
+  queue.times.set([offset, 512, 8192], at + REQUEST.OFFSET)
   queue.offer(1)
   queue.begin(0, { deadline: Number.POSITIVE_INFINITY, measuredFrom: 0 })
   while (queue.finished === 0) threads.turn(10)
-  return [queue.time(at + ROW.RESULT), queue.time(at + ROW.DETAIL)]
+  return [queue.time(at + REQUEST.RESULT), queue.time(at + REQUEST.DETAIL)]
 }
 
 describe.skipIf(!isRoot).each([512, 4096])('without the C module, sectors of %i bytes (needs root)', (sector) => {

@@ -43,7 +43,7 @@ function jobFor(work: ExecuteWork): Job {
     threads: 1,
     assignments,
     slots: BUCKETS,
-    usesRows: true,
+    usesQueues: true,
     remote: null,
     control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
     clock,
@@ -68,7 +68,7 @@ function jobFor(work: ExecuteWork): Job {
     accelerators: null,
     leftovers: [],
     kept: {
-      rows: 16,
+      queueLength: 16,
       files: 8,
       folders: 8,
       laneFolders: 8,
@@ -121,7 +121,7 @@ interface World {
   readonly taken?: number
 }
 
-/** Does what `runRequests` does, and yields the times until which the lane sleeps. */
+/** Does what `runObjectLane` does, and yields the times until which the lane sleeps. */
 function* runLane(lane: LaneContext, work: ExecuteWork, world: World, sent: Sent[]): Generator<number, void> {
   const script = new ExecuteLane(lane, work)
   const op = new Operation()

@@ -14,7 +14,7 @@ static _Atomic bool hangs;
 
 ssize_t __real_pread(int fd, void *into, size_t length, off_t offset);
 ssize_t __real_pwrite(int fd, const void *from, size_t length, off_t offset);
-double __real_end_block(Files *io, Row *r, int64_t got);
+double __real_end_block(Files *io, Request *r, int64_t got);
 long __real_syscall(long number, ...);
 int __real_start_thread(void *(*run)(void *), void *argument);
 
@@ -90,7 +90,7 @@ ssize_t __wrap_pwrite(int fd, const void *from, size_t length, off_t offset) {
 }
 
 /** Gets what the first call has transferred, also through io_uring. */
-double __wrap_end_block(Files *io, Row *r, int64_t got) {
+double __wrap_end_block(Files *io, Request *r, int64_t got) {
   if (atomic_load(&hidden_sector)) return __real_end_block(io, r, got);
   size_t part = got > 0 ? part_of(got) : 0;
   return __real_end_block(io, r, got <= 0 ? got : part > 0 ? (int64_t)part : -errno);

@@ -1,4 +1,4 @@
-// A part of lanes.c. Does what JavaScript does in the product: opens groups of lanes, gives them rows, and waits for the results.
+// A part of lanes.c. Does what JavaScript does in the product: opens groups of lanes, gives them requests, and waits for the results.
 #ifndef GROUPS_H
 #define GROUPS_H
 
@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { LANES = 64, ROWS = 16, BUFFER = 64 << 10, FORM = 1 | 2048 << 16 };
+enum { LANES = 64, REQUESTS = 16, BUFFER = 64 << 10, FORM = 1 | 2048 << 16 };
 static const double ENDLESS = (double)((int64_t)1 << 40);
 
 #define CHECK(what) \
@@ -26,7 +26,7 @@ typedef struct { Thread *threads[LANES]; Lane *queues[LANES]; uint32_t thread_co
 
 static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
   Group g = {.thread_count = threads};
-  Sizes sizes = {.rows = ROWS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
+  Sizes sizes = {.requests = REQUESTS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
   sizes.interface = lanes_each > 1 ? interface : BLOCKING;
   for (uint32_t i = 0; i < threads; i++) {
     g.threads[i] = open_thread(lanes_each, sizes, load, g.lane_count);
@@ -40,7 +40,7 @@ static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
 static Group open_group(uint32_t threads, uint32_t lanes_each) { return open_with(threads, lanes_each, 0); }
 
 static bool has_ring(void) {
-  Thread *thread = open_thread(2, (Sizes){.rows = ROWS, .files = 1, .buffer_bytes = BUFFER, .interface = interface}, 0, 0);
+  Thread *thread = open_thread(2, (Sizes){.requests = REQUESTS, .files = 1, .buffer_bytes = BUFFER, .interface = interface}, 0, 0);
   if (thread) close_thread(thread);
   CHECK(thread || errno == ENOSYS);
   return thread;
@@ -52,26 +52,26 @@ static void close_group(Group *g) {
 
 static void turn(Group *g) { g->seen = take_turns(g->threads, g->thread_count, g->seen, 10); }
 
-static Row row(enum Kind kind, double size, int flags) {
-  return (Row){.kind = kind, .size = size, .flags = flags, .folder = folder,
+static Request request(enum Kind kind, double size, int flags) {
+  return (Request){.kind = kind, .size = size, .flags = flags, .folder = folder,
     .name = 1, .place = 2, .form = FORM};
 }
 
-static Row range(double offset, double length, int flags) {
-  Row r = row(RANGE, ENDLESS, flags);
+static Request range(double offset, double length, int flags) {
+  Request r = request(RANGE, ENDLESS, flags);
   r.offset = offset, r.length = length;
   return r;
 }
 
-static Row *put_at(Lane *q, uint32_t slot, Row r, const char *name) {
+static Request *put_at(Lane *q, uint32_t slot, Request r, const char *name) {
   snprintf(q->names[slot], NAME, "%s", name);
-  q->rows[slot] = r;
-  return &q->rows[slot];
+  q->requests[slot] = r;
+  return &q->requests[slot];
 }
 
-static Row *add(Lane *q, Row r, const char *name) {
+static Request *add(Lane *q, Request r, const char *name) {
   uint32_t head = atomic_load(&q->marks->head);
-  Row *added = put_at(q, head & q->mask, r, name);
+  Request *added = put_at(q, head & q->mask, r, name);
   atomic_store(&q->marks->head, head + 1);
   return added;
 }
@@ -79,7 +79,7 @@ static Row *add(Lane *q, Row r, const char *name) {
 static void resume(Lane *q, enum Halt how) { atomic_store(&q->marks->halt, how); }
 static uint32_t done(Lane *q) { return atomic_load(&q->marks->tail); }
 
-/** Waits until `count` rows have ended since the beginning. */
+/** Waits until `count` requests have ended since the beginning. */
 static void await_done(Group *g, Lane *q, uint32_t count) { while (done(q) < count) turn(g); }
 
 static void finish(Group *g, Lane *q) {
@@ -87,15 +87,15 @@ static void finish(Group *g, Lane *q) {
   await_done(g, q, atomic_load(&q->marks->head));
 }
 
-static double result_of(Group *g, Lane *q, Row r, const char *name) {
-  Row *added = add(q, r, name);
+static double result_of(Group *g, Lane *q, Request r, const char *name) {
+  Request *added = add(q, r, name);
   finish(g, q);
   return added->result;
 }
 
-/** Performs the extra row of a lane that has halted. */
-static Row *repeat(Group *g, Lane *q, Row r, const char *name) {
-  Row *extra = put_at(q, ROWS, r, name);
+/** Performs the extra request of a lane that has halted. */
+static Request *repeat(Group *g, Lane *q, Request r, const char *name) {
+  Request *extra = put_at(q, REQUESTS, r, name);
   resume(q, AGAIN);
   while (atomic_load(&q->marks->halt) != HALTED) turn(g);
   return extra;

@@ -14,22 +14,22 @@ static void test_files(int direct) {
   Group g = open_group(LANES, 1);
   for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
     double size = sizes[i];
-    Row *first[LANES];
+    Request *first[LANES];
     for (int n = 0; n < LANES; n++) {
       Lane *q = g.queues[n];
       char name[NAME];
       snprintf(name, sizeof name, "file-%d", n);
-      // Each round has eight rows, so they are side by side.
-      first[n] = add(q, row(PUT, size, direct | (n % 8 == 0 ? SYNC : 0)), name);
-      add(q, row(PUT, size, direct | KEEP), name);
-      add(q, row(STAT, 0, 0), name);
-      add(q, row(GET, size, direct | VERIFY), name);
-      add(q, row(GET, -1, direct | VERIFY), name);
-      Row part = row(RANGE, -1, direct | VERIFY);
+      // Each round has eight requests, so they are side by side.
+      first[n] = add(q, request(PUT, size, direct | (n % 8 == 0 ? SYNC : 0)), name);
+      add(q, request(PUT, size, direct | KEEP), name);
+      add(q, request(STAT, 0, 0), name);
+      add(q, request(GET, size, direct | VERIFY), name);
+      add(q, request(GET, -1, direct | VERIFY), name);
+      Request part = request(RANGE, -1, direct | VERIFY);
       part.length = 4096, part.pick = n / (double)LANES;
-      add(q, size > 0 ? part : row(STAT, 0, 0), name);
-      add(q, row(REMOVE, 0, 0), name);
-      add(q, row(NOTHING, size, 0), name);
+      add(q, size > 0 ? part : request(STAT, 0, 0), name);
+      add(q, request(REMOVE, 0, 0), name);
+      add(q, request(NOTHING, size, 0), name);
       resume(q, RUNS);
     }
     for (int n = 0; n < LANES; n++) {
@@ -38,7 +38,7 @@ static void test_files(int direct) {
       for (int k = 0; k < 8; k++) CHECK(first[n][k].result == results[k]);
     }
   }
-  CHECK(result_of(&g, g.queues[0], row(LIST, 0, 0), "") == 0);
+  CHECK(result_of(&g, g.queues[0], request(LIST, 0, 0), "") == 0);
   close_group(&g);
 }
 
@@ -88,7 +88,7 @@ static void set_rate(Example *x, double per_second, enum Arrivals arrivals) {
 
 typedef struct { double counted, bytes, in_histograms, told; } Outcome;
 
-/** Runs a load to its end, and collects its counters meanwhile. Rows that the lanes tell of must have the result `failure`. */
+/** Runs a load to its end, and collects its counters meanwhile. Requests that the lanes tell of must have the result `failure`. */
 static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
   static double news[2 * COUNTERS];
   static Increases increases;
@@ -107,7 +107,7 @@ static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
       }
       for (uint32_t i = 0, length = take_increases(&increases, news); i < length; i += 2) o.in_histograms += news[i + 1];
       for (uint32_t heard; (heard = atomic_load(&q->marks->heard)) != atomic_load(&q->marks->told); o.told++) {
-        CHECK(q->rows[heard & q->mask].result == failure);
+        CHECK(q->requests[heard & q->mask].result == failure);
         atomic_store(&q->marks->heard, heard + 1);
         if (failure < 0) resume(q, RUNS);
       }
@@ -191,7 +191,7 @@ static void test_loads(int direct, uint32_t lanes_each) {
   CHECK(o.counted == 2 * FILES && x->schedule.bytes == FILES * BLOCKS * PAGE);
   leave_load(&x->load);
 
-  // With an operation log, JavaScript hears of every row, and the lanes wait for it.
+  // With an operation log, JavaScript hears of every request, and the lanes wait for it.
   x = new_load(ALL, direct, OPS, 1, mix);
   x->load.tells_all = 1;
   o = run_load(x, lanes_each, PAGE);
@@ -218,22 +218,22 @@ static Lane *lane_with_filler(Entry entry, Int ops_max) {
   x->part.turns = x->part.count = x->part.end = x->entries[0].turns = 3;
   x->progress[0][0].period = 1;
 
-  Lane *l = new_lane((Sizes){.rows = ROWS, .files = 4, .buffer_bytes = LARGE + PAGE, .has_filler = true}, &x->load, 0);
+  Lane *l = new_lane((Sizes){.requests = REQUESTS, .files = 4, .buffer_bytes = LARGE + PAGE, .has_filler = true}, &x->load, 0);
   leave_load(&x->load);
   l->marks->deadline = INFINITY;
   resume(l, RUNS);
   return l;
 }
 
-/** The lane foresees each row, and the file has exactly that row's bytes, whether the filler was in time or not. */
-static void test_filler(Entry entry, Int rows) {
+/** The lane foresees each request, and the file has exactly that request's bytes, whether the filler was in time or not. */
+static void test_filler(Entry entry, Int requests) {
   static char found[3 * LARGE];
-  Lane *l = lane_with_filler(entry, rows);
+  Lane *l = lane_with_filler(entry, requests);
   Piece foreseen = {0};
   double t = clock_of(l);
 
-  for (Int i = 0; i < rows; i++) {
-    Row *r = next_row(l, &t);
+  for (Int i = 0; i < requests; i++) {
+    Request *r = next_request(l, &t);
     CHECK(r && r->result == 0);
     Piece own = first_piece(&l->io, r);
     if (i > 0 && l->io.filler) {
@@ -322,32 +322,32 @@ static void test_known_variant(uint32_t variant) {
 static void test_damage(void) {
   Group g = open_group(1, 1);
   Lane *q = g.queues[0];
-  CHECK(result_of(&g, q, row(PUT, 200000, 0), "damaged") == 200000);
+  CHECK(result_of(&g, q, request(PUT, 200000, 0), "damaged") == 200000);
   int fd = openat(folder, "damaged", O_RDWR);
   CHECK(__real_pwrite(fd, "?", 1, 123456) == 1);
-  CHECK(result_of(&g, q, row(GET, 200000, VERIFY), "damaged") == CORRUPT && q->rows[1].detail == 123456);
+  CHECK(result_of(&g, q, request(GET, 200000, VERIFY), "damaged") == CORRUPT && q->requests[1].detail == 123456);
   CHECK(ftruncate(fd, 100000) == 0 && close(fd) == 0);
-  CHECK(result_of(&g, q, row(GET, 200000, VERIFY), "damaged") == TRUNCATED && q->rows[2].detail == 100000);
+  CHECK(result_of(&g, q, request(GET, 200000, VERIFY), "damaged") == TRUNCATED && q->requests[2].detail == 100000);
   CHECK(linkat(folder, "damaged", folder, "hard link", 0) == 0 && symlinkat("damaged", folder, "symbolic link") == 0);
-  CHECK(result_of(&g, q, row(PUT, 5, 0), "hard link") == OTHER_LINKS);
-  CHECK(result_of(&g, q, row(GET, -1, 0), "symbolic link") == -ELOOP);
-  CHECK(result_of(&g, q, row(STAT, 0, 0), "damaged") == 100000);
+  CHECK(result_of(&g, q, request(PUT, 5, 0), "hard link") == OTHER_LINKS);
+  CHECK(result_of(&g, q, request(GET, -1, 0), "symbolic link") == -ELOOP);
+  CHECK(result_of(&g, q, request(STAT, 0, 0), "damaged") == 100000);
   const char *names[] = {"damaged", "hard link", "symbolic link"};
-  for (int i = 0; i < 3; i++) CHECK(result_of(&g, q, row(REMOVE, 0, 0), names[i]) == 0);
+  for (int i = 0; i < 3; i++) CHECK(result_of(&g, q, request(REMOVE, 0, 0), names[i]) == 0);
   close_group(&g);
 }
 
-/** After a failure, a lane waits until it is told to repeat the row or to go on, and when. */
-static void test_failures(Group g, Row bad, Row good) {
+/** After a failure, a lane waits until it is told to repeat the request or to go on, and when. */
+static void test_failures(Group g, Request bad, Request good) {
   Lane *q = g.queues[0];
-  Row *failed = add(q, bad, "missing"), *next = add(q, good, "there");
+  Request *failed = add(q, bad, "missing"), *next = add(q, good, "there");
   resume(q, RUNS);
   await_done(&g, q, 1);
   CHECK(failed->result == -ENOENT && atomic_load(&q->marks->halt) == HALTED);
   for (int i = 0; i < 3; i++) turn(&g);
   CHECK(done(q) == 1);
   q->marks->resume = clock_of(q) + 20;
-  Row *again = repeat(&g, q, bad, "missing");
+  Request *again = repeat(&g, q, bad, "missing");
   CHECK(again->result == -ENOENT && again->begun >= q->marks->resume);
   bad.start = clock_of(q) + 20;
   again = repeat(&g, q, bad, "missing");
@@ -366,8 +366,8 @@ static void test_failures(Group g, Row bad, Row good) {
   close_group(&g);
 }
 
-/** Rows are written while others are performed. `r` must give 4096. */
-static void test_stream(Group g, Row r) {
+/** Requests are written while others are performed. `r` must give 4096. */
+static void test_stream(Group g, Request r) {
   enum { ALL = 300 };
   uint32_t seen[LANES] = {0}, left = g.lane_count * ALL;
   double last[LANES] = {0};
@@ -376,17 +376,17 @@ static void test_stream(Group g, Row r) {
     for (uint32_t n = 0; n < g.lane_count; n++) {
       Lane *q = g.queues[n];
       for (uint32_t to = done(q); seen[n] != to; seen[n]++, left--) {
-        const Row *ended = &q->rows[seen[n] & q->mask];
+        const Request *ended = &q->requests[seen[n] & q->mask];
         CHECK(ended->result == 4096 && ended->begun >= last[n] && ended->ended >= ended->begun);
         last[n] = ended->ended;
       }
-      while (atomic_load(&q->marks->head) < ALL && atomic_load(&q->marks->head) - seen[n] < ROWS) add(q, r, "there");
+      while (atomic_load(&q->marks->head) < ALL && atomic_load(&q->marks->head) - seen[n] < REQUESTS) add(q, r, "there");
     }
   }
   close_group(&g);
 }
 
-/** Rows with a start time wait for it. None begins unless it was due, and its lane was free, before the deadline. */
+/** Requests with a start time wait for it. None begins unless it was due, and its lane was free, before the deadline. */
 static void test_pace(void) {
   enum { ON_TIME = 5, ALL = 10 };
   Group g = open_group(LANES, 1);
@@ -394,7 +394,7 @@ static void test_pace(void) {
   for (int n = 0; n < LANES; n++) {
     g.queues[n]->marks->start = from, g.queues[n]->marks->deadline = deadline;
     for (int i = 0; i < ALL; i++) {
-      Row paced = row(NOTHING, 4096, 0);
+      Request paced = request(NOTHING, 4096, 0);
       paced.start = from + 10 * i, paced.length = 7;
       add(g.queues[n], paced, "");
     }
@@ -403,7 +403,7 @@ static void test_pace(void) {
   for (int n = 0; n < LANES; n++) {
     finish(&g, g.queues[n]);
     for (int i = 0; i < ALL; i++) {
-      const Row *r = &g.queues[n]->rows[i];
+      const Request *r = &g.queues[n]->requests[i];
       double free_at = i == 0 ? g.queues[n]->marks->begun : r[-1].ended;
       // A busy machine may be late.
       CHECK(r->result == NOT_DONE || (i < ON_TIME && r->result == 7 && r->begun >= r->start && free_at < deadline));
@@ -419,8 +419,8 @@ static void test_stop(enum Kind kind) {
   for (int n = 0; n < LANES; n++) {
     char name[NAME] = "large";
     if (kind == PUT) snprintf(name, sizeof name, "stopped-%d", n);
-    add(g.queues[n], row(kind, ENDLESS, 0), name);
-    add(g.queues[n], row(PUT, 1, 0), "never");
+    add(g.queues[n], request(kind, ENDLESS, 0), name);
+    add(g.queues[n], request(PUT, 1, 0), "never");
     resume(g.queues[n], RUNS);
   }
   while (atomic_load(&transfers) - from < 10 * LANES) turn(&g);
@@ -428,10 +428,10 @@ static void test_stop(enum Kind kind) {
   for (int n = 0; n < LANES; n++) {
     await_done(&g, g.queues[n], 1);
     finish(&g, g.queues[n]);
-    const Row *rows = g.queues[n]->rows;
-    CHECK(rows[0].result == CANCELLED || rows[0].result == NOT_DONE);
-    CHECK(rows[1].result == NOT_DONE);
-    cancelled += rows[0].result == CANCELLED;
+    const Request *requests = g.queues[n]->requests;
+    CHECK(requests[0].result == CANCELLED || requests[0].result == NOT_DONE);
+    CHECK(requests[1].result == NOT_DONE);
+    cancelled += requests[0].result == CANCELLED;
   }
   CHECK(cancelled > 0 && !exists("never") && !exists("stopped-0") && !exists("stopped-63"));
   close_group(&g);
@@ -443,35 +443,35 @@ static void test_ring(int direct) {
   Group g = open_group(2, EACH);
   // Not all lanes need to have something to do.
   CHECK(result_of(&g, g.queues[1], range(0, 4096, direct), "there") == 4096);
-  // A long row takes several reads, which all count.
-  Row *slow = add(g.queues[0], range(SLOW_AT - BUFFER, 2 * BUFFER, direct | VERIFY), "there");
-  Row *next = add(g.queues[0], range(0, 4096, direct), "there");
+  // A long request takes several reads, which all count.
+  Request *slow = add(g.queues[0], range(SLOW_AT - BUFFER, 2 * BUFFER, direct | VERIFY), "there");
+  Request *next = add(g.queues[0], range(0, 4096, direct), "there");
   finish(&g, g.queues[0]);
   CHECK(slow->result == 2 * BUFFER && slow->ended - slow->begun >= SLOW_MS && next->begun >= slow->ended);
   for (int round = 0; round < 10; round++) {
-    Row *rows[2 * EACH][8];
+    Request *requests[2 * EACH][8];
     for (uint32_t n = 0; n < g.lane_count; n++) {
-      for (int i = 0; i < 8; i++) rows[n][i] = add(g.queues[n], range(4096 * ((7 * n + i + round) % 60), 4096 << i % 4, direct | VERIFY), "there");
+      for (int i = 0; i < 8; i++) requests[n][i] = add(g.queues[n], range(4096 * ((7 * n + i + round) % 60), 4096 << i % 4, direct | VERIFY), "there");
       resume(g.queues[n], RUNS);
     }
     for (uint32_t n = 0; n < g.lane_count; n++) {
       finish(&g, g.queues[n]);
-      for (int i = 0; i < 8; i++) CHECK(rows[n][i]->result == 4096 << i % 4 && (i == 0 || rows[n][i]->begun >= rows[n][i - 1]->ended));
+      for (int i = 0; i < 8; i++) CHECK(requests[n][i]->result == 4096 << i % 4 && (i == 0 || requests[n][i]->begun >= requests[n][i - 1]->ended));
     }
   }
   close_group(&g);
 }
 
-/** While the last of `rows` waits in the system call `number`, the other lane of its thread goes on. */
-static void test_waiting_neighbour(long number, int count, const Row *rows) {
+/** While the last of `requests` waits in the system call `number`, the other lane of its thread goes on. */
+static void test_waiting_neighbour(long number, int count, const Request *requests) {
   Group g = open_group(1, 2);
   Lane *slow = g.queues[0], *other = g.queues[1];
-  Row read = range(0, PAGE, 0);
+  Request read = range(0, PAGE, 0);
   read.owner = 1;
   CHECK(result_of(&g, other, read, "there") == PAGE);
-  for (int i = 0; i < count - 1; i++) CHECK(result_of(&g, slow, rows[i], "there") == rows[i].length);
+  for (int i = 0; i < count - 1; i++) CHECK(result_of(&g, slow, requests[i], "there") == requests[i].length);
   atomic_store(&gate, number);
-  Row *last = add(slow, rows[count - 1], "there");
+  Request *last = add(slow, requests[count - 1], "there");
   resume(slow, RUNS);
   while (atomic_load(&gate) != SHUT) turn(&g);
   for (int i = 0; i < 3; i++) CHECK(result_of(&g, other, read, "there") == PAGE);
@@ -483,30 +483,30 @@ static void test_waiting_neighbour(long number, int count, const Row *rows) {
 }
 
 static void test_nothing_blocks_ring(int direct) {
-  Row write = range(0, PAGE, direct | SYNC_END);
+  Request write = range(0, PAGE, direct | SYNC_END);
   write.kind = WRITE;
   write.owner = 1;
-  Row synced = write, replacing = range(0, PAGE, direct);
+  Request synced = write, replacing = range(0, PAGE, direct);
   synced.flags = direct | SYNC;
   // Its file takes the place of the written one among the four that stay open.
   replacing.owner = 1;
   replacing.number = 4;
   test_waiting_neighbour(SYS_openat, 1, &replacing);
   test_waiting_neighbour(SYS_openat, 1, &synced);
-  test_waiting_neighbour(SYS_pread64, 2, (Row[]){replacing, range(0, 2 * BUFFER, direct)});
+  test_waiting_neighbour(SYS_pread64, 2, (Request[]){replacing, range(0, 2 * BUFFER, direct)});
   test_waiting_neighbour(SYS_fdatasync, 1, &synced);
-  test_waiting_neighbour(SYS_fdatasync, 2, (Row[]){write, replacing});
-  test_waiting_neighbour(SYS_fdatasync, 2, (Row[]){write, row(CLOSE, 0, 0)});
+  test_waiting_neighbour(SYS_fdatasync, 2, (Request[]){write, replacing});
+  test_waiting_neighbour(SYS_fdatasync, 2, (Request[]){write, request(CLOSE, 0, 0)});
 }
 
-/** Without a deputy, a row still succeeds, and its lane counts that the others had to wait. */
+/** Without a deputy, a request still succeeds, and its lane counts that the others had to wait. */
 static void test_no_more_threads(void) {
   Group g = open_group(1, 2);
   atomic_store(&refuses_threads, true);
-  CHECK(result_of(&g, g.queues[0], row(STAT, -1, 0), "there") > 0);
+  CHECK(result_of(&g, g.queues[0], request(STAT, -1, 0), "there") > 0);
   CHECK(g.queues[0]->marks->unaided == 1);
   atomic_store(&refuses_threads, false);
-  CHECK(result_of(&g, g.queues[0], row(STAT, -1, 0), "there") > 0);
+  CHECK(result_of(&g, g.queues[0], request(STAT, -1, 0), "there") > 0);
   CHECK(g.queues[0]->marks->unaided == 1);
   close_group(&g);
 }
@@ -532,7 +532,7 @@ static void test_long_pause(int direct) {
 /** With O_NONBLOCK, io_uring would refuse the requests for some devices. */
 static void test_ring_may_wait(void) {
   Group g = open_group(1, 2);
-  Row read = range(0, PAGE, DIRECT);
+  Request read = range(0, PAGE, DIRECT);
   read.owner = 1;
   CHECK(result_of(&g, g.queues[0], read, "there") == PAGE);
   CHECK((fcntl(g.queues[0]->io.current->fd, F_GETFL) & (O_NONBLOCK | O_DIRECT)) == O_DIRECT);
@@ -546,10 +546,10 @@ static void test_hidden_sector(long sector) {
   Group g = open_group(1, 1);
   Lane *q = g.queues[0];
   for (int i = 0; i < 4; i++) {
-    Row r = range(i < 2 ? 512 : 100, 512, DIRECT);
+    Request r = range(i < 2 ? 512 : 100, 512, DIRECT);
     r.kind = i % 2 ? WRITE : RANGE;
     double result = result_of(&g, q, r, "there");
-    CHECK(i < 2 && sector == 512 ? result == 512 : result == MISALIGNED && q->rows[i].detail == (i < 2 ? sector : 512));
+    CHECK(i < 2 && sector == 512 ? result == 512 : result == MISALIGNED && q->requests[i].detail == (i < 2 ? sector : 512));
   }
   CHECK(result_of(&g, q, range(PAGE, 1000, DIRECT), "there") == 1000);
   close_group(&g);
@@ -590,9 +590,9 @@ int main(void) {
   test_stop(GET);
 
   Group g = open_group(1, 1);
-  CHECK(result_of(&g, g.queues[0], row(PUT, 1 << 20, 0), "there") == 1 << 20);
+  CHECK(result_of(&g, g.queues[0], request(PUT, 1 << 20, 0), "there") == 1 << 20);
   close_group(&g);
-  test_failures(open_group(1, 1), row(GET, -1, 0), range(0, 4096, VERIFY));
+  test_failures(open_group(1, 1), request(GET, -1, 0), range(0, 4096, VERIFY));
   test_stream(open_group(LANES, 1), range(8192, 4096, VERIFY));
   test_jobs(direct, 1, FILES);
   test_jobs(0, 1, 2);

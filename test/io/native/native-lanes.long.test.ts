@@ -18,7 +18,7 @@ const TIMEOUT_MS = 180_000
 const TOO_OLD = 'unexpected memory mapping'
 
 describe.skipIf(!hasCompiler).each(['address,undefined', 'thread'])('lanes with -fsanitize=%s', (sanitizer) => {
-  it('perform loads and all kinds of rows, stop, halt and hang without an error', {
+  it('perform loads and all kinds of requests, stop, halt and hang without an error', {
     timeout: 2 * TIMEOUT_MS,
   }, (context) => {
     const [program, folder] = [path.join(tempFolder(), 'lanes'), path.join(tempFolder(), 'files')]

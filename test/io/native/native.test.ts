@@ -17,11 +17,11 @@ import {
   MARK_TIME,
   MARKS_BYTES,
   NAME_BYTES,
+  REQUEST,
+  REQUEST_BYTES,
+  REQUEST_WORD,
   RESULT,
-  ROW,
-  ROW_BYTES,
-  ROW_WORD,
-} from '../../../src/io/system/rows.ts'
+} from '../../../src/io/system/queue-layout.ts'
 import { hasCompiler } from './c-compiler.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/io/native', '../../..')
@@ -52,7 +52,7 @@ it('threads of the module may end after the JavaScript thread that started them'
   expect({ status, signal, stderr }).toEqual({ status: 0, signal: null, stderr: '' })
 })
 
-it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the C headers', () => {
+it.skipIf(!hasCompiler)('queue-layout.ts and load-layout.ts describe the layouts of the C headers', () => {
   const constants = Object.entries({ ...KIND, ...FLAG, ...RESULT, ...HALT, NAME: NAME_BYTES })
   const fields = (type: string, positions: Readonly<Record<string, number>>, bytes: number): [string, number][] =>
     Object.entries(positions).map(([name, at]) => [`offsetof(${type}, ${name.toLowerCase()})`, at * bytes])
@@ -60,10 +60,10 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
     ...constants,
     ...fields('Marks', MARK, 4),
     ...fields('Marks', MARK_TIME, 8),
-    ...fields('Row', ROW, 8),
-    ...fields('Row', ROW_WORD, 4),
+    ...fields('Request', REQUEST, 8),
+    ...fields('Request', REQUEST_WORD, 4),
     ['sizeof(Marks)', MARKS_BYTES],
-    ['sizeof(Row)', ROW_BYTES],
+    ['sizeof(Request)', REQUEST_BYTES],
     ['COUNTERS', HISTOGRAM_LENGTH],
     ['SIZE_BUCKETS', BUCKETS],
     ...[ORDERS, NAMINGS, ARRIVALS, INTERFACES].flatMap((names) => names.map((name, at) => [name.toUpperCase(), at])),
@@ -82,7 +82,7 @@ it.skipIf(!hasCompiler)('rows.ts and load-layout.ts describe the layouts of the 
 
 it('each C file only includes the headers of files before it', () => {
   const order =
-    'row load maths skew system urgency cache contents filler tally timer occupancy progress job-files file-calls held-files files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
+    'request load maths skew system urgency cache contents filler tally timer occupancy progress job-files file-calls held-files files names choose schedule lane kernel-queue aio uring deputy ring threads module'.split(
       ' ',
     )
   const folder = `${root}/src/io/native`

@@ -11,7 +11,7 @@ static double virtual_ns;
 double __wrap_now_ns(void) { return virtual_ns += CLOCK_READ_NS; }
 void __wrap_sleep_ns(double ns) { virtual_ns += ns; }
 
-int64_t __wrap_perform(Files *io, Row *r, const char *name) {
+int64_t __wrap_perform(Files *io, Request *r, const char *name) {
   (void)io;
   (void)name;
   double ms;
@@ -38,7 +38,7 @@ static struct Example {
 static Lane *open_lane(int number, double duration_ms) {
   x.progress[number].weight = 1;
   x.assignments[number] = (LaneAssignment){.schedule = PLACE(schedule), .progress = PLACE(progress) + number * sizeof(Progress)};
-  Lane *l = new_lane((Sizes){.rows = 16, .files = 1, .buffer_bytes = 2 * PAGE}, &x.load, number);
+  Lane *l = new_lane((Sizes){.requests = 16, .files = 1, .buffer_bytes = 2 * PAGE}, &x.load, number);
   l->marks->start = START_MS;
   l->marks->deadline = START_MS + duration_ms;
   l->marks->halt = RUNS;
@@ -71,7 +71,7 @@ int main(void) {
     if (free_at[first] == INFINITY) break;
 
     virtual_ns = free_at[first] * 1e6;
-    free_at[first] = perform_rows(lanes[first], free_at[first], true);
+    free_at[first] = perform_requests(lanes[first], free_at[first], true);
     if (!has_work(lanes[first])) free_at[first] = INFINITY;
   }
 

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { countsInTotals, MEASURED_OPS, OPERATIONS, OPS, transferOf } from '../../../src/io/shared/operations.ts'
 import { kindOf } from '../../../src/io/stores/file.ts'
-import { KIND } from '../../../src/io/system/rows.ts'
+import { KIND } from '../../../src/io/system/queue-layout.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/io/shared', '../../..')
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8')

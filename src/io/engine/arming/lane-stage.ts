@@ -8,8 +8,8 @@ import {
   changedFolders,
   laneGroups,
   lanesOf,
+  needsQueues,
   needsRequests,
-  needsRows,
   slotsFor,
   urisOf,
 } from '../../lanes/lane-plan.ts'
@@ -166,7 +166,7 @@ export class LaneStage {
       lanes: lanes.length,
       threads: threads.length,
       slots,
-      usesRows: needsRows(work),
+      usesQueues: needsQueues(work),
       remote: this.remote,
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
       lease: this.runtime.lease.end,

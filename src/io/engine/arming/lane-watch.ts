@@ -267,7 +267,7 @@ export class LaneWatch {
     })
     const candidates = [aborted.then((at) => sleep(at - now(), patience))]
     const launched = this.#launched
-    const { work, usesRows, remote } = launched.job
+    const { work, usesQueues, remote } = launched.job
     const { warmupMs, durationMs, takesLastLook } = this.#load
 
     // Within a duration the storage may pause for any time: that is what the stage measures.
@@ -277,7 +277,7 @@ export class LaneWatch {
     }
     const opTimeoutMs = givenTimeoutMs(work)
     if (durationMs !== null && opTimeoutMs !== undefined) afterwards(() => sleep(opTimeoutMs + GRACE_MS, patience))
-    else if (usesRows) afterwards(() => untilCallHangs(launched, patience))
+    else if (usesQueues) afterwards(() => untilCallHangs(launched, patience))
     if (durationMs === null && remote !== null) afterwards(() => this.#stopIfSilent(hasFaults, patience))
 
     await Promise.race(candidates)

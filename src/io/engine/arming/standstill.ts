@@ -98,7 +98,7 @@ export async function untilServerIsSilent(
   const { silenceMs, longCallMs } = patienceOf(onlyRaised(work))
   const deadMs = isWorkload(work) ? null : deadServerMs(work)
   const read = (): Record<'progress' | 'waited' | 'givenUp' | 'alive', number> => ({
-    progress: Atomics.load(control, CONTROL.ANSWERED) + (job.usesRows ? totalsOf(boards).ops : 0),
+    progress: Atomics.load(control, CONTROL.ANSWERED) + (job.usesQueues ? totalsOf(boards).ops : 0),
     waited: Atomics.load(control, CONTROL.WAITED),
     givenUp: Atomics.load(control, CONTROL.GIVEN_UP),
     alive: Atomics.load(control, CONTROL.ALIVE),

@@ -10,7 +10,7 @@ import {
   laneGroups,
   mayRequest,
   mostLanes,
-  needsRows,
+  needsQueues,
   partsOf,
   slotsFor,
   transferBytes,
@@ -38,9 +38,9 @@ const MIB = 1024 * 1024
 const WORKER_BYTES = 40 * MIB
 /** The buffer of a lane on files may consist of large pages. */
 const LARGE_PAGE_BYTES = 2 * MIB
-/** The counters that a lane on files uses for one op, and its share of the rows. */
+/** The counters that a lane on files uses for one op, and its share of the queued requests. */
 const COUNTERS_BYTES = MIB / 4
-/** The lanes of jobs get no large pages for blocks below this size, and have fewer rows. */
+/** The lanes of jobs get no large pages for blocks below this size, and have shorter queues. */
 const SMALL_BLOCK = { bytes: 64 * 1024, countersBytes: 32 * 1024 }
 /** A request in progress: its socket, and a chunk of its body before and after TLS has encrypted it. */
 const REQUEST_BYTES = 2.5 * MIB
@@ -86,7 +86,7 @@ export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
 
 function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
   const replay = isWorkload(work) ? work.replay : null
-  const hasFiles = replay == null ? needsRows(work) : replay.target === null || !isRemote(replay.target)
+  const hasFiles = replay == null ? needsQueues(work) : replay.target === null || !isRemote(replay.target)
   if (!hasFiles) return 0
   const buffer = Math.ceil((transferBytes(work) + PAGE_BYTES) / LARGE_PAGE_BYTES) * LARGE_PAGE_BYTES
   const buffers = mayGetFillers(work) ? 2 : 1

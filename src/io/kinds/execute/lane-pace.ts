@@ -8,7 +8,7 @@ import { Schedule } from '../../shared/schedule.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import { native } from '../../system/native.ts'
-import { WHEN_DUE } from '../../system/rows.ts'
+import { WHEN_DUE } from '../../system/queue-layout.ts'
 import type { ReplayScript } from '../replay/lane.ts'
 
 /** By the lane's clock, ms, like all times here. */

@@ -14,7 +14,7 @@ import type { Store } from '../../stores/types.ts'
 
 /** The operations of one lane. Their positions in the log are in `Operation.turn`. */
 export class ReplayScript {
-  /** Rows may be written ahead: once the earlier operations on its object have ended, nothing delays an operation. */
+  /** Requests may be written ahead: once the earlier operations on its object have ended, nothing delays an operation. */
   readonly isAhead = true
   /** One for each kind of operation, as in OPS. */
   readonly actions: readonly LaneAction[]

@@ -333,7 +333,7 @@ export class Picker {
 
   *#renamedInStretch(own: Progress): Iterable<number> {
     const visits = Math.ceil(own.made / visitsOf(own.entry))
-    const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.rows)
+    const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.queueLength)
     for (let visit = visits - unsure; visit < visits; visit++) yield turnInStretch(own, visit)
   }
 }

@@ -6,8 +6,8 @@ import { HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
 import { keyOf } from '../../shared/results/outages.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Native } from '../../system/native.ts'
-import type { RowQueue } from '../../system/queue.ts'
-import { FLAG, MARK_TIME, ROW, ROW_WORD, UPPER_HALF } from '../../system/rows.ts'
+import type { RequestQueue } from '../../system/queue.ts'
+import { FLAG, MARK_TIME, REQUEST, REQUEST_WORD, UPPER_HALF } from '../../system/queue-layout.ts'
 import { HEAD } from '../counters/board.ts'
 import { addToEntry } from '../counters/entry-totals.ts'
 import { addKept } from '../counters/kept-objects.ts'
@@ -119,13 +119,13 @@ export class RunningLoad {
 /** Reads what a lane of the C module has done with its load: its counters, and the few operations that JavaScript must look at. */
 export class LoadReader {
   readonly #lane: LaneContext
-  readonly #queue: RowQueue
+  readonly #queue: RequestQueue
   readonly #load: RunningLoad
   #picker: Picker | null = null
   /** For each of MARKED_SUMS: how much of it is on the board. */
   readonly #collected = MARKED_SUMS.map(() => 0)
 
-  constructor(lane: LaneContext, queue: RowQueue, load: RunningLoad) {
+  constructor(lane: LaneContext, queue: RequestQueue, load: RunningLoad) {
     this.#lane = lane
     this.#queue = queue
     this.#load = load
@@ -143,26 +143,26 @@ export class LoadReader {
     }
   }
 
-  /** Fills in the operation of the row that begins at `at`. */
+  /** Fills in the operation of the request that begins at `at`. */
   recall(op: Operation, at: number): void {
     const { times, words } = this.#queue
-    const position = words[2 * at + ROW_WORD.PART] as number
+    const position = words[2 * at + REQUEST_WORD.PART] as number
     const part = this.#load.memory.parts[position]
     if (part === undefined) throw new RangeError('A lane has reported an unknown part of its load')
     const read = (field: number): number => times[at + field] as number
     this.#picker ??= new Picker(this.#lane)
     this.#picker.recall(op, {
-      entry: words[2 * at + ROW_WORD.ENTRY] as number,
+      entry: words[2 * at + REQUEST_WORD.ENTRY] as number,
       part,
-      number: read(ROW.NUMBER),
-      offset: read(ROW.OFFSET),
-      pick: read(ROW.PICK),
+      number: read(REQUEST.NUMBER),
+      offset: read(REQUEST.OFFSET),
+      pick: read(REQUEST.PICK),
     })
-    if (op.step === 'put') op.size = read(ROW.SIZE) || read(ROW.LENGTH)
-    op.key = keyOf(position, read(ROW.NUMBER))
-    op.startAt = read(ROW.START)
-    op.begunAt = read(ROW.BEGUN)
-    const flags = (words[2 * at + ROW_WORD.KIND] as number) >>> UPPER_HALF
+    if (op.step === 'put') op.size = read(REQUEST.SIZE) || read(REQUEST.LENGTH)
+    op.key = keyOf(position, read(REQUEST.NUMBER))
+    op.startAt = read(REQUEST.START)
+    op.begunAt = read(REQUEST.BEGUN)
+    const flags = (words[2 * at + REQUEST_WORD.KIND] as number) >>> UPPER_HALF
     op.isWarm = (flags & FLAG.WARM) !== 0
   }
 

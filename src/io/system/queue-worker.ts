@@ -1,4 +1,4 @@
-/** Entry point of a worker that performs the rows of one lane, like native/lane.c and native/files.c. */
+/** Entry point of a worker that performs the requests of one lane, like native/lane.c and native/files.c. */
 
 import {
   closeSync,
@@ -31,11 +31,22 @@ import { Schedule } from '../shared/schedule.ts'
 import type { DataSpec } from '../shared/types.ts'
 import { guessUnit, pageAligned, SECTOR_MIN } from './direct-io.ts'
 import { blockWhile, LEASE_LOOK_MS } from './lease.ts'
-import { RowQueue } from './queue.ts'
-import { RowProgress } from './row-progress.ts'
-import { countFiles, hasHoles } from './row-searches.ts'
-import { CLOSED, hasRows, PATH_BYTES, type RowWorkerData, UP } from './row-workers.ts'
-import { FLAG, HALT, KIND, MARK, MARK_TIME, RESULT, ROW, ROW_WORD, UPPER_HALF, WHEN_DUE } from './rows.ts'
+import { RequestQueue } from './queue.ts'
+import {
+  FLAG,
+  HALT,
+  KIND,
+  MARK,
+  MARK_TIME,
+  REQUEST,
+  REQUEST_WORD,
+  RESULT,
+  UPPER_HALF,
+  WHEN_DUE,
+} from './queue-layout.ts'
+import { CLOSED, hasRequests, PATH_BYTES, type QueueWorkerData, UP } from './queue-workers.ts'
+import { WorkerProgress } from './worker-progress.ts'
+import { countFiles, hasHoles } from './worker-searches.ts'
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_NOFOLLOW = 0, O_NONBLOCK = 0, O_DIRECT = 0 } = constants
 const SAFE = O_NOFOLLOW | O_NONBLOCK
@@ -45,15 +56,24 @@ const NAP_MS = 100
 /** EAGAIN usually passes at once; from a pipe it may last forever. */
 const TRIES_MAX = 100
 
-const { memory, rows, files, transferBytes, isOnFuse, bell, timeOrigin, schedule: shared }: RowWorkerData = workerData
+const {
+  memory,
+  queueLength,
+  files,
+  transferBytes,
+  isOnFuse,
+  bell,
+  timeOrigin,
+  schedule: shared,
+}: QueueWorkerData = workerData
 const schedule = shared === undefined ? null : new Schedule(shared)
-const queue = new RowQueue(memory, rows, PATH_BYTES)
+const queue = new RequestQueue(memory, queueLength, PATH_BYTES)
 const { words, times } = queue
 const rings = new Int32Array(bell)
 const toPlanner = performance.timeOrigin - timeOrigin
 const clock = (): number => performance.now() + toPlanner
 const buffer = pageAligned(transferBytes + PAGE_BYTES)
-const progress = new RowProgress(queue, clock)
+const progress = new WorkerProgress(queue, clock)
 const pools = new ContentPools()
 
 interface HeldFile {
@@ -68,7 +88,7 @@ interface HeldFile {
 
 /** By their place among the files that stay open. */
 const held = new Map<number, HeldFile>()
-/** Time that the current row has spent on contents, ms. */
+/** Time that the current request has spent on contents, ms. */
 let apart = 0
 /** Direct I/O writes whole pages. FUSE takes any length, unless its program passes direct I/O on to a disk. */
 let needsPadding = !isOnFuse
@@ -100,8 +120,8 @@ function isStopped(): boolean {
   return Atomics.load(words, MARK.STOP) !== 0
 }
 
-/** One row, with names for its parts. */
-class Row {
+/** One request, with names for its parts. */
+class Request {
   readonly at: number
   readonly kind: number
   readonly flags: number
@@ -113,10 +133,10 @@ class Row {
   constructor(slot: number) {
     this.slot = slot
     this.at = queue.at(slot)
-    const word = words[2 * this.at + ROW_WORD.KIND] ?? KIND.REFUSED
+    const word = words[2 * this.at + REQUEST_WORD.KIND] ?? KIND.REFUSED
     this.kind = word & LOWER_HALF
     this.flags = word >>> UPPER_HALF
-    this.size = times[this.at + ROW.SIZE] ?? 0
+    this.size = times[this.at + REQUEST.SIZE] ?? 0
     this.path = queue.nameAt(slot)
   }
 
@@ -130,7 +150,7 @@ class Row {
 
   /** The most that one system call transfers. */
   get chunk(): number {
-    return this.has(FLAG.IN_BLOCKS) ? Math.min(this.time(ROW.LENGTH), transferBytes) : CHUNK_BYTES
+    return this.has(FLAG.IN_BLOCKS) ? Math.min(this.time(REQUEST.LENGTH), transferBytes) : CHUNK_BYTES
   }
 
   /** Of a rename. */
@@ -146,11 +166,11 @@ class Row {
     return words[2 * this.at + position] ?? 0
   }
 
-  /** Compares what was read; that time isn't part of the row's. */
+  /** Compares what was read; that time isn't part of the request's. */
   check(offset: number, length: number): void {
     if (!this.has(FLAG.VERIFY)) return
     const from = clock()
-    const variant = this.has(FLAG.EXACT) ? this.word(ROW_WORD.VARIANT) >>> 0 : UNKNOWN_VARIANT
+    const variant = this.has(FLAG.EXACT) ? this.word(REQUEST_WORD.VARIANT) >>> 0 : UNKNOWN_VARIANT
     const rules = { isFile: true, size: this.size, variant }
     const wrong = pools.for(this.spec).findWrong(this.key, offset, buffer.subarray(0, length), rules)
     apart += clock() - from
@@ -168,11 +188,11 @@ class Row {
   }
 
   get key(): { readonly name: number; readonly place: number } {
-    return { name: this.word(ROW_WORD.NAME) >>> 0, place: this.word(ROW_WORD.PLACE) >>> 0 }
+    return { name: this.word(REQUEST_WORD.NAME) >>> 0, place: this.word(REQUEST_WORD.PLACE) >>> 0 }
   }
 
   get form(): Form {
-    const word = this.word(ROW_WORD.FORM)
+    const word = this.word(REQUEST_WORD.FORM)
     return { copies: word & LOWER_HALF, filled: word >>> UPPER_HALF }
   }
 
@@ -183,23 +203,23 @@ class Row {
   }
 }
 
-function openToRead(row: Row): number {
-  return persist(() => openSync(row.path, O_RDONLY | row.openFlags))
+function openToRead(request: Request): number {
+  return persist(() => openSync(request.path, O_RDONLY | request.openFlags))
 }
 
 /** Reads up to `length` bytes at `offset`, or up to the end of the file. */
-function readAll(row: Row, fd: number, offset: number, length: number, directUnit = PAGE_BYTES): number {
-  const unit = row.has(FLAG.DIRECT) ? directUnit : 1
+function readAll(request: Request, fd: number, offset: number, length: number, directUnit = PAGE_BYTES): number {
+  const unit = request.has(FLAG.DIRECT) ? directUnit : 1
   let total = 0
   while (total < length) {
     if (total > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
     const left = length - total
-    const wanted = Math.min(row.chunk, Math.ceil(left / unit) * unit)
+    const wanted = Math.min(request.chunk, Math.ceil(left / unit) * unit)
     const got = Math.min(
       left,
       progress.call(wanted > CHUNK_BYTES, () => persist(() => readSync(fd, buffer, 0, wanted, offset + total))),
     )
-    row.check(offset + total, got)
+    request.check(offset + total, got)
     total += got
     if (total < length) progress.noteBytes(total)
     if (got === 0 || (got < wanted && total % unit !== 0)) break
@@ -207,13 +227,13 @@ function readAll(row: Row, fd: number, offset: number, length: number, directUni
   return total
 }
 
-function get(row: Row): number {
-  const fd = openToRead(row)
+function get(request: Request): number {
+  const fd = openToRead(request)
   try {
-    const size = row.size < 0 && row.has(FLAG.DIRECT) ? fstatSync(fd).size : row.size
-    const total = readAll(row, fd, 0, size < 0 ? Number.POSITIVE_INFINITY : size)
+    const size = request.size < 0 && request.has(FLAG.DIRECT) ? fstatSync(fd).size : request.size
+    const total = readAll(request, fd, 0, size < 0 ? Number.POSITIVE_INFINITY : size)
     if (total < size) throw new Refusal(RESULT.TRUNCATED, total)
-    row.checkSize(fd)
+    request.checkSize(fd)
     return total
   } finally {
     closeSync(fd)
@@ -244,15 +264,15 @@ function closeHeld(): number {
   return 0
 }
 
-function hold(row: Row, place: number, key: string): HeldFile {
+function hold(request: Request, place: number, key: string): HeldFile {
   release(place)
-  const isWrite = row.kind === KIND.WRITE
-  const fd = isWrite ? persist(() => openSync(row.path, O_WRONLY | row.openFlags)) : openToRead(row)
-  const sizeToRead = (): number => (row.size < 0 ? fstatSync(fd).size : row.size)
+  const isWrite = request.kind === KIND.WRITE
+  const fd = isWrite ? persist(() => openSync(request.path, O_WRONLY | request.openFlags)) : openToRead(request)
+  const sizeToRead = (): number => (request.size < 0 ? fstatSync(fd).size : request.size)
   const file = {
     key,
     fd,
-    size: isWrite ? writableSize(fd, row.has(FLAG.DEVICE)) : sizeToRead(),
+    size: isWrite ? writableSize(fd, request.has(FLAG.DEVICE)) : sizeToRead(),
     needsSync: false,
     isWritten: false,
   }
@@ -261,58 +281,60 @@ function hold(row: Row, place: number, key: string): HeldFile {
 }
 
 /** Reads or writes a range. */
-function block(row: Row): number {
-  const [owner, number] = [row.word(ROW_WORD.OWNER), row.time(ROW.NUMBER)]
+function block(request: Request): number {
+  const [owner, number] = [request.word(REQUEST_WORD.OWNER), request.time(REQUEST.NUMBER)]
   const [place, key] = [owner === 0 ? -1 : (number + 7 * owner) % files, `${owner} ${number}`]
   const known = held.get(place)
-  const file = known?.key === key ? known : hold(row, place, key)
+  const file = known?.key === key ? known : hold(request, place, key)
   try {
-    if (row.size < 0 && file.size === 0) throw new Refusal(RESULT.EMPTY)
-    const length = Math.min(row.time(ROW.LENGTH), row.size < 0 ? file.size : row.size)
+    if (request.size < 0 && file.size === 0) throw new Refusal(RESULT.EMPTY)
+    const length = Math.min(request.time(REQUEST.LENGTH), request.size < 0 ? file.size : request.size)
     const offset =
-      row.size < 0 ? Math.floor(row.time(ROW.PICK) * Math.floor(file.size / length)) * length : row.time(ROW.OFFSET)
-    const isOdd = row.has(FLAG.DIRECT) && (offset % PAGE_BYTES !== 0 || length % PAGE_BYTES !== 0)
-    if (isOdd) file.unit ??= guessUnit(row.path)
+      request.size < 0
+        ? Math.floor(request.time(REQUEST.PICK) * Math.floor(file.size / length)) * length
+        : request.time(REQUEST.OFFSET)
+    const isOdd = request.has(FLAG.DIRECT) && (offset % PAGE_BYTES !== 0 || length % PAGE_BYTES !== 0)
+    if (isOdd) file.unit ??= guessUnit(request.path)
     try {
-      return transfer(row, file, offset, length)
+      return transfer(request, file, offset, length)
     } catch (error) {
       if (codeOf(error) !== 'EINVAL' || file.unit !== SECTOR_MIN) throw error
       // The disk has large sectors.
       file.unit = PAGE_BYTES
-      return transfer(row, file, offset, length)
+      return transfer(request, file, offset, length)
     }
   } finally {
     if (owner === 0) release(place)
   }
 }
 
-function transfer(row: Row, file: HeldFile, offset: number, length: number): number {
+function transfer(request: Request, file: HeldFile, offset: number, length: number): number {
   const { fd, unit = 1 } = file
-  if (offset % unit !== 0 || (row.kind === KIND.WRITE && length % unit !== 0))
+  if (offset % unit !== 0 || (request.kind === KIND.WRITE && length % unit !== 0))
     throw new Refusal(RESULT.MISALIGNED, unit)
-  if (row.kind === KIND.WRITE) {
-    writeAll(row, fd, offset, length, row.size < 0 ? file.size : row.size)
+  if (request.kind === KIND.WRITE) {
+    writeAll(request, fd, offset, length, request.size < 0 ? file.size : request.size)
     // The first sync of a file also writes what an earlier stage has left in the cache.
-    if (row.has(FLAG.SYNC)) progress.call(length > PROGRESS_BYTES || !file.isWritten, () => fdatasyncSync(fd))
+    if (request.has(FLAG.SYNC)) progress.call(length > PROGRESS_BYTES || !file.isWritten, () => fdatasyncSync(fd))
     file.isWritten = true
-    file.needsSync = row.has(FLAG.SYNC_END)
+    file.needsSync = request.has(FLAG.SYNC_END)
     return length
   }
-  const total = readAll(row, fd, offset, length, file.unit)
-  if (total < length && row.size >= 0) throw new Refusal(RESULT.TRUNCATED, offset + total)
-  row.checkSize(fd)
+  const total = readAll(request, fd, offset, length, file.unit)
+  if (total < length && request.size >= 0) throw new Refusal(RESULT.TRUNCATED, offset + total)
+  request.checkSize(fd)
   return total
 }
 
 /** Creates the file, or empties the one that is there. */
-function openToWrite(row: Row): number {
-  const flags = O_WRONLY | O_CREAT | row.openFlags
+function openToWrite(request: Request): number {
+  const flags = O_WRONLY | O_CREAT | request.openFlags
   try {
-    return persist(() => openSync(row.path, flags | O_EXCL, MODE))
+    return persist(() => openSync(request.path, flags | O_EXCL, MODE))
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error
   }
-  const fd = openExisting(row.path, flags)
+  const fd = openExisting(request.path, flags)
   const size = writableSize(fd)
   if (size > 0) progress.call(size > CHUNK_BYTES, () => ftruncateSync(fd, 0))
   return fd
@@ -335,16 +357,16 @@ function makeSparse(fd: number, size: number): void {
   if (isOnFuse && fstatSync(fd).size < size) throw new Refusal(-os.constants.errno.ENOTSUP)
 }
 
-function writeFile(row: Row, fd: number): void {
-  const { size } = row
-  const isOdd = row.has(FLAG.DIRECT) && size % row.chunk !== 0
+function writeFile(request: Request, fd: number): void {
+  const { size } = request
+  const isOdd = request.has(FLAG.DIRECT) && size % request.chunk !== 0
   const length = isOdd && needsPadding ? Math.ceil(size / PAGE_BYTES) * PAGE_BYTES : size
   try {
-    writeAll(row, fd, 0, length, size)
+    writeAll(request, fd, 0, length, size)
   } catch (error) {
     if (!isOdd || needsPadding || codeOf(error) !== 'EINVAL') throw error
     needsPadding = true
-    writeFile(row, fd)
+    writeFile(request, fd)
   }
   if (length > size) ftruncateSync(fd, size)
 }
@@ -353,7 +375,7 @@ function leaseEnd(): number {
   return times[MARK_TIME.LEASE] ?? 0
 }
 
-/** Waits for a lease, which isn't part of the row's time. False if the stage is stopped without one. */
+/** Waits for a lease, which isn't part of the request's time. False if the stage is stopped without one. */
 function getsLease(): boolean {
   const from = clock()
   blockWhile(
@@ -364,39 +386,39 @@ function getsLease(): boolean {
   return clock() < leaseEnd()
 }
 
-function put(row: Row): number {
-  const fd = openToWrite(row)
-  const isMuch = row.size > PROGRESS_BYTES
+function put(request: Request): number {
+  const fd = openToWrite(request)
+  const isMuch = request.size > PROGRESS_BYTES
   try {
-    if (row.has(FLAG.SPARSE)) makeSparse(fd, row.time(ROW.LENGTH))
-    else writeFile(row, fd)
-    if (row.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
+    if (request.has(FLAG.SPARSE)) makeSparse(fd, request.time(REQUEST.LENGTH))
+    else writeFile(request, fd)
+    if (request.has(FLAG.SYNC)) progress.call(isMuch, () => fsyncSync(fd))
   } catch (error) {
     closeSync(fd)
     // While this agent stood still, the others may have taken over its share.
-    const isMadeUp = error instanceof Refusal && isStopped() && lstatSync(row.path).size === row.size
-    if (!isMadeUp && getsLease()) unlinkSync(row.path)
+    const isMadeUp = error instanceof Refusal && isStopped() && lstatSync(request.path).size === request.size
+    if (!isMadeUp && getsLease()) unlinkSync(request.path)
     throw error
   }
   progress.call(isMuch, () => closeSync(fd))
-  return row.has(FLAG.SPARSE) ? 0 : row.size
+  return request.has(FLAG.SPARSE) ? 0 : request.size
 }
 
 /** Makes the contents of up to one chunk at `offset` of a file of `size` bytes, and returns them. */
-function makeChunk(row: Row, offset: number, left: number, size: number): Buffer {
-  const { key, form } = row
+function makeChunk(request: Request, offset: number, left: number, size: number): Buffer {
+  const { key, form } = request
   const skip = offset % PAGE_BYTES
-  const end = skip + Math.min(row.chunk, left)
-  const edition = { ...key, halvings: halvingsFor(size, form.copies), variant: row.word(ROW_WORD.VARIANT) }
+  const end = skip + Math.min(request.chunk, left)
+  const edition = { ...key, halvings: halvingsFor(size, form.copies), variant: request.word(REQUEST_WORD.VARIANT) }
   fillPages(buffer.subarray(0, Math.ceil(end / PAGE_BYTES) * PAGE_BYTES), edition, form, (offset - skip) / PAGE_BYTES)
   return buffer.subarray(skip, end)
 }
 
-function writeAll(row: Row, fd: number, offset: number, length: number, size: number): void {
+function writeAll(request: Request, fd: number, offset: number, length: number, size: number): void {
   for (let at = 0; at < length; ) {
     if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
     const from = clock()
-    const data = makeChunk(row, offset + at, length - at, size)
+    const data = makeChunk(request, offset + at, length - at, size)
     apart += clock() - from
     for (let done = 0; done < data.length; ) {
       const write = (): number => writeSync(fd, data, done, data.length - done, offset + at + done)
@@ -407,43 +429,44 @@ function writeAll(row: Row, fd: number, offset: number, length: number, size: nu
   }
 }
 
-function perform(row: Row): number {
-  switch (row.kind) {
+function perform(request: Request): number {
+  switch (request.kind) {
     case KIND.NOTHING:
-      for (let at = 0; at < row.size; at += CHUNK_BYTES) {
+      for (let at = 0; at < request.size; at += CHUNK_BYTES) {
         if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
         progress.noteBytes(at)
-        makeChunk(row, at, row.size - at, row.size)
+        makeChunk(request, at, request.size - at, request.size)
       }
-      return times[row.at + ROW.LENGTH] ?? 0
+      return times[request.at + REQUEST.LENGTH] ?? 0
     case KIND.RANGE:
     case KIND.WRITE:
-      return block(row)
+      return block(request)
     case KIND.GET:
-      return get(row)
+      return get(request)
     case KIND.PUT:
-      return put(row)
+      return put(request)
     case KIND.STAT:
-      return lstatSync(row.path).size
+      return lstatSync(request.path).size
     case KIND.REMOVE:
-      progress.call(row.size < 0 || row.size > CHUNK_BYTES, () => unlinkSync(row.path))
+      progress.call(request.size < 0 || request.size > CHUNK_BYTES, () => unlinkSync(request.path))
       return 0
     case KIND.LIST:
       // A folder that was removed while it is open reads like an empty one.
       return (
-        countFiles(row.path, () => progress.note()) || (statSync(row.path).nlink === 0 ? -os.constants.errno.ENOENT : 0)
+        countFiles(request.path, () => progress.note()) ||
+        (statSync(request.path).nlink === 0 ? -os.constants.errno.ENOENT : 0)
       )
     case KIND.RMDIR:
-      rmdirSync(row.path)
+      rmdirSync(request.path)
       return 0
     case KIND.MKDIR:
-      mkdirSync(row.path)
+      mkdirSync(request.path)
       return 0
     case KIND.RENAME:
-      renameSync(row.path, row.newPath)
+      renameSync(request.path, request.newPath)
       return 0
     case KIND.SETATTR:
-      lutimesSync(row.path, new Date(), new Date())
+      lutimesSync(request.path, new Date(), new Date())
       return 0
     case KIND.CLOSE:
       return closeHeld()
@@ -460,28 +483,28 @@ function forgetHeld(): void {
   }
 }
 
-function resultOf(row: Row): number {
+function resultOf(request: Request): number {
   try {
-    return perform(row)
+    return perform(request)
   } catch (error) {
     // The storage may come back as another mount, which the open files don't belong to.
     if (codeOf(error) !== 'ENOENT') forgetHeld()
     // Node's permission model has refused the call, so the device isn't to blame.
     if (codeOf(error) === 'ERR_ACCESS_DENIED') return -os.constants.errno.EACCES
     if (!(error instanceof Refusal)) return -(errnoOf(codeOf(error)) ?? os.constants.errno.EIO)
-    times[row.at + ROW.DETAIL] = error.detail
+    times[request.at + REQUEST.DETAIL] = error.detail
     return error.result
   }
 }
 
 /** Whether a prepare can keep the file: see `is_there` in native/files.c. */
-function isThere(row: Row): boolean {
+function isThere(request: Request): boolean {
   // The look may hang too.
   progress.begin(clock())
   try {
-    const { size, blocks } = lstatSync(row.path)
-    const mayBeSparse = row.has(FLAG.SPARSE) && !row.has(FLAG.RESERVE)
-    return size === row.size && (mayBeSparse || blocks * 512 >= size || !hasHoles(row.path, size))
+    const { size, blocks } = lstatSync(request.path)
+    const mayBeSparse = request.has(FLAG.SPARSE) && !request.has(FLAG.RESERVE)
+    return size === request.size && (mayBeSparse || blocks * 512 >= size || !hasHoles(request.path, size))
   } catch {
     return false
   } finally {
@@ -496,20 +519,20 @@ function waitUntil(start: number): number {
   return at
 }
 
-/** When the row is due and the lane is free. If that is before the deadline, a late timer doesn't cancel the row. */
-function turnOf({ at }: Row, deadline: number): number {
+/** When the request is due and the lane is free. If that is before the deadline, a late timer doesn't cancel the request. */
+function turnOf({ at }: Request, deadline: number): number {
   const resumeAt = Math.min(times[MARK_TIME.RESUME] ?? 0, deadline)
-  if (schedule === null || times[at + ROW.START] !== WHEN_DUE)
-    return Math.max(times[at + ROW.START] ?? 0, resumeAt, clock())
+  if (schedule === null || times[at + REQUEST.START] !== WHEN_DUE)
+    return Math.max(times[at + REQUEST.START] ?? 0, resumeAt, clock())
 
   const freeAt = waitUntil(resumeAt)
   if (freeAt >= deadline || isStopped()) return freeAt
   const dueAt = (times[MARK_TIME.START] ?? 0) + schedule.take()
-  times[at + ROW.START] = dueAt
+  times[at + REQUEST.START] = dueAt
   return Math.max(dueAt, freeAt)
 }
 
-/** Returns the row's turn, which is later if it had to wait for a lease. */
+/** Returns the request's turn, which is later if it had to wait for a lease. */
 function withLease(turn: number, deadline: number): number {
   if (turn < leaseEnd()) return turn
 
@@ -518,22 +541,22 @@ function withLease(turn: number, deadline: number): number {
   return Math.max(turn, at)
 }
 
-function runRow(slot: number): void {
-  const row = new Row(slot)
+function runRequest(slot: number): void {
+  const request = new Request(slot)
   const deadline = times[MARK_TIME.DEADLINE] ?? 0
-  const start = withLease(turnOf(row, deadline), deadline)
+  const start = withLease(turnOf(request, deadline), deadline)
   apart = 0
-  const isKept = row.kind === KIND.PUT && row.has(FLAG.KEEP) && isThere(row)
-  const begun = row.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))
-  const isOver = row.kind !== KIND.CLOSE && (start >= deadline || isStopped())
-  words[MARK.BUSY_OP] = row.word(ROW_WORD.OP)
-  times[MARK_TIME.DUE] = times[row.at + ROW.START] ?? 0
+  const isKept = request.kind === KIND.PUT && request.has(FLAG.KEEP) && isThere(request)
+  const begun = request.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))
+  const isOver = request.kind !== KIND.CLOSE && (start >= deadline || isStopped())
+  words[MARK.BUSY_OP] = request.word(REQUEST_WORD.OP)
+  times[MARK_TIME.DUE] = times[request.at + REQUEST.START] ?? 0
   progress.begin(begun)
-  const result = isKept ? RESULT.KEPT : isOver ? RESULT.NOT_DONE : resultOf(row)
-  times[row.at + ROW.MOVING] = progress.end(apart)
-  times[row.at + ROW.BEGUN] = begun
-  times[row.at + ROW.ENDED] = isKept || isOver ? begun : clock() - apart
-  times[row.at + ROW.RESULT] = result
+  const result = isKept ? RESULT.KEPT : isOver ? RESULT.NOT_DONE : resultOf(request)
+  times[request.at + REQUEST.MOVING] = progress.end(apart)
+  times[request.at + REQUEST.BEGUN] = begun
+  times[request.at + REQUEST.ENDED] = isKept || isOver ? begun : clock() - apart
+  times[request.at + REQUEST.RESULT] = result
   const isAgain = slot === queue.extra
   const hasFailed = result < 0 && result !== RESULT.NOT_DONE && result !== RESULT.KEPT
   if (hasFailed || isAgain) Atomics.store(words, MARK.HALT, HALT.HALTED)
@@ -550,7 +573,7 @@ Atomics.store(words, MARK.CLOSED, UP)
 Atomics.notify(words, MARK.CLOSED)
 for (let hasBegun = false; ; ) {
   const seen = Atomics.load(words, MARK.CALLS)
-  if (!hasRows(words)) {
+  if (!hasRequests(words)) {
     if (Atomics.load(words, MARK.CLOSED) === CLOSED) break
     ring()
     Atomics.wait(words, MARK.CALLS, seen, NAP_MS)
@@ -558,6 +581,6 @@ for (let hasBegun = false; ; ) {
   }
   if (!hasBegun) times[MARK_TIME.BEGUN] = waitUntil(times[MARK_TIME.START] ?? 0)
   hasBegun = true
-  runRow(Atomics.load(words, MARK.HALT) === HALT.AGAIN ? queue.extra : Atomics.load(words, MARK.TAIL) & queue.mask)
+  runRequest(Atomics.load(words, MARK.HALT) === HALT.AGAIN ? queue.extra : Atomics.load(words, MARK.TAIL) & queue.mask)
 }
 forgetHeld()

@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { errorOf } from '../../../src/io/lanes/row-errors.ts'
+import { errorOf } from '../../../src/io/lanes/request-errors.ts'
 import { ContentPool, contentKey } from '../../../src/io/shared/contents/content.ts'
 import { codeOf } from '../../../src/io/shared/errors.ts'
 import { FileStore } from '../../../src/io/stores/file.ts'
@@ -20,11 +20,11 @@ import { Folders } from '../../../src/io/stores/folders.ts'
 import { Operation, type Step } from '../../../src/io/stores/operation.ts'
 import { native, openLanes } from '../../../src/io/system/native.ts'
 import type { LaneThreads } from '../../../src/io/system/queue.ts'
-import { openWorkers } from '../../../src/io/system/row-workers.ts'
-import { HALT, RESULT, ROW } from '../../../src/io/system/rows.ts'
+import { HALT, REQUEST, RESULT } from '../../../src/io/system/queue-layout.ts'
+import { openWorkers } from '../../../src/io/system/queue-workers.ts'
 import { allowing, onCleanup, RANDOM, tempFolder } from '../helpers.ts'
 
-const SIZES = { lanes: 1, rows: 16, files: 8, rings: [], hasFillers: false, transferBytes: 1 << 20 } as const
+const SIZES = { lanes: 1, queueLength: 16, files: 8, rings: [], hasFillers: false, transferBytes: 1 << 20 } as const
 const IMPLEMENTATIONS = [['the C module', openLanes] as const, ['workers', openWorkers] as const]
 
 type Asked = Partial<Pick<Operation, 'size' | 'range' | 'pick' | 'keeps' | 'verifies'>> & { readonly known?: number }
@@ -56,10 +56,10 @@ function worker(open: typeof openLanes, scheme = 'file') {
       queue.offer(++written)
       while (queue.finished !== written) threads.turn(1)
       const at = queue.at(slot)
-      const result = queue.times[at + ROW.RESULT] ?? 0
+      const result = queue.times[at + REQUEST.RESULT] ?? 0
       if (result < 0) queue.resume(HALT.RUNS, 0)
       if (result === RESULT.KEPT) return 'kept'
-      return result < 0 ? codeOf(errorOf(op, result, queue.times[at + ROW.DETAIL] ?? 0)) : result
+      return result < 0 ? codeOf(errorOf(op, result, queue.times[at + REQUEST.DETAIL] ?? 0)) : result
     } catch (error) {
       return codeOf(error)
     } finally {

@@ -1,9 +1,9 @@
-// What JavaScript and C share about one lane. system/rows.ts has the same layout, and a test compares the two.
+// What JavaScript and C share about one lane. system/queue-layout.ts has the same layout, and a test compares the two.
 //
-// A row is one operation. Each lane has a ring of rows, which works in two directions, one after the other. While the lane runs its
-// load (load.h), it writes the rows that JavaScript must hear of. Afterwards JavaScript writes scripted rows, and the lane performs them.
-#ifndef ROW_H
-#define ROW_H
+// A request is one operation. Each lane has a ring of requests, which works in two directions, one after the other. While the lane runs its
+// load (load.h), it writes the requests that JavaScript must hear of. Afterwards JavaScript writes scripted requests, and the lane performs them.
+#ifndef REQUEST_H
+#define REQUEST_H
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -40,12 +40,12 @@ enum Flag {
   VERIFY = 2,    // compares the data with what it should be
   SPARSE = 4,    // PUT: gives the file `length` bytes without writing them
   RESERVE = 8,   // SPARSE: allocates these bytes if the file system can
-  KEEP = 16,     // PUT: leaves a file that has the right size, unless it has holes that this row would fill
+  KEEP = 16,     // PUT: leaves a file that has the right size, unless it has holes that this request would fill
   SYNC = 32,     // PUT: fsync before the file is closed. WRITE: fdatasync afterwards
   SYNC_END = 64, // WRITE: fdatasync before the file is closed
   DEVICE = 128,  // RANGE, WRITE: the file is a block device, `offset` counts from its start, and `size` is that of the region
   EXACT = 256,   // VERIFY: only `variant` is right
-  WARM = 512,    // for JavaScript: `is_warm` of the lane that reports this row
+  WARM = 512,    // for JavaScript: `is_warm` of the lane that reports this request
   IN_BLOCKS = 1024, // GET, PUT: each system call transfers `length` bytes
   AT_RANDOM = 2048, // RANGE, WRITE of a job: the page cache should read nothing ahead
   IN_ORDER = 4096,  // the same: it should read further ahead
@@ -63,7 +63,7 @@ enum Result {
   OTHER_LINKS = -1006,  // a hard link, maybe in a place that must not change
   CANCELLED = -1007,
   // These aren't failures.
-  NOT_DONE = -1008,     // the time was up before this row's turn
+  NOT_DONE = -1008,     // the time was up before this request's turn
   KEPT = -1009,         // the file had the right size already
 };
 
@@ -74,7 +74,7 @@ typedef struct {
   double size;            // of the whole file; -1: unknown
   double pick;            // chooses the range of a file whose size is unknown: 0 to 1
   uint16_t kind, flags;
-  int32_t owner;          // with `number`, identifies a file that stays open; 0: it is opened for this row only
+  int32_t owner;          // with `number`, identifies a file that stays open; 0: it is opened for this request only
   int32_t folder;
   uint32_t name, place;   // hashes of the file's name and folder, for its contents
   uint32_t form;          // see contents.h
@@ -84,51 +84,51 @@ typedef struct {
   double detail;
 
   double number;
-  int32_t entry, part;    // where in the load the row comes from
+  int32_t entry, part;    // where in the load the request comes from
   int32_t op;             // what JavaScript counts it as
   uint32_t variant;       // of the contents to write or to find, see contents.h
   double moving;          // see `moving_ms` in progress.h
-} Row;
+} Request;
 
-/** Whether a row has failed, so that JavaScript decides what to do. */
+/** Whether a request has failed, so that JavaScript decides what to do. */
 static inline bool has_failed(double result) { return result < 0 && result > NOT_DONE; }
 
-/** Whether a lane takes the next row. */
+/** Whether a lane takes the next request. */
 enum Halt {
-  HALTED, // not before JavaScript has decided what to do: before the start, and after a row that failed
+  HALTED, // not before JavaScript has decided what to do: before the start, and after a request that failed
   RUNS,
-  AGAIN,  // first comes the extra row after the ring, which repeats one
+  AGAIN,  // first comes the extra request after the ring, which repeats one
 };
 
 typedef struct {
-  _Atomic uint32_t head; char pad1[60]; // scripted rows written
-  _Atomic uint32_t tail;                // scripted rows finished
-  _Atomic double lease;                 // from this time on, rows wait for a later one. Each row reads this cache line anyway
-  _Atomic double due; char pad2[40];    // `start` of the row in progress. It is set before `busy`
+  _Atomic uint32_t head; char pad1[60]; // scripted requests written
+  _Atomic uint32_t tail;                // scripted requests finished
+  _Atomic double lease;                 // from this time on, requests wait for a later one. Each request reads this cache line anyway
+  _Atomic double due; char pad2[40];    // `start` of the request in progress. It is set before `busy`
   _Atomic uint32_t halt;
-  _Atomic uint32_t stop;    // 1: no further row begins, and long ones end early
-  uint32_t calls, closed;   // only for workers in place of these threads, see row-workers.ts
+  _Atomic uint32_t stop;    // 1: no further request begins, and long ones end early
+  uint32_t calls, closed;   // only for workers in place of these threads, see queue-workers.ts
   double start;             // of the stage
-  double deadline;          // no row begins later
+  double deadline;          // no request begins later
   double resume;            // after a failure: not before this time
-  _Atomic double waited;    // time without rows, ms
+  _Atomic double waited;    // time without requests, ms
   _Atomic double begun;     // when the lane began
   double measured_from;     // end of the warm-up
-  double warm_until;        // rows that were planned for the warm-up belong to it if they begin before this time
-  _Atomic double busy;      // when the row in progress began; 0: there is none
-  _Atomic double moved;     // when a long row last made progress
+  double warm_until;        // requests that were planned for the warm-up belong to it if they begin before this time
+  _Atomic double busy;      // when the request in progress began; 0: there is none
+  _Atomic double moved;     // when a long request last made progress
   _Atomic double kept;      // files that the load found with the right size
-  _Atomic double lag;       // at a fixed rate: the longest delay of a row after it was due
-  _Atomic double planned;   // rows that were due in the measured time
+  _Atomic double lag;       // at a fixed rate: the longest delay of a request after it was due
+  _Atomic double planned;   // requests that were due in the measured time
   _Atomic double queued;    // those of them that have waited for a free lane
   double ended;             // of the load
-  _Atomic uint32_t told;    // rows of the load that the lane has written
+  _Atomic uint32_t told;    // requests of the load that the lane has written
   _Atomic uint32_t heard;   // those that JavaScript has read
   _Atomic uint32_t loading; // 1 until the load has ended
-  _Atomic int32_t busy_op;  // `op` of the row in progress
+  _Atomic int32_t busy_op;  // `op` of the request in progress
   _Atomic double occupied;  // in the first lane of a thread: the share of the measured time in which it didn't sleep
   _Atomic double unaided;   // how often the lane has held up its ring, because its deputy couldn't start
-  _Atomic double unfinished; // bytes that the row in progress has transferred
+  _Atomic double unfinished; // bytes that the request in progress has transferred
   _Atomic double long_call;  // 1 while it is in a call that can't show progress
   double silence;            // its longest time without progress so far, ms
   _Atomic double queued_ms;  // the sum of the waits of `queued`

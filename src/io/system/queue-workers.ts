@@ -1,14 +1,14 @@
-/** Lanes for systems without the C module: one worker for each, which performs the same rows through `node:fs`. */
+/** Lanes for systems without the C module: one worker for each, which performs the same requests through `node:fs`. */
 
 import { Worker } from 'node:worker_threads'
 import type { SharedSchedule } from '../shared/schedule.ts'
-import { type LaneSizes, type LaneThreads, RowQueue } from './queue.ts'
-import { HALT, MARK, NAME_BYTES, queueBytes } from './rows.ts'
+import { type LaneSizes, type LaneThreads, RequestQueue } from './queue.ts'
+import { HALT, MARK, NAME_BYTES, queueBytes } from './queue-layout.ts'
 
 /** What a worker gets. */
-export interface RowWorkerData {
+export interface QueueWorkerData {
   readonly memory: SharedArrayBuffer
-  readonly rows: number
+  readonly queueLength: number
   readonly files: number
   readonly transferBytes: number
   readonly isOnFuse: boolean
@@ -20,9 +20,9 @@ export interface RowWorkerData {
 }
 
 /** In a package it is JavaScript, see scripts/dist.js. */
-const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './row-worker.ts' : './row-worker.js', import.meta.url)
-/** Rows hold whole paths, so there are fewer of them. */
-const ROWS_MAX = 64
+const ENTRY = new URL(import.meta.url.endsWith('.ts') ? './queue-worker.ts' : './queue-worker.js', import.meta.url)
+/** Requests hold whole paths, so there are fewer of them. */
+const QUEUE_LENGTH_MAX = 64
 export const PATH_BYTES = 4096 + NAME_BYTES
 const START_WITHIN_MS = 10_000
 /** Values of MARK.CLOSED: the worker runs, or has to end. */
@@ -31,7 +31,7 @@ export const CLOSED = 2
 
 export function openWorkers({
   lanes,
-  rows,
+  queueLength,
   files,
   transferBytes,
   isOnFuse = false,
@@ -39,14 +39,14 @@ export function openWorkers({
 }: LaneSizes): LaneThreads {
   const bell = new SharedArrayBuffer(4)
   const rings = new Int32Array(bell)
-  const length = Math.min(rows, ROWS_MAX)
+  const length = Math.min(queueLength, QUEUE_LENGTH_MAX)
   const memories = Array.from({ length: lanes }, () => new SharedArrayBuffer(queueBytes(length, PATH_BYTES)))
-  const queues = memories.map((memory) => new RowQueue(memory, length, PATH_BYTES))
+  const queues = memories.map((memory) => new RequestQueue(memory, length, PATH_BYTES))
   const workers = memories.map((memory, lane) => {
     const { timeOrigin } = performance
-    const workerData: RowWorkerData = {
+    const workerData: QueueWorkerData = {
       memory,
-      rows: length,
+      queueLength: length,
       files,
       transferBytes,
       isOnFuse,
@@ -62,7 +62,7 @@ export function openWorkers({
   return {
     queues,
     turn: (ms) => {
-      for (const { words } of queues) if (hasRows(words)) call(words)
+      for (const { words } of queues) if (hasRequests(words)) call(words)
       Atomics.wait(rings, 0, seen, ms)
       seen = Atomics.load(rings, 0)
     },
@@ -77,7 +77,7 @@ export function openWorkers({
   }
 }
 
-export function hasRows(words: Int32Array): boolean {
+export function hasRequests(words: Int32Array): boolean {
   const halt = Atomics.load(words, MARK.HALT)
   if (halt === HALT.AGAIN) return true
   return halt === HALT.RUNS && Atomics.load(words, MARK.HEAD) !== Atomics.load(words, MARK.TAIL)

@@ -1,12 +1,12 @@
-/** Turns the results of rows into errors. */
+/** Turns the results of requests into errors. */
 
 import { IoError } from '../shared/errors.ts'
 import type { Operation } from '../stores/operation.ts'
-import { RESULT } from '../system/rows.ts'
+import { RESULT } from '../system/queue-layout.ts'
 import { systemError } from '../system/system-error.ts'
 import { tooLong, WrongByte } from './compare-contents.ts'
 
-/** `detail`: what else the row says, see native/row.h. `offset`: of its range. */
+/** `detail`: what else the request says, see native/request.h. `offset`: of its range. */
 export function errorOf(op: Operation, result: number, detail: number, offset = 0): unknown {
   switch (result) {
     case RESULT.TRUNCATED:

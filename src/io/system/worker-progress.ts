@@ -1,16 +1,16 @@
-/** How a worker tells that its row still moves, like native/progress.c. */
+/** How a worker tells that its request still moves, like native/progress.c. */
 
 import { PROGRESS_BYTES } from '../shared/progress.ts'
-import type { RowQueue } from './queue.ts'
-import { MARK_TIME } from './rows.ts'
+import type { RequestQueue } from './queue.ts'
+import { MARK_TIME } from './queue-layout.ts'
 
-export class RowProgress {
-  readonly #queue: RowQueue
+export class WorkerProgress {
+  readonly #queue: RequestQueue
   readonly #clock: () => number
-  /** The row's longest time without progress so far. */
+  /** The request's longest time without progress so far. */
   #silenceMs = 0
 
-  constructor(queue: RowQueue, clock: () => number) {
+  constructor(queue: RequestQueue, clock: () => number) {
     this.#queue = queue
     this.#clock = clock
   }
@@ -21,7 +21,7 @@ export class RowProgress {
     this.#queue.times[MARK_TIME.BUSY] = at
   }
 
-  /** The storage has done a part of the row. */
+  /** The storage has done a part of the request. */
   note(): void {
     const queue = this.#queue
     const at = this.#clock()
@@ -31,7 +31,7 @@ export class RowProgress {
     queue.times[MARK_TIME.MOVED] = at
   }
 
-  /** The row has transferred `total` bytes so far. */
+  /** The request has transferred `total` bytes so far. */
   noteBytes(total: number): void {
     if (total < this.#queue.time(MARK_TIME.UNFINISHED) + PROGRESS_BYTES) return
 
@@ -54,7 +54,7 @@ export class RowProgress {
     }
   }
 
-  /** Returns the row's time without its longest silence, and without `apartMs`, which it spent on contents. */
+  /** Returns the request's time without its longest silence, and without `apartMs`, which it spent on contents. */
   end(apartMs = 0): number {
     const queue = this.#queue
     this.note()

@@ -1,19 +1,19 @@
-/** Performs the operations of one lane as requests, one at a time. Many lanes share a thread. */
+/** Performs the operations of one lane that uses object storage, one at a time. Many lanes share a thread. */
 
 import { contentKey } from '../shared/contents/content.ts'
 import { IoError } from '../shared/errors.ts'
 import { FileStore } from '../stores/file.ts'
 import type { HttpStore } from '../stores/http/store.ts'
-import { Operation, type RowStore } from '../stores/operation.ts'
+import { Operation, type QueueStore } from '../stores/operation.ts'
 import type { Verify } from '../stores/types.ts'
-import type { RowQueue } from '../system/queue.ts'
-import { HALT, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
+import type { RequestQueue } from '../system/queue.ts'
+import { HALT, MARK_TIME, REQUEST, RESULT } from '../system/queue-layout.ts'
 import { Comparison, tooLong } from './compare-contents.ts'
 import { CONTROL, HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd, untilLeased } from './lane-lease.ts'
-import { RequestProgress, showNothing, showRow } from './lane-progress.ts'
-import { errorOf } from './row-errors.ts'
+import { HttpProgress, showFileProgress, showNothing } from './lane-progress.ts'
+import { errorOf } from './request-errors.ts'
 import { spinUntil } from './spinning.ts'
 
 /** How often a lane looks whether it may continue, ms. */
@@ -26,9 +26,9 @@ const PAUSE_MS_MAX = 100
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 /** `thread`: for operations on files, which a stage with S3 may have too. */
-export async function runRequests(lane: LaneContext, script: Script, thread: FileThread | null): Promise<void> {
+export async function runObjectLane(lane: LaneContext, script: Script, thread: FileThread | null): Promise<void> {
   const op = new Operation()
-  const progress = new RequestProgress(lane)
+  const progress = new HttpProgress(lane)
   op.progress = progress
   let last = performance.now()
   startLane(lane, last, script.measuredFrom)
@@ -76,7 +76,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
       const { toEngineClock } = lane.timing
       lane.recorder.begin(op.action?.op ?? -1, attemptAt + toEngineClock, (op.startAt || attemptAt) + toEngineClock)
       try {
-        op.answer = await (store === null ? performRow(op, thread, lane) : request(op, store, lane, check))
+        op.answer = await (store === null ? performOnFile(op, thread, lane) : sendToStore(op, store, lane, check))
         if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLong(op.answer, op.ref.size)
       } catch (error) {
         op.error = error
@@ -106,7 +106,7 @@ export async function runRequests(lane: LaneContext, script: Script, thread: Fil
     const store = 'stat' in op.at ? (op.at as HttpStore) : null
     op.begunAt = performance.now()
     try {
-      await (store === null ? performRow(op, thread, lane) : request(op, store, lane, null))
+      await (store === null ? performOnFile(op, thread, lane) : sendToStore(op, store, lane, null))
     } catch (error) {
       op.error = error
     }
@@ -125,7 +125,7 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
 }
 
 /** Not async: for gets and puts, each further promise lowers the rate. */
-function request(op: Operation, store: HttpStore, lane: LaneContext, check: Comparison | null): Promise<number> {
+function sendToStore(op: Operation, store: HttpStore, lane: LaneContext, check: Comparison | null): Promise<number> {
   const { ref, step } = op
   switch (step) {
     case 'get': {
@@ -181,15 +181,15 @@ async function removeExisting(op: Operation, store: HttpStore): Promise<number> 
 
 /** The lane's thread for operations on files. */
 export interface FileThread {
-  readonly queue: RowQueue
+  readonly queue: RequestQueue
   wake(): void
 }
 
 /** Performs an operation on a file. A thread of its own does it, while the others of this one continue. */
-async function performRow(op: Operation, thread: FileThread | null, lane: LaneContext): Promise<number> {
+async function performOnFile(op: Operation, thread: FileThread | null, lane: LaneContext): Promise<number> {
   if (thread === null) throw new TypeError('A lane on S3 has no queue for files')
   const { queue } = thread
-  const store = op.at as RowStore
+  const store = op.at as QueueStore
   const at = queue.at(queue.extra)
   queue.clear(queue.extra, 0, -1)
   queue.times[MARK_TIME.DEADLINE] = Number.POSITIVE_INFINITY
@@ -203,7 +203,7 @@ async function performRow(op: Operation, thread: FileThread | null, lane: LaneCo
     const mustStop = isStopped(lane) && lacksLease(lane)
     queue.renew(leaseEnd(lane))
     if (mustStop) queue.stop()
-    showRow(lane, queue)
+    showFileProgress(lane, queue)
     return false
   }
   let looks = 0
@@ -212,13 +212,13 @@ async function performRow(op: Operation, thread: FileThread | null, lane: LaneCo
 
   showNothing(lane)
   store.end?.(op)
-  op.begunAt = queue.times[at + ROW.BEGUN] as number
-  op.endedAt = queue.times[at + ROW.ENDED] as number
-  op.movingMs += queue.times[at + ROW.MOVING] as number
-  const result = queue.times[at + ROW.RESULT] as number
+  op.begunAt = queue.times[at + REQUEST.BEGUN] as number
+  op.endedAt = queue.times[at + REQUEST.ENDED] as number
+  op.movingMs += queue.times[at + REQUEST.MOVING] as number
+  const result = queue.times[at + REQUEST.RESULT] as number
   op.isKept = result === RESULT.KEPT
   if (result >= 0 || op.isKept) return Math.max(0, result)
-  op.error = errorOf(op, result, queue.times[at + ROW.DETAIL] as number, queue.times[at + ROW.OFFSET])
+  op.error = errorOf(op, result, queue.times[at + REQUEST.DETAIL] as number, queue.times[at + REQUEST.OFFSET])
   if (store instanceof FileStore) store.forgetFolders(op)
   throw op.error
 }

@@ -1,6 +1,6 @@
-/** The layout of a lane's queue, as in native/row.h. */
+/** The layout of a lane's queue, as in native/request.h. */
 
-/** What a row does. */
+/** What a request does. */
 export const KIND = {
   NOTHING: 0,
   RANGE: 1,
@@ -68,16 +68,16 @@ export const MARK_TIME = {
 } as const
 export const MARKS_BYTES = 320
 
-/** As the START of a row, only for workers: the worker takes the time from its schedule, and writes it there. */
+/** As the START of a request, only for workers: the worker takes the time from its schedule, and writes it there. */
 export const WHEN_DUE = -1
 
-/** Positions in a row, in words of 8 bytes. */
-export const ROW = {
+/** Positions in a request, in words of 8 bytes. */
+export const REQUEST = {
   ...{ START: 0, OFFSET: 1, LENGTH: 2, SIZE: 3, PICK: 4 },
   ...{ BEGUN: 8, ENDED: 9, RESULT: 10, DETAIL: 11, NUMBER: 12, MOVING: 15 },
 } as const
 /** The same in words of 4 bytes. The upper half of KIND is for flags, that of FORM for `filled`. */
-export const ROW_WORD = {
+export const REQUEST_WORD = {
   KIND: 10,
   OWNER: 11,
   FOLDER: 12,
@@ -90,9 +90,9 @@ export const ROW_WORD = {
   VARIANT: 29,
 } as const
 export const UPPER_HALF = 16
-export const ROW_BYTES = 128
+export const REQUEST_BYTES = 128
 export const NAME_BYTES = 384
 
-export function queueBytes(rows: number, nameBytes: number): number {
-  return MARKS_BYTES + (rows + 1) * (ROW_BYTES + nameBytes)
+export function queueBytes(queueLength: number, nameBytes: number): number {
+  return MARKS_BYTES + (queueLength + 1) * (REQUEST_BYTES + nameBytes)
 }

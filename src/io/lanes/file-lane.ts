@@ -1,48 +1,48 @@
 /**
- * Looks after one lane on files. A thread of native/lane.c first runs the lane's load alone, if it has one. Then it performs the rows of
+ * Looks after one lane on files. A thread of native/lane.c first runs the lane's load alone, if it has one. Then it performs the requests of
  * its script, which JavaScript writes some milliseconds ahead. After a failure it waits until JavaScript has decided what to do.
  */
 
 import { codeOf } from '../shared/errors.ts'
 import { FileStore } from '../stores/file.ts'
-import { Operation, type RowStore } from '../stores/operation.ts'
-import type { RowQueue } from '../system/queue.ts'
-import { HALT, MARK, MARK_TIME, RESULT, ROW } from '../system/rows.ts'
+import { Operation, type QueueStore } from '../stores/operation.ts'
+import type { RequestQueue } from '../system/queue.ts'
+import { HALT, MARK, MARK_TIME, REQUEST, RESULT } from '../system/queue-layout.ts'
 import { hasOtherContents } from './compare-contents.ts'
 import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd } from './lane-lease.ts'
-import { showNothing, showRow } from './lane-progress.ts'
+import { showFileProgress, showNothing } from './lane-progress.ts'
 import { LoadReader, type RunningLoad } from './load/running-load.ts'
-import { errorOf } from './row-errors.ts'
+import { errorOf } from './request-errors.ts'
 
-/** How far ahead rows are written, ms: enough for a busy host to give this thread its turn. */
+/** How far ahead requests are written, ms: enough for a busy host to give this thread its turn. */
 const AHEAD_MS = 8
 const AHEAD_MIN = 2
 /** At a fixed rate, a lane gets at most its share of this time, ms. That is enough to stand in for lanes that hang. */
 const PACED_AHEAD_MS = 250
-/** Longest time between two turns for scripted rows, ms. */
+/** Longest time between two turns for scripted requests, ms. */
 const TURN_MS_MAX = 5
 /** At a fixed rate, most turns would find nothing new. */
 const PACED_TURN_MS_MAX = 20
 
-export class RowLane {
+export class FileLane {
   readonly lane: LaneContext
   readonly #script: Script
-  readonly #queue: RowQueue
+  readonly #queue: RequestQueue
   /** Null without a load, and after its end. */
   #reader: LoadReader | null
-  /** By their rows. */
+  /** By their requests. */
   readonly #ops: Operation[] = []
-  /** Those that have ended are used again: creating one for each row would delay the start of many lanes. */
+  /** Those that have ended are used again: creating one for each request would delay the start of many lanes. */
   readonly #idle: Operation[] = []
   /** The one to write next. If it has to wait, it stays here. */
   #next = new Operation()
-  // Numbers of rows: they wrap at 2 ** 32 like those of the queue.
+  // Numbers of requests: they wrap at 2 ** 32 like those of the queue.
   #written = 0
   #read = 0
   #heard = 0
-  /** How many rows should be waiting or in progress. */
+  /** How many requests should be waiting or in progress. */
   #ahead = AHEAD_MIN
   /** The operation that is being repeated, and its last error. */
   #again: Operation | null = null
@@ -57,7 +57,7 @@ export class RowLane {
   /** The time in which the lane does half of what was written ahead, ms. */
   #halfMs: number
 
-  constructor(lane: LaneContext, script: Script, queue: RowQueue, load: RunningLoad | null) {
+  constructor(lane: LaneContext, script: Script, queue: RequestQueue, load: RunningLoad | null) {
     this.lane = lane
     this.#script = script
     this.#queue = queue
@@ -65,7 +65,7 @@ export class RowLane {
     this.#halfMs = load === null ? 1 : Number.POSITIVE_INFINITY
   }
 
-  /** How soon the lane needs its next turn, ms. A thread that has finished all its rows calls by itself. */
+  /** How soon the lane needs its next turn, ms. A thread that has finished all its requests calls by itself. */
   get turnInMs(): number {
     const { heldUntil = 0, takesOne = false } = this.#script
     if (this.isHeld && heldUntil > 0) return Math.max(0, heldUntil - performance.now())
@@ -141,26 +141,26 @@ export class RowLane {
     const queue = this.#queue
     const { times, mask, finished } = queue
     const count = (finished - this.#read) | 0
-    const began = times[queue.at(this.#read & mask) + ROW.BEGUN] as number
+    const began = times[queue.at(this.#read & mask) + REQUEST.BEGUN] as number
     for (; this.#read !== finished; this.#read = (this.#read + 1) | 0) {
       const op = this.#ops[this.#read & mask] as Operation
       const at = queue.at(this.#read & mask)
-      op.startAt = times[at + ROW.START] as number
-      op.begunAt = times[at + ROW.BEGUN] as number
+      op.startAt = times[at + REQUEST.START] as number
+      op.begunAt = times[at + REQUEST.BEGUN] as number
       this.#record(op, at, false)
     }
-    if (count > 0) this.#adapt(((times[queue.at((finished - 1) & mask) + ROW.ENDED] as number) - began) / count)
+    if (count > 0) this.#adapt(((times[queue.at((finished - 1) & mask) + REQUEST.ENDED] as number) - began) / count)
     const op = this.#again
     if (op === null || !queue.isHalted) return
     this.#again = null
     const at = queue.at(queue.extra)
-    if (op.attempt === 1) op.begunAt = times[at + ROW.BEGUN] as number
+    if (op.attempt === 1) op.begunAt = times[at + REQUEST.BEGUN] as number
     this.#record(op, at, true)
   }
 
-  /** Chooses how many rows to write ahead. `ms`: the time that each of the last ones took. */
+  /** Chooses how many requests to write ahead. `ms`: the time that each of the last ones took. */
   #adapt(ms: number): void {
-    // At a fixed rate, the lane also sleeps between its rows.
+    // At a fixed rate, the lane also sleeps between its requests.
     const { schedule, peers } = this.lane.assignment
     const gapMs = schedule === undefined ? 0 : (1000 * peers.count) / schedule.perSecond
     const enough = Math.ceil(Math.min(AHEAD_MS / Math.max(ms, Number.EPSILON), PACED_AHEAD_MS / gapMs))
@@ -171,15 +171,15 @@ export class RowLane {
     this.#halfMs = Math.min(mostMs, (this.#ahead * Math.max(ms, gapMs)) / 2)
   }
 
-  /** `wasAgain`: it is the extra row, after which the lane waits as it does after a failure. */
+  /** `wasAgain`: it is the extra request, after which the lane waits as it does after a failure. */
   #record(op: Operation, at: number, wasAgain: boolean): void {
     const { times } = this.#queue
-    const result = times[at + ROW.RESULT] as number
+    const result = times[at + REQUEST.RESULT] as number
     const hasFailed = result < 0 && result > RESULT.NOT_DONE
-    op.endedAt = times[at + ROW.ENDED] as number
-    op.movingMs += times[at + ROW.MOVING] as number
+    op.endedAt = times[at + REQUEST.ENDED] as number
+    op.movingMs += times[at + REQUEST.MOVING] as number
     if (!this.#isAfterEnd) this.#lastEnd = Math.max(this.#lastEnd, op.endedAt)
-    if (op.folder !== null) (op.store as RowStore).end?.(op)
+    if (op.folder !== null) (op.store as QueueStore).end?.(op)
     let again = 0
     if (result === RESULT.NOT_DONE) this.#callOff(op)
     else if (result === RESULT.NO_FOLDER) again = op.endedAt
@@ -211,11 +211,11 @@ export class RowLane {
   #decide(op: Operation, at: number, result: number): number {
     const { times } = this.#queue
     if (result === RESULT.CORRUPT && this.#hasOtherContents(op, at)) {
-      op.answer = op.range > 0 ? (times[at + ROW.LENGTH] as number) : Math.max(op.ref.size, 0)
+      op.answer = op.range > 0 ? (times[at + REQUEST.LENGTH] as number) : Math.max(op.ref.size, 0)
       return this.#script.end(op)
     }
-    // Rows that JavaScript has refused have their error already.
-    op.error ??= errorOf(op, result, times[at + ROW.DETAIL] as number, times[at + ROW.OFFSET])
+    // Requests that JavaScript has refused have their error already.
+    op.error ??= errorOf(op, result, times[at + REQUEST.DETAIL] as number, times[at + REQUEST.OFFSET])
     if (op.store instanceof FileStore) op.store.forgetFolders(op)
     // Somebody has removed the folder that was held open. It is created again.
     if ((op.step === 'put' || op.step === 'mkdir') && !op.hasNewFolder && codeOf(op.error) === 'ENOENT') {
@@ -232,7 +232,7 @@ export class RowLane {
     if (!(store instanceof FileStore) || op.region !== null) return false
     const { times } = this.#queue
     const [from, length] =
-      range > 0 ? [times[at + ROW.OFFSET] ?? 0, times[at + ROW.LENGTH] ?? 0] : [0, Number.POSITIVE_INFINITY]
+      range > 0 ? [times[at + REQUEST.OFFSET] ?? 0, times[at + REQUEST.LENGTH] ?? 0] : [0, Number.POSITIVE_INFINITY]
     return hasOtherContents(op, this.lane.pools, from, store.read(ref, from, length))
   }
 
@@ -257,7 +257,7 @@ export class RowLane {
       dueAt > 0 ? dueAt + timing.toEngineClock : 0,
     )
     recorder.set(HEAD.IS_REPEAT, Number(this.#again !== null && this.#again.attempt > 1))
-    showRow(this.lane, queue)
+    showFileProgress(this.lane, queue)
   }
 
   #write(): void {
@@ -311,7 +311,7 @@ export class RowLane {
     const queue = this.#queue
     queue.clear(slot, startAt, op.action?.op ?? -1)
     try {
-      ;(op.store as RowStore).write(op, queue, slot)
+      ;(op.store as QueueStore).write(op, queue, slot)
     } catch (error) {
       op.error = error
       queue.refuse(slot)
