@@ -96,20 +96,20 @@ static bool point(const Chooser *c, Request *r, Int part, Int position) {
   return true;
 }
 
-/** Finds the part of a turn, and makes `turn` count from its start. */
-static Int part_of(const Chooser *c, const Entry *e, Int *turn) {
+/** Finds the part of an item, and makes `item` count from its start. */
+static Int part_of(const Chooser *c, const Entry *e, Int *item) {
   Int part = e->first_part;
-  for (; RARELY(*turn >= part_at(c, part)->turns); part++) *turn -= part_at(c, part)->turns;
+  for (; RARELY(*item >= part_at(c, part)->items); part++) *item -= part_at(c, part)->items;
   return part;
 }
 
 typedef struct { double position, block, width, position_step, block_step; } Run;
 
 /** As `blockAt` in lanes/load/block-runs.ts. */
-__attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry *e, Request *r, Int part, Int turn) {
+__attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry *e, Request *r, Int part, Int item) {
   const Part *p = part_at(c, part);
   const double *starts = AT(double, c->load, p->starts);
-  Int rank = p->run_first + turn * p->run_step;
+  Int rank = p->run_first + item * p->run_step;
   Int index = last_up_to(starts, p->run_count, rank);
   const Run *run = AT(Run, c->load, p->runs) + index;
 
@@ -119,17 +119,17 @@ __attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry
   return point(c, r, part, run->position + request * run->position_step);
 }
 
-static bool point_to_turn(const Chooser *c, const Entry *e, Request *r, Int turn) {
-  Int part = part_of(c, e, &turn), index = turn;
+static bool point_to_item(const Chooser *c, const Entry *e, Request *r, Int item) {
+  Int part = part_of(c, e, &item), index = item;
   const Part *p = part_at(c, part);
   if (p->starts) {
-    if (RARELY(p->runs)) return point_in_run(c, e, r, part, turn);
+    if (RARELY(p->runs)) return point_in_run(c, e, r, part, item);
     const double *starts = AT(double, c->load, p->starts);
-    index = last_up_to(starts, p->count, turn);
-    r->offset = (turn - starts[index]) * e->block;
+    index = last_up_to(starts, p->count, item);
+    r->offset = (item - starts[index]) * e->block;
   } else if (p->blocks > 0) {
-    index = turn / p->blocks;
-    r->offset = turn % p->blocks * e->block;
+    index = item / p->blocks;
+    r->offset = item % p->blocks * e->block;
   }
   return point(c, r, part, shuffled(p->first + index * p->step, p->all, p->shuffle));
 }
@@ -145,37 +145,37 @@ static Int unremoved(const Progress *p) { return p->made - p->removed; }
 
 static bool choose_any(Chooser *c, const Entry *e, Request *r) {
   const Int *own = AT(Int, c->load, e->own);
-  Int all = e->turns;
+  Int all = e->items;
   for (Int i = 0; RARELY(i < e->own_count); i++) all += unremoved(&c->progress[own[i]]);
   if (RARELY(all == 0)) return false;
-  Int turn = MOSTLY(e->part_count == 1 && e->own_count == 0) ? 0 : below(c, all);
-  for (Int i = 0; RARELY(i < e->own_count); turn -= unremoved(&c->progress[own[i++]])) {
+  Int item = MOSTLY(e->part_count == 1 && e->own_count == 0) ? 0 : below(c, all);
+  for (Int i = 0; RARELY(i < e->own_count); item -= unremoved(&c->progress[own[i++]])) {
     const Progress *made = &c->progress[own[i]];
-    if (turn < unremoved(made)) return point(c, r, entry_at(c, own[i])->first_part, made->removed + turn);
+    if (item < unremoved(made)) return point(c, r, entry_at(c, own[i])->first_part, made->removed + item);
   }
-  Int part = part_of(c, e, &turn);
+  Int part = part_of(c, e, &item);
   return point(c, r, part, select_in(c, part_at(c, part)));
 }
 
 /** Returns where the cursor was. */
-static Int advance(const Chooser *c, _Atomic Int *cursor, Int turns) {
-  return atomic_fetch_add(cursor, c->only_peeks ? 0 : turns);
+static Int advance(const Chooser *c, _Atomic Int *cursor, Int items) {
+  return atomic_fetch_add(cursor, c->only_peeks ? 0 : items);
 }
 
-/** Takes the next turns of the cursor that all lanes share. */
+/** Takes the next items of the cursor that all lanes share. */
 static bool take(Chooser *c, Entry *e, Progress *own) {
-  Int left = e->turns - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
+  Int left = e->items - GET_NOW(e->cursor), wanted = left / (c->load->lanes * PARTS_PER_LANE);
   if (left <= 0) return false;
   wanted = wanted > e->batch ? e->batch : wanted < 1 ? 1 : wanted;
   own->first = advance(c, &e->cursor, wanted);
-  own->count = e->turns - own->first < wanted ? e->turns - own->first : wanted;
+  own->count = e->items - own->first < wanted ? e->items - own->first : wanted;
   return own->count > 0;
 }
 
-/** A turn of a part with `turns`. As `Piles` in lanes/load/piles.ts. */
-static Int take_from_piles(const Chooser *c, const Entry *e, Progress *own, Int turns) {
+/** An item of a part with `items`. As `Piles` in lanes/load/piles.ts. */
+static Int take_from_piles(const Chooser *c, const Entry *e, Progress *own, Int items) {
   _Atomic uint32_t *counts = AT(_Atomic uint32_t, c->load, e->pile_counts);
-  Int each = turns / own->piles, rest = turns % own->piles;
+  Int each = items / own->piles, rest = items % own->piles;
 
   for (Int tried = 0; tried < own->piles; tried++) {
     Int first = own->pile * each + (own->pile < rest ? own->pile : rest);
@@ -185,26 +185,26 @@ static Int take_from_piles(const Chooser *c, const Entry *e, Progress *own, Int 
 
     own->pile = (own->pile + 1) % own->piles;
   }
-  // Only a peek gets here: it has no turn of the cursor, so other lanes may have taken the last name.
+  // Only a peek gets here: it has no item of the cursor, so other lanes may have taken the last name.
   return 0;
 }
 
-/** Exchanges a turn of the cursor for one from the piles, if its part has them. */
-__attribute__((noinline)) static Int exchange_turn(const Chooser *c, const Entry *e, Progress *own, Int turn) {
-  Int within = turn;
+/** Exchanges an item of the cursor for one from the piles, if its part has them. */
+__attribute__((noinline)) static Int exchange_item(const Chooser *c, const Entry *e, Progress *own, Int item) {
+  Int within = item;
   const Part *p = part_at(c, part_of(c, e, &within));
-  return p->has_piles ? turn - within + take_from_piles(c, e, own, p->turns) : turn;
+  return p->has_piles ? item - within + take_from_piles(c, e, own, p->items) : item;
 }
 
 static bool choose_once(Chooser *c, Entry *e, Progress *own, Request *r) {
   if (own->count > 0 || take(c, e, own)) {
     own->count--;
-    Int turn = shuffled(own->first++, e->turns, e->shuffle);
+    Int item = shuffled(own->first++, e->items, e->shuffle);
     if (RARELY(e->pile_counts)) {
-      turn = exchange_turn(c, e, own, turn);
-      if (e->kind == RENAME) r->offset = turn;
+      item = exchange_item(c, e, own, item);
+      if (e->kind == RENAME) r->offset = item;
     }
-    return point_to_turn(c, e, r, turn);
+    return point_to_item(c, e, r, item);
   }
   for (const Int *maker = AT(Int, c->load, e->own), *end = maker + e->own_count; maker < end; maker++) {
     Progress *made = &c->progress[*maker];
@@ -223,23 +223,23 @@ static bool choose_in_stretch(Chooser *c, Entry *e, Progress *own, Request *r) {
   if (own->count == 0 || (e->is_epoch && own->made >= own->count)) return false;
 
   Int made = own->made++;
-  Int turn = own->first + own->step * shuffled(made / visits % own->count, own->count, e->shuffle);
+  Int item = own->first + own->step * shuffled(made / visits % own->count, own->count, e->shuffle);
   if (e->kind == RENAME) {
-    r->offset = turn;
+    r->offset = item;
     r->pick = made % visits;
   }
-  point_to_turn(c, e, r, turn);
+  point_to_item(c, e, r, item);
   if (RARELY(own->cursor) && r->size >= 0) r->pick = made;
   return true;
 }
 
 static bool choose_drawn(Chooser *c, const Entry *e, const Progress *own, Request *r) {
-  return own->count > 0 && point_to_turn(c, e, r, own->first + below(c, own->count));
+  return own->count > 0 && point_to_item(c, e, r, own->first + below(c, own->count));
 }
 
 __attribute__((noinline)) static bool choose_skewed(Chooser *c, const Entry *e, Request *r) {
   const Skew *skew = AT(Skew, c->load, e->skew);
-  return point_to_turn(c, e, r, scatter(skew, draw_rank(skew, &c->random)));
+  return point_to_item(c, e, r, scatter(skew, draw_rank(skew, &c->random)));
 }
 
 static bool choose_file(Chooser *c, Entry *e, Progress *own, Request *r) {
@@ -260,8 +260,8 @@ static bool refills(const Chooser *c, const Entry *e) {
   return false;
 }
 
-/** Whether the turn has chosen the offset too. */
-static bool has_blocks_as_turns(const Part *p) { return p->blocks > 0 || p->starts != 0; }
+/** Whether the item has chosen the offset too. */
+static bool has_blocks_as_items(const Part *p) { return p->blocks > 0 || p->starts != 0; }
 
 /** As `distributionFor` in shared/objects/sizes.ts. */
 static const SizeChoice *size_choice_for(const Chooser *c, const Entry *e, uint32_t bits) {
@@ -289,7 +289,7 @@ static Int put_size(Chooser *c, const Entry *e, const Request *r) {
 static void choose_bytes(Chooser *c, const Entry *e, Request *r) {
   if (RARELY(e->kind == PUT && e->size_choices)) r->size = put_size(c, e, r);
   if (RARELY(e->block == 0)) return;
-  if (RARELY(e->order != RANDOM) && has_blocks_as_turns(part_at(c, r->part))) return;
+  if (RARELY(e->order != RANDOM) && has_blocks_as_items(part_at(c, r->part))) return;
   if (RARELY(r->size < 0)) r->pick = fraction(c);
   else if (MOSTLY(r->size >= 2 * e->block)) r->offset = below(c, (Int)r->size / e->block) * e->block;
 }

@@ -15,7 +15,7 @@ typedef struct {
 
 Chooser new_chooser(Load *load, Int lane);
 /**
- * Sets `entry`, `part`, `number`, `size`, `offset` and `pick` of the request. For a rename, `offset` is its turn, and `pick` is 1 on the way
+ * Sets `entry`, `part`, `number`, `size`, `offset` and `pick` of the request. For a rename, `offset` is its item, and `pick` is 1 on the way
  * back. If lanes share a stretch, `pick` counts the blocks that they have taken before. False if the lane has nothing left to do.
  */
 bool choose(Chooser *c, Request *r);

@@ -42,14 +42,14 @@ typedef struct {
   /** With the flag DEVICE: see DeviceFile in stores/operation.ts. */
   Int origin, key;
 
-  Int turns, first, step, count;
+  Int items, first, step, count;
   Int low, end, run; double foreign;
   Int shuffle, all, has_piles;
   Int blocks; At starts;
   /** The number at each position: see Selection in shared/objects/selection.ts. Without a table, `pages` is 0. */
   Int number_first, number_step, pages;
   At page_before, page_stored, page_words;
-  /** Only some blocks are turns: see lanes/load/block-runs.ts. `starts` then belongs to the runs. */
+  /** Only some blocks are items: see lanes/load/block-runs.ts. `starts` then belongs to the runs. */
   At runs; Int run_count, run_first, run_step;
   /** Objects that a prepare has found with the right size, and hasn't written. */
   _Atomic Int kept;
@@ -75,7 +75,7 @@ typedef struct {
   _Atomic Int cursor;
   _Atomic uint32_t in_use; char pad[52];
   Int kind, flags, op, order, is_epoch;
-  Int first_part, part_count, turns;
+  Int first_part, part_count, items;
   Int batch, shuffle, limit, block;
   At own; Int own_count;
   /** Of puts. None: the part knows the sizes. */
@@ -92,12 +92,12 @@ typedef struct {
 } Entry;
 
 /**
- * One entry in one lane. `first`, `step`, `count`: its stretch, or the turns that it has taken of a cursor. `seed`, `period`: see
+ * One entry in one lane. `first`, `step`, `count`: its stretch, or the items that it has taken of a cursor. `seed`, `period`: see
  * lanes/load/rewrites.ts. `size_seed`: see shared/objects/put-sizes.ts. `pile`: which of the entry's `piles` it takes from.
  */
 typedef struct {
   Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed, pile, piles;
-  /** If other lanes have the same stretch: an Int that counts the turns that all of them have taken. */
+  /** If other lanes have the same stretch: an Int that counts the items that all of them have taken. */
   At cursor;
 } Progress;
 

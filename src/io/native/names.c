@@ -165,13 +165,13 @@ bool name_ahead(const Folders *f, const Part *p, Request *r) {
   return true;
 }
 
-void name_rename(const char *tag, const Request *r, Int turn, bool is_back, char *name) {
+void name_rename(const char *tag, const Request *r, Int item, bool is_back, char *name) {
   char other[NAME - NAME_MAX - 1];
   Text t = {other, other + sizeof other - 2};
   add(&t, tag);
   add_number(&t, r->entry, 0, 0);
   add(&t, "_");
-  add_number(&t, turn, 0, 0);
+  add_number(&t, item, 0, 0);
   size_t own = strlen(name) + 1, length = strlen(other) + 1;
   if (is_back) memmove(name + length, name, own);
   memcpy(is_back ? name : name + own, other, length);

@@ -16,8 +16,8 @@ const Base *base_of(const Folders *f, const Part *p, Int number);
 int64_t locate(Folders *f, const Part *p, Request *r, char *name);
 /** Only sets the hashes of a file, and opens nothing. False if its name is too long. */
 bool name_ahead(const Folders *f, const Part *p, Request *r);
-/** Adds the other name of a rename: `tag`, the entry and `turn`. `is_back`: it comes first. */
-void name_rename(const char *tag, const Request *r, Int turn, bool is_back, char *name);
+/** Adds the other name of a rename: `tag`, the entry and `item`. `is_back`: it comes first. */
+void name_rename(const char *tag, const Request *r, Int item, bool is_back, char *name);
 /** Closes the folder of the last request, or all. */
 void close_folders(Folders *f, bool all);
 

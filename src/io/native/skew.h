@@ -1,4 +1,4 @@
-// Chooses some turns more often than others. shared/objects/skew.ts explains how, and computes the fields of a Skew.
+// Chooses some items more often than others. shared/objects/skew.ts explains how, and computes the fields of a Skew.
 #ifndef SKEW_H
 #define SKEW_H
 
@@ -6,7 +6,7 @@
 
 /** From 1 to the count. `random`: the state of the lane's random numbers. */
 Int draw_rank(const Skew *s, uint64_t *random);
-/** The turn of a rank. */
+/** The item of a rank. */
 Int scatter(const Skew *s, Int rank);
 
 #endif

@@ -91,7 +91,7 @@ export class Operation {
   /** Of files: the folder that stays open until the operation has ended. */
   folder: object | null = null
   /** Position of the object in the agent's share of a prepare, of the operation in a log or in its job, or of its step in a training. */
-  turn = 0
+  item = 0
   /** Of an operation that the C module chose: the key by which it knows the object, see `WatchList`. Otherwise 0. */
   key = 0
   /** In a stage with `opsMax`: it was chosen for the warm-up, so it doesn't count, however late it begins. */

@@ -92,7 +92,7 @@ function meetingOf(count: number): (request: Request) => unknown {
 }
 
 const upTo = (count: number, first = 0): number[] => Array.from({ length: count }, (_, at) => first + at)
-const turnOf = ({ file, block }: Request): number => file * BLOCKS + block
+const itemOf = ({ file, block }: Request): number => file * BLOCKS + block
 const sorted = (numbers: Iterable<number>): number[] => [...numbers].sort((a, b) => a - b)
 const codesOf = (result?: StageResult): string[] => result?.diagnostics?.map(({ code }) => code) ?? []
 
@@ -114,7 +114,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('on a mount (needs root)', 
       const load = { ...EPOCH, entry: { op: name }, jobs: 2, concurrency: 8, rate }
       const { blocks, results } = await run({ before: meetingOf(8) }, load)
 
-      expect(byJob(blocks, turnOf)).toEqual([upTo(12), upTo(12, 12)])
+      expect(byJob(blocks, itemOf)).toEqual([upTo(12), upTo(12, 12)])
       expect(results[0]?.measuring).toMatchObject({ lanes: 8, jobs: 2 })
     },
   )
@@ -124,7 +124,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('on a mount (needs root)', 
       { before: meetingOf(4) },
       { ...EPOCH, entry: { op: 'write' }, jobs: 4, concurrency: 4 },
     )
-    expect(byJob(blocks, turnOf)).toEqual([0, 6, 12, 18].map((first) => upTo(6, first)))
+    expect(byJob(blocks, itemOf)).toEqual([0, 6, 12, 18].map((first) => upTo(6, first)))
   })
 
   it.for([
@@ -183,7 +183,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('on a mount (needs root)', 
       )
 
       for (const code of [CALL.WRITE, CALL.READ]) {
-        expect(sorted(blocks.filter((one) => one.code === code).map(turnOf))).toEqual(upTo(files * BLOCKS))
+        expect(sorted(blocks.filter((one) => one.code === code).map(itemOf))).toEqual(upTo(files * BLOCKS))
       }
       expect(results.flatMap(({ failures }) => failures)).toEqual([])
     })

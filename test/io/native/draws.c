@@ -1,4 +1,4 @@
-// Reads a number of draws and the fields of a Skew, and writes the rank and the turn of each draw as doubles.
+// Reads a number of draws and the fields of a Skew, and writes the rank and the item of each draw as doubles.
 #include "skew.h"
 #include <stdio.h>
 

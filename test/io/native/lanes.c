@@ -66,12 +66,12 @@ static Example *new_load(uint32_t lanes, int direct, Int ops_max, Int entry_coun
     .load = {.owners = 1, .entries = PLACE(entries), .entry_count = entry_count, .parts = PLACE(part), .assignments = PLACE(assignments), .lanes = lanes,
       .allowed = PLACE(root), .allowed_count = 1, .endpoints = 1, .held_folders = 2, .slow_ms = INFINITY},
     .part = {.bases = PLACE(base), .base_count = 1, .suffix = PLACE(nothing), .digits = 2, .padding = '0', .size = BLOCKS * PAGE, .number_step = 1,
-      .forms = PLACE(form), .form_count = 1, .turns = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
+      .forms = PLACE(form), .form_count = 1, .items = FILES, .step = 1, .count = FILES, .end = FILES, .run = 1, .foreign = 1, .shuffle = -1},
     .base = {PLACE(here), PLACE(here), PLACE(prefix), direct, 0},
     .allowance = {.most = ops_max}, .form = FORM, .root = PLACE(slash), .prefix = "item-", .slash = "/", .here = "./"};
   for (Int i = 0; i < entry_count; i++) {
     Entry *e = memcpy(&x->entries[i], &entries[i], sizeof(Entry));
-    e->part_count = 1, e->turns = FILES, e->batch = 4, e->tag = PLACE(prefix);
+    e->part_count = 1, e->items = FILES, e->batch = 4, e->tag = PLACE(prefix);
   }
   for (uint32_t n = 0; n < lanes; n++) {
     x->assignments[n] = (LaneAssignment){.seed = n, .progress = PLACE(progress) + n * sizeof x->progress[0]};
@@ -126,7 +126,7 @@ static Example *new_jobs(int direct, Entry entry, Int kept_max) {
   entry.block = PAGE;
   Example *x = new_load(2 * DEPTH, direct, -1, 1, &entry);
   x->part.blocks = BLOCKS;
-  x->part.turns = FILES * BLOCKS;
+  x->part.items = FILES * BLOCKS;
 
   for (int n = 0; n < 2 * DEPTH; n++) {
     int job = n / DEPTH;
@@ -163,7 +163,7 @@ static void test_loads(int direct, uint32_t lanes_each) {
   CHECK(o.counted == FILES && o.bytes == 0 && o.told == 0 && exists("item-00") && exists("item-49"));
 
   Example *x = new_load(ALL, direct, -1, 1, &(Entry){.kind = WRITE, .order = STRETCH, .is_epoch = 1, .block = PAGE, .shuffle = 3});
-  x->part.blocks = BLOCKS, x->part.turns = FILES * BLOCKS;
+  x->part.blocks = BLOCKS, x->part.items = FILES * BLOCKS;
   for (int n = 0; n < ALL; n++) x->progress[n][0].count = FILES * BLOCKS / ALL;
   o = run_load(x, lanes_each, 0);
   CHECK(o.counted == FILES * BLOCKS && o.bytes == o.counted * PAGE && o.told == 0);
@@ -215,7 +215,7 @@ static Lane *lane_with_filler(Entry entry, Int ops_max) {
   Example *x = new_load(1, 0, ops_max, 1, &entry);
   strcpy(x->prefix, "large-");
   x->part.size = 2 * LARGE + 100;
-  x->part.turns = x->part.count = x->part.end = x->entries[0].turns = 3;
+  x->part.items = x->part.count = x->part.end = x->entries[0].items = 3;
   x->progress[0][0].period = 1;
 
   Lane *l = new_lane((Sizes){.requests = REQUESTS, .files = 4, .buffer_bytes = LARGE + PAGE, .has_filler = true}, &x->load, 0);
@@ -516,7 +516,7 @@ static void test_long_pause(int direct) {
   enum { OPS = 100 };
   make_large("item-00");
   Example *x = new_load(2, direct, OPS, 1, &(Entry){.kind = RANGE, .block = PAGE});
-  x->part.count = x->part.end = x->part.turns = x->entries[0].turns = 1;
+  x->part.count = x->part.end = x->part.items = x->entries[0].items = 1;
   Group g = open_with(1, 2, &x->load);
   leave_load(&x->load);
   Marks *pausing = g.queues[0]->marks, *working = g.queues[1]->marks;

@@ -53,8 +53,8 @@ int main(void) {
 
   x.load = (Load){.owners = 1, .entries = PLACE(entry), .entry_count = 1, .parts = PLACE(part), .assignments = PLACE(assignments), .lanes = count,
     .endpoints = 1, .held_folders = 1, .slow_ms = INFINITY};
-  x.entry = (Entry){.kind = STAT, .part_count = 1, .turns = 1};
-  x.part = (Part){.bases = PLACE(base), .base_count = 1, .forms = PLACE(form), .form_count = 1, .turns = 1, .end = 1, .foreign = 1};
+  x.entry = (Entry){.kind = STAT, .part_count = 1, .items = 1};
+  x.part = (Part){.bases = PLACE(base), .base_count = 1, .forms = PLACE(form), .form_count = 1, .items = 1, .end = 1, .foreign = 1};
   Lane *lanes[LANES_MAX];
   double free_at[LANES_MAX];
   for (int i = 0; i < count; i++) {

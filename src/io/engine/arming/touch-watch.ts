@@ -41,13 +41,13 @@ export async function watchTouches(
     const spec = work.ops[group.position] as WorkloadOp
     const places = group.starts.flatMap((start) => caches.of(spec.op, start) ?? [])
     const sizes = places.some(({ skipsCache }) => !skipsCache) ? await sizesOf(group.unsized ?? []) : []
-    const turns = group.turns * blocksOfEach(sizes, Math.max(PAGE_BYTES, blockOf(spec)))
-    groups.push({ ...group, spec, places, turns })
+    const items = group.items * blocksOfEach(sizes, Math.max(PAGE_BYTES, blockOf(spec)))
+    groups.push({ ...group, spec, places, items })
   }
 
   const own = work.ops.filter((spec) => isOwnOp(spec, load.context))
   const weightOf = (spec: WorkloadOp): number =>
-    work.isEpoch === true ? total(groups, (group) => (group.spec === spec ? group.turns : 0)) : spec.weight
+    work.isEpoch === true ? total(groups, (group) => (group.spec === spec ? group.items : 0)) : spec.weight
   const shares = new Map(own.map((spec) => [spec, shareOfRow(spec, own, weightOf)]))
 
   return (result) => {
@@ -82,14 +82,14 @@ function shareOfRow(spec: WorkloadOp, all: readonly WorkloadOp[], weightOf: (spe
 }
 
 function touchesOf(group: PlacedGroup, ofRow: number, isDropped: boolean, { stats, warmup }: StageResult): Touch[] {
-  const { spec, starts, list, pieces, order, turns } = group
+  const { spec, starts, list, pieces, order, items } = group
   const rows = stats.filter(({ op, job }) => op === spec.op && job === spec.name)
   const count = ofRow * group.share * total(rows, (row) => row.count)
   const bytes = ofRow * group.share * total(rows, (row) => row.bytes)
   const warmCount = (count * warmup.ops) / (total(stats, (row) => row.count) || 1)
 
   const files = order === 'new' ? count + warmCount : group.files
-  const pass = order === 'new' ? files : turns
+  const pass = order === 'new' ? files : items
 
   return group.places.map((place) => ({
     ...place,
@@ -101,7 +101,7 @@ function touchesOf(group: PlacedGroup, ofRow: number, isDropped: boolean, { stat
     files: files / starts.length,
     count: count / starts.length,
     bytes: bytes / starts.length,
-    // Without turns, a log has used each of these files before.
+    // Without items, a log has used each of these files before.
     passes: pass === 0 ? 1 : count / pass,
     warmPasses: pass === 0 ? 1 : warmCount / pass,
   }))

@@ -1,6 +1,6 @@
 /** Divides listed names among the entries of a stage and among their agents, by the rules of prepared objects. Pure. */
 
-import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
+import { hasBlocksAsItems } from '../../lanes/load/workload-load.ts'
 import { planTagOf } from '../../shared/attempts.ts'
 import { agentFolder, putNames, withoutPutFolder } from '../../shared/objects/collections.ts'
 import { pathsOf, stateIn } from '../../shared/objects/glob.ts'
@@ -59,7 +59,7 @@ export function listedShare(
   // The hot objects of a skew must be the same on all agents.
   if (work.sharing === 'isolated' || op.skew !== undefined || context.agents.length === 1) return common
 
-  const countsBlocks = hasBlocksAsTurns(op, work)
+  const countsBlocks = hasBlocksAsItems(op, work)
   const needsDeal = !countsBlocks && (takesAway(op) || work.shift !== undefined || found.isSpread === true)
   if (!needsDeal && !countsBlocks && work.isEpoch !== true && work.pathSelection === 'random') return common
 

@@ -1,7 +1,7 @@
 /** Gives each entry of a workload its objects on one agent, or says what must be listed first. Pure. With many objects it takes a while. */
 
 import type { Expected, ListedPart, PreparedPart, Source } from '../../lanes/jobs.ts'
-import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
+import { hasBlocksAsItems } from '../../lanes/load/workload-load.ts'
 import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
 import { collectionOf, type PreparedSet } from '../../shared/objects/collections.ts'
 import { intersection, numberAt, type Selection } from '../../shared/objects/selection.ts'
@@ -163,7 +163,7 @@ class Resolver {
 
   #needsListing(op: WorkloadOp, range: ObjectRange): boolean {
     if (op.op === 'put' || op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
-    return range.state !== 'there' || (hasBlocksAsTurns(op, this.#work) && !hasSizesOfSet(range))
+    return range.state !== 'there' || (hasBlocksAsItems(op, this.#work) && !hasSizesOfSet(range))
   }
 
   /** The puts of this stage that may replace some of these objects. */
@@ -209,7 +209,7 @@ class Resolver {
       numbers,
       rotation: range.makers.rotation - first,
       run: hasWholeFolders ? collectionOf(set).run : 1,
-      isSized: hasBlocksAsTurns(op, this.#work) || (hasSizesOfSet(range) && this.#putsInto(choice).length === 0),
+      isSized: hasBlocksAsItems(op, this.#work) || (hasSizesOfSet(range) && this.#putsInto(choice).length === 0),
     }
   }
 

@@ -3,7 +3,7 @@
 import type { Listing } from '../../lanes/jobs.ts'
 import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { hasBlocksAsTurns, hasStretches } from '../../lanes/load/workload-load.ts'
+import { hasBlocksAsItems, hasStretches } from '../../lanes/load/workload-load.ts'
 import { codeOf, IoError } from '../../shared/errors.ts'
 import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
 import { blockOf } from '../../shared/objects/amounts.ts'
@@ -236,7 +236,7 @@ async function shareOf(wanted: ToList, all: Matches, lister: Lister): Promise<Li
 
   const { numbers, isDealt = false } =
     'set' in wanted ? { numbers: await shareOfRange(wanted, listing, reader) } : shareOfFiles(wanted, all, lister)
-  const needsSizes = hasBlocksAsTurns(op, work) || isPacedBySize(op, work)
+  const needsSizes = hasBlocksAsItems(op, work) || isPacedBySize(op, work)
   if (needsSizes) await findSizes(listing, numbers, reader)
 
   const { sizes, ...own } = numbers === null ? listing : partOf(listing, numbers, reader)

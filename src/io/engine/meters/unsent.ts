@@ -99,7 +99,7 @@ function unsentOfLog({ log, own }: ReplayPart, taken: number, speed: number, unt
   const positions = new Uint32Array(own)
   const starts = new Float64Array(log.starts)
   const kinds = new Uint8Array(log.ops)
-  const dueAt = (turn: number): number => (starts[positions[turn] ?? 0] ?? 0) / speed
+  const dueAt = (item: number): number => (starts[positions[item] ?? 0] ?? 0) / speed
 
   let end = taken
   for (let step = 2 ** 31; step >= 1; step /= 2) {
@@ -111,8 +111,8 @@ function unsentOfLog({ log, own }: ReplayPart, taken: number, speed: number, unt
   for (let first = taken; first < end; first += slice) {
     const count = Math.min(slice, end - first)
     // Always the same place in a slice would find only the gets of a log that alternates between gets and puts.
-    const turn = first + (mix32(first) % count)
-    found[kinds[positions[turn] ?? 0] ?? 0]?.due.push([dueAt(turn), count])
+    const item = first + (mix32(first) % count)
+    found[kinds[positions[item] ?? 0] ?? 0]?.due.push([dueAt(item), count])
   }
   return found
 }

@@ -15,7 +15,7 @@ import {
   slotsFor,
   transferBytes,
 } from '../../lanes/lane-plan.ts'
-import { hasBlocksAsTurns } from '../../lanes/load/workload-load.ts'
+import { hasBlocksAsItems } from '../../lanes/load/workload-load.ts'
 import { mostThreads } from '../../lanes/thread-count.ts'
 import {
   EPOCH_OBJECTS_MAX,
@@ -121,7 +121,7 @@ function listedBy(op: WorkloadOp, work: ExecuteWork): number {
 function startsBytes(work: ExecuteWork, threads: number): number {
   const sets = [...work.prepared, ...work.trees].filter(({ size }) => size.kind !== 'fixed')
   const files = sets.reduce((sum, set) => sum + ('count' in set ? set.count : treeFiles(set)), 0)
-  const ops = work.ops.filter((op) => hasBlocksAsTurns(op, work)).length
+  const ops = work.ops.filter((op) => hasBlocksAsItems(op, work)).length
   return Float64Array.BYTES_PER_ELEMENT * files * ops * Math.max(1, threads)
 }
 

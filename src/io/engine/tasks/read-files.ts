@@ -2,7 +2,7 @@
 
 import type { Job } from '../../lanes/jobs.ts'
 import { blockAt } from '../../lanes/load/block-runs.ts'
-import { type LoadEntry, type LoadPart, type Naming, turnsOf } from '../../lanes/load/load.ts'
+import { itemsOf, type LoadEntry, type LoadPart, type Naming } from '../../lanes/load/load.ts'
 import { describeWorkload } from '../../lanes/load/workload-load.ts'
 import { Permutation } from '../../shared/objects/permutation.ts'
 import { numberAt } from '../../shared/objects/selection.ts'
@@ -26,10 +26,10 @@ export function readFiles(load: ReadLoad, work: ExecuteWork): ReadFiles {
   for (const entry of describeWorkload({ ...load, lanes: 1 }, work)) {
     if (entry.spec === null || !readsCached(entry.spec)) continue
 
-    let turnsBefore = 0
+    let itemsBefore = 0
     for (const part of entry.parts) {
-      mark(files, part, positionsOf(entry, part, turnsBefore))
-      turnsBefore += part.turns
+      mark(files, part, positionsOf(entry, part, itemsBefore))
+      itemsBefore += part.items
     }
   }
   return files
@@ -60,13 +60,13 @@ function isKnownEmpty(naming: Naming, number: number): boolean {
   return naming.kind === 'numbered' && naming.isSized && naming.collection.sizeOf(number) === 0
 }
 
-/** The positions in a part that this agent's lanes can choose, as in picker.ts. `turnsBefore`: those of the entry's earlier parts. */
-function positionsOf(entry: LoadEntry, part: LoadPart, turnsBefore: number): Iterable<number> {
+/** The positions in a part that this agent's lanes can choose, as in picker.ts. `itemsBefore`: those of the entry's earlier parts. */
+function positionsOf(entry: LoadEntry, part: LoadPart, itemsBefore: number): Iterable<number> {
   if (entry.order === 'random') return inPartition(part)
 
-  const takesAllTurns = entry.order === 'once' || entry.order === 'skewed'
-  const turns = takesAllTurns ? { first: 0, step: 1, count: turnsOf(entry) } : entry.stretchOf(0, 1)
-  return withTurns(part, { ...turns, first: turns.first - turnsBefore })
+  const takesAllItems = entry.order === 'once' || entry.order === 'skewed'
+  const items = takesAllItems ? { first: 0, step: 1, count: itemsOf(entry) } : entry.stretchOf(0, 1)
+  return withItems(part, { ...items, first: items.first - itemsBefore })
 }
 
 function* inPartition({ first, step, count, low, end, run, foreign }: LoadPart): Iterable<number> {
@@ -80,21 +80,21 @@ function* inPartition({ first, step, count, low, end, run, foreign }: LoadPart):
   }
 }
 
-/** The files that have one of `turns`, which count from the start of the part. */
-function* withTurns(part: LoadPart, turns: Share): Iterable<number> {
+/** The files that have one of `items`, which count from the start of the part. */
+function* withItems(part: LoadPart, items: Share): Iterable<number> {
   const { written, starts, blocks, first, step, count } = part
   if (written !== undefined) {
-    for (let turn = 0; turn < part.turns; turn++)
-      if (hasAny(turns, turn, turn + 1)) yield blockAt(written, turn).position
+    for (let item = 0; item < part.items; item++)
+      if (hasAny(items, item, item + 1)) yield blockAt(written, item).position
     return
   }
 
   const order = part.shuffle < 0 ? null : new Permutation(part.all, part.shuffle)
-  const firstTurnOf = (file: number): number =>
-    starts === null ? file * Math.max(1, blocks) : (starts[file] ?? part.turns)
+  const firstItemOf = (file: number): number =>
+    starts === null ? file * Math.max(1, blocks) : (starts[file] ?? part.items)
   for (let file = 0; file < count; file++) {
     const position = first + file * step
-    if (hasAny(turns, firstTurnOf(file), firstTurnOf(file + 1))) yield order?.at(position) ?? position
+    if (hasAny(items, firstItemOf(file), firstItemOf(file + 1))) yield order?.at(position) ?? position
   }
 }
 

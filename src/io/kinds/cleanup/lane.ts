@@ -268,8 +268,8 @@ export class CleanupLane implements Script {
       const { subtrees, collection: at } = next.tree
       const from = this.#stores[at]
       if (from === undefined) continue
-      for (let turn = 0; turn < subtrees.objects; turn++) {
-        yield* this.#removeNumber(at, subtrees.numberOf(next.index, turn))
+      for (let item = 0; item < subtrees.objects; item++) {
+        yield* this.#removeNumber(at, subtrees.numberOf(next.index, item))
       }
       for (const dir of subtrees.folders(next.index))
         for (const store of from.stores) yield* this.#removeFolder(store, dir)

@@ -31,7 +31,7 @@ export async function* unsureObjects(
     for (let from = 0; from < count; from += NUMBERS_AT_ONCE) {
       const numbers = Array.from(
         { length: Math.min(NUMBERS_AT_ONCE, count - from) },
-        (_, turn) => first + (from + turn) * step,
+        (_, item) => first + (from + item) * step,
       )
       yield numbers
         .filter((number) => has(unsure, number) && collection.baseOf(number) === at)

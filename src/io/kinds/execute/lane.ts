@@ -178,7 +178,7 @@ export class ExecuteLane implements Script {
   #enterStep(accelerators: Accelerators, op: Operation): boolean {
     const sample = accelerators.take()
     if (sample === null) return false
-    op.turn = sample.step
+    op.item = sample.step
     op.startAt = this.#lane.timing.startAt + sample.at
     return true
   }
@@ -224,7 +224,7 @@ export class ExecuteLane implements Script {
     this.#pace?.noteUnsent(op)
     // Other lanes of its job may have written later blocks.
     if (op.step === 'write' && this.#lane.assignment.inJob.depth > 1)
-      noteFailedWrite(this.#lane, op.action?.position, op.turn)
+      noteFailedWrite(this.#lane, op.action?.position, op.item)
     this.#giveBack(op)
   }
 
@@ -306,12 +306,12 @@ export class ExecuteLane implements Script {
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
     if (again > 0) return again
     if (op.step === 'write' && isPerformed) noteWritten(this.#lane, action.position, 1)
-    else if (op.step === 'write') noteFailedWrite(this.#lane, action.position, op.turn)
+    else if (op.step === 'write') noteFailedWrite(this.#lane, action.position, op.item)
     this.#pace?.noteEnded(op)
     if (endedAt > this.deadline && !this.#isWarm(op) && !isStopped(this.#lane)) this.#noteLate(op, action)
     if (op.step === 'bulk') this.#recordEach(op, action, from)
     else this.#record(op, action, from)
-    this.#accelerators?.arrive(op.turn, endedAt - this.#lane.timing.startAt)
+    this.#accelerators?.arrive(op.item, endedAt - this.#lane.timing.startAt)
     action.gate?.leave(op)
     return 0
   }

@@ -104,7 +104,7 @@ export class PrepareLane implements Script {
   readonly #shuffle: Permutation | null
   readonly #large: LargeFiles
   /** The objects that the lane has taken and not yet chosen. */
-  #turn = 0
+  #item = 0
   #end = 0
   /** Null if the lane needn't know beforehand what exists. */
   readonly #survey: Survey | null
@@ -156,11 +156,11 @@ export class PrepareLane implements Script {
         return 'later'
       }
 
-      const turn = this.#nextTurn()
-      if (turn === null) return this.#large.next(op)
+      const item = this.#nextItem()
+      if (item === null) return this.#large.next(op)
 
-      // The turn decides about the object, in order or shuffled.
-      const position = this.#shuffle === null ? turn : this.#shuffle.at(turn)
+      // The item decides about the object, in order or shuffled.
+      const position = this.#shuffle === null ? item : this.#shuffle.at(item)
       if (this.#survey?.has(position) === true) continue
 
       op.renew()
@@ -175,7 +175,7 @@ export class PrepareLane implements Script {
       op.data = op.ref.collection?.data ?? null
       op.keeps = !this.#work.forceOverwrite
       op.variant = this.#lane.job.variant ?? 0
-      op.turn = turn
+      op.item = item
       op.range = 0
       if (op.ref.collection?.isSparse === true) op.sparseBytes = op.size
       op.syncs = this.#lane.job.syncsFiles === true && op.size > 0 && op.sparseBytes < 0
@@ -194,13 +194,13 @@ export class PrepareLane implements Script {
     this.wait = null
   }
 
-  #nextTurn(): number | null {
-    if (this.#turn < this.#end) return this.#turn++
+  #nextItem(): number | null {
+    if (this.#item < this.#end) return this.#item++
 
     const taken = takeNext(this.#lane, this.#count, this.#taken)
     if (taken === null) return null
 
-    this.#turn = taken.first + 1
+    this.#item = taken.first + 1
     this.#end = taken.end
     return taken.first
   }

@@ -37,13 +37,14 @@ interface LargeFile {
 /** Shared by the lanes of one thread. */
 export class LargeFiles {
   readonly #files: readonly LargeFile[]
-  #turn = 0
+  /** Those that it has tried to take. */
+  #pieces = 0
 
   constructor(parts: readonly OwnPart[], keeps: boolean, { variant = 0, syncsFiles = false }: Job) {
     const length = parts.reduce((sum, { count }) => sum + count, 0)
-    this.#files = Array.from({ length }, (_, turn) => {
+    this.#files = Array.from({ length }, (_, item) => {
       const put = new Operation()
-      const store = pointIn(parts, turn, put.ref)
+      const store = pointIn(parts, item, put.ref)
       const { size, collection } = put.ref
       Object.assign(put, {
         store,
@@ -69,20 +70,20 @@ export class LargeFiles {
   /** Files take turns, because many file systems let only one write into a file at a time. */
   next(op: Operation): Next {
     for (const _ of this.#files) {
-      const turn = this.#turn++ % this.#files.length
-      if (this.#take(turn, op)) return 'ready'
+      const item = this.#pieces++ % this.#files.length
+      if (this.#take(item, op)) return 'ready'
     }
     return this.#files.every(({ state }) => state === 'finishing' || state === 'done') ? 'over' : 'later'
   }
 
-  #take(turn: number, op: Operation): boolean {
-    const file = this.#files[turn]
+  #take(item: number, op: Operation): boolean {
+    const file = this.#files[item]
     const isWaiting = file?.state === 'filling' && file.taken >= file.alone && file.running > 0
     if (file === undefined || isWaiting || (file.state !== 'new' && file.state !== 'filling')) return false
     const { store, size, keeps, data, variant, ref } = file.put
     op.renew()
     op.ref.copy(ref)
-    Object.assign(op, { store, size, keeps, data, variant, turn, action: null, isPiece: true })
+    Object.assign(op, { store, size, keeps, data, variant, item, action: null, isPiece: true })
     file.running++
     if (file.state === 'new') {
       file.state = 'creating'
@@ -100,7 +101,7 @@ export class LargeFiles {
 
   /** Call it when a piece has ended for good. Returns the put of the whole file if that has ended with it. */
   end(op: Operation): Operation | null {
-    const file = this.#files[op.turn]
+    const file = this.#files[op.item]
     if (file === undefined || file.state === 'done') return null
     const { put } = file
     file.running--

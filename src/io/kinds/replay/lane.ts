@@ -12,7 +12,7 @@ import type { DataSpec, ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 
-/** The operations of one lane. Their positions in the log are in `Operation.turn`. */
+/** The operations of one lane. Their positions in the log are in `Operation.item`. */
 export class ReplayScript {
   /** Requests may be written ahead: once the earlier operations on its object have ended, nothing delays an operation. */
   readonly isAhead = true
@@ -63,20 +63,20 @@ export class ReplayScript {
   take(op: Operation): LaneAction | undefined {
     const next = Atomics.add(this.#lane.cursors, 0, 1)
     if (next >= this.#own.length) return undefined
-    op.turn = this.#own[next] ?? 0
-    return this.actions[this.#ops[op.turn] ?? 0]
+    op.item = this.#own[next] ?? 0
+    return this.actions[this.#ops[op.item] ?? 0]
   }
 
   /** Whether the operations have ended that must come before this one. */
-  tryEnter({ turn }: Operation): boolean {
-    const counter = 2 * (this.#nameOf[turn] ?? 0) + (isWriting(this.#ops[turn] ?? 0) ? 0 : 1)
-    return Atomics.load(this.#ended, counter) >= (this.#after[turn] ?? 0)
+  tryEnter({ item }: Operation): boolean {
+    const counter = 2 * (this.#nameOf[item] ?? 0) + (isWriting(this.#ops[item] ?? 0) ? 0 : 1)
+    return Atomics.load(this.#ended, counter) >= (this.#after[item] ?? 0)
   }
 
-  leave({ turn }: Operation): void {
-    const all = 2 * (this.#nameOf[turn] ?? 0)
+  leave({ item }: Operation): void {
+    const all = 2 * (this.#nameOf[item] ?? 0)
     Atomics.add(this.#ended, all, 1)
-    if (isWriting(this.#ops[turn] ?? 0)) Atomics.add(this.#ended, all + 1, 1)
+    if (isWriting(this.#ops[item] ?? 0)) Atomics.add(this.#ended, all + 1, 1)
   }
 
   /** Whether the stage has chosen these operations itself, on objects that the plan has put. */
@@ -85,23 +85,23 @@ export class ReplayScript {
   }
 
   /** Keeps the times of a success, and how long an operation without an answer has waited. */
-  noteEnd({ turn, step, begunAt, endedAt, error }: Operation): void {
+  noteEnd({ item, step, begunAt, endedAt, error }: Operation): void {
     if (this.#times === null || (error !== undefined && !isUnanswered(error))) return
     const { startAt } = this.#lane.timing
     // The latency of a put leaves out the time for making its contents, in which the storage keeps working.
     const end = step === 'put' ? performance.now() : endedAt
-    this.#times.set([begunAt - startAt, Math.max(0, end - startAt), Number(error === undefined)], NOTED_LENGTH * turn)
+    this.#times.set([begunAt - startAt, Math.max(0, end - startAt), Number(error === undefined)], NOTED_LENGTH * item)
   }
 
   /** When the operation should start, by the lane's clock, ms. */
-  next({ turn }: Operation): number {
-    return this.#lane.timing.startAt + (this.#starts[turn] ?? 0) / this.#speed
+  next({ item }: Operation): number {
+    return this.#lane.timing.startAt + (this.#starts[item] ?? 0) / this.#speed
   }
 
   #fillIn(op: Operation, action: LaneAction): boolean {
     const { job, random } = this.#lane
-    const object = this.#nameOf[op.turn] ?? 0
-    const bytes = this.#bytes[op.turn] ?? 0
+    const object = this.#nameOf[op.item] ?? 0
+    const bytes = this.#bytes[op.item] ?? 0
     const store = this.#stores[this.#names.baseOf(object)]
     if (store === undefined) throw new RangeError(`Object ${object} of the log has no store`)
     op.ref.pointToListed(this.#names, 0, object)

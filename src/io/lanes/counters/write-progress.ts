@@ -55,13 +55,13 @@ export function noteWritten(lane: Writer, entry: number | undefined, blocks: num
   if (own !== undefined) own[AT.ENDED] = (own[AT.ENDED] as number) + blocks
 }
 
-/** `turn`: how many writes its job has taken before it. A lane without others knows that from its counts. */
-export function noteFailedWrite(lane: Writer, entry: number | undefined, turn: number): void {
+/** `item`: how many writes its job has taken before it. A lane without others knows that from its counts. */
+export function noteFailedWrite(lane: Writer, entry: number | undefined, item: number): void {
   const own = numbersOf(lane, entry)
   if (own === undefined) return
 
   const ended = own[AT.ENDED] as number
-  addGap(own, lane.assignment.inJob.depth > 1 ? turn : ended)
+  addGap(own, lane.assignment.inJob.depth > 1 ? item : ended)
   own[AT.ENDED] = ended + 1
 }
 

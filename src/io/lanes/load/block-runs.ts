@@ -20,8 +20,8 @@ export interface WrittenBlocks {
 }
 
 /** As `point_in_run` in native/choose.c. */
-export function blockAt({ runs, starts, share }: WrittenBlocks, turn: number): { position: number; block: number } {
-  const rank = share.first + turn * share.step
+export function blockAt({ runs, starts, share }: WrittenBlocks, item: number): { position: number; block: number } {
+  const rank = share.first + item * share.step
   const run = lastUpTo(starts, rank)
   const read = (field: number): number => runs[run * RUN.LENGTH + field] as number
 

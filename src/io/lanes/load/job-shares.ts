@@ -4,14 +4,14 @@ import { allBelow } from '../../shared/objects/selection.ts'
 import { type Rank, type Share, stretchOf } from '../../shared/objects/shares.ts'
 import { total } from '../../shared/total.ts'
 import type { ExecuteWork } from '../../shared/types.ts'
-import { type LoadPart, turnsOf } from './load.ts'
+import { itemsOf, type LoadPart } from './load.ts'
 
-/** The turns of one job. One job alone has all turns of the agent. */
+/** The items of one job. One job alone has all items of the agent. */
 export type JobShares = (job: number, jobs: number) => Share
 
 type Jobs = Pick<ExecuteWork, 'jobs' | 'filesPerJob'>
 
-/** For timed random jobs, whose turns are files. With 2 files and 4 jobs, the first two jobs share the first file. */
+/** For timed random jobs, whose items are files. With 2 files and 4 jobs, the first two jobs share the first file. */
 export function sharedFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): JobShares {
   const own = filesOfAgent(parts, rank, work)
   return (job, jobs) => atLeastOne(own, job, jobs)
@@ -25,8 +25,8 @@ export function wholeFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): 
   const own = filesOfAgent(parts, rank, work)
   return (job, jobs) => {
     const files = stretchOf(own, job, jobs, false)
-    const first = firstTurnOf(parts, files.first)
-    return { first, step: 1, count: firstTurnOf(parts, files.first + files.count) - first }
+    const first = firstItemOf(parts, files.first)
+    return { first, step: 1, count: firstItemOf(parts, files.first + files.count) - first }
   }
 }
 
@@ -52,15 +52,15 @@ function atLeastOne(files: Share, index: number, pieces: number): Share {
   return { first: files.first + Math.floor((index * files.count) / pieces), step: 1, count: 1 }
 }
 
-/** The files of all parts are numbered in a row. The number after the last one gives the end of the turns. */
-function firstTurnOf(parts: readonly LoadPart[], file: number): number {
+/** The files of all parts are numbered in a row. The number after the last one gives the end of the items. */
+function firstItemOf(parts: readonly LoadPart[], file: number): number {
   let within = file
   let before = 0
 
-  for (const { count, turns, starts, blocks } of parts) {
+  for (const { count, items, starts, blocks } of parts) {
     if (within < count) return before + (starts?.[within] ?? within * blocks)
     within -= count
-    before += turns
+    before += items
   }
-  return turnsOf({ parts })
+  return itemsOf({ parts })
 }

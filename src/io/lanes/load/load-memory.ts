@@ -21,7 +21,7 @@ import type { JobPosition } from '../job-positions.ts'
 import type { Job, LaneAssignment } from '../jobs.ts'
 import { hasJobs, isWorkload } from '../lane-plan.ts'
 import type { WrittenBlocks } from './block-runs.ts'
-import { basesOf, type LoadEntry, type LoadPart, type Naming, regionOf, sharedCursorOf, turnsOf } from './load.ts'
+import { basesOf, itemsOf, type LoadEntry, type LoadPart, type Naming, regionOf, sharedCursorOf } from './load.ts'
 import { ARRIVALS, CACHE_LINE, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
 import { rewritesOf } from './rewrites.ts'
@@ -127,7 +127,7 @@ export class LoadMemory {
     }
   }
 
-  /** Turns that the lanes have taken from an entry's cursor. */
+  /** Items that the lanes have taken from an entry's cursor. */
   cursorOf(entry: number): number {
     return this.#read(this.#entriesAt + 8 * entry * LAYOUT.Entry.length + offsetOf('Entry', 'cursor'))
   }
@@ -179,7 +179,7 @@ export class LoadMemory {
       pile_counts: this.#pileCountsAt.get(entry) ?? 0,
       first_part: parts[0] === undefined ? 0 : this.parts.indexOf(parts[0]),
       part_count: parts.length,
-      turns: turnsOf(entry),
+      items: itemsOf(entry),
       ...{ op: spec === null ? -1 : op, batch, shuffle, limit, block },
       own: this.#writer.integers(own),
       own_count: own.length,
@@ -224,7 +224,7 @@ export class LoadMemory {
   }
 
   #part(part: LoadPart): Values<'Part'> {
-    const { naming, turns, first, step, count, low, end, run, foreign, shuffle, all, blocks, numbers } = part
+    const { naming, items, first, step, count, low, end, run, foreign, shuffle, all, blocks, numbers } = part
     const writer = this.#writer
     const forms = part.forms.slice(0, FORMS_MAX).map(formOf)
     const bases = basesOf(naming).map((uri, at) => this.#base(uri, prefixOf(naming, at, this.#job)))
@@ -245,7 +245,7 @@ export class LoadMemory {
       variant: isExact ? part.variant : 0,
       origin: region?.offset ?? 0,
       key: region?.key ?? 0,
-      ...{ turns, first, step, count, low, end, run, foreign, shuffle, all, blocks },
+      ...{ items, first, step, count, low, end, run, foreign, shuffle, all, blocks },
       has_piles: Number(part.hasPiles),
       starts: writer.table(part.starts),
       ...(part.written && this.#runs(part.written)),

@@ -3,9 +3,9 @@
  * lanes on object storage through picker.ts.
  *
  * An entry is one kind of operation, and its parts are the sets of objects that it works on. C calls them `Entry` and `Part`. An entry
- * numbers the files or blocks of all its parts in a row; these numbers are its turns, and its order says which turn comes next.
+ * numbers the files or blocks of all its parts in a row; each of these is an item, and its order says which item comes next.
  *
- * Example: with two parts of 100 and 50 turns, turn 103 is turn 3 of the second part. If this agent's share of that part is every second
+ * Example: with two parts of 100 and 50 items, item 103 is item 3 of the second part. If this agent's share of that part is every second
  * object from 1, that is position 1 + 2 * 3 = 7. Unless the part shuffles or selects its numbers, the object is `prepared-00000007.dat`.
  */
 
@@ -25,7 +25,7 @@ export type Naming =
   /** `isSized`: the objects have the sizes in the plan. */
   | { readonly kind: 'numbered'; readonly collection: Collection; readonly index: number; readonly isSized: boolean }
   | { readonly kind: 'listed'; readonly listing: Listing; readonly index: number }
-  /** `data/` gives `data/obj_…`, `data/new-*` gives `data/new-obj_…`. Endpoints take turns. `maker`: the entry that creates them. */
+  /** `data/` gives `data/obj_…`, `data/new-*` gives `data/new-obj_…`. Endpoints take items. `maker`: the entry that creates them. */
   | {
       readonly kind: 'new'
       readonly places: readonly Pattern[]
@@ -47,24 +47,24 @@ export interface LoadPart extends Partition {
   readonly possibleSizes?: readonly SizeSpec[] | undefined
   /** Puts give the files their size without writing them. */
   readonly isSparse: boolean
-  readonly turns: number
+  readonly items: number
   /** Positions are shuffled among `all` with this seed; -1: they aren't. */
   readonly shuffle: number
   readonly all: number
   /** In the order `once`: see piles.ts. */
   readonly hasPiles: boolean
-  /** If turns are blocks: those of each file, or 0 and the first turn of each file. */
+  /** If items are blocks: those of each file, or 0 and the first item of each file. */
   readonly blocks: number
   readonly starts: Float64Array | null
-  /** In place of these two, if only some blocks are turns. */
+  /** In place of these two, if only some blocks are items. */
   readonly written?: WrittenBlocks
   /** The number at each position. Null: they are the same. */
   readonly numbers: Selection | null
 }
 
 /**
- * `random`: any turn. `once`: the lanes share a cursor. `stretch`: each job goes through turns of its own, again and again unless it is
- * an epoch. `drawn`: any of the job's turns. `fresh`: each lane counts up. `skewed`: any turn, but some more often than others.
+ * `random`: any item. `once`: the lanes share a cursor. `stretch`: each job goes through items of its own, again and again unless it is
+ * an epoch. `drawn`: any of the job's items. `fresh`: each lane counts up. `skewed`: any item, but some more often than others.
  */
 export type Order = 'random' | 'once' | 'stretch' | 'fresh' | 'skewed' | 'drawn'
 
@@ -77,9 +77,9 @@ export interface LoadEntry extends Purpose {
   readonly skew: Skew | null
   readonly isEpoch: boolean
   readonly parts: readonly LoadPart[]
-  /** Most turns that a lane takes from the cursor at once. */
+  /** Most items that a lane takes from the cursor at once. */
   readonly batch: number
-  /** Seed that shuffles the turns of the cursor or of a stretch; -1: they stay in order. */
+  /** Seed that shuffles the items of the cursor or of a stretch; -1: they stay in order. */
   readonly shuffle: number
   /** Most lanes that perform it at the same time; 0: all. */
   readonly limit: number
@@ -92,7 +92,7 @@ export interface LoadEntry extends Purpose {
   readonly keeps: boolean
   /** All lanes have the same stretch, and go through it once with one cursor. */
   readonly sharesStretch: boolean
-  /** The turns of one of the jobs that perform it. In a stage without jobs, each lane counts as one. */
+  /** The items of one of the jobs that perform it. In a stage without jobs, each lane counts as one. */
   stretchOf(job: number, jobs: number): Share
 }
 
@@ -112,7 +112,7 @@ export function newPart(
     naming,
     forms,
     variant: UNKNOWN_VARIANT,
-    turns: count,
+    items: count,
     first,
     step,
     count,
@@ -148,14 +148,14 @@ export function newEntry(
   }
 }
 
-/** Which of the entry's shared cursors a lane takes its turns from. Null if it has its stretch to itself. */
+/** Which of the entry's shared cursors a lane takes its items from. Null if it has its stretch to itself. */
 export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, depth }: JobPosition): number | null {
   if (sharesStretch) return 0
   return order === 'stretch' && depth > 1 ? index : null
 }
 
-export function turnsOf({ parts }: Pick<LoadEntry, 'parts'>): number {
-  return parts.reduce((sum, { turns }) => sum + turns, 0)
+export function itemsOf({ parts }: Pick<LoadEntry, 'parts'>): number {
+  return parts.reduce((sum, { items }) => sum + items, 0)
 }
 
 /** The folder URIs of a part, one per endpoint. */

@@ -25,8 +25,8 @@ export function ownParts(stores: readonly CollectionStores[], shares: readonly S
 }
 
 /** Points to an object of the agent's share, and returns its store. */
-export function pointIn(parts: readonly OwnPart[], turn: number, ref: ObjectRef): Store | null {
-  let left = turn
+export function pointIn(parts: readonly OwnPart[], item: number, ref: ObjectRef): Store | null {
+  let left = item
   for (const part of parts) {
     const { collection, index, stores, count } = part
     if (left < count) {

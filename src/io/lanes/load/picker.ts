@@ -13,7 +13,7 @@ import type { ObjectRef, Store } from '../../stores/types.ts'
 import { noteStretch } from '../counters/write-progress.ts'
 import type { LaneContext } from '../lane.ts'
 import { blockAt } from './block-runs.ts'
-import { basesOf, type LoadEntry, type LoadPart, regionOf, sharedCursorOf, turnsOf } from './load.ts'
+import { basesOf, itemsOf, type LoadEntry, type LoadPart, regionOf, sharedCursorOf } from './load.ts'
 import { ListedNames } from './parts.ts'
 import { Piles, pileCounts } from './piles.ts'
 import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
@@ -21,11 +21,11 @@ import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
 /** One entry in one lane. */
 interface Progress {
   readonly entry: LoadEntry
-  readonly turns: number
+  readonly items: number
   readonly stretch: Share
-  /** Counts the turns of all lanes that have this stretch. Null if no other lane has it. */
+  /** Counts the items of all lanes that have this stretch. Null if no other lane has it. */
   readonly cursor: Int32Array | null
-  /** Null if turns stay in order. */
+  /** Null if items stay in order. */
   readonly order: Permutation | null
   /** Null unless a part has piles. */
   readonly piles: Piles | null
@@ -50,7 +50,7 @@ export class Picker {
   // The last choice.
   #part: LoadPart | null = null
   #number = 0
-  /** Of a block, -1 if it isn't chosen yet. Of a rename: its turn. */
+  /** Of a block, -1 if it isn't chosen yet. Of a rename: its item. */
   #offset = -1
   #isBack = false
 
@@ -90,14 +90,14 @@ export class Picker {
     if (entry === undefined) throw new RangeError(`LoadEntry ${position} is missing`)
 
     const { inJob } = lane.assignment
-    const [turns, stretch] = [turnsOf(entry), entry.stretchOf(inJob.index, inJob.count)]
+    const [items, stretch] = [itemsOf(entry), entry.stretchOf(inJob.index, inJob.count)]
     const shared = sharedCursorOf(entry, inJob)
     return {
       entry,
-      turns,
+      items,
       stretch,
       cursor: shared === null ? null : pileCounts(lane, position).subarray(shared),
-      order: entry.shuffle < 0 ? null : new Permutation(stretch.count || turns, entry.shuffle),
+      order: entry.shuffle < 0 ? null : new Permutation(stretch.count || items, entry.shuffle),
       piles: pilesOf(lane, entry, position),
       rewrites: rewritesOf(entry, lane.job, lane.assignment),
       made: 0,
@@ -132,37 +132,37 @@ export class Picker {
     }
   }
 
-  #nextAny({ entry, turns }: Progress, ref: ObjectRef): Store | null {
+  #nextAny({ entry, items }: Progress, ref: ObjectRef): Store | null {
     const { random } = this.#lane
-    let all = turns
+    let all = items
     for (const maker of entry.own) all += unremoved(this.#at(maker))
-    let turn = entry.parts.length === 1 && all === turns ? 0 : random.below(all)
+    let item = entry.parts.length === 1 && all === items ? 0 : random.below(all)
     for (const maker of entry.own) {
       const made = this.#at(maker)
-      if (turn < unremoved(made)) return this.#pointToNew(made, made.removed + turn, ref)
-      turn -= unremoved(made)
+      if (item < unremoved(made)) return this.#pointToNew(made, made.removed + item, ref)
+      item -= unremoved(made)
     }
-    const [part] = partOf(entry, turn)
+    const [part] = partOf(entry, item)
     return part === undefined ? null : this.#pointToPosition(part, selectIn(part, random), ref)
   }
 
   #nextSkewed({ entry }: Progress, ref: ObjectRef): Store | null {
     const { skew } = entry
-    return skew === null ? null : this.#pointToTurn(entry, scatter(skew, drawRank(skew, this.#lane.random)), ref)
+    return skew === null ? null : this.#pointToItem(entry, scatter(skew, drawRank(skew, this.#lane.random)), ref)
   }
 
-  #nextOnce({ entry, turns, order, piles }: Progress, position: number, ref: ObjectRef): Store | null {
+  #nextOnce({ entry, items, order, piles }: Progress, position: number, ref: ObjectRef): Store | null {
     const { cursors } = this.#lane
-    if (Atomics.load(cursors, position) < turns) {
-      const turn = Atomics.add(cursors, position, 1)
-      if (turn < turns) return this.#pointToTurn(entry, exchangeTurn(entry, piles, order?.at(turn) ?? turn), ref)
+    if (Atomics.load(cursors, position) < items) {
+      const item = Atomics.add(cursors, position, 1)
+      if (item < items) return this.#pointToItem(entry, exchangeItem(entry, piles, order?.at(item) ?? item), ref)
     }
     const made = entry.own.map((maker) => this.#at(maker)).find((maker) => unremoved(maker) > 0)
     return made === undefined ? null : this.#pointToNew(made, made.removed++, ref)
   }
 
   #nextDrawn({ entry, stretch: { first, count } }: Progress, ref: ObjectRef): Store | null {
-    return count === 0 ? null : this.#pointToTurn(entry, first + this.#lane.random.below(count), ref)
+    return count === 0 ? null : this.#pointToItem(entry, first + this.#lane.random.below(count), ref)
   }
 
   #nextInStretch(own: Progress, ref: ObjectRef): Store | null {
@@ -176,18 +176,18 @@ export class Picker {
     const visits = visitsOf(entry)
     const made = own.made++
     this.#isBack = made % visits === 1
-    return this.#pointToTurn(entry, turnInStretch(own, Math.floor(made / visits)), ref)
+    return this.#pointToItem(entry, itemInStretch(own, Math.floor(made / visits)), ref)
   }
 
-  #pointToTurn(entry: LoadEntry, turn: number, ref: ObjectRef): Store | null {
-    const [part, within] = partOf(entry, turn)
+  #pointToItem(entry: LoadEntry, item: number, ref: ObjectRef): Store | null {
+    const [part, within] = partOf(entry, item)
     if (part === undefined) return null
     if (part.written !== undefined) {
       const { position, block } = blockAt(part.written, within)
       this.#offset = block * entry.block
       return this.#pointToPosition(part, position, ref)
     }
-    if (entry.step === 'rename') this.#offset = turn
+    if (entry.step === 'rename') this.#offset = item
 
     let index = within
     if (part.starts !== null || part.blocks > 0) {
@@ -281,7 +281,7 @@ export class Picker {
     op.size = op.ref.size
     op.range = entry.block
     op.offset = this.#offset
-    if (own.cursor !== null) op.turn = own.made - 1
+    if (own.cursor !== null) op.item = own.made - 1
     op.region = regionOf(this.#part?.naming)
     op.verifies = entry.verifies
     op.forms = this.#part?.forms ?? []
@@ -310,10 +310,10 @@ export class Picker {
     this.#isBack = told.pick === 1
     this.complete(told.entry, op)
     op.pick = told.pick
-    if (this.#at(told.entry).cursor !== null) op.turn = told.pick
+    if (this.#at(told.entry).cursor !== null) op.item = told.pick
   }
 
-  /** Tells it how many turns of its stretches the C module has taken. */
+  /** Tells it how many items of its stretches the C module has taken. */
   noteMade(made: readonly number[]): void {
     for (const [position, count] of made.entries()) if (count > 0) this.#at(position).made = count
   }
@@ -323,8 +323,8 @@ export class Picker {
     for (const [position, own] of this.#progress.entries()) {
       if (own === undefined) continue
       if (own.entry.step !== 'rename') continue
-      for (const turn of own.piles?.takenFromOwn() ?? this.#renamedInStretch(own)) {
-        op.store = this.#pointToTurn(own.entry, turn, op.ref)
+      for (const item of own.piles?.takenFromOwn() ?? this.#renamedInStretch(own)) {
+        op.store = this.#pointToItem(own.entry, item, op.ref)
         this.complete(position, op)
         if (op.store !== null) yield op
       }
@@ -334,11 +334,11 @@ export class Picker {
   *#renamedInStretch(own: Progress): Iterable<number> {
     const visits = Math.ceil(own.made / visitsOf(own.entry))
     const unsure = own.entry.isEpoch ? visits : Math.min(visits, own.stretch.count, this.#lane.job.kept.queueLength)
-    for (let visit = visits - unsure; visit < visits; visit++) yield turnInStretch(own, visit)
+    for (let visit = visits - unsure; visit < visits; visit++) yield itemInStretch(own, visit)
   }
 }
 
-function turnInStretch({ stretch, order }: Progress, visit: number): number {
+function itemInStretch({ stretch, order }: Progress, visit: number): number {
   const index = visit % stretch.count
   return stretch.first + stretch.step * (order?.at(index) ?? index)
 }
@@ -346,15 +346,15 @@ function turnInStretch({ stretch, order }: Progress, visit: number): number {
 function pilesOf(lane: LaneContext, entry: LoadEntry, position: number): Piles | null {
   const part = entry.parts.find(({ hasPiles }) => hasPiles)
   if (part === undefined || !lane.assignment.ops.includes(position)) return null
-  return new Piles(pileCounts(lane, position), lane.assignment.peers, part.turns, entry.shuffle)
+  return new Piles(pileCounts(lane, position), lane.assignment.peers, part.items, entry.shuffle)
 }
 
-/** Exchanges a turn of the cursor for one from the piles, if its part has them. */
-function exchangeTurn(entry: LoadEntry, piles: Piles | null, turn: number): number {
-  if (piles === null) return turn
+/** Exchanges an item of the cursor for one from the piles, if its part has them. */
+function exchangeItem(entry: LoadEntry, piles: Piles | null, item: number): number {
+  if (piles === null) return item
 
-  const [part, within] = partOf(entry, turn)
-  return part?.hasPiles === true ? turn - within + piles.take() : turn
+  const [part, within] = partOf(entry, item)
+  return part?.hasPiles === true ? item - within + piles.take() : item
 }
 
 const unremoved = ({ made, removed }: Progress): number => made - removed
@@ -362,12 +362,12 @@ const unremoved = ({ made, removed }: Progress): number => made - removed
 /** Outside of epochs, each file is renamed and at once renamed back. */
 const visitsOf = ({ step, isEpoch }: LoadEntry): number => (step === 'rename' && !isEpoch ? 2 : 1)
 
-/** The part of a turn, and the turn within it. */
-function partOf({ parts }: LoadEntry, turn: number): [LoadPart | undefined, number] {
-  let left = turn
+/** The part of an item, and the item within it. */
+function partOf({ parts }: LoadEntry, item: number): [LoadPart | undefined, number] {
+  let left = item
   for (const part of parts) {
-    if (left < part.turns) return [part, left]
-    left -= part.turns
+    if (left < part.items) return [part, left]
+    left -= part.items
   }
   return [undefined, left]
 }

@@ -5,7 +5,7 @@
  * equal, whatever the folders are: with four folders of 30 names and three lanes, the second lane has left the second folder after 20
  * names, and the first lane enters it after 30. A large folder gets several lanes.
  *
- * A lane still takes each turn from the entry's cursor, which counts them for the inventory. The piles only say which name it gets.
+ * A lane still takes each item from the entry's cursor, which counts them for the inventory. The piles only say which name it gets.
  */
 
 import { Permutation } from '../../shared/objects/permutation.ts'
@@ -37,43 +37,43 @@ export function pileCounts({ cursors, entries, job }: Stage, position: number): 
 export class Piles {
   readonly #counts: Int32Array
   readonly #peers: LaneAssignment['peers']
-  readonly #turns: Share
+  readonly #items: Share
   readonly #shuffle: number
   #current: number
 
   /** `shuffle`: the seed of the order within each pile; -1: the names stay sorted. */
-  constructor(counts: Int32Array, peers: LaneAssignment['peers'], turns: number, shuffle: number) {
+  constructor(counts: Int32Array, peers: LaneAssignment['peers'], items: number, shuffle: number) {
     this.#counts = counts
     this.#peers = peers
-    this.#turns = allBelow(turns)
+    this.#items = allBelow(items)
     this.#shuffle = shuffle
     this.#current = peers.index
   }
 
-  /** A turn of the part. Call it once for each turn that the cursor has given, so that one is always left. */
+  /** An item of the part. Call it once for each item that the cursor has given, so that one is always left. */
   take(): number {
     for (let tried = 0; tried < this.#peers.count; tried++) {
       const pile = this.#pile(this.#current)
       const at = Atomics.add(this.#counts, this.#current, 1)
-      if (at < pile.count) return this.#turnIn(pile, at)
+      if (at < pile.count) return this.#itemIn(pile, at)
 
       this.#current = (this.#current + 1) % this.#peers.count
     }
     throw new RangeError('The lanes have taken more turns than their piles have')
   }
 
-  /** The turns that any lane has taken from this lane's own pile. */
+  /** The items that any lane has taken from this lane's own pile. */
   *takenFromOwn(): Iterable<number> {
     const pile = this.#pile(this.#peers.index)
     const taken = Math.min(pile.count, Atomics.load(this.#counts, this.#peers.index))
-    for (let at = 0; at < taken; at++) yield this.#turnIn(pile, at)
+    for (let at = 0; at < taken; at++) yield this.#itemIn(pile, at)
   }
 
   #pile(index: number): Share {
-    return stretchOf(this.#turns, index, this.#peers.count, false)
+    return stretchOf(this.#items, index, this.#peers.count, false)
   }
 
-  #turnIn({ first, count }: Share, at: number): number {
+  #itemIn({ first, count }: Share, at: number): number {
     return first + (this.#shuffle < 0 ? at : new Permutation(count, this.#shuffle).at(at))
   }
 }

@@ -25,7 +25,7 @@ import { leavesTrail } from '../counters/write-progress.ts'
 import type { Expected, Job, ListedPart, PreparedPart, Source } from '../jobs.ts'
 import { isOwnOp, laneGroups, needsRequests } from '../lane-plan.ts'
 import { sharedFiles, wholeFiles } from './job-shares.ts'
-import { type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf, turnsOf } from './load.ts'
+import { itemsOf, type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf } from './load.ts'
 
 const ALONE: Rank = { agentIndex: 0, agents: 1 }
 const DEFAULT_OVERLAP = 0.3
@@ -96,7 +96,7 @@ export function measureEpoch(job: Given, work: ExecuteWork): { length: number; l
 /** The operations of this agent in an epoch. */
 function epochLength(job: Given, work: ExecuteWork): number {
   const lengthOf = (entry: LoadEntry): number =>
-    entry.order === 'stretch' ? entry.stretchOf(0, 1).count : turnsOf(entry)
+    entry.order === 'stretch' ? entry.stretchOf(0, 1).count : itemsOf(entry)
   return describeWorkload(job, work).reduce((sum, entry) => sum + lengthOf(entry), 0)
 }
 
@@ -121,14 +121,14 @@ function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
   return bytes
 }
 
-/** Whether each lane works on turns of its own, so that all agents need the same list of files, with their sizes. */
+/** Whether each lane works on items of its own, so that all agents need the same list of files, with their sizes. */
 export function hasStretches({ op, order = 'random', blocks }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
   if (!OPERATIONS[op].isOnBlocks) return op === 'rename'
   return order !== 'random' || isEpoch === true || shift !== undefined || blocks === 'written'
 }
 
-/** Whether its turns are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
-export function hasBlocksAsTurns(spec: WorkloadOp, work: ExecuteWork): boolean {
+/** Whether its items are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
+export function hasBlocksAsItems(spec: WorkloadOp, work: ExecuteWork): boolean {
   return OPERATIONS[spec.op].isOnBlocks === true && (spec.skew !== undefined || hasStretches(spec, work))
 }
 
@@ -168,7 +168,7 @@ class Describer {
     if (this.#work.jobs !== undefined) return this.#drawn(groups)
     if (this.#work.isEpoch === true) return { order: 'once', parts: this.#epochParts(groups), shuffle: this.#seed }
     const grows = this.#work.dynamicPutPool === true && transferOf(op) !== 'put'
-    const parts = groups.map((group) => this.#randomPart(group)).filter(({ turns }) => turns > 0)
+    const parts = groups.map((group) => this.#randomPart(group)).filter(({ items }) => items > 0)
     return { order: 'random', parts, own: grows ? this.#makers('put') : [] }
   }
 
@@ -255,7 +255,7 @@ class Describer {
 
   /** Only with `blocks: written`. The inventory has dealt them out among the agents. */
   #writtenParts(group: Group): LoadPart[] | undefined {
-    return group.written?.map((written) => ({ ...this.#wholePart(group), written, turns: written.share.count }))
+    return group.written?.map((written) => ({ ...this.#wholePart(group), written, items: written.share.count }))
   }
 
   #randomPart(group: Group): LoadPart {
@@ -267,11 +267,11 @@ class Describer {
     return { ...this.#wholePart(group), ...partitionOf(group.run, { first: 0, end: group.count }, rule) }
   }
 
-  /** Every agent has all turns, in the same order. */
+  /** Every agent has all items, in the same order. */
   #skewed(groups: readonly Group[], spec: SkewSpec): Choice {
     const parts = groups.flatMap((group) => this.#writtenParts(group) ?? this.#inBlocks(this.#wholePart(group)))
-    const turns = turnsOf({ parts })
-    return turns === 0 ? { order: 'once', parts: [] } : { order: 'skewed', parts, skew: skewOf(spec, turns) }
+    const items = itemsOf({ parts })
+    return items === 0 ? { order: 'once', parts: [] } : { order: 'skewed', parts, skew: skewOf(spec, items) }
   }
 
   /** All agents shuffle the objects alike, and each takes its share. A shift needs the same shares as the stage before. */
@@ -313,10 +313,10 @@ class Describer {
     })
   }
 
-  /** The parts, and this agent's rank among those that still have to divide them. `turnsIn` gets a part whose turns are files. */
+  /** The parts, and this agent's rank among those that still have to divide them. `itemsIn` gets a part whose items are files. */
   #toDivide(
     groups: readonly Group[],
-    turnsIn: (group: Group, files: LoadPart) => LoadPart[],
+    itemsIn: (group: Group, files: LoadPart) => LoadPart[],
   ): { parts: LoadPart[]; rank: Rank } {
     const { order, blocks } = this.#spec
     // If the files can be dealt out evenly, an agent gets those that it has prepared.
@@ -325,7 +325,7 @@ class Describer {
     const isDealt = isEven || blocks === 'written' || groups.some(({ rank }) => rank.agents !== groups[0]?.rank.agents)
 
     return {
-      parts: groups.flatMap((group) => turnsIn(group, isDealt ? this.#sharePart(group) : this.#wholePart(group))),
+      parts: groups.flatMap((group) => itemsIn(group, isDealt ? this.#sharePart(group) : this.#wholePart(group))),
       rank: isDealt ? ALONE : (groups[0]?.rank ?? ALONE),
     }
   }
@@ -336,7 +336,7 @@ class Describer {
     return { order: 'drawn', parts, stretchOf: sharedFiles(parts, rank, this.#work) }
   }
 
-  /** Agents divide the turns first, then each divides its own among its jobs or lanes: so shares don't depend on the number of lanes. */
+  /** Agents divide the items first, then each divides its own among its jobs or lanes: so shares don't depend on the number of lanes. */
   #stretches(groups: readonly Group[]): Choice {
     const { order = 'random', op, blocks } = this.#spec
     const { isEpoch = false, sharesAsJobs = false } = this.#work
@@ -347,7 +347,7 @@ class Describer {
       (group, files) => this.#writtenParts(group) ?? [this.#inBlocks(files)],
     )
 
-    const all = { first: 0, step: 1, count: turnsOf({ parts }) }
+    const all = { first: 0, step: 1, count: itemsOf({ parts }) }
     const wantsWholeFiles = (hasJobs || sharesAsJobs) && !isInterleaved && blocks !== 'written'
     const filesOfJob = wantsWholeFiles ? wholeFiles(parts, rank, this.#work) : null
     const own = filesOfJob?.(0, 1) ?? stretchOf(all, rank.agentIndex, rank.agents, isInterleaved)
@@ -376,27 +376,27 @@ class Describer {
 
   /** A file that is smaller than a block has one short block. Other files have whole blocks only. */
   #inBlocks(part: LoadPart): LoadPart {
-    if (!hasBlocksAsTurns(this.#spec, this.#work)) return part
+    if (!hasBlocksAsItems(this.#spec, this.#work)) return part
 
     const block = blockOf(this.#spec)
     const blocksIn = (size: number): number => Math.max(1, Math.floor(size / block))
     const { naming, first, step, count, numbers } = part
     if (naming.kind === 'numbered' && naming.collection.size.kind === 'fixed') {
       const blocks = blocksIn(naming.collection.size.bytes)
-      return { ...part, blocks, turns: blocks * count }
+      return { ...part, blocks, items: blocks * count }
     }
     const listed = new Float64Array((naming.kind === 'listed' && naming.listing.sizes) || new ArrayBuffer(0))
     const starts = new Float64Array(count)
-    let turns = 0
+    let items = 0
     for (let at = 0; at < count; at++) {
       const number = numbers === null ? first + at * step : numberAt(numbers, first + at * step)
-      starts[at] = turns
-      turns += blocksIn(naming.kind === 'numbered' ? naming.collection.sizeOf(number) : (listed[number] ?? 0))
+      starts[at] = items
+      items += blocksIn(naming.kind === 'numbered' ? naming.collection.sizeOf(number) : (listed[number] ?? 0))
     }
 
-    // If all files have as many blocks, a division finds the file of a turn sooner than a search.
-    const blocks = turns / count
+    // If all files have as many blocks, a division finds the file of an item sooner than a search.
+    const blocks = items / count
     const areEqual = count > 0 && starts.every((start, at) => start === at * blocks)
-    return areEqual ? { ...part, blocks, turns } : { ...part, starts, turns }
+    return areEqual ? { ...part, blocks, items } : { ...part, starts, items }
   }
 }

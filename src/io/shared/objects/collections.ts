@@ -264,7 +264,7 @@ export function laneTag(context: Tagged, lane: number): string {
   return `${stageTag(context)}${lane}_`
 }
 
-/** Starts the names that a rename gives files for a moment. The numbers of the entry and of the turn follow. */
+/** Starts the names that a rename gives files for a moment. The numbers of the entry and of the item follow. */
 export function renameTag(context: Tagged): string {
   return `${stageTag(context)}renamed_`
 }

@@ -6,9 +6,9 @@ import { Piles } from '../../../../src/io/lanes/load/piles.ts'
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at)
 
-function lanesOn(turns: number, count: number, shuffle = -1): Piles[] {
+function lanesOn(items: number, count: number, shuffle = -1): Piles[] {
   const counts = new Int32Array(count)
-  return upTo(count).map((index) => new Piles(counts, { index, count }, turns, shuffle))
+  return upTo(count).map((index) => new Piles(counts, { index, count }, items, shuffle))
 }
 
 it.for([
@@ -24,15 +24,15 @@ it.for([
     expect(new Set(all.map((lane) => folderOf[lane.take()])).size).toBe(busy)
 })
 
-it.for([3, 101])('a lane that works alone takes each of %i names once, and their owners know it', (turns) => {
-  const all = lanesOn(turns, 7, 42)
+it.for([3, 101])('a lane that works alone takes each of %i names once, and their owners know it', (items) => {
+  const all = lanesOn(items, 7, 42)
   const taken: number[] = []
 
-  for (const _ of upTo(turns)) {
+  for (const _ of upTo(items)) {
     taken.push((all[5] as Piles).take())
     expect(all.flatMap((lane) => [...lane.takenFromOwn()]).sort()).toEqual(taken.toSorted())
   }
-  expect(taken.toSorted((a, b) => a - b)).toEqual(upTo(turns))
+  expect(taken.toSorted((a, b) => a - b)).toEqual(upTo(items))
 })
 
 it('the lanes of a cleanup spread evenly, and then help in the folders that are left', () => {

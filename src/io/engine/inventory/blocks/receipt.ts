@@ -11,13 +11,13 @@ import { supports } from '../../../shared/schemes.ts'
 import type { ExecuteWork, StageResult, WorkloadOp } from '../../../shared/types.ts'
 import { DEVICE_KEY, keyOfFiles } from './trails.ts'
 
-/** What the turns of one entry mean: see lanes/load/load.ts. */
+/** What the items of one entry mean: see lanes/load/load.ts. */
 export interface WriteLayout {
   readonly entry: number
-  /** The turns of this agent. */
+  /** The items of this agent. */
   readonly own: Share
   readonly sharesStretch: boolean
-  /** Each has the turns from `from` to before `to`. Listed files are left out. */
+  /** Each has the items from `from` to before `to`. Listed files are left out. */
   readonly parts: readonly (Pick<Reached, 'key' | 'files'> & { readonly from: number; readonly to: number })[]
 }
 
@@ -28,13 +28,13 @@ export function writeLayouts(job: Pick<Job, 'context' | 'sources' | 'listings'>,
     if (source?.kind !== 'objects' || !leavesTrail(described.spec, work)) return []
 
     let to = 0
-    const parts = described.parts.flatMap(({ naming, first, step, count, turns }, at) => {
-      to += turns
+    const parts = described.parts.flatMap(({ naming, first, step, count, items }, at) => {
+      to += items
       const prepared = source.prepared[at]
       if (prepared === undefined && regionOf(naming) === null) return []
 
       const key = prepared === undefined ? DEVICE_KEY : keyOfFiles(prepared.set, prepared.numbers, work)
-      return { key, files: { first, step, count }, from: to - turns, to }
+      return { key, files: { first, step, count }, from: to - items, to }
     })
     return { entry, own: described.stretchOf(0, 1), sharesStretch: described.sharesStretch, parts }
   })
@@ -54,13 +54,13 @@ export function withReached(
   const reached = layouts.flatMap((layout): Reached[] => {
     const { entry, parts } = layout
     const lanes = progressOf(writeProgress, entry)
-    const turns = mayHaveLostTurns(result, work) ? null : writtenTurns(lanes, layout)
+    const items = mayHaveLostItems(result, work) ? null : writtenItems(lanes, layout)
     // The process before this one may have come further.
-    const isPartial = turns === null || lateByMs !== undefined || lanes.some(({ hasMoreGaps }) => hasMoreGaps)
+    const isPartial = items === null || lateByMs !== undefined || lanes.some(({ hasMoreGaps }) => hasMoreGaps)
     const isSure = isClean || !failsLate(work.ops[entry] as WorkloadOp)
 
     return parts.map(({ key, files, from, to }) => {
-      const own = (turns ?? []).flatMap((run) => between(run, from, to))
+      const own = (items ?? []).flatMap((run) => between(run, from, to))
       const runs = own.map(({ first, step, count }): [number, number, number] => [first - from, step, count])
       return { entry, key, files, runs, isPartial, isSure, incarnation }
     })
@@ -72,7 +72,7 @@ export function withReached(
  * The counts of a job only name its blocks if each write that it has taken has ended or was given back. A lane that hangs keeps one. So may
  * a lane of a counted stage whose fixed rate leaves the warm-up just then.
  */
-function mayHaveLostTurns({ diagnostics = [], code }: StageResult, work: ExecuteWork): boolean {
+function mayHaveLostItems({ diagnostics = [], code }: StageResult, work: ExecuteWork): boolean {
   if (work.jobs === undefined) return false
 
   const hasLostLanes = code === 'LANE_LOST' || diagnostics.some((cause) => cause.code === 'LANES_ABANDONED')
@@ -85,15 +85,15 @@ function failsLate({ syncs, uris }: WorkloadOp): boolean {
 }
 
 /** Null if they are unknown. */
-function writtenTurns(lanes: readonly LaneProgress[], { own, sharesStretch }: WriteLayout): Share[] | null {
+function writtenItems(lanes: readonly LaneProgress[], { own, sharesStretch }: WriteLayout): Share[] | null {
   if (sharesStretch) {
-    // These lanes take their turns from one cursor, and don't note which.
+    // These lanes take their items from one cursor, and don't note which.
     const successes = lanes.flatMap(({ spans }) => spans).reduce((sum, { from, to }) => sum + to - from, 0)
     return successes === own.count ? [own] : null
   }
   if (lanes.length === 0) return []
 
-  // Up to the first turn that is missing, the runs of interleaved lanes are one.
+  // Up to the first item that is missing, the runs of interleaved lanes are one.
   const ofLanes = lanes.map(runsOf)
   const missing = lanes.map(({ stretch: { first, step } }, at) => {
     const run = ofLanes[at]?.[0]
@@ -121,7 +121,7 @@ function runsOf({ stretch: { first, step, count }, spans }: LaneProgress): Share
   return joined.map(({ from, to }) => ({ first: first + from * step, step, count: to - from }))
 }
 
-/** The turns of a run from `from` to before `to`, if there are any. */
+/** The items of a run from `from` to before `to`, if there are any. */
 function between({ first, step, count }: Share, from: number, to: number): Share[] {
   const skipped = Math.max(0, Math.ceil((from - first) / step))
   const end = Math.min(count, Math.ceil((to - first) / step))

@@ -141,19 +141,19 @@ function walksOf(trail: Trail, files: ReadFiles, read: WorkloadOp, owner: number
   const origin = (trail.op.device?.offset ?? 0) - (read.device?.offset ?? 0)
   // The region of a write on a device may be larger than that of the read.
   const written = files.isDevice ? { ...files, size: Number.MAX_SAFE_INTEGER } : files
-  const fileOf = filesByTurn(trail.files, written, block)
+  const fileOf = filesByItem(trail.files, written, block)
 
   return trail.runs.map(function* ([first, step, count]): Walk {
     for (let done = 0; done < count; ) {
-      const turn = first + done * step
-      const { number, firstTurn } = fileOf(turn)
+      const item = first + done * step
+      const { number, firstItem } = fileOf(item)
       const size = sizeOf(written, number)
-      const taken = Math.min(count - done, Math.ceil((firstTurn + blocksIn(size, block) - turn) / step))
+      const taken = Math.min(count - done, Math.ceil((firstItem + blocksIn(size, block) - item) / step))
       done += taken
 
       const bytes = Math.min(size, block)
       const pieces = step === 1 ? { bytes: bytes * taken, count: 1 } : { bytes, count: taken }
-      yield { number, stripe: { start: origin + (turn - firstTurn) * block, period: step * block, owner, ...pieces } }
+      yield { number, stripe: { start: origin + (item - firstItem) * block, period: step * block, owner, ...pieces } }
     }
   })
 }
@@ -161,23 +161,23 @@ function walksOf(trail: Trail, files: ReadFiles, read: WorkloadOp, owner: number
 /** A file that is smaller than a block has one short block. */
 const blocksIn = (size: number, block: number): number => Math.max(1, Math.floor(size / block))
 
-function filesByTurn(
+function filesByItem(
   numbers: Selection,
   { size }: ReadFiles,
   block: number,
-): (turn: number) => { number: number; firstTurn: number } {
+): (item: number) => { number: number; firstItem: number } {
   if (typeof size === 'number') {
     const blocks = blocksIn(size, block)
-    return (turn) => ({ number: numberAt(numbers, Math.floor(turn / blocks)), firstTurn: turn - (turn % blocks) })
+    return (item) => ({ number: numberAt(numbers, Math.floor(item / blocks)), firstItem: item - (item % blocks) })
   }
 
   const starts = new Float64Array(numbers.count)
   for (let at = 1; at < starts.length; at++) {
     starts[at] = (starts[at - 1] as number) + blocksIn(size(numberAt(numbers, at - 1)), block)
   }
-  return (turn) => {
-    const position = lastUpTo(starts, turn)
-    return { number: numberAt(numbers, position), firstTurn: starts[position] as number }
+  return (item) => {
+    const position = lastUpTo(starts, item)
+    return { number: numberAt(numbers, position), firstItem: starts[position] as number }
   }
 }
 

@@ -20,8 +20,8 @@ export interface FileGroup extends FileList, Pick<Touch, 'files' | 'order'> {
   /** Its share of the entry's operations. */
   readonly share: number
   /** Operations for one pass. */
-  readonly turns: number
-  /** URIs of a few files, if `turns` counts files only because their sizes are unknown. */
+  readonly items: number
+  /** URIs of a few files, if `items` counts files only because their sizes are unknown. */
   readonly unsized?: readonly string[]
 }
 

@@ -2,7 +2,7 @@
 
 import { leavesTrail } from '../../../lanes/counters/write-progress.ts'
 import type { Job } from '../../../lanes/jobs.ts'
-import { type LoadEntry, type LoadPart, turnsOf } from '../../../lanes/load/load.ts'
+import { itemsOf, type LoadEntry, type LoadPart } from '../../../lanes/load/load.ts'
 import { ListedNames } from '../../../lanes/load/parts.ts'
 import { describeWorkload } from '../../../lanes/load/workload-load.ts'
 import { PAGE_BYTES } from '../../../shared/limits.ts'
@@ -54,18 +54,18 @@ function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): 
 
   if (entry.order === 'fresh') {
     const order = part.naming.kind === 'new' ? 'new' : 'sequential'
-    return [{ ...list, position, order, share: 1, files: list.starts.length, turns: list.starts.length }]
+    return [{ ...list, position, order, share: 1, files: list.starts.length, items: list.starts.length }]
   }
-  if (part.turns === 0) return []
+  if (part.items === 0) return []
 
   const order = entry.shuffle < 0 ? 'sequential' : 'shuffled'
   const group: FileGroup = {
     ...list,
     position,
     order,
-    share: part.turns / turnsOf(entry),
+    share: part.items / itemsOf(entry),
     files: part.count,
-    turns: part.turns,
+    items: part.items,
   }
 
   if (entry.skew !== null) return inBands(group, entry.skew)
@@ -73,13 +73,13 @@ function groupsOfPart(entry: LoadEntry, part: LoadPart, context: StageContext): 
   if (entry.order === 'stretch') return [inStretch(inShare(group, part), entry, context)]
   if (entry.order === 'drawn') {
     const { blocks, ...unknown } = blocksIn(part, entry.block)
-    const drawn: FileGroup = { ...group, ...unknown, order: 'random', turns: blocks * part.count }
+    const drawn: FileGroup = { ...group, ...unknown, order: 'random', items: blocks * part.count }
     return [inStretch(inShare(drawn, part), entry, context)]
   }
   if (part.shuffle < 0) return [inShare(group, part)]
 
   // The agent's share of an epoch is a random sample of all files.
-  const whole = { ...group, files: part.all, turns: part.all }
+  const whole = { ...group, files: part.all, items: part.all }
   return [asPiece(whole, ['epoch', part.shuffle, entry.spec?.agents], part.first)]
 }
 
@@ -115,21 +115,21 @@ function inShare(group: FileGroup, { first, step, run, numbers }: LoadPart): Fil
 
 function inStretch(group: FileGroup, entry: LoadEntry, { agents }: StageContext): FileGroup {
   const { first, step, count } = entry.stretchOf(0, 1)
-  const all = turnsOf(entry)
+  const all = itemsOf(entry)
   if (count === all) return group
 
   return asPiece(scaled(group, count / all), ['stretch', all, step, agents, entry.spec?.agents], first)
 }
 
 function scaled(group: FileGroup, factor: number): FileGroup {
-  return { ...group, files: factor * group.files, turns: factor * group.turns }
+  return { ...group, files: factor * group.files, items: factor * group.items }
 }
 
 /** One group for the agent's own partition, and one for its choices among all files. */
 function atRandom(group: FileGroup, { block }: LoadEntry, part: LoadPart): FileGroup[] {
   const { blocks, ...unknown } = blocksIn(part, block)
   const among = (files: number, share: number): FileGroup => {
-    return { ...group, ...unknown, order: 'random', files, turns: files * blocks, share: share * group.share }
+    return { ...group, ...unknown, order: 'random', files, items: files * blocks, share: share * group.share }
   }
 
   const own = inShare(among(part.count * part.run, 1 - part.foreign), part)

@@ -52,6 +52,6 @@ export function groupsOfLog(
       [`rows ${sequence} ${agentIndex}`]: op,
       ...(hasOwnFiles && { [division]: String(agentIndex) }),
     }
-    return [{ ...list, pieces, position, order: 'sequential', share: 1, files: Math.max(1, firsts), turns: firsts }]
+    return [{ ...list, pieces, position, order: 'sequential', share: 1, files: Math.max(1, firsts), items: firsts }]
   })
 }

@@ -106,8 +106,8 @@ describe('a receipt', () => {
     }
     const [told] =
       withReached(plainResult({ startedAt: 0, endedAt: 0 }), [layout], work, job).forInventory?.reached ?? []
-    const turns = told?.runs.flatMap(([first, step, count]) => upTo(count).map((at) => first + at * step)) ?? []
-    return { written, turns, isPartial: told?.isPartial }
+    const items = told?.runs.flatMap(([first, step, count]) => upTo(count).map((at) => first + at * step)) ?? []
+    return { written, items, isPartial: told?.isPartial }
   }
 
   it("has the blocks of a job's successes, in whatever order its writes end", () => {
@@ -120,28 +120,28 @@ describe('a receipt', () => {
       const written = upTo(40).filter(() => random.chance(0.7))
 
       noteStretch(lane, 0, allBelow(50))
-      for (const turn of random.shuffled(upTo(40))) {
-        if (written.includes(turn)) noteWritten(lane, 0, 1)
-        else noteFailedWrite(lane, 0, turn)
+      for (const item of random.shuffled(upTo(40))) {
+        if (written.includes(item)) noteWritten(lane, 0, 1)
+        else noteFailedWrite(lane, 0, item)
       }
 
       const [told] = job.writeProgress ? progressOf(job.writeProgress, 0) : []
-      const turns = told?.spans.flatMap(({ from, to }) => upTo(to).slice(from)) ?? []
-      expect(written).toEqual(seed % 2 === 1 && told?.hasMoreGaps ? expect.arrayContaining(turns) : turns)
+      const items = told?.spans.flatMap(({ from, to }) => upTo(to).slice(from)) ?? []
+      expect(written).toEqual(seed % 2 === 1 && told?.hasMoreGaps ? expect.arrayContaining(items) : items)
     }
   })
 
   it('has the blocks of the successes, also if lanes start again', () => {
     const random = new Prng(2)
     for (let round = 0; round < 300; round++) {
-      const { written, turns, isPartial } = play(random, random.int(1, 5), random.int(10, 120), () => random.int(0, 30))
-      expect([turns.sort(), isPartial]).toEqual([[...written].sort(), false])
+      const { written, items, isPartial } = play(random, random.int(1, 5), random.int(10, 120), () => random.int(0, 30))
+      expect([items.sort(), isPartial]).toEqual([[...written].sort(), false])
     }
   })
 
   it('says that it lacks blocks after too many failures, and has no failed one', () => {
-    const { written, turns, isPartial } = play(new Prng(3), 2, 100_000, () => 6000)
-    expect([turns.filter((turn) => !written.has(turn)), isPartial]).toEqual([[], true])
+    const { written, items, isPartial } = play(new Prng(3), 2, 100_000, () => 6000)
+    expect([items.filter((item) => !written.has(item)), isPartial]).toEqual([[], true])
   })
 })
 
