@@ -316,14 +316,14 @@ function runFileLanes(state: JobState, all: readonly FileLane[], threads: LaneTh
   const { control, cursors, timing, job, load } = state
   let open = all
   for (const lane of open) lane.begin()
-  // On a busy host, lanes would run out of operations while this thread waits for its turn.
+  // On a busy host, lanes would run out of operations while this thread waits for a CPU.
   native()?.urgency(2)
   native()?.urgency(1)
   let isFlowing = false
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
     let ms = untilBeat(performance.now() - timing.startAt, job.work, isFlowing)
-    for (const { turnInMs } of open) ms = Math.min(ms, turnInMs)
-    threads.turn(ms)
+    for (const { pollInMs } of open) ms = Math.min(ms, pollInMs)
+    threads.poll(ms)
     load?.memory.copySchedules(performance.now() - timing.startAt)
     beat(state)
     const seenAt = performance.now() + timing.toEngineClock
@@ -358,7 +358,7 @@ async function runTogether(state: JobState, lanes: readonly CreatedLane[], threa
     lanes.map(({ lane, script }, at) => {
       script.begin()
       const queue = threads?.queues[at]
-      return runObjectLane(lane, script, queue === undefined ? null : { queue, wake: () => threads?.turn(0) })
+      return runObjectLane(lane, script, queue === undefined ? null : { queue, wake: () => threads?.poll(0) })
     }),
   )
   const share = outcome.busy()

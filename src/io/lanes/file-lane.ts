@@ -16,15 +16,15 @@ import { showFileProgress, showNothing } from './lane-progress.ts'
 import { LoadReader, type RunningLoad } from './load/running-load.ts'
 import { errorOf } from './request-errors.ts'
 
-/** How far ahead requests are written, ms: enough for a busy host to give this thread its turn. */
+/** How far ahead requests are written, ms: enough for a busy host to run this thread again. */
 const AHEAD_MS = 8
 const AHEAD_MIN = 2
 /** At a fixed rate, a lane gets at most its share of this time, ms. That is enough to stand in for lanes that hang. */
 const PACED_AHEAD_MS = 250
-/** Longest time between two turns for scripted requests, ms. */
-const TURN_MS_MAX = 5
-/** At a fixed rate, most turns would find nothing new. */
-const PACED_TURN_MS_MAX = 20
+/** Longest time between two polls for scripted requests, ms. */
+const POLL_MS_MAX = 5
+/** At a fixed rate, most polls would find nothing new. */
+const PACED_POLL_MS_MAX = 20
 
 export class FileLane {
   readonly lane: LaneContext
@@ -65,8 +65,8 @@ export class FileLane {
     this.#halfMs = load === null ? 1 : Number.POSITIVE_INFINITY
   }
 
-  /** How soon the lane needs its next turn, ms. A thread that has finished all its requests calls by itself. */
-  get turnInMs(): number {
+  /** How soon the lane needs its next poll, ms. A thread that has finished all its requests calls by itself. */
+  get pollInMs(): number {
     const { heldUntil = 0, takesOne = false } = this.#script
     if (this.isHeld && heldUntil > 0) return Math.max(0, heldUntil - performance.now())
     return takesOne && !this.isHeld ? Number.POSITIVE_INFINITY : this.#halfMs
@@ -102,7 +102,7 @@ export class FileLane {
     return false
   }
 
-  /** They are only needed for results, so not at each turn. */
+  /** They are only needed for results, so not at each poll. */
   noteThreadTimes(): void {
     this.lane.recorder.set(HEAD.TURN_MS, this.#queue.time(MARK_TIME.WAITED))
     this.lane.recorder.set(HEAD.THREAD_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
@@ -167,7 +167,7 @@ export class FileLane {
     // A lane that had to wait seems slower than it is.
     const wanted = this.#read === this.#written ? 2 * this.#ahead : enough
     this.#ahead = Math.max(AHEAD_MIN, Math.min(this.#queue.extra, wanted))
-    const mostMs = schedule === undefined || this.#script.takesOne === true ? TURN_MS_MAX : PACED_TURN_MS_MAX
+    const mostMs = schedule === undefined || this.#script.takesOne === true ? POLL_MS_MAX : PACED_POLL_MS_MAX
     this.#halfMs = Math.min(mostMs, (this.#ahead * Math.max(ms, gapMs)) / 2)
   }
 

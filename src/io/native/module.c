@@ -124,10 +124,10 @@ static napi_value close_all(napi_env env, napi_callback_info info) {
   return 0;
 }
 
-/** turn(seen, ms): see take_turns. */
-static napi_value turn(napi_env env, napi_callback_info info) {
+/** poll(seen, ms): see poll_threads. */
+static napi_value poll_all(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
-  return number(env, take_turns(threads, thread_count, a.number[0], a.number[1]));
+  return number(env, poll_threads(threads, thread_count, a.number[0], a.number[1]));
 }
 
 /** clock(): ns of the clock that lanes use. */
@@ -240,7 +240,7 @@ static napi_value unclaim(napi_env env, napi_callback_info info) {
 NAPI_MODULE_INIT() {
 #define EXPORT(name, function) {name, 0, function, 0, 0, 0, napi_enumerable, 0}
   const napi_property_descriptor all[] = {
-    EXPORT("newLoad", new_load), EXPORT("open", open_some), EXPORT("turn", turn), EXPORT("close", close_all),
+    EXPORT("newLoad", new_load), EXPORT("open", open_some), EXPORT("poll", poll_all), EXPORT("close", close_all),
     EXPORT("sums", read_sums), EXPORT("latencies", read_latencies),
     EXPORT("clock", read_clock), EXPORT("clockCost", clock_cost), EXPORT("urgency", set_urgency),
     EXPORT("setBase", set_base), EXPORT("fill", fill),

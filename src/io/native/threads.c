@@ -38,7 +38,7 @@ static bool await_work(Thread *thread) {
   }
 }
 
-uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms) {
+uint32_t poll_threads(Thread **all, uint32_t count, uint32_t seen, double ms) {
   for (uint32_t i = 0; i < count; i++) {
     bool sleeps = atomic_load(&all[i]->sleeps);
     if (sleeps && any_has_work(all[i])) wake(all[i]);

@@ -25,6 +25,6 @@ Thread *open_thread(uint32_t count, Sizes sizes, Load *load, Int first);
 /** Ends the thread as soon as its operation ends. Don't touch its lanes any more. */
 void close_thread(Thread *thread);
 /** Wakes threads that have something to do, then waits until one needs JavaScript, at most `ms`. Returns what to pass next time. */
-uint32_t take_turns(Thread **all, uint32_t count, uint32_t seen, double ms);
+uint32_t poll_threads(Thread **all, uint32_t count, uint32_t seen, double ms);
 
 #endif

@@ -23,7 +23,7 @@ export interface Native {
     onFuse?: number,
   ): ArrayBuffer[]
   close(): void
-  turn(seen: number, ms: number): number
+  poll(seen: number, ms: number): number
   clock(): number
   clockCost(): number
   setBase(page: Uint32Array): void
@@ -113,8 +113,8 @@ export function openLanes(sizes: LaneSizes): LaneThreads {
   let seen = 0
   return {
     queues,
-    turn: (ms) => {
-      seen = library.turn(seen, ms)
+    poll: (ms) => {
+      seen = library.poll(seen, ms)
     },
     close: () => library.close(),
   }

@@ -61,7 +61,7 @@ export function openWorkers({
   let seen = 0
   return {
     queues,
-    turn: (ms) => {
+    poll: (ms) => {
       for (const { words } of queues) if (hasRequests(words)) call(words)
       Atomics.wait(rings, 0, seen, ms)
       seen = Atomics.load(rings, 0)

@@ -172,7 +172,7 @@ export class RequestQueue {
 export interface LaneThreads {
   readonly queues: readonly RequestQueue[]
   /** Wakes lanes that have something to do, and waits until one needs this thread, at most `ms`. */
-  turn(ms: number): void
+  poll(ms: number): void
   /** Ends the threads. Don't touch the queues afterwards. */
   close(): void
 }

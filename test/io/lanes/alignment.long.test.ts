@@ -26,7 +26,7 @@ function blockInWorker(folder: string, kind: number, offset: number): number[] {
   queue.times.set([offset, 512, 8192], at + REQUEST.OFFSET)
   queue.offer(1)
   queue.begin(0, { deadline: Number.POSITIVE_INFINITY, measuredFrom: 0 })
-  while (queue.finished === 0) threads.turn(10)
+  while (queue.finished === 0) threads.poll(10)
   return [queue.time(at + REQUEST.RESULT), queue.time(at + REQUEST.DETAIL)]
 }
 

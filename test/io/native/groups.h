@@ -50,7 +50,7 @@ static void close_group(Group *g) {
   for (uint32_t i = 0; i < g->thread_count; i++) close_thread(g->threads[i]);
 }
 
-static void turn(Group *g) { g->seen = take_turns(g->threads, g->thread_count, g->seen, 10); }
+static void poll_group(Group *g) { g->seen = poll_threads(g->threads, g->thread_count, g->seen, 10); }
 
 static Request request(enum Kind kind, double size, int flags) {
   return (Request){.kind = kind, .size = size, .flags = flags, .folder = folder,
@@ -80,7 +80,7 @@ static void resume(Lane *q, enum Halt how) { atomic_store(&q->marks->halt, how);
 static uint32_t done(Lane *q) { return atomic_load(&q->marks->tail); }
 
 /** Waits until `count` requests have ended since the beginning. */
-static void await_done(Group *g, Lane *q, uint32_t count) { while (done(q) < count) turn(g); }
+static void await_done(Group *g, Lane *q, uint32_t count) { while (done(q) < count) poll_group(g); }
 
 static void finish(Group *g, Lane *q) {
   resume(q, RUNS);
@@ -97,7 +97,7 @@ static double result_of(Group *g, Lane *q, Request r, const char *name) {
 static Request *repeat(Group *g, Lane *q, Request r, const char *name) {
   Request *extra = put_at(q, REQUESTS, r, name);
   resume(q, AGAIN);
-  while (atomic_load(&q->marks->halt) != HALTED) turn(g);
+  while (atomic_load(&q->marks->halt) != HALTED) poll_group(g);
   return extra;
 }
 

@@ -96,7 +96,7 @@ static Outcome run_load(Example *x, uint32_t lanes_each, double failure) {
   leave_load(&x->load);
   Outcome o = {0};
   for (uint32_t n = 0; n < g.lane_count; n++) resume(g.queues[n], RUNS);
-  for (bool is_loading = true; is_loading; turn(&g)) {
+  for (bool is_loading = true; is_loading; poll_group(&g)) {
     is_loading = false;
     for (uint32_t n = 0; n < g.lane_count; n++) {
       Lane *q = g.queues[n];
@@ -344,7 +344,7 @@ static void test_failures(Group g, Request bad, Request good) {
   resume(q, RUNS);
   await_done(&g, q, 1);
   CHECK(failed->result == -ENOENT && atomic_load(&q->marks->halt) == HALTED);
-  for (int i = 0; i < 3; i++) turn(&g);
+  for (int i = 0; i < 3; i++) poll_group(&g);
   CHECK(done(q) == 1);
   q->marks->resume = clock_of(q) + 20;
   Request *again = repeat(&g, q, bad, "missing");
@@ -359,7 +359,7 @@ static void test_failures(Group g, Request bad, Request good) {
   q->marks->resume = clock_of(q) + 1e9;
   next = add(q, good, "there");
   resume(q, RUNS);
-  turn(&g);
+  poll_group(&g);
   atomic_store(&q->marks->stop, 1);
   finish(&g, q);
   CHECK(next->result == NOT_DONE);
@@ -372,7 +372,7 @@ static void test_stream(Group g, Request r) {
   uint32_t seen[LANES] = {0}, left = g.lane_count * ALL;
   double last[LANES] = {0};
   for (uint32_t n = 0; n < g.lane_count; n++) resume(g.queues[n], RUNS);
-  for (; left > 0; turn(&g)) {
+  for (; left > 0; poll_group(&g)) {
     for (uint32_t n = 0; n < g.lane_count; n++) {
       Lane *q = g.queues[n];
       for (uint32_t to = done(q); seen[n] != to; seen[n]++, left--) {
@@ -423,7 +423,7 @@ static void test_stop(enum Kind kind) {
     add(g.queues[n], request(PUT, 1, 0), "never");
     resume(g.queues[n], RUNS);
   }
-  while (atomic_load(&transfers) - from < 10 * LANES) turn(&g);
+  while (atomic_load(&transfers) - from < 10 * LANES) poll_group(&g);
   for (int n = 0; n < LANES; n++) atomic_store(&g.queues[n]->marks->stop, 1);
   for (int n = 0; n < LANES; n++) {
     await_done(&g, g.queues[n], 1);
@@ -473,7 +473,7 @@ static void test_waiting_neighbour(long number, int count, const Request *reques
   atomic_store(&gate, number);
   Request *last = add(slow, requests[count - 1], "there");
   resume(slow, RUNS);
-  while (atomic_load(&gate) != SHUT) turn(&g);
+  while (atomic_load(&gate) != SHUT) poll_group(&g);
   for (int i = 0; i < 3; i++) CHECK(result_of(&g, other, read, "there") == PAGE);
   CHECK(done(slow) == (uint32_t)count - 1);
   atomic_store(&gate, NO_GATE);
@@ -523,7 +523,7 @@ static void test_long_pause(int direct) {
   pausing->deadline = 1e9;
   pausing->resume = 2e9;
   for (int n = 0; n < 2; n++) resume(g.queues[n], RUNS);
-  while (atomic_load(&working->loading)) turn(&g);
+  while (atomic_load(&working->loading)) poll_group(&g);
   double sums[SUMS * (SIZE_BUCKETS + 1)];
   CHECK(collect_sums(&g.queues[1]->tallies, sums) == SUMS && sums[1] == OPS && atomic_load(&pausing->loading));
   close_group(&g);
@@ -561,7 +561,7 @@ static void test_hang(void) {
   Group g = open_group(1, 1);
   add(g.queues[0], range(HANGS_AT, 1, 0), "there");
   resume(g.queues[0], RUNS);
-  while (!atomic_load(&hangs)) turn(&g);
+  while (!atomic_load(&hangs)) poll_group(&g);
   close_group(&g);
 }
 

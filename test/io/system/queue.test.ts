@@ -54,7 +54,7 @@ function worker(open: typeof openLanes, scheme = 'file') {
       queue.clear(slot, 0, -1)
       store.write(op, queue, slot)
       queue.offer(++written)
-      while (queue.finished !== written) threads.turn(1)
+      while (queue.finished !== written) threads.poll(1)
       const at = queue.at(slot)
       const result = queue.times[at + REQUEST.RESULT] ?? 0
       if (result < 0) queue.resume(HALT.RUNS, 0)
