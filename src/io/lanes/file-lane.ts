@@ -104,7 +104,7 @@ export class FileLane {
 
   /** They are only needed for results, so not at each poll. */
   noteThreadTimes(): void {
-    this.lane.recorder.set(HEAD.TURN_MS, this.#queue.time(MARK_TIME.WAITED))
+    this.lane.recorder.set(HEAD.IDLE_MS, this.#queue.time(MARK_TIME.WAITED))
     this.lane.recorder.set(HEAD.THREAD_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))
     this.lane.recorder.set(HEAD.RING_HELD_UP, this.#queue.time(MARK_TIME.UNAIDED))
   }

@@ -37,7 +37,7 @@ const KEPT_MAX = 8192
 /** The same for jobs that jump between their files, if the system has no lower limit. */
 const RANDOM_KEPT_MAX = 2 ** 20
 const LANE_FOLDERS_MAX = 1024
-/** Operations that one lane can have written ahead. With more, they leave the CPU's caches before their turn. */
+/** Operations that one lane can have written ahead. With more, they leave the CPU's caches before they are performed. */
 const QUEUE_LENGTH_MAX = 256
 const QUEUE_LENGTH_MIN = 64
 /** Only direct blocks have more than LANES_MAX lanes. Those write no requests ahead, and their few requests then fit into one page. */

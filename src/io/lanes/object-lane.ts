@@ -46,7 +46,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
     const startAt = Math.max(op.startAt, script.resumeAt)
     op.begunAt = performance.now()
     // If the lane is free and the operation is due before the deadline, a late timer doesn't cancel it.
-    let turnAt = Math.max(startAt, op.begunAt)
+    let readyAt = Math.max(startAt, op.begunAt)
     if (startAt > op.begunAt) {
       await pauseUntil(lane, Math.min(startAt, script.deadline))
       op.begunAt = performance.now()
@@ -54,9 +54,9 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
     if (op.begunAt >= leaseEnd(lane)) {
       await untilLeased(lane, script.deadline)
       op.begunAt = performance.now()
-      turnAt = op.begunAt
+      readyAt = op.begunAt
     }
-    if (isStopped(lane) || turnAt >= script.deadline) {
+    if (isStopped(lane) || readyAt >= script.deadline) {
       script.drop(op)
       last = op.begunAt
       break

@@ -103,7 +103,7 @@ __attribute__((noinline, cold)) static double await_lease(const Lane *l, double 
 double await_start(Lane *l) {
   be_urgent();
   double t = wait_until(l, l->marks->start);
-  take_short_turns();
+  use_short_slices();
   return l->marks->begun = t;
 }
 
@@ -215,7 +215,7 @@ static int64_t aim(Lane *l, const Entry *e, Request *r) {
 static bool has_more_due(const Lane *l) { return l->marks->start + next_due(l->schedule) < l->marks->deadline; }
 
 /** Waits until the lane may take from its schedule: after its pause, and never if nothing more is due in time. Returns the time. */
-__attribute__((noinline)) static double await_turn(Lane *l, double t) {
+__attribute__((noinline)) static double await_due_time(Lane *l, double t) {
   const Marks *m = l->marks;
   if (m->resume > t) t = wait_until(l, m->resume);
   return has_more_due(l) ? t : wait_until(l, m->deadline);
@@ -284,7 +284,7 @@ static Request *next_of_load(Lane *l, double *t, int64_t *state) {
   leave_entry(l);
   if (RARELY(!has_room(l))) return 0;
   if (RARELY(m->resume >= m->deadline)) *t = wait_until(l, m->deadline);
-  else if (RARELY(l->schedule) && !l->must_not_wait) *t = await_turn(l, *t);
+  else if (RARELY(l->schedule) && !l->must_not_wait) *t = await_due_time(l, *t);
   if (is_over(l, *t)) return end_load(l, *t);
   if (RARELY(l->schedule) && l->must_not_wait && !has_more_due(l)) return 0;
   bool is_chosen = MOSTLY(!l->allowance) ? choose_request(l, r) : choose_counted(l, r, *t);
@@ -322,12 +322,12 @@ Request *next_request(Lane *l, double *t) {
   return r;
 }
 
-bool begin_request(Lane *l, Request *r, double turn, double t) {
+bool begin_request(Lane *l, Request *r, double ready_at, double t) {
   r->begun = r->ended = t;
   l->io.apart = 0;
   l->marks->silence = 0;
   SET(l->marks->unfinished, 0);
-  if (is_over(l, turn) && r->result != KEPT && r->kind != CLOSE) r->result = NOT_DONE;
+  if (is_over(l, ready_at) && r->result != KEPT && r->kind != CLOSE) r->result = NOT_DONE;
   SET(l->marks->busy, t);
   return r->result == 0;
 }
@@ -404,15 +404,15 @@ __attribute__((noinline)) static void note_wait(Lane *l, const Request *r) {
     return;
   }
 
-  double turn = l->free_at > r->start ? l->free_at : r->start;
-  l->free_at = turn + r->ended - r->begun;
+  double ready_at = l->free_at > r->start ? l->free_at : r->start;
+  l->free_at = ready_at + r->ended - r->begun;
   if (r->begun - r->start > GET_NOW(m->lag)) SET(m->lag, r->begun - r->start);
   if (r->start < m->measured_from) return;
 
   SET(m->planned, GET_NOW(m->planned) + 1);
-  if (turn <= r->start) return;
+  if (ready_at <= r->start) return;
   SET(m->queued, GET_NOW(m->queued) + 1);
-  SET(m->queued_ms, GET_NOW(m->queued_ms) + turn - r->start);
+  SET(m->queued_ms, GET_NOW(m->queued_ms) + ready_at - r->start);
 }
 
 /** A request that has failed keeps its bytes. Otherwise errors would speed up the load. */
@@ -465,17 +465,17 @@ __attribute__((noinline, cold)) static double perform_anew(Lane *l, Request *r) 
 }
 
 static double perform_request(Lane *l, Request *r, double t) {
-  double turn = t;
+  double ready_at = t;
   if (RARELY(r->start > t || l->marks->resume > t)) {
     double start = start_of(l, r);
-    if (start > t) turn = start;
+    if (start > t) ready_at = start;
     t = wait_until(l, start);
   }
   if (RARELY(lacks_lease(l, t))) {
     t = await_lease(l, t);
-    turn = t;
+    ready_at = t;
   }
-  if (MOSTLY(begin_request(l, r, turn, t))) {
+  if (MOSTLY(begin_request(l, r, ready_at, t))) {
     r->result = perform(&l->io, r, name_of(l, r));
     if (RARELY(r->result < 0) && (r->result == -ESTALE || r->result == -ENOTCONN)) r->result = perform_anew(l, r);
     t = clock_of(l);

@@ -75,10 +75,10 @@ double await_start(Lane *l);
  */
 Request *next_request(Lane *l, double *t);
 /**
- * Begins a request at `t`. False if its result is known without performing it. `turn`: when it was due and the lane was free. If that was
+ * Begins a request at `t`. False if its result is known without performing it. `ready_at`: when it was due and the lane was free. If that was
  * before the deadline, a late timer doesn't cancel the request.
  */
-bool begin_request(Lane *l, Request *r, double turn, double t);
+bool begin_request(Lane *l, Request *r, double ready_at, double t);
 /** Counts a request, or leaves it to JavaScript. */
 void end_request(Lane *l, Request *r);
 /** Performs requests by blocking system calls until there are none, or only one. `t`: the time. Returns it again. */

@@ -195,7 +195,7 @@ static napi_value block_unit(napi_env env, napi_callback_info info) {
 static napi_value set_urgency(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   if (a.number[0] == 0) be_usual();
-  else if (a.number[0] == 1) take_short_turns();
+  else if (a.number[0] == 1) use_short_slices();
   else be_urgent();
   return 0;
 }

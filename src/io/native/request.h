@@ -63,7 +63,7 @@ enum Result {
   OTHER_LINKS = -1006,  // a hard link, maybe in a place that must not change
   CANCELLED = -1007,
   // These aren't failures.
-  NOT_DONE = -1008,     // the time was up before this request's turn
+  NOT_DONE = -1008,     // the time was up before this request could begin
   KEPT = -1009,         // the file had the right size already
 };
 

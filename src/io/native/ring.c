@@ -181,13 +181,13 @@ static bool joins_batch(Ring *ring, const Request *r) {
   return waits;
 }
 
-/** Gives a request to the kernel, or else to the lane's deputy. `turn`: see `begin_request`. */
-static void send_request(Ring *ring, uint32_t number, Request *r, double turn) {
+/** Gives a request to the kernel, or else to the lane's deputy. `ready_at`: see `begin_request`. */
+static void send_request(Ring *ring, uint32_t number, Request *r, double ready_at) {
   Lane *l = ring->lanes[number];
   bool is_block = r->kind == RANGE || r->kind == WRITE;
   if (RARELY(r->kind == CLOSE) && leave_job(ring, number, r)) return;
   if (RARELY(!is_block || r->result != 0 || lacks_lease(l, ring->now))) return hand_over(ring, number, WHOLE_REQUEST, r, 0);
-  if (RARELY(!begin_request(l, r, turn, ring->now))) {
+  if (RARELY(!begin_request(l, r, ready_at, ring->now))) {
     end_request(l, r);
     return add_free(ring, number);
   }
@@ -235,11 +235,11 @@ static void begin_next(Ring *ring, uint32_t number) {
 /** Lets the lane that waits for the clock go on. False if it is too early. */
 static bool begin_due(Ring *ring) {
   uint32_t number = ring->due.number;
-  double turn = ring->due.at;
-  if (ring->now < turn && !GET_NOW(ring->lanes[number]->marks->stop)) return false;
+  double ready_at = ring->due.at;
+  if (ring->now < ready_at && !GET_NOW(ring->lanes[number]->marks->stop)) return false;
 
   ring->due.at = 0;
-  if (ring->running[number].request) send_request(ring, number, ring->running[number].request, turn);
+  if (ring->running[number].request) send_request(ring, number, ring->running[number].request, ready_at);
   else begin_next(ring, number);
   return true;
 }

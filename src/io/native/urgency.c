@@ -45,7 +45,7 @@ void be_urgent(void) {
   } else if (ask_short()) now_is = SHORT;
 }
 
-void take_short_turns(void) {
+void use_short_slices(void) {
   if (now_is == FIRST && !ask_short()) be_usual();
 }
 

@@ -4,7 +4,7 @@
 /** A thread that waits for a start is served first when it wakes up, if the system allows it. */
 void be_urgent(void);
 /** Call it before the first operation, which may be long. */
-void take_short_turns(void);
+void use_short_slices(void);
 void be_usual(void);
 
 #endif

@@ -520,7 +520,7 @@ function waitUntil(start: number): number {
 }
 
 /** When the request is due and the lane is free. If that is before the deadline, a late timer doesn't cancel the request. */
-function turnOf({ at }: Request, deadline: number): number {
+function readyAtOf({ at }: Request, deadline: number): number {
   const resumeAt = Math.min(times[MARK_TIME.RESUME] ?? 0, deadline)
   if (schedule === null || times[at + REQUEST.START] !== WHEN_DUE)
     return Math.max(times[at + REQUEST.START] ?? 0, resumeAt, clock())
@@ -532,19 +532,19 @@ function turnOf({ at }: Request, deadline: number): number {
   return Math.max(dueAt, freeAt)
 }
 
-/** Returns the request's turn, which is later if it had to wait for a lease. */
-function withLease(turn: number, deadline: number): number {
-  if (turn < leaseEnd()) return turn
+/** Returns when the request can begin, which is later if it had to wait for a lease. */
+function withLease(readyAt: number, deadline: number): number {
+  if (readyAt < leaseEnd()) return readyAt
 
-  let at = waitUntil(Math.min(turn, deadline))
+  let at = waitUntil(Math.min(readyAt, deadline))
   while (at >= leaseEnd() && at < deadline && !isStopped()) at = waitUntil(at + LEASE_LOOK_MS)
-  return Math.max(turn, at)
+  return Math.max(readyAt, at)
 }
 
 function runRequest(slot: number): void {
   const request = new Request(slot)
   const deadline = times[MARK_TIME.DEADLINE] ?? 0
-  const start = withLease(turnOf(request, deadline), deadline)
+  const start = withLease(readyAtOf(request, deadline), deadline)
   apart = 0
   const isKept = request.kind === KIND.PUT && request.has(FLAG.KEEP) && isThere(request)
   const begun = request.kind === KIND.CLOSE ? clock() : waitUntil(Math.min(start, deadline))

@@ -163,7 +163,7 @@ export class RequestQueue {
     return Buffer.from(this.#bytes.slice(start, this.#bytes.indexOf(0, start)))
   }
 
-  /** Makes a request fail in its turn, because its operation can't be done. */
+  /** Makes a request fail when the lane gets to it, because its operation can't be done. */
   refuse(slot: number): void {
     this.words[2 * this.at(slot) + REQUEST_WORD.KIND] = KIND.REFUSED
   }

@@ -135,9 +135,9 @@ function* runLane(lane: LaneContext, work: ExecuteWork, world: World, sent: Sent
       if (performance.now() >= script.deadline) break
       continue
     }
-    const turnAt = Math.max(op.startAt, script.resumeAt, performance.now())
-    if (turnAt > performance.now()) yield Math.min(turnAt, script.deadline) + (world.lateMs ?? 0)
-    if (turnAt >= script.deadline) {
+    const readyAt = Math.max(op.startAt, script.resumeAt, performance.now())
+    if (readyAt > performance.now()) yield Math.min(readyAt, script.deadline) + (world.lateMs ?? 0)
+    if (readyAt >= script.deadline) {
       script.drop(op)
       break
     }

@@ -114,7 +114,7 @@ export function loadOf(
   'lanes' | 'busyShare' | 'turnShare' | 'laneOpsMin' | 'laneOpsMax' | 'lagMs' | 'timedOut' | 'hungMs' | 'firstDone'
 > {
   const total = seconds * boards.length
-  const turns = Math.min(total, headSum(boards, HEAD.TURN_MS) / 1000)
+  const idle = Math.min(total, headSum(boards, HEAD.IDLE_MS) / 1000)
   const ops = boards.map((board) => totalsOf([board]).ops)
   const hungMs = Math.min(...boards.map(({ head }) => head[HEAD.LATE_MS] ?? 0))
   const firstDone = boards.map((board) => {
@@ -125,7 +125,7 @@ export function loadOf(
   return {
     lanes: boards.length,
     busyShare: total > 0 ? Math.min(1, (busyNs(boards) / 1e9 + headSum(boards, HEAD.SYNC_MS) / 1000) / total) : 0,
-    turnShare: total > 0 ? turns / total : 0,
+    turnShare: total > 0 ? idle / total : 0,
     laneOpsMin: Math.min(...ops),
     laneOpsMax: Math.max(...ops),
     lagMs: Math.max(0, ...boards.map(({ head }) => head[HEAD.LAG_MS] ?? 0)),

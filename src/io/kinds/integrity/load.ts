@@ -375,7 +375,7 @@ export class Load {
   /** Whether the object may be overwritten: an overwrite must not hide a loss. */
   async #check(access: Access, expected: Expected, stop: AbortSignal): Promise<boolean> {
     for (let tries = 0; tries < READ_TRIES; ) {
-      const waitedMs = await this.pace.turn(stop)
+      const waitedMs = await this.pace.untilDue(stop)
       const reads = this.#reads
       const outcome = await this.#read(access, 'check', expected, waitedMs)
       if (outcome !== 'failed') return outcome === 'right'
@@ -388,7 +388,7 @@ export class Load {
   async #readLane(access: Access, stop: AbortSignal): Promise<void> {
     const { clock } = this.#options
     while (true) {
-      const waitedMs = await this.pace.turn(stop)
+      const waitedMs = await this.pace.untilDue(stop)
       const expected = this.#dueFailing() ?? this.#due() ?? this.#choose()
       const outcome = expected === null ? 'failed' : await this.#read(access, 'read', expected, waitedMs)
       if (outcome === 'failed') await clock.sleep(RETRY_MS, stop)
@@ -403,7 +403,7 @@ export class Load {
     return failing
   }
 
-  /** A stale object whose turn has come. */
+  /** A stale object that is due. */
   #due(): Expected | null {
     const now = this.#options.clock.now()
     const due = [...this.#followed.values()].find(({ dueAt }) => dueAt <= now)

@@ -1,4 +1,4 @@
-/** The fixed rate of an integrity load. Its writers and readers share one schedule with equal gaps, which begins with the first turn. */
+/** The fixed rate of an integrity load. Its writers and readers share one schedule with equal gaps, which begins with the first operation. */
 
 import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../engine/meters/unsent.ts'
@@ -34,11 +34,11 @@ export class Pace {
   }
 
   /** Sleeps until the next operation is due. Returns how long it has waited for a free lane, ms. Throws the reason of `stop`. */
-  turn(stop: AbortSignal): Promise<number> {
+  untilDue(stop: AbortSignal): Promise<number> {
     return this.ahead(stop, async (waitedMs) => waitedMs)
   }
 
-  /** Performs an operation at once, and sleeps for its turn afterwards. A write that slept first would hide a loss after its check. */
+  /** Performs an operation at once, and then sleeps until it was due. A write that slept first would hide a loss after its check. */
   async ahead<T>(stop: AbortSignal, perform: (waitedMs: number) => Promise<T>): Promise<T> {
     stop.throwIfAborted()
     const clock = this.#clock

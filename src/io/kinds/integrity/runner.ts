@@ -352,9 +352,9 @@ class IntegrityStages {
     const result = withCauses(measured, [...warnings(), few, ...unused])
     if (held?.lost.aborted) return failResult(result, held.lost.reason)
     if (defect !== null) return failResult(result, defect)
-    // At a low rate, a process that comes for the last second may get no turn to write.
-    const hadNoTurn = isSuccessor && own.unknown === 0
-    if (own.acknowledged > 0 || hadNoTurn) return result
+    // At a low rate, a process that comes for the last second may have no write that is due.
+    const hadNothingDue = isSuccessor && own.unknown === 0
+    if (own.acknowledged > 0 || hadNothingDue) return result
     const why = result.errorSamples[0]?.message ?? 'the storage did not answer'
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
   }
@@ -407,7 +407,7 @@ class IntegrityStages {
   }
 }
 
-/** Cold writes have no fixed rate. A read that fails is repeated through each endpoint, in the same turn. */
+/** Cold writes have no fixed rate. A read that fails is repeated through each endpoint, as one operation of the schedule. */
 function quotaOf(
   { opsPerSecond, bases }: IntegrityWork,
   context: StageContext,
@@ -415,7 +415,7 @@ function quotaOf(
 ): Pick<StageResult, 'quota'> {
   if (opsPerSecond === null || context.mayFallBehind !== true || load.isWritingCold) return {}
 
-  // Writes come before their turns, so the gaps aren't quite equal.
+  // Writes come before they are due, so the gaps aren't quite equal.
   return { quota: { groups: [{ ops: ['read', 'write'], perSecond: opsPerSecond * bases.length, isRandom: true }] } }
 }
 

@@ -87,7 +87,7 @@ export const HEAD = {
   /** End of the lane's measured time. 0: it ran out of work before the stage ended. */
   MEASURED_UNTIL: 15,
   /** How long the lane has waited for its next operation, ms. */
-  TURN_MS: 16,
+  IDLE_MS: 16,
   /** With a fixed rate: operations that the lane has taken, and that were due in the measured time. */
   PLANNED: 17,
   /** The part (0..1) of the lane's last operation that was after the measured time. */

@@ -25,14 +25,14 @@ export class LaneWaits {
 
   /** Call it once for each operation. `wasHeld`: it has also waited because its entry has a `concurrency`. */
   note({ startAt, begunAt, endedAt }: Times, measuredFrom: number, wasHeld = false): void {
-    const turnAt = wasHeld ? begunAt : Math.max(startAt, this.#freeAt)
-    this.#freeAt = Math.max(turnAt, this.blockedUntil) + endedAt - begunAt
+    const readyAt = wasHeld ? begunAt : Math.max(startAt, this.#freeAt)
+    this.#freeAt = Math.max(readyAt, this.blockedUntil) + endedAt - begunAt
     this.#recorder.raise(HEAD.LAG_MS, begunAt - startAt)
     if (startAt < measuredFrom) return
 
     this.#recorder.add(HEAD.PLANNED, 1)
-    if (turnAt <= startAt) return
+    if (readyAt <= startAt) return
     this.#recorder.add(HEAD.QUEUED, 1)
-    this.#recorder.add(HEAD.QUEUED_MS, turnAt - startAt)
+    this.#recorder.add(HEAD.QUEUED_MS, readyAt - startAt)
   }
 }

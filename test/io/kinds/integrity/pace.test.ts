@@ -17,7 +17,7 @@ it('an integrity load catches up after a slow call, and counts the waits', async
   const { clock, pace } = paced(10)
   await pace.ahead(signal, () => clock.sleep(350))
   const waits: number[] = []
-  for (let turn = 0; turn < 5; turn++) waits.push(await pace.turn(signal))
+  for (let count = 0; count < 5; count++) waits.push(await pace.untilDue(signal))
   expect([waits, clock.now()]).toEqual([[250, 150, 50, 0, 0], 5500])
 })
 
