@@ -163,7 +163,7 @@ export interface Mesh {
   unreached?(): readonly FailedAddress[]
   /** What the network keeps this peer from reaching, as sentences with a cure. */
   networkProblems?(): readonly string[]
-  /** Dials the addresses of `join` that aren't connected, without waiting for their next turn. */
+  /** Dials the addresses of `join` that aren't connected, without waiting for their next attempt. */
   joinNow?(): void
   /** Tries the paths to these peers, and connects to them. Throws MeshError with code `MESH_VALUE` for a wrong address. */
   tryPaths?(peers: readonly { readonly peer: string; readonly addrs: readonly string[] }[]): Promise<PathTrial[]>

@@ -328,12 +328,12 @@ class PlanFollower {
     const dismissed = new Set([alone])
     const silent = new Set<string>()
     let isTold = false
-    for (let turn = 0; !signal.aborted; turn += 1) {
+    for (let ticket = 0; !signal.aborted; ticket += 1) {
       const others = agentsOf(this.#options.mesh).filter(
         ({ connected, peerId }) => connected && !dismissed.has(peerId) && !this.#peers.of(peerId).isDone,
       )
       if (isLast() && others.every(({ peerId }) => silent.has(peerId))) return null
-      const next = others[turn % Math.max(1, others.length)]
+      const next = others[ticket % Math.max(1, others.length)]
       const source = next === undefined ? null : await this.#open(next, agreed.after)
       const patience = AbortSignal.any([signal, AbortSignal.timeout(ALONE_AFTER_MS)])
       const word = source === null ? 'nothing' : await firstWord(source, agreed.after, patience)

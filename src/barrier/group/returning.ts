@@ -154,8 +154,8 @@ export function tickReturning(step: Step): void {
   if (now < returning.askAt) return
   const { start, releases, isArmed, source, tries } = returning
   // A large decision may still be on its way.
-  const turns = isBehind(returning) ? Math.min(2 ** (tries + 1), limits.repeatIntervalsMax) : 1
-  returning.askAt = now + turns * pauseMs(start)
+  const pauses = isBehind(returning) ? Math.min(2 ** (tries + 1), limits.repeatIntervalsMax) : 1
+  returning.askAt = now + pauses * pauseMs(start)
   returning.tries = isBehind(returning) ? tries + 1 : 0
   const predecessor = (releases.at(-1) ?? start).members.filter(({ name }) => name === state.self.name)
   const proofs = endedNote(predecessor.filter((one) => hasSurelyEndedInTime(state, one)))

@@ -162,7 +162,7 @@ export interface LaneAssignment extends BoardMemory {
   /** Missing without a fixed rate. */
   readonly schedule?: SharedSchedule | undefined
   /** Its number among the lanes of its tenant on all agents, which use the tenant's profiles in turn. */
-  readonly turn?: number
+  readonly numberInTenant?: number
 }
 
 /** Memory that the operation log shares with a thread. */
@@ -178,10 +178,10 @@ export interface GatewayLoads {
   readonly hosts: readonly string[]
   /** For each host: its operations under way. */
   readonly active: Int32Array
-  /** For each host: the value of `turns` after its last operation began. */
-  readonly lastTurn: Int32Array
+  /** For each host: the value of `tickets` after its last operation began. */
+  readonly lastTicket: Int32Array
   /** [0]: operations that have begun. It may wrap around. */
-  readonly turns: Int32Array
+  readonly tickets: Int32Array
 }
 
 /** What lanes on files may use. */

@@ -146,7 +146,7 @@ export function lanesOf(
   context: StageContext,
   possible: number,
   jobs?: number,
-): Pick<LaneAssignment, 'ops' | 'schedule' | 'allowance' | 'peers' | 'inJob' | 'turn'>[] {
+): Pick<LaneAssignment, 'ops' | 'schedule' | 'allowance' | 'peers' | 'inJob' | 'numberInTenant'>[] {
   const groups = laneGroups(work, context)
   const wanted = groups.reduce((sum, { lanes }) => sum + lanes, 0)
   const allowances = allowancesOf(work, groups)
@@ -166,7 +166,10 @@ export function lanesOf(
 
   // With the profiles a, b, c and two lanes each, the first agent uses a and b, and the second c and a.
   return byTenant(assignments).flatMap((own) =>
-    own.map(({ credentials: _, ...assignment }, at) => ({ ...assignment, turn: context.agentIndex * own.length + at })),
+    own.map(({ credentials: _, ...assignment }, at) => ({
+      ...assignment,
+      numberInTenant: context.agentIndex * own.length + at,
+    })),
   )
 }
 

@@ -24,11 +24,15 @@ export function storeUsesOf(work: LaneWork): StoreUse[] {
 }
 
 /** The profile with which a lane works in a folder; null for the agent's usual credentials. */
-export function profileOfLane({ work }: Job, { ops, turn = 0 }: LaneAssignment, folder: string): string | null {
+export function profileOfLane(
+  { work }: Job,
+  { ops, numberInTenant = 0 }: LaneAssignment,
+  folder: string,
+): string | null {
   const [position = 0] = ops
   const options = isWorkload(work) ? signedBy(work.store, work.ops[position]?.credentials) : work.store
   const profiles = credentialsIn(options, folder)
   if (profiles === undefined) return null
 
-  return profiles[turn % profiles.length] ?? null
+  return profiles[numberInTenant % profiles.length] ?? null
 }

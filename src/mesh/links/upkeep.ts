@@ -5,7 +5,7 @@
 
 import { limits } from '../limits.ts'
 
-/** What is remembered about each peer. Time counts in looks, turns of one timer, so a pause of this process doesn't count. */
+/** What is remembered about each peer. Time counts in looks, ticks of one timer, so a pause of this process doesn't count. */
 export class Tending {
   /** Whether anything was received, or sent, since the last look. */
   heard = false

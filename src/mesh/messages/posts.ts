@@ -13,7 +13,7 @@ import { checkPosts } from './wire.ts'
 class Queue {
   readonly texts: string[] = []
   chars = 0
-  /** A turn to send is planned. */
+  /** The next sending is scheduled. */
   isDue = false
   // Below the limits of the receiver, which would take more for an attack.
   readonly frames = new Budget(limits.postFramesPerSecond / 2, limits.postFramesPerSecond / 4)

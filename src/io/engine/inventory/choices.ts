@@ -150,8 +150,8 @@ function* sharesOfGroup(group: Selection, rivals: readonly Wish[], work: Execute
   const users = rivals.filter(({ op }) => !takesAway(op))
   const [kept, taken] = halvesOf(group, takers.length > 0 && users.length > 0)
 
-  const startOf = (turn: number): number => Math.ceil((taken.count * turn) / takers.length)
-  for (const [turn, taker] of takers.entries()) yield [taker, slice(taken, startOf(turn), startOf(turn + 1))]
+  const startOf = (index: number): number => Math.ceil((taken.count * index) / takers.length)
+  for (const [index, taker] of takers.entries()) yield [taker, slice(taken, startOf(index), startOf(index + 1))]
 
   const isDisturbed = users.some(({ op }) => op.op === 'put') && users.some(({ op }) => needsSteadyObjects(op, work))
   const [steady, replaced] = halvesOf(kept, isDisturbed)

@@ -95,11 +95,11 @@ function sideOf(found: Found, rivals: readonly PathToList[]): number[] {
     if (takers.length === 0) return true
 
     const group = wanting.map(({ at }) => at).join()
-    const turn = isSameForAll ? (seen.get(group) ?? 0) : hashText(nameIn(path), 1)
-    seen.set(group, turn + 1)
+    const ticket = isSameForAll ? (seen.get(group) ?? 0) : hashText(nameIn(path), 1)
+    seen.set(group, ticket + 1)
 
-    if (takers.length === wanting.length) return takers[turn % takers.length]?.op === op
-    return turn % 2 === 0 ? !takesAway(op) : takers[(turn >>> 1) % takers.length]?.op === op
+    if (takers.length === wanting.length) return takers[ticket % takers.length]?.op === op
+    return ticket % 2 === 0 ? !takesAway(op) : takers[(ticket >>> 1) % takers.length]?.op === op
   })
 }
 
@@ -200,11 +200,11 @@ function evenly(
   })
 
   let open = hands.filter(({ room }) => room > 0)
-  let turn = 0
+  let ticket = 0
   return kept.map((owner) => {
     if (owner !== undefined) return owner
 
-    const hand = open[inRows ? 0 : turn++ % open.length] as (typeof hands)[number]
+    const hand = open[inRows ? 0 : ticket++ % open.length] as (typeof hands)[number]
     if (--hand.room === 0) open = open.filter((one) => one !== hand)
     return hand.agent
   })

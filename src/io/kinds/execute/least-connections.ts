@@ -21,7 +21,7 @@ export function newGatewayLoads(work: Pick<ExecuteWork, 'endpointStrategy' | 'op
 
   const hosts = [...new Set(work.ops.flatMap(({ uris }) => uris.map(hostOf)))]
   const shared = (length: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * length))
-  return { hosts, active: shared(hosts.length), lastTurn: shared(hosts.length), turns: shared(1) }
+  return { hosts, active: shared(hosts.length), lastTicket: shared(hosts.length), tickets: shared(1) }
 }
 
 export interface BalanceOptions extends Pick<LaneContext, 'alternativesTo' | 'warn'> {
@@ -59,8 +59,8 @@ export class LeastConnections implements Balance {
 
   /** Of equally busy gateways, the one that has waited longest wins. Null if another thread has changed its count meanwhile. */
   #tryEnter(gateways: readonly Gateway[]): Gateway | null {
-    const { active, lastTurn, turns } = this.#loads
-    const turn = Atomics.load(turns, 0)
+    const { active, lastTicket, tickets } = this.#loads
+    const ticket = Atomics.load(tickets, 0)
     let best: Gateway | null = null
     let fewest = Number.POSITIVE_INFINITY
     let longest = 0
@@ -68,7 +68,7 @@ export class LeastConnections implements Balance {
     // Plain reads are cheaper than atomic ones, and the exchange below notices an outdated count.
     for (const gateway of gateways) {
       const count = active[gateway.at] ?? 0
-      const waited = (turn - (lastTurn[gateway.at] ?? 0)) >>> 0
+      const waited = (ticket - (lastTicket[gateway.at] ?? 0)) >>> 0
       if (count > fewest || (count === fewest && waited <= longest)) continue
 
       best = gateway
@@ -77,7 +77,7 @@ export class LeastConnections implements Balance {
     }
     if (best === null || Atomics.compareExchange(active, best.at, fewest, fewest + 1) !== fewest) return null
 
-    lastTurn[best.at] = Atomics.add(turns, 0, 1) + 1
+    lastTicket[best.at] = Atomics.add(tickets, 0, 1) + 1
     return best
   }
 

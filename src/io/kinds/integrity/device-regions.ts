@@ -6,7 +6,7 @@ import { PAGE_BYTES } from '../../shared/limits.ts'
 import { hotLanes } from './ledger.ts'
 
 /** Which of how many equal parts. */
-interface Turn {
+interface Portion {
   readonly index: number
   readonly count: number
 }
@@ -20,8 +20,8 @@ const inPages = (bytes: number, round: (pages: number) => number): number => rou
 export function regionOf(
   { size, objects: wanted, concurrency }: Pick<IntegrityWork, 'size' | 'objects' | 'concurrency'>,
   whole: { readonly offset: number; readonly bytes: number },
-  load: Turn,
-  agent: Turn,
+  load: Portion,
+  agent: Portion,
 ): { readonly region: Region; readonly objects: number } {
   const start = inPages(whole.offset, Math.ceil)
   const parts = load.count * agent.count

@@ -66,8 +66,8 @@ export class Endpoints {
     )
   }
 
-  #from(turn: number): Endpoint[] {
-    const at = turn % this.#all.length
+  #from(ticket: number): Endpoint[] {
+    const at = ticket % this.#all.length
     return [...this.#all.slice(at), ...this.#all.slice(0, at)]
   }
 }

@@ -75,8 +75,8 @@ interface Lane {
   record: LaneRecord
   readonly times: LaneTimes
   readonly isCold: boolean
-  /** Cold objects are read in turn. This many have had theirs. */
-  turns: number
+  /** Cold objects are read in turn. This many have been read. */
+  coldReads: number
   /** Its last write has failed. Only for this agent's lanes. */
   isFailing?: boolean
 }
@@ -106,7 +106,7 @@ interface Writer {
 }
 
 function laneOf(record: LaneRecord, isCold: boolean): Lane {
-  return { record, times: new LaneTimes(record.slots), isCold, turns: 0 }
+  return { record, times: new LaneTimes(record.slots), isCold, coldReads: 0 }
 }
 
 function marksOf(lanes: readonly Lane[], at: number): NonNullable<Ledger['marks']> {
@@ -426,9 +426,11 @@ export class Load {
     const lane = (hot === undefined || random.below(COLD_EVERY) === 0 ? choose(true) : undefined) ?? hot
     if (lane === undefined) return null
     const { steps, slots } = lane.record
-    const isInTurn = lane.isCold && hot !== undefined
+    const readsInOrder = lane.isCold && hot !== undefined
     const recent = Math.min(steps, random.below(2) === 0 ? RECENT_STEPS : slots)
-    const object = lane.record.objectAt((isInTurn ? lane.turns++ % steps : steps - 1 - random.below(recent)) % slots)
+    const object = lane.record.objectAt(
+      (readsInOrder ? lane.coldReads++ % steps : steps - 1 - random.below(recent)) % slots,
+    )
     return object === null ? null : { object, lane }
   }
 

@@ -33,7 +33,7 @@ export function isSilent(ledger: Ledger, ageMs: number): boolean {
 
 /**
  * Goes on until the returned function is called, which sends the last ledger. `ledger` gives a higher serial each time. All agents
- * count their turns from `startAt`, the agreed start, so their ledgers arrive together and share one write to a journal.
+ * count their ticks from `startAt`, the agreed start, so their ledgers arrive together and share one write to a journal.
  */
 export function keepTelling(
   channel: Channel,
@@ -68,17 +68,17 @@ export function keepTelling(
   const spreads = !isSmall || !channel.isDirect
   const spreading = spreads ? setInterval(spread, spreadMs) : undefined
   let telling: NodeJS.Timeout | undefined
-  let turn = 0
+  let tick = 0
   const tellLater = (): void => {
     const elapsedMs = now() - startAt
     // A timer may fire a little early.
-    turn = Math.max(turn + 1, Math.ceil(elapsedMs / TELL_MS))
+    tick = Math.max(tick + 1, Math.ceil(elapsedMs / TELL_MS))
     telling = setTimeout(
       () => {
         tell()
         tellLater()
       },
-      Math.round(turn * TELL_MS - elapsedMs),
+      Math.round(tick * TELL_MS - elapsedMs),
     )
   }
   if (channel.isDirect) tellLater()

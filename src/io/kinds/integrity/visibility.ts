@@ -46,8 +46,8 @@ export function auditorOf(
   const at = agents.indexOf(agentOfWriter(ledger.writer))
   const able = [...agents.slice(at + 1), ...agents.slice(0, at + 1)].filter((agent) => canRead(agent, ledger, all))
   if (at >= 0) return able[0]
-  const turn = writers.filter((writer) => !agents.includes(writer)).indexOf(agentOfWriter(ledger.writer))
-  return able[turn % able.length] ?? agents[turn % agents.length]
+  const ticket = writers.filter((writer) => !agents.includes(writer)).indexOf(agentOfWriter(ledger.writer))
+  return able[ticket % able.length] ?? agents[ticket % agents.length]
 }
 
 /** Why the objects of a writer are unchecked, and the command that checks them. */

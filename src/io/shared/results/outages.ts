@@ -46,7 +46,7 @@ const OPEN_GAPS = 5
 /** Each failure of a wave allows for WAVE_GAP_MAX successes. This credit adds up to a limit, and the wave ends when it is used up. */
 const CREDIT_MAX = 60
 const WAVE_FAILURES_MIN = 10
-/** A wave is random if its objects work at their next turn this much more often than they fail again. */
+/** A wave is random if its objects work at their next attempt this much more often than they fail again. */
 const BACK_MAX = 3
 
 /** Failures of one object, or of a wave. */
@@ -66,7 +66,7 @@ interface Wave extends Failures {
   credit: number
   /** Successes of this kind of operation at its last failure. */
   successes: number
-  /** Its objects that worked at their next turn, less those that failed again. */
+  /** Its objects that worked at their next attempt, less those that failed again. */
   back: number
   /** When it last failed with a success just before. Since then, all operations of its kind have failed. */
   mixedMs: number

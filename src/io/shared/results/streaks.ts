@@ -87,7 +87,7 @@ export class Streaks {
     streak.last = streak.latest
   }
 
-  /** Failed objects have worked at their next turn more often than they have failed again. */
+  /** Failed objects have worked at their next attempt more often than they have failed again. */
   lookedRandom(op: string): void {
     const streak = this.#open.get(op)
     if (streak === undefined) return

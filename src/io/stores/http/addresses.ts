@@ -27,7 +27,8 @@ export class Addresses {
   readonly #givenUp = new Set<string>()
   #hasRoute = false
   /** Agents and threads start at different addresses. */
-  #turn = Math.floor(Math.random() * 2 ** 16)
+  /** Counts the requests. A request goes to the address `ticket % count`. */
+  #ticket = Math.floor(Math.random() * 2 ** 16)
 
   /** `onMissed`: it was the turn of this address, but the request had to go elsewhere. */
   constructor(port: number, onMissed: (address: string) => void) {
@@ -40,23 +41,23 @@ export class Addresses {
   }
 
   /** The position of the address for the next request, counted in a circle. */
-  nextTurn(): number {
+  nextTicket(): number {
     // If all are skipped, the request has to try them anyway.
     while (this.#skipped.size > 0 && this.#skipped.size < this.count) {
-      const address = this.#known[this.#turn % this.count] as string
+      const address = this.#known[this.#ticket % this.count] as string
       const skipped = this.#skipped.get(address)
       if (skipped === undefined) break
 
-      this.#turn++
+      this.#ticket++
       if (skipped.isDead) this.#onMissed(address)
       else skipped.missed++
       if (skipped.probe === null && performance.now() >= skipped.probeAt) this.#probe(address, skipped)
     }
-    return this.#turn++
+    return this.#ticket++
   }
 
-  /** Takes the answer of a name server, and sorts it for a socket: the address of this turn is first, and skipped ones are last. */
-  ordered(answer: readonly LookupAddress[], turn: number): LookupAddress[] {
+  /** Takes the answer of a name server, and sorts it for a socket: the address of this ticket is first, and skipped ones are last. */
+  ordered(answer: readonly LookupAddress[], ticket: number): LookupAddress[] {
     // Addresses of the other IP version are usually the same servers. Name servers shuffle their answers.
     const usable = answer.filter(({ family }) => family === answer[0]?.family)
     this.#learn(usable.map(({ address }) => address).sort())
@@ -64,13 +65,13 @@ export class Addresses {
     const rankOf = ({ address }: LookupAddress): number => {
       const position = this.#known.indexOf(address)
       if (position < 0) return this.count + 1
-      return this.#skipped.has(address) ? this.count : (position + this.count - (turn % this.count)) % this.count
+      return this.#skipped.has(address) ? this.count : (position + this.count - (ticket % this.count)) % this.count
     }
     return answer.toSorted((a, b) => rankOf(a) - rankOf(b))
   }
 
   /** A socket has tried addresses in this order, and reached `remote`. Returns the turn that its connection serves from now on. */
-  connected(order: readonly LookupAddress[], remote: string, turn: number): number {
+  connected(order: readonly LookupAddress[], remote: string, ticket: number): number {
     const position = this.#known.indexOf(remote)
     const wanted = order[0]?.address ?? remote
     if (wanted !== remote && this.#known.includes(wanted)) this.#givenUp.add(wanted)
@@ -81,7 +82,7 @@ export class Addresses {
       for (const address of this.#givenUp) this.#skip(address)
       this.#givenUp.clear()
     }
-    return position >= 0 && this.#skipped.has(this.#known[turn % this.count] as string) ? position : turn
+    return position >= 0 && this.#skipped.has(this.#known[ticket % this.count] as string) ? position : ticket
   }
 
   /** Ends the probes. */

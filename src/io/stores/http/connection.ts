@@ -4,8 +4,8 @@ import type { OnReadOpts, Socket } from 'node:net'
 import { IoError } from '../../shared/errors.ts'
 import { AnswerParser, type AnswerSink } from './answer-parser.ts'
 import { HungUp, NO_ANSWER } from './faults.ts'
-import { portsKey } from './send-queues.ts'
 import { SendOrder } from './send-order.ts'
+import { portsKey } from './send-queues.ts'
 
 const CONNECT_MS = 10_000
 /** Unused connections are closed after this time. */
@@ -50,7 +50,7 @@ export type Dial = (onread: OnReadOpts, onReady: () => void, onLayer: (socket: S
 
 export class Connection implements AnswerSink {
   /** Chooses the address: its position among them, counted in a circle. */
-  turn: number
+  ticket: number
   #socket: Socket
   readonly #parser = new AnswerParser()
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
@@ -66,8 +66,8 @@ export class Connection implements AnswerSink {
   #quietMs = -1
   #joined: Buffer | null = null
 
-  constructor(dial: Dial, turn: number) {
-    this.turn = turn
+  constructor(dial: Dial, ticket: number) {
+    this.ticket = ticket
     const callback = (length: number): boolean => this.#read(received, length)
     const onReady = (): void => {
       if (this.#state === 'closed') return

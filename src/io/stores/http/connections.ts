@@ -7,9 +7,9 @@ import type { TlsUse } from '../../shared/results/evidence.ts'
 import { sleep } from '../../system/clock.ts'
 import { Addresses } from './addresses.ts'
 import type { TlsOptions } from './certificates.ts'
+import { tlsUseOf } from './ciphers.ts'
 import { Connection, type Dial } from './connection.ts'
 import { openTunnel } from './proxy.ts'
-import { tlsUseOf } from './ciphers.ts'
 
 /** How often the time limits of connections are checked, ms. */
 const TICK_MS = 500
@@ -85,11 +85,11 @@ export class Connections {
 
   /** An unused connection to the next address. Give it back after one request. */
   take(): Connection {
-    const turn = this.#addresses.nextTurn()
-    const idle = this.#idle[turn % this.#idle.length]
+    const ticket = this.#addresses.nextTicket()
+    const idle = this.#idle[ticket % this.#idle.length]
     let connection = idle?.pop()
     while (connection?.isClosed === true) connection = idle?.pop()
-    connection ??= this.#open(turn)
+    connection ??= this.#open(ticket)
     this.#ticks ??= setInterval(() => this.#tick(), TICK_MS)
     if (this.#busy++ === 0) this.#ticks.ref()
     return connection
@@ -100,7 +100,7 @@ export class Connections {
     if (--this.#busy === 0) this.#ticks?.unref()
     if (!isClean) connection.close()
     if (connection.isClosed) this.#all.delete(connection)
-    else this.#idle[connection.turn % this.#idle.length]?.push(connection)
+    else this.#idle[connection.ticket % this.#idle.length]?.push(connection)
   }
 
   async openAhead(count: number): Promise<void> {
@@ -131,26 +131,26 @@ export class Connections {
     this.#ticks = null
   }
 
-  #open(turn: number): Connection {
-    const dial = this.#dial(turn, ({ localAddress: local, remoteAddress: remote }, order) => {
+  #open(ticket: number): Connection {
+    const dial = this.#dial(ticket, ({ localAddress: local, remoteAddress: remote }, order) => {
       if (local === undefined || remote === undefined) return
       this.#watch?.onConnect({ local, remote })
-      connection.turn = this.#addresses.connected(order, remote, turn)
+      connection.ticket = this.#addresses.connected(order, remote, ticket)
     })
-    const connection = new Connection(dial, turn)
+    const connection = new Connection(dial, ticket)
     this.#all.add(connection)
     return connection
   }
 
   /** `onConnect` gets the addresses in the order in which the socket tried them. */
-  #dial(turn: number, onConnect: (socket: net.Socket, order: readonly dns.LookupAddress[]) => void): Dial {
+  #dial(ticket: number, onConnect: (socket: net.Socket, order: readonly dns.LookupAddress[]) => void): Dial {
     return (onread, onOpen, onLayer) => {
       let order: readonly dns.LookupAddress[] = []
       const onReady = (): void => {
         onConnect(socket, order)
         onOpen()
       }
-      const lookup = this.#lookUp(turn, (addresses) => {
+      const lookup = this.#lookUp(ticket, (addresses) => {
         order = addresses
       })
       const [host, port, secure] = [this.#host, this.#port, this.#tls]
@@ -174,12 +174,12 @@ export class Connections {
     }
   }
 
-  /** Puts the address of this turn first. The socket tries the others if that one doesn't answer. */
-  #lookUp(turn: number, onOrder: (addresses: readonly dns.LookupAddress[]) => void): LookupFunction {
+  /** Puts the address of this ticket first. The socket tries the others if that one doesn't answer. */
+  #lookUp(ticket: number, onOrder: (addresses: readonly dns.LookupAddress[]) => void): LookupFunction {
     return (host, options, done) => {
       dns.lookup(host, { ...options, all: true }, (error, all) => {
         if (error !== null) return done(error, '')
-        const ordered = this.#addresses.ordered(all, turn)
+        const ordered = this.#addresses.ordered(all, ticket)
         while (this.#idle.length < this.#addresses.count) this.#idle.push([])
         onOrder(ordered)
         if (options.all === true) done(null, ordered)

@@ -102,7 +102,7 @@ const fields = {
 type Own = ValuesIn<typeof fields>
 
 const COUNTS = ['acknowledged', 'lost', 'lostWrites', 'corrupt', 'diverged', 'stale', 'unchecked'] as const
-/** A writer may die after it has told only some agents. Then their ledgers differ by one turn, which a busy host stretches, ms. */
+/** A writer may die after it has told only some agents. Then their ledgers differ by one tick, which a busy host stretches, ms. */
 const LAST_MOMENT_MS = 50
 const DATA_CHECKS = ['no_loss', 'no_corruption'] as const
 const NOT_READ = 'The audit could not check {count:object}{example}: {reason}'

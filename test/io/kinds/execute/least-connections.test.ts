@@ -41,6 +41,6 @@ it('the other gateways share the work of a busy one evenly, until it is free', (
 
 it('the turns go on after two billion operations', () => {
   const { loads, lane } = agent()
-  loads.turns[0] = 2 ** 31 - 3
+  loads.tickets[0] = 2 ** 31 - 3
   expect(choices(lane(), 8)).toEqual([0, 1, 2, 3, 0, 1, 2, 3])
 })

@@ -36,7 +36,7 @@ it('later writers of an agent get the gaps between its objects, as far as they f
 })
 
 it('says how much room the objects need', () => {
-  const turn = { index: 0, count: 2 }
-  const cut = () => regionOf({ size: 8192, objects: 9, concurrency: 4 }, { offset: 0, bytes: 65_536 }, turn, turn)
+  const portion = { index: 0, count: 2 }
+  const cut = () => regionOf({ size: 8192, objects: 9, concurrency: 4 }, { offset: 0, bytes: 65_536 }, portion, portion)
   expect(cut).toThrow('each agent needs 32768 bytes in each run, which makes 131072')
 })

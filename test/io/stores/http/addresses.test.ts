@@ -78,7 +78,7 @@ function addressesAt(port: number) {
   const missed: string[] = []
   const addresses = new Addresses(port, (address) => missed.push(address))
   onTestFinished(() => addresses.close())
-  const positions = () => new Set(ALL.map(() => addresses.nextTurn() % ALL.length))
+  const positions = () => new Set(ALL.map(() => addresses.nextTicket() % ALL.length))
   return { addresses, missed, positions }
 }
 
