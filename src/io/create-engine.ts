@@ -110,15 +110,15 @@ class PlanEngine implements AgentEngine {
   }
 
   checkAllowed(stages: Resumption['later']): void {
-    this.#allowed = this.#inTurn(() => checkAllowedAhead(stages, this.#runtime))
+    this.#allowed = this.#enqueue(() => checkAllowedAhead(stages, this.#runtime))
   }
 
   async checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]> {
-    const steps = await this.#inTurn(() => this.#checkResumed(resumption, context, signal))
-    return steps.map((step) => (own) => this.#inTurn(() => step(own)))
+    const steps = await this.#enqueue(() => this.#checkResumed(resumption, context, signal))
+    return steps.map((step) => (own) => this.#enqueue(() => step(own)))
   }
 
-  #inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+  #enqueue<Result>(task: () => Promise<Result>): Promise<Result> {
     const done = this.#arming.then(task)
     this.#arming = done.catch(() => {})
     return done
@@ -173,7 +173,7 @@ class PlanEngine implements AgentEngine {
   }
 
   async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const stage = await this.#inTurn(() => this.#arm(work, context))
+    const stage = await this.#enqueue(() => this.#arm(work, context))
     return { ...stage, run: (options) => withEditions(options, stage.run) }
   }
 
@@ -245,7 +245,7 @@ class PlanEngine implements AgentEngine {
     if (!usesObjects(ready)) return armed
 
     const isOutdated = (): boolean => this.#armed === ready.armed && runtime.inventory.hasGuessedWrong(context)
-    return armedAgainIf(isOutdated, armed, () => this.#inTurn(() => this.#arm(whole, context)))
+    return armedAgainIf(isOutdated, armed, () => this.#enqueue(() => this.#arm(whole, context)))
   }
 
   /** Waits until the stage's folders answer, and returns the URIs of its targets. */

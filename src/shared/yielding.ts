@@ -3,14 +3,14 @@
 import { setImmediate } from 'node:timers/promises'
 
 /** Maximum duration of a part, ms. Peers that answer more slowly may be considered lost. */
-const TURN_MS = 10
+const SLICE_MS = 10
 
 export class Yielder {
   #since = performance.now()
 
   /** Await this between pieces of work that take a few milliseconds each. */
   async yieldIfDue(): Promise<void> {
-    if (performance.now() - this.#since < TURN_MS) return
+    if (performance.now() - this.#since < SLICE_MS) return
     await setImmediate()
     this.#since = performance.now()
   }

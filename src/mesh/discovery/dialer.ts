@@ -80,7 +80,7 @@ export class Dialer {
     record.dialing = true
     const isFirst = isOneSided || this.#isEager || this.goesFirst(record)
     setTimeout(
-      () => void (record.near ? this.#dialInTurn(record) : this.#dial(record)),
+      () => void (record.near ? this.#dialQueued(record) : this.#dial(record)),
       isFirst ? 0 : limits.dialCourtesyMs,
     )
   }
@@ -222,7 +222,7 @@ export class Dialer {
     )
   }
 
-  async #dialInTurn(record: PeerRecord): Promise<void> {
+  async #dialQueued(record: PeerRecord): Promise<void> {
     this.#waiting.push(record)
     if (this.#nearDials >= limits.nearDialsMax) return
     this.#nearDials += 1

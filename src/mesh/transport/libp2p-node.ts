@@ -15,12 +15,12 @@ import { isLoopback } from '../discovery/addresses.ts'
 import { allMessages, MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import type { MeshOptions } from '../types.ts'
+import { withConnectTimeout } from './connect-timeout.ts'
 import type { Gate } from './connection-gate.ts'
 import { checkCipher, thriftyNoise } from './encryption.ts'
 import { thriftyYamux } from './muxer.ts'
 import { wholePackets } from './packets.ts'
 import { normalizeSecret } from './secret.ts'
-import { inTurns } from './turns.ts'
 
 export type Node = Libp2p<Services>
 type Settings = Libp2pOptions<Services>
@@ -46,7 +46,7 @@ export async function startNode(options: MeshOptions, gate: Gate, book: AddressB
     const settings: Settings = {
       addresses: { listen },
       transports: [
-        inTurns(
+        withConnectTimeout(
           wholePackets(
             tcp({
               inboundSocketInactivityTimeout: idle,

@@ -1,6 +1,6 @@
 /**
  * Writes the result folder of one plan while it runs. The work for each decision depends on its own stage only, not on the stages
- * before it, and is done in short turns. What couldn't be written, because a disk was full, is written with the next decision.
+ * before it, and is done in short slices. What couldn't be written, because a disk was full, is written with the next decision.
  */
 
 import path from 'node:path'

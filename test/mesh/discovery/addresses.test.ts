@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AddressBook } from '../../../src/mesh/discovery/address-book.ts'
 import { isRefusal, whyUnreached } from '../../../src/mesh/discovery/dial-errors.ts'
 import { limits } from '../../../src/mesh/limits.ts'
-import { inTurns } from '../../../src/mesh/transport/turns.ts'
+import { withConnectTimeout } from '../../../src/mesh/transport/connect-timeout.ts'
 
 // The order must not depend on the subnets of this machine.
 vi.mock('node:os', () => ({ networkInterfaces: () => ({}) }))
@@ -91,7 +91,7 @@ async function dialOnce(openMs: number, shakeMs: number, book: AddressBook): Pro
   const transport = slowTransport(openMs, shakeMs)
   const { upgrader } = transport as unknown as { upgrader: Upgrader }
   const signal = new AbortController().signal
-  const dialled = inTurns(() => transport, book)({}).dial(multiaddr(a), { upgrader, signal })
+  const dialled = withConnectTimeout(() => transport, book)({}).dial(multiaddr(a), { upgrader, signal })
   const ended = dialled.then(
     () => 'connected',
     (error: Error) => error.name,

@@ -20,7 +20,7 @@ export async function findSizes(
   const names = new ListedNames(listing)
   const left = numbers?.values() ?? sizes.keys()
 
-  const askInTurn = async (): Promise<void> => {
+  const askNext = async (): Promise<void> => {
     const ref = new ObjectRef()
     const place = { dir: '', name: '' }
     for (const number of left) {
@@ -34,5 +34,5 @@ export async function findSizes(
       reader.beat()
     }
   }
-  await Promise.all(Array.from({ length: SIZES_AT_ONCE }, askInTurn))
+  await Promise.all(Array.from({ length: SIZES_AT_ONCE }, askNext))
 }

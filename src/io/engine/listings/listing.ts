@@ -118,7 +118,7 @@ function isGone(error: unknown): boolean {
 }
 
 /** Pauses after each `atOnce` items, so that the agent can answer other peers. */
-export async function inTurns<T>(
+export async function forEachInSlices<T>(
   items: Iterable<T>,
   act: (item: T, at: number) => void,
   atOnce = 20_000,
@@ -141,7 +141,7 @@ export async function packNames(bases: readonly string[], names: readonly Kept[]
   const starts = new Uint32Array(offsets)
   const owners = new Uint16Array(baseOf)
   let at = 0
-  await inTurns(names, ({ path, base }, i) => {
+  await forEachInSlices(names, ({ path, base }, i) => {
     starts[i] = at
     owners[i] = base
     at += path.isWellFormed() ? bytes.write(path, at) : encodeName(path).copy(bytes, at)

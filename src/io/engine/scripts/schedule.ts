@@ -6,7 +6,7 @@ import { isWriting } from '../../shared/operations.ts'
 import { kindOf, schemeOf } from '../../shared/schemes.ts'
 import type { ReplaySpec } from '../../shared/types.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
-import { inTurns, packNames } from '../listings/listing.ts'
+import { forEachInSlices, packNames } from '../listings/listing.ts'
 import { type ReplayRows, readReplayRows } from './log-rows.ts'
 
 /** Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects. */
@@ -23,7 +23,7 @@ export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<
 /** The log of operations that a stage has chosen itself. They are in order, and their objects are directly in `folders`. */
 export async function ownLog(rows: ReplayRows, folders: readonly string[]): Promise<ReplayLog> {
   const names: { path: string; base: number }[] = []
-  await inTurns(rows.uris.keys(), (uri) => {
+  await forEachInSlices(rows.uris.keys(), (uri) => {
     const cut = uri.lastIndexOf('/') + 1
     names.push({ path: uri.slice(cut), base: folders.indexOf(uri.slice(0, cut)) })
   })
@@ -46,13 +46,13 @@ async function sorted(starts: Float64Array): Promise<Uint32Array> {
     const digitOf = (at: number): number =>
       Math.floor(Math.floor(((starts[at] ?? 0) - first) * 1000) / unit) % 2 ** DIGIT_BITS
     const places = new Uint32Array(2 ** DIGIT_BITS + 1)
-    await inTurns(order, (at) => {
+    await forEachInSlices(order, (at) => {
       const value = digitOf(at)
       places[value + 1] = (places[value + 1] ?? 0) + 1
     })
     for (let value = 1; value < places.length; value++) places[value] = (places[value] ?? 0) + (places[value - 1] ?? 0)
     const sortedSoFar = next
-    await inTurns(order, (at) => {
+    await forEachInSlices(order, (at) => {
       const value = digitOf(at)
       sortedSoFar[places[value] ?? 0] = at
       places[value] = (places[value] ?? 0) + 1
@@ -88,7 +88,7 @@ async function packed(
   ]
   const [bytes, starts] = [new Float64Array(log.bytes), new Float64Array(log.starts)]
   const [all, writes] = [new Uint32Array(rows.uris.size), new Uint32Array(rows.uris.size)]
-  await inTurns(order, (from, to) => {
+  await forEachInSlices(order, (from, to) => {
     const [op, name] = [rows.ops[from] ?? 0, rows.names[from] ?? 0]
     ops[to] = op
     nameOf[to] = name
@@ -100,7 +100,7 @@ async function packed(
     if (isWrite) writes[name] = (writes[name] ?? 0) + 1
   })
   // One agent does everything on an object that changes, because only there the order is kept.
-  await inTurns(nameOf, (name, at) => {
+  await forEachInSlices(nameOf, (name, at) => {
     shares[at] = (writes[name] ?? 0) > 0 ? name : at
   })
   return log
@@ -116,12 +116,12 @@ interface Places {
 async function placesIn(target: string, uris: readonly string[], from: string | null, log: string): Promise<Places> {
   let prefix = from ?? uris[0] ?? ''
   if (from === null) {
-    await inTurns(uris, (uri) => {
+    await forEachInSlices(uris, (uri) => {
       prefix = inCommon(prefix, uri)
     })
   }
   const names: { path: string; base: number }[] = []
-  await inTurns(uris, (uri) => {
+  await forEachInSlices(uris, (uri) => {
     const start = spelledLike(uri, prefix)
     // An object can't be the folder that the target stands for.
     if (!uri.startsWith(start) || (uri === start && !uri.endsWith('/'))) {
@@ -140,7 +140,7 @@ function spelledLike(uri: string, from: string): string {
 /** Objects where they were: on each storage, below the folder that they have in common. */
 async function placesOf(uris: readonly string[], log: string): Promise<Places> {
   const roots = new Map<string, { readonly base: number; folder: string }>()
-  await inTurns(uris, (uri) => {
+  await forEachInSlices(uris, (uri) => {
     if (!/^\w+:\/\//.test(uri)) {
       throw new IoError('BAD_LOG', `${log} doesn't say where ${uri} is: add a target, such as s3://bucket/`)
     }
@@ -150,7 +150,7 @@ async function placesOf(uris: readonly string[], log: string): Promise<Places> {
     else known.folder = inCommon(known.folder, uri)
   })
   const names: { path: string; base: number }[] = []
-  await inTurns(uris, (uri) => {
+  await forEachInSlices(uris, (uri) => {
     const { base, folder } = roots.get(rootOf(uri)) ?? { base: 0, folder: '' }
     names.push({ path: uri.slice(folder.length), base })
   })

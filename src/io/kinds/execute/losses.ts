@@ -3,7 +3,7 @@
 import { lstat } from 'node:fs/promises'
 import { EMPTY_INVENTORY } from '../../engine/inventory/inventory.ts'
 import { listingOps } from '../../engine/inventory/outlook.ts'
-import { inTurns, openReader, pagesIn } from '../../engine/listings/listing.ts'
+import { forEachInSlices, openReader, pagesIn } from '../../engine/listings/listing.ts'
 import { queryOf } from '../../engine/listings/op-listing.ts'
 import type { ListedObjects } from '../../engine/listings/survey.ts'
 import { areFew } from '../../engine/plan/inventory-keeper.ts'
@@ -169,7 +169,7 @@ async function changesIn(log: ReplayLog, isOwn: (share: number) => boolean): Pro
   const names = new ListedNames(log.names)
   const all = log.names.bases.map((base): [string, Changes] => [base, new Map()])
   const place = { dir: '', name: '' }
-  await inTurns(new Uint8Array(log.ops), (op, at) => {
+  await forEachInSlices(new Uint8Array(log.ops), (op, at) => {
     if (!isWriting(op) || !isOwn(shares[at] ?? 0)) return
     const number = nameOf[at] ?? 0
     names.locate(number, place)
@@ -215,7 +215,7 @@ async function* objectsAmong(
   lease: Lease | null,
 ): AsyncGenerator<string> {
   let [start = ''] = changes.keys()
-  await inTurns(changes.keys(), (name) => {
+  await forEachInSlices(changes.keys(), (name) => {
     while (!name.startsWith(start) || !start.isWellFormed()) start = start.slice(0, -1)
   })
 

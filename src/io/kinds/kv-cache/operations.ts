@@ -3,7 +3,7 @@
  * Each agent follows the whole cache, so the hits don't depend on the number of agents.
  */
 
-import { inTurns } from '../../engine/listings/listing.ts'
+import { forEachInSlices } from '../../engine/listings/listing.ts'
 import { ReplayRows } from '../../engine/scripts/log-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import { type Scripted, type TraceFormat, workOfLog } from '../../engine/scripts/scripts.ts'
@@ -53,7 +53,7 @@ export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: 
   const cache = new Cache(spec, trace.blocks, laneTag(context, 0))
   const route = router(trace)
   const isOwn = (request: KvRequest): boolean => route(request) % context.agents.length === context.agentIndex
-  await inTurns(trace.requests, (request) => cache.serve(request, isOwn(request)), REQUESTS_AT_ONCE)
+  await forEachInSlices(trace.requests, (request) => cache.serve(request, isOwn(request)), REQUESTS_AT_ONCE)
   const warnings = [...trace.warnings]
   const bytes = (work.sharing === 'isolated' ? cache.own : cache.all).reduce((sum, size) => sum + Math.max(0, size), 0)
   warnings.push(...checkSpaceIn(spec.folders, bytes))

@@ -1,7 +1,7 @@
 /** Finds the prepared objects that a log puts or deletes, so that all others stay expected after its replay. */
 
 import { foldersOfSet } from '../../engine/inventory/places.ts'
-import { inTurns } from '../../engine/listings/listing.ts'
+import { forEachInSlices } from '../../engine/listings/listing.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
@@ -41,7 +41,7 @@ export async function loggedChanges(log: ReplayLog, work: ExecuteWork): Promise<
   const bases = log.names.bases.map(placeOf)
   const ops = new Uint8Array(log.ops)
   const sizes = new Float64Array(log.bytes)
-  await inTurns(new Uint32Array(log.nameOf), (name, at) => {
+  await forEachInSlices(new Uint32Array(log.nameOf), (name, at) => {
     const op = OPS[ops[at] ?? 0]
     if (op !== 'put' && op !== 'delete') return
 

@@ -35,7 +35,7 @@ export function decodeResult(payload: string): StageResult {
   return checked(() => check(JSON.parse(inflateSync(packed(payload), INFLATE).toString('utf8'))))
 }
 
-/** The same in several turns, of which the first is on another thread: results of long stages are large. */
+/** The same in several slices, of which the first is on another thread: results of long stages are large. */
 export async function readResult(payload: string): Promise<StageResult> {
   const raw = await new Promise<Buffer>((resolve, reject) => {
     inflate(

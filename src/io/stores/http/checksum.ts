@@ -1,7 +1,7 @@
 /** Checksums of request bodies. Buckets with object locks refuse puts without one. */
 
 import { createHash, hash } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import type { Content } from '../../shared/contents/content.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
@@ -59,7 +59,7 @@ export async function checksumOfPart(
       crc = content.crcOfPages(offset + at, size - rest, crc)
       if (rest > 0) crc = crc32(content.slice(offset + at + size - rest, rest), crc)
     }
-    if (chunks % CHUNKS_AT_ONCE[kind] === 0) await nextTurn()
+    if (chunks % CHUNKS_AT_ONCE[kind] === 0) await yieldToEventLoop()
   }
   return md5 === null ? crcHeader(crc) : ['content-md5', md5.digest('base64')]
 }

@@ -1,7 +1,7 @@
 /** Cuts a large object into parts, and sends several of them at a time. */
 
 import { createHash } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import type { Content } from '../../shared/contents/content.ts'
 import { IoError } from '../../shared/errors.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
@@ -98,7 +98,7 @@ export async function payloadHashOf(
   const hash = createHash('sha256')
   for (let at = 0; at < length; at += CHUNK_BYTES) {
     // Other lanes wait while a chunk is hashed.
-    if (at > 0) await nextTurn()
+    if (at > 0) await yieldToEventLoop()
     if (endpoint.isCancelled) throw new IoError('CANCELLED', 'the stage was cancelled')
 
     hash.update(content.slice(offset + at, Math.min(CHUNK_BYTES, length - at)))

@@ -22,14 +22,14 @@ let lastSync: Promise<void> = Promise.resolve()
  * Syncs run one at a time. On a disk that hangs, each would keep one of the runtime's four threads for files, which stages need too.
  * Failures are ignored: a file system that can't sync still keeps the lines when the process dies.
  */
-function inTurn(work: () => Promise<void>): Promise<void> {
+function enqueue(work: () => Promise<void>): Promise<void> {
   lastSync = lastSync.then(work).catch(() => {})
   return lastSync
 }
 
 /** The name of a new file must survive a power cut too. */
 export function syncFolder(dir: string): Promise<void> {
-  return inTurn(async () => {
+  return enqueue(async () => {
     const folder = await open(dir, 'r')
     await sync(folder).finally(() => close(folder))
   })
@@ -107,7 +107,7 @@ export class SyncedFile {
 
       if (!this.#isNameSynced) await syncFolder(this.#dir)
       this.#isNameSynced = true
-      await inTurn(() => this.#sync())
+      await enqueue(() => this.#sync())
     }
     this.#syncing = null
   }

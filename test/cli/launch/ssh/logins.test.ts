@@ -1,6 +1,6 @@
 /** Which logins are repeated, and how many are under way. test/hosts/site-traits.test.ts does the same with real servers. */
 
-import { setImmediate as turn } from 'node:timers/promises'
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { LoginError } from '../../../../src/cli/launch/ssh/login-error.ts'
 import { Logins } from '../../../../src/cli/launch/ssh/logins.ts'
@@ -44,7 +44,7 @@ it.for([
       ROUTES.map((route) =>
         logins.pace(route, async () => {
           count++
-          await turn()
+          await yieldToEventLoop()
           throw new LoginError(route, said)
         }),
       ),
@@ -64,7 +64,7 @@ it.for([
   let underWay = 0
   const logIn = async (): Promise<void> => {
     seen.push(++underWay)
-    await turn()
+    await yieldToEventLoop()
     underWay--
   }
 

@@ -1,7 +1,7 @@
 /** The validation notices agents with another storage, and other runs that use the same objects. */
 
 import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Markers } from '../../../../src/io/engine/same-storage/markers.ts'
 import { Locks } from '../../../../src/io/engine/targets/locks.ts'
@@ -58,7 +58,7 @@ function claim(
 async function pass(all: readonly { readonly made: Promise<void> }[], ms = Number.POSITIVE_INFINITY): Promise<void> {
   let open = all.length
   for (const { made } of all) void made.catch(() => {}).then(() => open--)
-  for (let left = ms; open > 0 && left > 0; await nextTurn()) {
+  for (let left = ms; open > 0 && left > 0; await yieldToEventLoop()) {
     if (vi.getTimerCount() < open) continue
     vi.advanceTimersByTime(500)
     left -= 500
@@ -165,7 +165,7 @@ it('the second agent keeps the lock alive if the first one is lost within a stag
   const other = claim(0, 'other', { isAlone: true })
   // Renewals run in the background, so the clock only moves while no call on files is under way.
   for (let ms = 0; ms < 10_000; ms += 100) {
-    do await nextTurn()
+    do await yieldToEventLoop()
     while (process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq)/.test(kind)))
     vi.advanceTimersByTime(100)
   }

@@ -9,7 +9,7 @@ import type { AddressBook } from '../discovery/address-book.ts'
 import { NO_HANDSHAKE, NoAnswerError, whyUnreached } from '../discovery/dial-errors.ts'
 import { limits } from '../limits.ts'
 
-export function inTurns<Components>(
+export function withConnectTimeout<Components>(
   create: (components: Components) => Transport,
   book: AddressBook,
 ): (components: Components) => Transport {
