@@ -21,8 +21,8 @@ export class HeardJournal {
   readonly #dir: string
   readonly #waiting = new Map<string, Post>()
   /** Counts the changes of the file. */
-  #turn = 0
-  #wantsTurn = false
+  #rotations = 0
+  #wantsRotation = false
   #file: SyncedFile | null = null
   #packer = new Packer()
   #writing: Promise<void> | null = null
@@ -41,9 +41,9 @@ export class HeardJournal {
 
   /** Call it before failover.json is written, and the returned function afterwards: all that the other file has is safe then. */
   beforeSave(): () => void {
-    const turn = this.#turn
+    const rotations = this.#rotations
     return () => {
-      if (turn === this.#turn && (this.#file?.chars ?? 0) > CHARS_MAX) this.#wantsTurn = true
+      if (rotations === this.#rotations && (this.#file?.chars ?? 0) > CHARS_MAX) this.#wantsRotation = true
     }
   }
 
@@ -82,14 +82,14 @@ export class HeardJournal {
   async #write(): Promise<void> {
     const posts = [...this.#waiting]
     this.#waiting.clear()
-    const isNewTurn = this.#wantsTurn
-    const file = path.join(this.#dir, FILES[(this.#turn + Number(isNewTurn)) % 2] ?? '')
-    if (isNewTurn) this.#closeFile()
+    const isRotation = this.#wantsRotation
+    const file = path.join(this.#dir, FILES[(this.#rotations + Number(isRotation)) % 2] ?? '')
+    if (isRotation) this.#closeFile()
     this.#file ??= await SyncedFile.open(file)
-    if (isNewTurn) {
+    if (isRotation) {
       await this.#file.empty()
-      this.#turn++
-      this.#wantsTurn = false
+      this.#rotations++
+      this.#wantsRotation = false
     }
     await this.#file.append(posts.map(([key, post]) => this.#packer.pack(key, post)))
   }

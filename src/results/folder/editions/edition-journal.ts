@@ -29,7 +29,7 @@ import { SampleLog } from './sample-log.ts'
 
 const EDITION_FILE = /^editions-[\w-]+\.jsonl$/
 /** The files take turns about once a second. Editions that arrive sooner are appended, ms. */
-const TURN_MS_MIN = 700
+const ROTATION_MS_MIN = 700
 
 const samplesLineSchema = toldEditionSchema.pick({ sequence: true, peer: true, samples: true }).required()
 
@@ -118,7 +118,7 @@ class StageFiles {
   readonly #open = new Map<Ending, SyncedFile>()
   #cursor = new EditionCursor()
   #current: Ending = '-a'
-  #turnedAt = performance.now()
+  #rotatedAt = performance.now()
 
   constructor(stem: string, syncRules: SyncRules) {
     this.#syncRules = syncRules
@@ -142,11 +142,11 @@ class StageFiles {
   async #writeTotals(all: readonly HeldEdition[], changed: readonly HeldEdition[]): Promise<void> {
     const file = await this.#file(this.#current)
     // Until this file is synced, the other one has the only editions that would survive a power cut.
-    const mayTurn = file.hasSynced && performance.now() - this.#turnedAt >= TURN_MS_MIN
-    if (!mayTurn) return await file.append(changed.map(({ report }) => report))
+    const mayRotate = file.hasSynced && performance.now() - this.#rotatedAt >= ROTATION_MS_MIN
+    if (!mayRotate) return await file.append(changed.map(({ report }) => report))
 
     this.#current = this.#current === '-a' ? '-b' : '-a'
-    this.#turnedAt = performance.now()
+    this.#rotatedAt = performance.now()
     const next = await this.#file(this.#current)
     await next.empty()
     await next.append(all.map(({ report }) => report))
