@@ -30,12 +30,12 @@ export function sharesOf(plan: Plan, wanted: Wanted): Shares[] {
   const members = namesOf(wanted)
   if (wanted.kind === 'names') return plan.stages.map((stage) => sharesIn(plan, stage, members))
 
-  // If every agent has a turn, the turns tell their names.
+  // `steps: { agent: [a, b] }` with two agents names them all, although the plan only gives their count.
   const turns = [...new Set(plan.stages.flatMap(({ turn, choice }) => (choice === undefined ? (turn ?? []) : [])))]
-  const inTurns = wanted.kind === 'count' && turns.length === wanted.count ? turns : members
+  const names = wanted.kind === 'count' && turns.length === wanted.count ? turns : members
 
   return plan.stages.map((stage) => {
-    if (stage.turn !== undefined) return sharesIn(plan, stage, inTurns)
+    if (stage.turn !== undefined) return sharesIn(plan, stage, names)
 
     const mayBeMore = wanted.kind === 'all' && stage.agents === undefined
     return sharesIn(plan, stage, members).map((share) => withNamedAgents(share, members, mayBeMore))

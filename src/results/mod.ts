@@ -17,8 +17,8 @@ export {
   namesCulprit,
   roleOf,
 } from './checks/hosts/consequences.ts'
+export type { HostSample } from './checks/hosts/load-iterations.ts'
 export { chooseSuspects } from './checks/hosts/rates.ts'
-export type { HostSample } from './checks/hosts/turns.ts'
 export { speedText } from './diagnosis/sentences.ts'
 export { bestSpeed, type Speed, type Trial, totalSpeed, trialsIn } from './diagnosis/trials.ts'
 export { joinReadings } from './figures/points.ts'

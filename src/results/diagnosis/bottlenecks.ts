@@ -3,12 +3,12 @@
 import { endpointNames } from '../../model/endpoint-names.ts'
 import { type Bottleneck, isCulprit, type LoadName, type RunSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { covers, LAG, type Suspect, turnsWithLag } from '../checks/hosts/compare.ts'
+import { covers, iterationsWithLag, LAG, type Suspect } from '../checks/hosts/compare.ts'
 import { FAILED_SHARE_MIN, type Failing, failedShare } from '../checks/hosts/failing.ts'
 import type { FullLink } from '../checks/hosts/full-links.ts'
 import { type Judgement, judgeLoad } from '../checks/hosts/judge.ts'
+import { groupsOf, type HostSample } from '../checks/hosts/load-iterations.ts'
 import type { SlowEndpoint } from '../checks/hosts/slow-endpoints.ts'
-import { groupsOf, type HostSample } from '../checks/hosts/turns.ts'
 import { memoryCauses } from '../checks/reached-storage.ts'
 import { CAUSE_OF, countMachines, type Finding, type Machines } from './findings.ts'
 import { cpuOf } from './host-evidence.ts'
@@ -25,7 +25,7 @@ interface LoadFinding extends Finding {
 export function bottlenecksOf(
   run: Pick<RunSummary, 'outline' | 'stages' | 'machines'>,
 ): Pick<RunSummary, 'bottlenecks'> {
-  const judged = trialsIn(run).map((trial) => ({ trial, judgement: judgeLoad(trial.turns) }))
+  const judged = trialsIn(run).map((trial) => ({ trial, judgement: judgeLoad(trial.iterations) }))
   if (judged.length === 0) return {}
 
   const machines = new Map(run.machines.map(({ name, host }) => [name, host]))
@@ -91,7 +91,7 @@ function findingsOfLoad(
   if (hasErrorsBesides(allFailing, trial)) return [...ofErrors, { reason: 'errors' }]
   if (hasErrorsBesides(failing, trial)) return ofErrors
 
-  const ofMemory = trial.turns.flatMap(({ stage }) => memoryCauses(stage))
+  const ofMemory = trial.iterations.flatMap(({ stage }) => memoryCauses(stage))
   if (ofMemory.some(({ code }) => code === 'READ_FROM_MEMORY')) return [...ofErrors, { reason: 'cache' }]
 
   const { hosts, slowEndpoints, fullLinks } = judgement
@@ -111,23 +111,23 @@ function namesOf({ agent, endpoint }: Suspect): Pick<Finding, 'agents' | 'endpoi
 function findingOfFailing(failing: Failing): Finding {
   const { agent, endpoint, attempts } = failing
 
-  // In the turn in which it has the largest part of all errors, the most frequent error is its own.
-  const turns = groupsOf(attempts, ({ sample }) => sample.stage).flatMap((own) => {
+  // In the iteration in which it has the largest part of all errors, the most frequent error is its own.
+  const iterations = groupsOf(attempts, ({ sample }) => sample.stage).flatMap((own) => {
     const [failures] = own[0].sample.stage.failures
     return failures === undefined ? [] : { failures, part: sum(own, ({ failed }) => failed) / failures.failed }
   })
-  const error = turns.sort((a, b) => b.part - a.part)[0]?.failures.reasons[0]
+  const error = iterations.sort((a, b) => b.part - a.part)[0]?.failures.reasons[0]
   const facts = { ...namesOf(failing), share: failedShare(attempts), error }
 
   if (endpoint === null) return { reason: 'hostFails', ...facts }
   return { reason: agent === null ? 'endpointFails' : 'pathFails', ...facts }
 }
 
-/** Whether a host failed in a turn, or over 1 % of its operations did, and these culprits don't explain that. */
-function hasErrorsBesides(culprits: readonly Suspect[], { turns }: Trial): boolean {
-  const lost = new Set(turns.flatMap(({ stage }) => stage.excluded.map(({ name }) => name)))
+/** Whether a host failed in an iteration, or over 1 % of its operations did, and these culprits don't explain that. */
+function hasErrorsBesides(culprits: readonly Suspect[], { iterations }: Trial): boolean {
+  const lost = new Set(iterations.flatMap(({ stage }) => stage.excluded.map(({ name }) => name)))
 
-  return turns.some(({ stage, samples }) =>
+  return iterations.some(({ stage, samples }) =>
     stage.agents.some(({ name, status, ops }) => {
       const errors = sum(ops, (one) => one.errors)
       if (lost.has(name) || culprits.some((one) => covers(one, name, null))) return false
@@ -149,9 +149,9 @@ function findingOfEndpoint(
 ): Finding | null {
   const { agent, measurements, isConfirmed } = suspect
   const unsure: Finding = { reason: agent === null ? 'endpointUnsure' : 'pathUnsure', ...namesOf(suspect) }
-  if (!isConfirmed) return turnsWithLag(measurements, LAG.suspect) >= 2 ? unsure : null
+  if (!isConfirmed) return iterationsWithLag(measurements, LAG.suspect) >= 2 ? unsure : null
 
-  const ownTurn = measurements.find(({ isOwnTurn }) => isOwnTurn)?.turn.samples ?? []
+  const ownTurn = measurements.find(({ isOwnTurn }) => isOwnTurn)?.iteration.samples ?? []
   const isHealthy = ({ name, paths }: HostSample): boolean =>
     !paths.some(({ endpoint }) => culprits.some((one) => covers(one, name, endpoint)))
 
@@ -170,7 +170,9 @@ function findingOfEndpoint(
 
 /** Links that were full both times when all hosts worked, even if all hosts are alike. `blamed`: hosts that have their cause. */
 function findingsOfLinks(fullLinks: readonly FullLink[], { together }: Trial, blamed: readonly string[]): Finding[] {
-  const [first = [], last = []] = together.map((samples) => fullLinks.filter(({ turn }) => turn.samples === samples))
+  const [first = [], last = []] = together.map((samples) =>
+    fullLinks.filter(({ iteration }) => iteration.samples === samples),
+  )
   const twice = last
     .filter(({ network }) => first.some((one) => one.network.id === network.id))
     .filter(({ samples }) => !samples.some(({ name }) => blamed.includes(name)))

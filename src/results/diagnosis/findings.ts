@@ -1,7 +1,7 @@
 /** What a diagnosis can find, as data. Pure. */
 
 import type { Bottleneck } from '../../model/mod.ts'
-import type { HostSample } from '../checks/hosts/turns.ts'
+import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import type { Speed } from './trials.ts'
 
 /** Each reason has one `cause` in summary.json, and one sentence. */
@@ -49,7 +49,7 @@ export interface Finding {
   /** What the culprit or all hosts together reach, and what a healthy host or endpoint does. */
   readonly own?: Speed
   readonly usual?: Speed
-  /** `own` is from a turn of all hosts, because a slow endpoint held each host back in its own turn. */
+  /** `own` is from an iteration of all hosts, because a slow endpoint held each host back in its own turn. */
   readonly isInCompany?: boolean
   /** How many times as slow the culprit is, or how many times as fast all hosts are as one. */
   readonly factor?: number

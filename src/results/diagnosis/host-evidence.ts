@@ -1,7 +1,7 @@
-/** What a host's own counters say about a turn: its CPUs and its lost packets. Pure. */
+/** What a host's own counters say about an iteration: its CPUs and its lost packets. Pure. */
 
 import { CPU_FULL, type NetworkUse, THROTTLED_MAX } from '../../io/mod.ts'
-import type { HostSample } from '../checks/hosts/turns.ts'
+import type { HostSample } from '../checks/hosts/load-iterations.ts'
 
 /** From this share on, a host loses packets. */
 const LOSS_MIN = 0.01

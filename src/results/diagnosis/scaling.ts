@@ -2,7 +2,7 @@
 
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { LAG } from '../checks/hosts/compare.ts'
-import type { HostSample } from '../checks/hosts/turns.ts'
+import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import { countMachines, type Finding, type Machines } from './findings.ts'
 import { cpuOf } from './host-evidence.ts'
 import { bestSpeed, medianSpeed, type Speed, type Trial, totalSpeed } from './trials.ts'
@@ -22,11 +22,13 @@ export function findingOfScaling(trial: Trial, machines: Machines): Finding {
   if (usual.rate === 0 || own.rate === 0) return { reason: 'nothing' }
   if (all.length < 2) return { reason: 'oneHost', own }
 
-  // They are too few to be the standard for the others. One such turn may be luck.
-  const fastTurns = trial.turns.flatMap(({ samples }) => samples).filter(({ rate }) => rate >= LAG.culprit * usual.rate)
-  const fast = [...Map.groupBy(fastTurns, ({ name }) => name)].filter(([, turns]) => turns.length >= 2)
+  // They are too few to be the standard for the others. One such iteration may be luck.
+  const fastSamples = trial.iterations
+    .flatMap(({ samples }) => samples)
+    .filter(({ rate }) => rate >= LAG.culprit * usual.rate)
+  const fast = [...Map.groupBy(fastSamples, ({ name }) => name)].filter(([, iterations]) => iterations.length >= 2)
   if (fast.length > 0 && 2 * fast.length < all.length) {
-    const speeds = fast.flatMap(([, turns]) => turns)
+    const speeds = fast.flatMap(([, iterations]) => iterations)
     return { reason: 'faster', agents: fast.map(([name]) => name), own: medianSpeed(speeds), usual }
   }
 
@@ -51,8 +53,8 @@ export function findingOfScaling(trial: Trial, machines: Machines): Finding {
 }
 
 /** By which share hosts usually differ that work at once: the standard deviation of the logarithms of their rates. */
-function scatterIn({ turns }: Trial): number {
-  const deviations = turns.flatMap(({ samples }) => {
+function scatterIn({ iterations }: Trial): number {
+  const deviations = iterations.flatMap(({ samples }) => {
     const logs = samples.filter(({ rate }) => rate > 0).map(({ rate }) => Math.log(rate))
     if (logs.length < 2) return []
 
@@ -66,8 +68,8 @@ function scatterIn({ turns }: Trial): number {
 function speedsAlone({ alone, together }: Trial): Map<string, Speed> {
   const speeds = new Map<string, Speed>()
 
-  for (const [name, turns] of alone) {
-    const own = bestSpeed(turns)
+  for (const [name, iterations] of alone) {
+    const own = bestSpeed(iterations)
     const inCompany = bestSpeed(together.flat().filter((one) => one.name === name))
     speeds.set(name, inCompany.rate >= LAG.suspect * own.rate ? inCompany : own)
   }

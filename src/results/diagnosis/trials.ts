@@ -2,13 +2,13 @@
 
 import { DIAGNOSIS, LOADS, type LoadName, type RunSummary } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
-import { type HostSample, loadsIn, type Turn } from '../checks/hosts/turns.ts'
+import { type HostSample, type LoadIteration, loadsIn } from '../checks/hosts/load-iterations.ts'
 
-/** One load in all turns. Only hosts that stayed to the end are in it. */
+/** One load in all iterations. Only hosts that stayed to the end are in it. */
 export interface Trial {
   readonly load: LoadName
-  readonly turns: readonly Turn[]
-  /** The first and the last turn. */
+  readonly iterations: readonly LoadIteration[]
+  /** The first and the last iteration. */
   readonly together: readonly [readonly HostSample[], readonly HostSample[]]
   /** By the short name of an endpoint: all hosts through it. Empty with one endpoint. */
   readonly through: ReadonlyMap<string, readonly HostSample[]>
@@ -34,10 +34,10 @@ export function trialsIn(run: Measured): Trial[] {
   const lost = lostIn(run)
 
   return LOADS.flatMap((load): Trial[] => {
-    const turns = (loads.get(load) ?? [])
+    const iterations = (loads.get(load) ?? [])
       .filter(({ stage }) => stage.outcome !== 'aborted')
-      .map((turn) => ({ ...turn, samples: turn.samples.filter(({ name }) => !lost.includes(name)) }))
-    const { together = [], through = [], alone = [] } = Object.groupBy(turns, ({ kind }) => kind)
+      .map((iteration) => ({ ...iteration, samples: iteration.samples.filter(({ name }) => !lost.includes(name)) }))
+    const { together = [], through = [], alone = [] } = Object.groupBy(iterations, ({ kind }) => kind)
 
     const [first, ...later] = together
     const last = later.at(-1)
@@ -47,7 +47,7 @@ export function trialsIn(run: Measured): Trial[] {
     return [
       {
         load,
-        turns,
+        iterations,
         together: [first.samples, last.samples],
         through: new Map(through.map(({ endpoint, samples }) => [endpoint, samples])),
         alone: Map.groupBy(samplesAlone, ({ name }) => name),

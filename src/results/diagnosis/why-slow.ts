@@ -1,10 +1,10 @@
 /** Says why a host is slow: its CPUs, its link, or a reason that the figures don't show. Pure. */
 
 import { isOfOneHost } from '../../io/mod.ts'
-import { LAG, lagIn, turnsWithLag } from '../checks/hosts/compare.ts'
+import { iterationsWithLag, LAG, lagIn } from '../checks/hosts/compare.ts'
 import type { FullLink } from '../checks/hosts/full-links.ts'
+import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import type { JudgedHost, RateMeasurement } from '../checks/hosts/slow-hosts.ts'
-import type { HostSample } from '../checks/hosts/turns.ts'
 import { CAUSE_OF, type Finding, type Machines, type Reason } from './findings.ts'
 import { cpuOf, losesPackets, lossOf } from './host-evidence.ts'
 import { medianSpeed, type Trial } from './trials.ts'
@@ -45,7 +45,7 @@ function findingOfHost(host: JudgedHost, setting: Setting): Finding | null {
   }
 }
 
-/** The turn whose figures the answer shows: alone if possible, and the one that is closest to its lag, which was the least disturbed. */
+/** The iteration whose figures the answer shows: alone if possible, and the one that is closest to its lag, which was the least disturbed. */
 function mostTelling({ rates, lag }: JudgedHost): RateMeasurement | undefined {
   const slow = rates.filter((one) => lagIn(one) >= LAG.behind)
   const alone = slow.filter(({ isOwnTurn }) => isOwnTurn)
@@ -62,10 +62,10 @@ function reasonOf(host: JudgedHost, peers: readonly HostSample[], setting: Setti
   // Lost packets are evidence by themselves, so a smaller lag is enough.
   const lossy = host.rates.filter(({ sample }) => losesPackets(sample))
   const isLossOnlyHere = 2 * lossy.length > host.rates.length && !peers.some(losesPackets)
-  if (isLossOnlyHere && turnsWithLag(lossy, LAG.behind) >= 2) return host.lag >= LAG.behind ? 'loss' : 'lossUnsure'
+  if (isLossOnlyHere && iterationsWithLag(lossy, LAG.behind) >= 2) return host.lag >= LAG.behind ? 'loss' : 'lossUnsure'
 
   if (confirmed !== null) return confirmed
-  return host.lag >= LAG.suspect && turnsWithLag(host.rates, LAG.suspect) >= 2 ? 'hostUnsure' : null
+  return host.lag >= LAG.suspect && iterationsWithLag(host.rates, LAG.suspect) >= 2 ? 'hostUnsure' : null
 }
 
 function whySlow(name: string, peers: readonly HostSample[], { trial, machines, fullLinks }: Setting): Reason {

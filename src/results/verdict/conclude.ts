@@ -55,7 +55,7 @@ interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
   readonly bySequence: ReadonlyMap<number, StageSummary>
   /** The iterations at whose barrier `--kill` ended an agent, or an agent came back. */
   readonly losses: readonly StageSummary[]
-  /** By sequence: slow and failing hosts and endpoints. The turns of one load may be in several stages. */
+  /** By sequence: slow and failing hosts and endpoints. The iterations of one load may be in several stages. */
   readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
   /** Its expectations can't be judged again. */
   readonly isRecorded: boolean

@@ -26,7 +26,7 @@ typedef struct { Thread *threads[LANES]; Lane *queues[LANES]; uint32_t thread_co
 
 static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
   Group g = {.thread_count = threads};
-  Sizes sizes = {.requests = REQUESTS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
+  Sizes sizes = {.queue_length = REQUESTS, .files = 4, .buffer_bytes = BUFFER + PAGE, .origin = now_ns() - 1e9};
   sizes.interface = lanes_each > 1 ? interface : BLOCKING;
   for (uint32_t i = 0; i < threads; i++) {
     g.threads[i] = open_thread(lanes_each, sizes, load, g.lane_count);
@@ -40,7 +40,7 @@ static Group open_with(uint32_t threads, uint32_t lanes_each, Load *load) {
 static Group open_group(uint32_t threads, uint32_t lanes_each) { return open_with(threads, lanes_each, 0); }
 
 static bool has_ring(void) {
-  Thread *thread = open_thread(2, (Sizes){.requests = REQUESTS, .files = 1, .buffer_bytes = BUFFER, .interface = interface}, 0, 0);
+  Thread *thread = open_thread(2, (Sizes){.queue_length = REQUESTS, .files = 1, .buffer_bytes = BUFFER, .interface = interface}, 0, 0);
   if (thread) close_thread(thread);
   CHECK(thread || errno == ENOSYS);
   return thread;

@@ -218,7 +218,7 @@ static Lane *lane_with_filler(Entry entry, Int ops_max) {
   x->part.items = x->part.count = x->part.end = x->entries[0].items = 3;
   x->progress[0][0].period = 1;
 
-  Lane *l = new_lane((Sizes){.requests = REQUESTS, .files = 4, .buffer_bytes = LARGE + PAGE, .has_filler = true}, &x->load, 0);
+  Lane *l = new_lane((Sizes){.queue_length = REQUESTS, .files = 4, .buffer_bytes = LARGE + PAGE, .has_filler = true}, &x->load, 0);
   leave_load(&x->load);
   l->marks->deadline = INFINITY;
   resume(l, RUNS);

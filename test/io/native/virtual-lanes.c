@@ -38,7 +38,7 @@ static struct Example {
 static Lane *open_lane(int number, double duration_ms) {
   x.progress[number].weight = 1;
   x.assignments[number] = (LaneAssignment){.schedule = PLACE(schedule), .progress = PLACE(progress) + number * sizeof(Progress)};
-  Lane *l = new_lane((Sizes){.requests = 16, .files = 1, .buffer_bytes = 2 * PAGE}, &x.load, number);
+  Lane *l = new_lane((Sizes){.queue_length = 16, .files = 1, .buffer_bytes = 2 * PAGE}, &x.load, number);
   l->marks->start = START_MS;
   l->marks->deadline = START_MS + duration_ms;
   l->marks->halt = RUNS;

@@ -5,10 +5,10 @@ import { isEvidentIn, lagIn, middleOf, type Suspect } from './compare.ts'
 import { FAILED_SHARE_MIN, type Failing, failedShare } from './failing.ts'
 import type { FullLink } from './full-links.ts'
 import { judgeLoad } from './judge.ts'
+import { groupsOf, type HostSample, type LoadIteration, loadsIn } from './load-iterations.ts'
 import { shortfallOf } from './rates.ts'
 import type { SlowEndpoint } from './slow-endpoints.ts'
 import type { JudgedHost } from './slow-hosts.ts'
-import { groupsOf, type HostSample, loadsIn, type Turn } from './turns.ts'
 
 /** By the sequence of their iteration. */
 export function hostCausesIn(run: Pick<RunSummary, 'outline' | 'stages'>): Map<number, Cause[]> {
@@ -16,15 +16,15 @@ export function hostCausesIn(run: Pick<RunSummary, 'outline' | 'stages'>): Map<n
   const isNamed = (one: Suspect): boolean => (run.outline.name === DIAGNOSIS ? one.isConfirmed : one.isEvident)
   const causes = new Map<number, Cause[]>()
 
-  for (const turns of loadsIn(run).values()) {
-    const { hosts, failing, slowEndpoints, fullLinks } = judgeLoad(turns)
+  for (const iterations of loadsIn(run).values()) {
+    const { hosts, failing, slowEndpoints, fullLinks } = judgeLoad(iterations)
 
-    for (const turn of turns) {
-      causes.set(turn.stage.sequence, [
-        ...ofSlowHosts(hosts.filter(isNamed), turn.stage),
-        ...ofFailing(failing.filter(isNamed), turn),
-        ...ofSlowEndpoints(slowEndpoints.filter(isNamed), turn),
-        ...fullLinks.filter((one) => one.turn === turn && one.isEvident).map(ofFullLink),
+    for (const iteration of iterations) {
+      causes.set(iteration.stage.sequence, [
+        ...ofSlowHosts(hosts.filter(isNamed), iteration.stage),
+        ...ofFailing(failing.filter(isNamed), iteration),
+        ...ofSlowEndpoints(slowEndpoints.filter(isNamed), iteration),
+        ...fullLinks.filter((one) => one.iteration === iteration && one.isEvident).map(ofFullLink),
       ])
     }
   }
@@ -62,25 +62,25 @@ function ofSlowHosts(hosts: readonly JudgedHost[], stage: StageSummary): Cause[]
   return [...byRate, ...byLatency]
 }
 
-function ofFailing(failing: readonly Failing[], turn: Turn): Cause[] {
+function ofFailing(failing: readonly Failing[], iteration: LoadIteration): Cause[] {
   return groupsOf(failing, ({ endpoint }) => endpoint).flatMap((all) => {
-    const same = all.filter(({ attempts }) => failedShare(inStage(attempts, turn.stage)) >= FAILED_SHARE_MIN)
+    const same = all.filter(({ attempts }) => failedShare(inStage(attempts, iteration.stage)) >= FAILED_SHARE_MIN)
     if (same.length === 0) return []
 
     const { endpoint } = all[0]
     const agents = same.flatMap(({ agent }) => agent ?? [])
-    const percent = Math.round(100 * failedShare(same.flatMap(({ attempts }) => inStage(attempts, turn.stage))))
+    const percent = Math.round(100 * failedShare(same.flatMap(({ attempts }) => inStage(attempts, iteration.stage))))
 
     if (endpoint === null) return causeOf('HOST_FAILED', { percent }, { agents })
-    if (isForMostHosts(same, turn)) return causeOf('ENDPOINT_FAILED', { endpoint, percent })
+    if (isForMostHosts(same, iteration)) return causeOf('ENDPOINT_FAILED', { endpoint, percent })
     return causeOf('PATH_FAILED', { endpoint, percent }, { agents })
   })
 }
 
-function ofSlowEndpoints(suspects: readonly SlowEndpoint[], turn: Turn): Cause[] {
+function ofSlowEndpoints(suspects: readonly SlowEndpoint[], iteration: LoadIteration): Cause[] {
   return groupsOf(suspects, ({ endpoint }) => endpoint).flatMap((same) => {
     const late = same
-      .flatMap(({ measurements }) => inStage(measurements, turn.stage))
+      .flatMap(({ measurements }) => inStage(measurements, iteration.stage))
       .filter(({ isSignificant }) => isSignificant)
     if (late.length === 0) return []
 
@@ -88,12 +88,12 @@ function ofSlowEndpoints(suspects: readonly SlowEndpoint[], turn: Turn): Cause[]
     const values = { endpoint: path.endpoint, ms: rounded(path.p50Us / 1000), usualMs: rounded(usual.p50Us / 1000) }
     const agents = late.map(({ sample }) => sample.name)
 
-    return isForMostHosts(same, turn) ? causeOf('SLOW_ENDPOINT', values) : causeOf('SLOW_PATH', values, { agents })
+    return isForMostHosts(same, iteration) ? causeOf('SLOW_ENDPOINT', values) : causeOf('SLOW_PATH', values, { agents })
   })
 }
 
 /** `suspects`: one endpoint, or paths to it. If most of its hosts have the same trouble, the warning is about the endpoint. */
-function isForMostHosts(suspects: readonly Suspect[], { samples }: Turn): boolean {
+function isForMostHosts(suspects: readonly Suspect[], { samples }: LoadIteration): boolean {
   if (suspects.some(({ agent }) => agent === null)) return true
 
   const users = samples.filter(({ paths }) => paths.some(({ endpoint }) => endpoint === suspects[0]?.endpoint))

@@ -2,7 +2,7 @@
 
 import { CPU_FULL } from '../../../io/mod.ts'
 import { medianOf } from '../../../shared/numbers.ts'
-import type { HostSample, Latencies } from './turns.ts'
+import type { HostSample, Latencies } from './load-iterations.ts'
 
 /** A lag says how many times as slow something is: 40 ops/s instead of 100 are a lag of 2.5. */
 export const LAG = {
@@ -58,10 +58,10 @@ export function middleOf<One>(sorted: readonly One[]): One {
   return sorted[Math.floor((sorted.length - 1) / 2)] as One
 }
 
-/** A host, or its path to an endpoint, in one turn. */
+/** A host, or its path to an endpoint, in one iteration. */
 export interface Measurement {
   readonly sample: HostSample
-  /** Its speed, and that of the healthy ones in the same turn or pass. A speed is a rate, or 1 / latency. */
+  /** Its speed, and that of the healthy ones in the same iteration or pass. A speed is a rate, or 1 / latency. */
   readonly speed: number
   readonly usualSpeed: number
   /** It had the turn for itself, so the others were measured at another time. */
@@ -79,9 +79,9 @@ export function lagIn({ speed, usualSpeed }: Pick<Measurement, 'speed' | 'usualS
  * slow one keep up. Say that healthy hosts reach 100 ops/s alone, and a suspect only 20, twice:
  *
  * - If all got 100 when they worked together, its lag is 1. Something disturbed its two turns.
- * - If all got 20 together, because they share a limit, its lag stays 5. That turn didn't ask much of it.
+ * - If all got 20 together, because they share a limit, its lag stays 5. That iteration didn't ask much of it.
  *
- * What healthy ones reach is a median, so that a lucky turn doesn't count against all others: that of their own turns, or of all turns
+ * What healthy ones reach is a median, so that a lucky iteration doesn't count against all others: that of their own turns, or of all iterations
  * if that is higher.
  */
 export function lagAtBest(measurements: readonly Measurement[]): number {
@@ -92,19 +92,21 @@ export function lagAtBest(measurements: readonly Measurement[]): number {
   return Math.min(...measurements.map(({ speed, usualSpeed }) => Math.max(usualSpeed, reached) / speed))
 }
 
-/** Whether a run names it: it isn't cleared, and was significantly slow in two turns, or in its only one. */
+/** Whether a run names it: it isn't cleared, and was significantly slow in two iterations, or in its only one. */
 export function isEvidentIn(measurements: readonly Measurement[]): boolean {
   const significant = measurements.filter(({ isSignificant }) => isSignificant)
 
-  return countTurns(significant) >= Math.min(2, countTurns(measurements)) && lagAtBest(measurements) >= LAG.behind
+  return (
+    countIterations(significant) >= Math.min(2, countIterations(measurements)) && lagAtBest(measurements) >= LAG.behind
+  )
 }
 
-/** In how many turns it had at least this lag. */
-export function turnsWithLag(measurements: readonly Measurement[], lag: number): number {
-  return countTurns(measurements.filter((one) => lagIn(one) >= lag))
+/** In how many iterations it had at least this lag. */
+export function iterationsWithLag(measurements: readonly Measurement[], lag: number): number {
+  return countIterations(measurements.filter((one) => lagIn(one) >= lag))
 }
 
-function countTurns(measurements: readonly Measurement[]): number {
+function countIterations(measurements: readonly Measurement[]): number {
   return new Set(measurements.map(({ sample }) => sample.stage)).size
 }
 
@@ -157,7 +159,7 @@ export interface Suspect {
   readonly endpoint: string | null
   /** The evidence is enough for a warning of a run. */
   readonly isEvident: boolean
-  /** Several turns agree, which a diagnosis needs to blame it. */
+  /** Several iterations agree, which a diagnosis needs to blame it. */
   readonly isConfirmed: boolean
 }
 

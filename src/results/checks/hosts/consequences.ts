@@ -2,7 +2,7 @@
 
 import { type Cause, type causeOf, rowOf, type StageSummary } from '../../../model/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
-import { groupsOf } from './turns.ts'
+import { groupsOf } from './load-iterations.ts'
 
 type CauseCode = Parameters<typeof causeOf>[0]
 

@@ -3,7 +3,7 @@
 import type { StageSummary } from '../../../model/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { covers, type Suspect } from './compare.ts'
-import { groupsOf, type HostSample, type Turn } from './turns.ts'
+import { groupsOf, type HostSample, type LoadIteration } from './load-iterations.ts'
 
 /** A suspect fails in at least this share of its attempts, which is this many times the share of a healthy one. */
 export const FAILED_SHARE_MIN = 0.01
@@ -18,7 +18,7 @@ interface Tally {
   readonly tried: number
 }
 
-/** The attempts of one host at one endpoint in one turn. `endpoint`: null if they can't be told apart. */
+/** The attempts of one host at one endpoint in one iteration. `endpoint`: null if they can't be told apart. */
 export interface Attempts extends Tally {
   readonly sample: HostSample
   readonly endpoint: string | null
@@ -30,10 +30,10 @@ export interface Failing extends Suspect {
   readonly attempts: readonly Attempts[]
 }
 
-export function failingIn(turns: readonly Turn[]): Failing[] {
+export function failingIn(iterations: readonly LoadIteration[]): Failing[] {
   // In its own turn, an endpoint is asked for all objects.
-  const haveOwnTurns = turns.some(({ endpoint }) => endpoint !== '')
-  const attempts = turns.flatMap(({ stage, samples }) =>
+  const haveOwnTurns = iterations.some(({ endpoint }) => endpoint !== '')
+  const attempts = iterations.flatMap(({ stage, samples }) =>
     samples.flatMap((sample) => attemptsOf(sample, haveOwnTurns || !hasOnlyErrorsOfObjects(stage))),
   )
   if (attempts.every(({ failed }) => failed === 0)) return []
@@ -52,7 +52,7 @@ export function failingIn(turns: readonly Turn[]): Failing[] {
   return [...hosts, ...others]
 }
 
-/** Whether errors spoil the speed of a host in this turn: through one endpoint, or with null through all. */
+/** Whether errors spoil the speed of a host in this iteration: through one endpoint, or with null through all. */
 export function failsIn(sample: HostSample, endpoint: string | null, failing: readonly Failing[]): boolean {
   return failing
     .filter((suspect) => covers(suspect, sample.name, endpoint))
@@ -124,17 +124,17 @@ function failingEndpoints(attempts: readonly Attempts[]): Failing[] {
 }
 
 function suspectOf(agent: string | null, endpoint: string | null, attempts: readonly Attempts[]): Failing {
-  const turns = groupsOf(attempts, ({ sample }) => sample.stage)
+  const iterations = groupsOf(attempts, ({ sample }) => sample.stage)
   const share = failedShare(attempts)
 
-  // If 10 % fail, a turn of 70 attempts should have 7 errors. Without any, the suspect has worked like a healthy one.
-  const isCleared = turns.map(tallyOf).some(({ failed, tried }) => failed === 0 && share * tried >= SURPRISE_MIN)
-  const isConfirmed = turns.length >= 2 && areMostFailing(turns) && !isCleared
+  // If 10 % fail, an iteration of 70 attempts should have 7 errors. Without any, the suspect has worked like a healthy one.
+  const isCleared = iterations.map(tallyOf).some(({ failed, tried }) => failed === 0 && share * tried >= SURPRISE_MIN)
+  const isConfirmed = iterations.length >= 2 && areMostFailing(iterations) && !isCleared
 
   // If it only failed while nobody else was at work, the whole storage may have failed.
   const hadCompany = ({ sample }: Attempts): boolean =>
     endpoint === null ? sample.stage.agents.filter(({ ops }) => ops.length > 0).length > 1 : sample.paths.length > 1
-  const isEvident = isConfirmed || turns.length === 1 || attempts.some((one) => one.failed > 0 && hadCompany(one))
+  const isEvident = isConfirmed || iterations.length === 1 || attempts.some((one) => one.failed > 0 && hadCompany(one))
 
   return { agent, endpoint, attempts, isEvident, isConfirmed }
 }

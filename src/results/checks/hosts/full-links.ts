@@ -1,8 +1,8 @@
-/** Finds the links that the load of a turn has filled. Pure. */
+/** Finds the links that the load of an iteration has filled. Pure. */
 
 import { type NetworkUse, transferOf } from '../../../io/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
-import { groupsOf, type HostSample, type Turn } from './turns.ts'
+import { groupsOf, type HostSample, type LoadIteration } from './load-iterations.ts'
 
 /**
  * The shares of its speed at which a link is full: by its counters, which lack some framing, and by the data of the load, which lacks
@@ -21,7 +21,7 @@ const DIRECTIONS = [
 ] as const
 
 export interface FullLink {
-  readonly turn: Turn
+  readonly iteration: LoadIteration
   /** The agents that share it. */
   readonly samples: readonly HostSample[]
   readonly network: NetworkUse
@@ -31,8 +31,8 @@ export interface FullLink {
   readonly isEvident: boolean
 }
 
-export function fullLinksIn(turn: Turn): FullLink[] {
-  const whole = turn.samples.filter(({ name }) => turn.stage.counted.includes(name))
+export function fullLinksIn(iteration: LoadIteration): FullLink[] {
+  const whole = iteration.samples.filter(({ name }) => iteration.stage.counted.includes(name))
 
   return groupsOf(whole, ({ agent }) => agent.network?.id).flatMap((samples) => {
     // Agents that share an interface have all counted the same bytes. The one that worked longest has seen most of them.
@@ -53,7 +53,7 @@ export function fullLinksIn(turn: Turn): FullLink[] {
 
       // Some reads may have come from a cache.
       const bytes = isEvident ? Math.min(data, carried) : data
-      return { turn, samples, network, load, mibPerSecond: bytes / 2 ** 20 / seconds, isEvident }
+      return { iteration, samples, network, load, mibPerSecond: bytes / 2 ** 20 / seconds, isEvident }
     })
   })
 }

@@ -3,7 +3,7 @@
 import { FINDINGS, type StageSummary, workGroupOf } from '../../../model/mod.ts'
 import { medianOf } from '../../../shared/numbers.ts'
 import { CHANCE, healthyRate, LAG } from './compare.ts'
-import { groupsOf, turnOf } from './turns.ts'
+import { groupsOf, loadIterationOf } from './load-iterations.ts'
 
 /** While a stage runs, the median of fewer agents varies too much from second to second. */
 const RUNNING_MIN = 9
@@ -57,7 +57,7 @@ export function slowAgentsNow(agents: readonly Running[], work: Work = {}): { na
 
 /** Operations per second of the median agent; null for fewer than two, and if each has other work. */
 export function medianRate(stage: StageSummary): number | null {
-  const rates = turnOf(stage).samples.map(({ rate }) => rate)
+  const rates = loadIterationOf(stage).samples.map(({ rate }) => rate)
   return rates.length < 2 || FINDINGS.some((kind) => kind.isUneven?.(stage)) ? null : medianOf(rates)
 }
 

@@ -17,11 +17,11 @@ import {
   type Suspect,
 } from './compare.ts'
 import { type Failing, failsIn } from './failing.ts'
-import { groupsOf, type HostSample, type PathSample, type Turn } from './turns.ts'
+import { groupsOf, type HostSample, type LoadIteration, type PathSample } from './load-iterations.ts'
 
 /** Beside 5 ms through the others, an endpoint is slow from 11 ms on. */
 const RULE: LatencyRule = { key: 'p50Us', times: 2, us: 1000, seconds: 0.9 }
-/** A warning needs this many slow operations, of all hosts and turns together. */
+/** A warning needs this many slow operations, of all hosts and iterations together. */
 const OPS_MIN = 20
 /** An endpoint with this many times the usual operations may be slow because of them: it takes the turns of a dead address. */
 const LOAD_TIMES = 1.5
@@ -31,7 +31,7 @@ const QUICK_SHARE_MAX = 0.1
 interface UsedPath {
   readonly sample: HostSample
   readonly path: PathSample
-  readonly turn: Turn
+  readonly iteration: LoadIteration
 }
 
 export interface PathMeasurement extends Measurement, UsedPath {
@@ -48,14 +48,16 @@ export interface SlowEndpoint extends Suspect {
 type History = readonly [PathMeasurement, ...PathMeasurement[]]
 
 /** `failing`: their retries take time, so they aren't called slow too. */
-export function slowEndpointsIn(turns: readonly Turn[], failing: readonly Failing[]): SlowEndpoint[] {
-  const used = turns
-    .flatMap((turn) => turn.samples.flatMap((sample) => sample.paths.map((path) => ({ turn, sample, path }))))
+export function slowEndpointsIn(iterations: readonly LoadIteration[], failing: readonly Failing[]): SlowEndpoint[] {
+  const used = iterations
+    .flatMap((iteration) =>
+      iteration.samples.flatMap((sample) => sample.paths.map((path) => ({ iteration, sample, path }))),
+    )
     .filter(({ path }) => path.count > 0 && path.meanUs > 0)
     .filter(({ sample, path }) => !failsIn(sample, path.endpoint, failing))
 
-  const comparable = groupsOf(used, ({ turn, path }) => {
-    const when = turn.kind === 'together' ? turn.stage.sequence : turn.pass
+  const comparable = groupsOf(used, ({ iteration, path }) => {
+    const when = iteration.kind === 'together' ? iteration.stage.sequence : iteration.pass
     return `${when} ${path.server} ${path.request}`
   })
   const measurements = comparable.flatMap(measurePaths)
@@ -74,7 +76,7 @@ function healthyOne<One>(all: readonly One[], speed: (one: One) => number): One 
   return middleOf(healthyAmong(all, speed, Number.POSITIVE_INFINITY))
 }
 
-/** `used`: all paths in one turn, or in one pass through the endpoints or the hosts. */
+/** `used`: all paths in one iteration, or in one pass through the endpoints or the hosts. */
 function measurePaths(used: readonly UsedPath[]): PathMeasurement[] {
   const byEndpoint = groupsOf(used, ({ path }) => path.endpoint)
   const speeds = byEndpoint.map((own) => medianOf(own.map(({ path }) => speedOf(path))))
@@ -88,16 +90,16 @@ function measurePaths(used: readonly UsedPath[]): PathMeasurement[] {
     const isMedianHealthy = LAG.suspect * speedOf(middleOf(paths)) > healthySpeed
     const usual = isMedianHealthy ? middleOf(paths) : healthyOne(paths, speedOf)
 
-    return ofHost.map(({ turn, sample, path }) => {
+    return ofHost.map(({ iteration, sample, path }) => {
       const isBusier = path.count > LOAD_TIMES * usual.count + OPS_MIN
       return {
-        turn,
+        iteration,
         sample,
         path,
         usual,
         speed: speedOf(path),
         usualSpeed: speedOf(usual),
-        isOwnTurn: turn.endpoint !== '',
+        isOwnTurn: iteration.endpoint !== '',
         isSignificant: !isBusier && isSignificantlyLate(path, usual, RULE, sample),
       }
     })
@@ -109,8 +111,8 @@ function judgeEndpoint(all: History): SlowEndpoint[] {
   const { endpoint } = all[0].path
   const byHost = (own: readonly PathMeasurement[]): History[] => groupsOf(own, ({ sample }) => sample.name)
 
-  // A weak server may keep up with a single host, so such turns don't clear it.
-  const underLoad = all.filter(({ turn }) => turn.kind !== 'alone')
+  // A weak server may keep up with a single host, so such iterations don't clear it.
+  const underLoad = all.filter(({ iteration }) => iteration.kind !== 'alone')
   const paths = byHost(underLoad.length > 0 ? underLoad : all)
   const slow = paths.filter(isSuspected)
   if (slow.length === 0) return []
@@ -137,13 +139,13 @@ function judgeEndpoint(all: History): SlowEndpoint[] {
   return [{ agent: null, endpoint, measurements, isEvident, isConfirmed }]
 }
 
-/** A host that is slow anyway may see no difference. So only a path that beats the slow ones in most turns speaks for its endpoint. */
+/** A host that is slow anyway may see no difference. So only a path that beats the slow ones in most iterations speaks for its endpoint. */
 function quickAmong(others: readonly History[], slow: readonly History[]): History[] {
-  const byTurn = groupsOf(slow.flat(), ({ turn }) => turn)
-  const slowSpeeds = new Map(byTurn.map((own) => [own[0].turn, medianOf(own.map(({ speed }) => speed))]))
+  const byIteration = groupsOf(slow.flat(), ({ iteration }) => iteration)
+  const slowSpeeds = new Map(byIteration.map((own) => [own[0].iteration, medianOf(own.map(({ speed }) => speed))]))
   // In its turn alone, a host has nobody beside it.
   const overall = medianOf([...slowSpeeds.values()])
-  const leadIn = ({ turn, speed }: PathMeasurement): number => speed / (slowSpeeds.get(turn) ?? overall)
+  const leadIn = ({ iteration, speed }: PathMeasurement): number => speed / (slowSpeeds.get(iteration) ?? overall)
 
   return others.filter((history) => medianOf(history.map(leadIn)) >= LAG.suspect)
 }
@@ -160,7 +162,7 @@ function hasEnoughOps(measurements: readonly PathMeasurement[]): boolean {
 function isConfirmedIn(history: History): boolean {
   const slow = history.filter((one) => lagIn(one) >= LAG.culprit)
   const isSlowByItself = slow.some(({ isOwnTurn }) => isOwnTurn)
-  const isSlowBesideOthers = slow.some(({ turn }) => turn.kind === 'together')
+  const isSlowBesideOthers = slow.some(({ iteration }) => iteration.kind === 'together')
 
   return isSlowByItself && isSlowBesideOthers && lagAtBest(history) >= LAG.culprit
 }

@@ -7,6 +7,7 @@ import {
   healthyAmong,
   isEvidentIn,
   isSignificantlyLate,
+  iterationsWithLag,
   LAG,
   type LatencyRule,
   lagAtBest,
@@ -15,10 +16,9 @@ import {
   middleOf,
   type Suspect,
   standardError,
-  turnsWithLag,
 } from './compare.ts'
 import { type Failing, failsIn } from './failing.ts'
-import { groupsOf, type HostSample, type Latencies, type Turn } from './turns.ts'
+import { groupsOf, type HostSample, type Latencies, type LoadIteration } from './load-iterations.ts'
 
 /** In a shorter stage, one delay of the scheduler makes a host look slow. */
 const SECONDS_MIN = 0.5
@@ -59,7 +59,7 @@ export interface JudgedHost extends Suspect {
 
 /** Every host that could be compared, slow or not. */
 export function judgeHosts(
-  turns: readonly Turn[],
+  iterations: readonly LoadIteration[],
   failing: readonly Failing[],
   slowEndpoints: readonly Suspect[],
 ): JudgedHost[] {
@@ -70,9 +70,9 @@ export function judgeHosts(
 
   const rates: RateMeasurement[] = []
   const latencies: LatencyMeasurement[] = []
-  for (const same of groupsOf(turns, (one) => (one.kind === 'alone' ? `${one.pass} ${one.endpoint}` : one))) {
+  for (const same of groupsOf(iterations, (one) => (one.kind === 'alone' ? `${one.pass} ${one.endpoint}` : one))) {
     const isOwnTurn = same[0].kind === 'alone'
-    const samples = same.flatMap((turn) => turn.samples).filter((one) => !isCulprit(one, null))
+    const samples = same.flatMap((iteration) => iteration.samples).filter((one) => !isCulprit(one, null))
 
     for (const alike of groupsOf(samples, ({ work }) => work)) {
       const free = alike.filter((one) => !isHeldBack(one))
@@ -107,13 +107,13 @@ function judgeHost(agent: string, rates: readonly RateMeasurement[], timed: read
     rates,
     latencies,
     isEvident: latencies.length > 0 || (rates.length > 0 && isEvidentIn(rates)),
-    isConfirmed: lag >= LAG.culprit && doTurnsAgree(rates, timed),
+    isConfirmed: lag >= LAG.culprit && doIterationsAgree(rates, timed),
   }
 }
 
-/** Whether several turns show that the host itself is slow. */
-function doTurnsAgree(rates: readonly RateMeasurement[], timed: readonly LatencyMeasurement[]): boolean {
-  // Beside a slow endpoint, only a few turns have rates. The latencies of the other turns must agree with them.
+/** Whether several iterations show that the host itself is slow. */
+function doIterationsAgree(rates: readonly RateMeasurement[], timed: readonly LatencyMeasurement[]): boolean {
+  // Beside a slow endpoint, only a few iterations have rates. The latencies of the other iterations must agree with them.
   const ofPaths = timed.filter(({ isOfPath, metric }) => isOfPath && metric === 'p50')
   if (ofPaths.length > 0 && lagAtBest(ofPaths) < LAG.behind) return false
 
@@ -125,7 +125,7 @@ function doTurnsAgree(rates: readonly RateMeasurement[], timed: readonly Latency
   const mixed = slow.filter(({ sample }) => sample.paths.length > 1)
   if (2 * mixed.filter(hasHealthyPath).length > mixed.length) return false
 
-  return turnsWithLag([...rates, ...ofPaths], LAG.suspect) >= 2
+  return iterationsWithLag([...rates, ...ofPaths], LAG.suspect) >= 2
 }
 
 function hasHealthyPath({ sample, healthy }: RateMeasurement): boolean {
@@ -135,13 +135,13 @@ function hasHealthyPath({ sample, healthy }: RateMeasurement): boolean {
 }
 
 /**
- * If hosts share a limit, none reaches in company what it reaches alone, so such turns can't clear a suspect. But no host is faster
+ * If hosts share a limit, none reaches in company what it reaches alone, so such iterations can't clear a suspect. But no host is faster
  * in company: if it keeps up at 33 ops/s there, and gets only 20 alone, something disturbed its own turns.
  */
 function wasDisturbedAlone(rates: readonly RateMeasurement[]): boolean {
   const alone = rates.filter(({ isOwnTurn }) => isOwnTurn)
   const inCompany = rates.filter(({ isOwnTurn }) => !isOwnTurn)
-  if (alone.length === 0 || turnsWithLag(inCompany, LAG.suspect) >= 2) return false
+  if (alone.length === 0 || iterationsWithLag(inCompany, LAG.suspect) >= 2) return false
 
   const bestAlone = Math.max(...alone.map(({ speed }) => speed))
   return inCompany.some(({ speed }) => speed >= LAG.behind * bestAlone)
@@ -152,7 +152,7 @@ function significantLag(isOwnTurn: boolean): number {
   return isOwnTurn ? LAG.culprit : LAG.behind
 }
 
-/** `alike`: hosts with the same work in one turn, or in one pass through the hosts. */
+/** `alike`: hosts with the same work in one iteration, or in one pass through the hosts. */
 function measureRates(alike: readonly HostSample[], isOwnTurn: boolean): RateMeasurement[] {
   // At a fixed rate, random gaps decide how much a host does. One that falls behind has a warning of its own.
   if (alike.length < 2 || alike.some(({ agent }) => agent.latencyFrom === 'intended_start')) return []

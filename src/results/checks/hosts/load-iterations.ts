@@ -1,4 +1,4 @@
-/** What the judge of hosts and endpoints reads: the figures of each host in each turn of a load. Pure. */
+/** What the judge of hosts and endpoints reads: the figures of each host in each iteration of a load. Pure. */
 
 import {
   DIAGNOSIS,
@@ -32,7 +32,7 @@ export interface PathSample extends Latencies {
   readonly retries: number
 }
 
-/** One host in one turn. */
+/** One host in one iteration. */
 export interface HostSample {
   readonly name: string
   readonly stage: StageSummary
@@ -49,47 +49,47 @@ export interface HostSample {
 }
 
 /** One iteration of a load. */
-export interface Turn {
+export interface LoadIteration {
   readonly stage: StageSummary
   /** `together`: all hosts through all endpoints. `through`: all hosts through one endpoint. `alone`: one host. */
   readonly kind: 'together' | 'through' | 'alone'
   /** The endpoint that had this turn, as `steps` names it. Empty if all were used. */
   readonly endpoint: string
-  /** The same for the turns that go once through all hosts or endpoints. */
+  /** The same for the iterations that go once through all hosts or endpoints. */
   readonly pass: string
   readonly samples: readonly HostSample[]
 }
 
-/** The turns of a run, by their load. In a diagnosis, the keys are the names of its loads. */
-export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stages'>): Map<string, Turn[]> {
+/** The iterations of a run, by their load. In a diagnosis, the keys are the names of its loads. */
+export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stages'>): Map<string, LoadIteration[]> {
   const ran = new Map(stages.filter(({ skipped }) => skipped === '').map((one) => [one.sequence, one]))
-  const loads = new Map<string, Turn[]>()
-  const add = (load: string, turn: Turn): void => {
-    const turns = loads.get(load) ?? []
-    turns.push(turn)
-    loads.set(load, turns)
+  const loads = new Map<string, LoadIteration[]>()
+  const add = (load: string, iteration: LoadIteration): void => {
+    const iterations = loads.get(load) ?? []
+    iterations.push(iteration)
+    loads.set(load, iterations)
   }
 
   for (const planned of outline.stages) {
-    const iterations = planned.iterations.filter(({ sequence }) => ran.has(sequence))
+    const ranOfStage = planned.iterations.filter(({ sequence }) => ran.has(sequence))
     const diagnosed = outline.name === DIAGNOSIS ? LOADS.find((load) => planned.name.startsWith(load)) : undefined
 
-    for (const iteration of iterations) {
-      const stage = ran.get(iteration.sequence) as StageSummary
-      ran.delete(iteration.sequence)
-      if (iteration.role !== 'setup')
-        add(diagnosed ?? loadOf(iteration, planned, iterations), turnOf(stage, iteration, planned.name))
+    for (const outlined of ranOfStage) {
+      const stage = ran.get(outlined.sequence) as StageSummary
+      ran.delete(outlined.sequence)
+      if (outlined.role !== 'setup')
+        add(diagnosed ?? loadOf(outlined, planned, ranOfStage), loadIterationOf(stage, outlined, planned.name))
     }
   }
 
   // The outline lacks these, because this version can't read their plan.
-  for (const stage of ran.values()) add(String(stage.sequence), turnOf(stage))
+  for (const stage of ran.values()) add(String(stage.sequence), loadIterationOf(stage))
   return loads
 }
 
 /** Runs and turns repeat a load, and each step of a curve is another one. `ran`: the iterations of its stage. */
-function loadOf(iteration: IterationOutline, planned: StageOutline, ran: readonly IterationOutline[]): string {
-  const { part, steps, repeat, sequence, description, descriptionOfAll = description } = iteration
+function loadOf(outlined: IterationOutline, planned: StageOutline, ran: readonly IterationOutline[]): string {
+  const { part, steps, repeat, sequence, description, descriptionOfAll = description } = outlined
   const settings = steps.filter(({ isTurn }) => !isTurn)
 
   if (planned.steady !== null && repeat?.word === 'round') {
@@ -102,7 +102,7 @@ function loadOf(iteration: IterationOutline, planned: StageOutline, ran: readonl
   return JSON.stringify([planned.sameWorkloadAs ?? part, settings, descriptionOfAll])
 }
 
-export function turnOf(stage: StageSummary, planned?: IterationOutline, stageName = ''): Turn {
+export function loadIterationOf(stage: StageSummary, planned?: IterationOutline, stageName = ''): LoadIteration {
   const step = (wanted: string): string => planned?.steps.find(({ setting }) => setting === wanted)?.value ?? ''
   const endpoint = step('endpoint')
   const worker = step('agent')
@@ -119,9 +119,9 @@ export function turnOf(stage: StageSummary, planned?: IterationOutline, stageNam
     isSuspect: /^suspect\d+$/.test(worker),
   }))
 
-  const turn = { stage, endpoint, samples, pass: `${stageName} ${planned?.repeat?.number}` }
-  if (worker !== '') return { ...turn, kind: 'alone' }
-  return { ...turn, kind: endpoint === '' ? 'together' : 'through' }
+  const iteration = { stage, endpoint, samples, pass: `${stageName} ${planned?.repeat?.number}` }
+  if (worker !== '') return { ...iteration, kind: 'alone' }
+  return { ...iteration, kind: endpoint === '' ? 'together' : 'through' }
 }
 
 function workOf({ name, lanes, ops }: Agent, stage: StageSummary, planned?: IterationOutline): string {
@@ -151,8 +151,8 @@ function pathsOf({ endpoints = [], addresses = [], hasEndpointsAlike }: Agent, i
   }))
 }
 
-/** A pause or an outage that a command caused hits hosts unevenly, so the figures of that turn say nothing about them. */
-export function isComparable({ stage }: Turn): boolean {
+/** A pause or an outage that a command caused hits hosts unevenly, so the figures of that iteration say nothing about them. */
+export function isComparable({ stage }: LoadIteration): boolean {
   return isMeasurement(stage) && (stage.actions.length === 0 || interruptionsOf(stage).length === 0)
 }
 
