@@ -25,7 +25,7 @@ export type Naming =
   /** `isSized`: the objects have the sizes in the plan. */
   | { readonly kind: 'numbered'; readonly collection: Collection; readonly index: number; readonly isSized: boolean }
   | { readonly kind: 'listed'; readonly listing: Listing; readonly index: number }
-  /** `data/` gives `data/obj_…`, `data/new-*` gives `data/new-obj_…`. Endpoints take items. `maker`: the entry that creates them. */
+  /** `data/` gives `data/obj_…`, `data/new-*` gives `data/new-obj_…`. Endpoints take turns. `maker`: the entry that creates them. */
   | {
       readonly kind: 'new'
       readonly places: readonly Pattern[]
