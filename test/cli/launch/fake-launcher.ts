@@ -99,7 +99,7 @@ export class FakeHost extends Host {
     return code === 255
   }
 
-  async access(): Promise<string> {
+  async reach(): Promise<string> {
     return ''
   }
 }

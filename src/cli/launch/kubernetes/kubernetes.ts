@@ -366,7 +366,7 @@ class PodHost extends Host {
   }
 
   /** `kubectl port-forward` ends when a connection is refused, so each connection gets its own. */
-  async access(port: number): Promise<string> {
+  async reach(port: number): Promise<string> {
     return await this.tunnel((socket) => {
       const words = ['kubectl', ...this.#flags, 'port-forward', '--address=127.0.0.1', this.target, `:${port}`]
       const child = spawn('sh', ['-c', WHILE_INPUT_IS_OPEN, 'sh', ...words], {

@@ -59,7 +59,7 @@ export class Piles {
 
       this.#current = (this.#current + 1) % this.#peers.count
     }
-    throw new RangeError('The lanes have taken more turns than their piles have')
+    throw new RangeError('The lanes have taken more items than their piles have')
   }
 
   /** The items that any lane has taken from this lane's own pile. */

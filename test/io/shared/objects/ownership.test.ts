@@ -89,6 +89,6 @@ it('a folder may show the objects of the same folder below another endpoint', ()
   const owned = new Ownership([], { run: 'run', agent: 'a', agents: ['a'] })
   const endpoints = ['file:///one/', 'file:///two']
 
-  expect(owned.withEachScheme('file:///one/data/', endpoints)).toEqual(['file:///one/data/', 'file:///two/data/'])
-  expect(owned.withEachScheme('file:///other/data/', endpoints)).toEqual(['file:///other/data/'])
+  expect(owned.aliasesOf('file:///one/data/', endpoints)).toEqual(['file:///one/data/', 'file:///two/data/'])
+  expect(owned.aliasesOf('file:///other/data/', endpoints)).toEqual(['file:///other/data/'])
 })
