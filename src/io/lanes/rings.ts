@@ -35,7 +35,7 @@ export function ringsOf(work: LaneWork, assignments: readonly Pick<LaneAssignmen
 
   const hasDepth = assignments.some(({ inJob }) => inJob.depth > 1)
   const isCheap = savesCpuTime(work)
-  if (isCheap && !hasDepth && !isPaced(work)) {
+  if (isCheap && !hasDepth) {
     const groups = assignments.filter(({ peers }) => peers.index === 0).map(({ peers }) => peers.count)
     return sharedRings(work, groups)
   }
@@ -78,7 +78,7 @@ export function ringsFor(lanes: number, isOneQueue: boolean, cores = os.availabl
  * and would delay the lanes of the same thread.
  */
 function savesCpuTime(work: ExecuteWork): boolean {
-  if (work.replay != null || work.pace !== undefined) return false
+  if (isPaced(work) || work.replay != null || work.pace !== undefined) return false
 
   return work.ops.every(({ op, rangeBytes, blockBytes, uris, syncs = false, concurrency }) => {
     if ((op === 'write' || work.verify) && (blockBytes ?? rangeBytes ?? 0) > RING_CONTENTS_MAX) return false

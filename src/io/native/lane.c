@@ -46,7 +46,6 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   madvise(m, mapped, MADV_NOHUGEPAGE);
   // After a fork, older kernels give this process a copy of a page, while the device still uses the original.
   madvise(m, mapped, MADV_DONTFORK);
-  l->timer = new_timer();
   l->occupancy.next = __builtin_inf();
   l->marks = (Marks *)m;
   l->marks->lease = __builtin_inf();
@@ -79,16 +78,14 @@ static bool is_over(const Lane *l, double at) { return RARELY(at >= l->marks->de
 __attribute__((noinline, cold)) static double wait_until(Lane *l, double start) {
   SET(l->marks->busy, 0);
   double t = clock_of(l);
-  if (start > t) begin_wait(&l->timer);
   while (t < start && !atomic_load(&l->marks->stop)) {
     double before = t;
-    double ns = (start - t) * 1e6 - l->timer.spin_ns;
+    double ns = (start - t) * 1e6 - SPIN_NS;
     if (ns > NAP_NS) ns = NAP_NS;
     if (ns > 0) sleep_ns(ns);
 
     t = clock_of(l);
-    if (ns > 0) note_sleep(&l->timer, ns, (t - before) * 1e6);
-    else l->timer.spun_ns += (t - before) * 1e6;
+    if (ns <= 0) l->spun_ns += (t - before) * 1e6;
   }
   return t;
 }
@@ -490,7 +487,7 @@ __attribute__((flatten)) double perform_requests(Lane *l, double t, bool only_on
   for (Request *r; (r = next_request(l, &t)) != 0;) {
     t = perform_request(l, r, t);
     if (RARELY(t >= l->occupancy.next)) {
-      read_occupancy(&l->occupancy, l->marks, t, l->timer.spun_ns);
+      read_occupancy(&l->occupancy, l->marks, t, l->spun_ns);
       t = clock_of(l);
     }
     if (RARELY(only_one)) break;

@@ -8,9 +8,11 @@
 #include "occupancy.h"
 #include "system.h"
 #include "tally.h"
-#include "timer.h"
 
-enum { NAP_NS = 100000000 }; // a lane that waits notices a stop within this time
+enum {
+  NAP_NS = 100000000, // a lane that waits notices a stop within this time
+  SPIN_NS = 60000,    // timers are about this late, so the last part of a wait is spent reading the clock
+};
 
 /** How lanes send their requests. As INTERFACES in system/native.ts. */
 enum Interface { BLOCKING, URING, AIO };
@@ -48,7 +50,7 @@ typedef struct {
   Allowance *allowance; // null without a limit of operations
   bool is_warm;       // with an allowance: the current request belongs to the warm-up, so it doesn't count
   bool must_not_wait; // the thread of a ring chooses its requests, and does the waiting for a fixed rate
-  Timer timer;
+  double spun_ns;     // all time so far that it has spent reading the clock: see SPIN_NS
   Occupancy occupancy; // only if the lane has a thread to itself
   Filler filler;
 } Lane;

@@ -38,7 +38,8 @@ struct Ring {
   uint32_t in_kernel;
   /** `size`: requests that the queue holds back, at `offsets`. `most`: see BATCH_MS_EACH. */
   struct { bool is_allowed; uint32_t size; double most, offsets[BATCH_MAX]; } batch;
-  Timer timer;
+  /** All time so far that the thread has spent reading the clock: see SPIN_NS. */
+  double spun_ns;
   /** Lanes that can begin a request. The one that has been free for longest goes first. */
   struct { uint32_t first, last, count; } free;
   /** At a fixed rate, one lane waits for the CLOCK, and the free ones wait behind it. So requests begin in order. `at` 0: none waits. */
@@ -72,7 +73,6 @@ Ring *open_ring(Lane **lanes, uint32_t count, enum Interface interface, int door
   ring->count = count;
   ring->doorbell = doorbell;
   ring->batch.is_allowed = allows_batches(lanes[0]->load);
-  ring->timer = new_timer();
   ring->deputies = calloc(count, sizeof(Deputy));
   ring->completions = calloc(count + 1, sizeof(Completion));
   ring->queue = interface == AIO ? open_aio(count, doorbell) : open_uring(lanes, count, doorbell);
@@ -209,7 +209,6 @@ static void await_clock(Ring *ring, uint32_t number, Request *r) {
   Marks *m = ring->lanes[number]->marks;
   SET(m->busy, 0);
   ring->running[number] = (Running){.request = r, .with = CLOCK};
-  begin_wait(&ring->timer);
   ring->due.number = number;
   ring->due.at = r && r->start < m->deadline ? r->start : m->deadline;
 }
@@ -252,7 +251,7 @@ static double begin_requests(Ring *ring) {
     if (MOSTLY(ring->due.at == 0)) {
       begin_next(ring, take_free(ring));
     } else if (!begin_due(ring)) {
-      double ns = (ring->due.at - ring->now) * 1e6 - ring->timer.spin_ns;
+      double ns = (ring->due.at - ring->now) * 1e6 - SPIN_NS;
       return ns < 0 ? 0 : ns < NAP_NS ? ns : NAP_NS;
     }
     if (ring->free.count > 0 && read_clock(ring) - from > SLOW_SEND_MS) return 0;
@@ -286,7 +285,7 @@ __attribute__((noinline, cold)) static void answer_doorbell(Ring *ring) {
 
   // JavaScript rings the doorbell at least ten times a second.
   Marks *m = ring->lanes[0]->marks;
-  if (read_clock(ring) >= ring->occupancy.next && GET_NOW(m->loading)) read_occupancy(&ring->occupancy, m, ring->now, ring->timer.spun_ns);
+  if (read_clock(ring) >= ring->occupancy.next && GET_NOW(m->loading)) read_occupancy(&ring->occupancy, m, ring->now, ring->spun_ns);
   gather(ring);
 }
 
@@ -314,8 +313,7 @@ void perform_together(Ring *ring) {
     uint32_t count = ring->queue->collect(ring->queue, ring->completions, ns);
     double t = read_clock(ring);
     // Shortly before a request is due, the thread reads the clock instead of sleeping.
-    if (RARELY(ring->due.at > before) && ns == 0) ring->timer.spun_ns += (t - before) * 1e6;
-    if (RARELY(ns > 0) && count == 0) note_sleep(&ring->timer, ns, (t - before) * 1e6);
+    if (RARELY(ring->due.at > before) && ns == 0) ring->spun_ns += (t - before) * 1e6;
     plan_batches(ring, count, t);
 
     for (uint32_t i = 0; i < count; i++) {

@@ -93,8 +93,6 @@ static void *work(void *arg) {
   prctl(PR_SET_NAME, "lane", 0, 0, 0);
   // Changes nothing, but gives the thread its own copy of the credentials. Each open and close counts their users.
   prctl(PR_SET_KEEPCAPS, prctl(PR_GET_KEEPCAPS, 0, 0, 0, 0), 0, 0, 0);
-  // By default, Linux lets timers expire up to 50 µs late. The thread would have to spin that long before each request of a fixed rate.
-  prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);
   if (thread->interface == BLOCKING) work_alone(thread);
   else work_together(thread);
   for (uint32_t i = 0; i < thread->count; i++) free_lane(thread->lanes[i]);
