@@ -50,11 +50,10 @@ export function secondsOfSets(
   agents: number,
   movesData: boolean,
 ): number {
-  const working = work.sharing === 'coordinator' ? 1 : agents
   let seconds = 0
   for (const set of [...work.objects, ...work.trees].map(counted)) {
     const ops = shareOf(set, work.sharing, agents)
-    seconds += slowSeconds({ ops, bytes: movesData ? ops * meanBytes(set) : 0 }, work.concurrency, working)
+    seconds += slowSeconds({ ops, bytes: movesData ? ops * meanBytes(set) : 0 }, work.concurrency, agents)
   }
   return seconds
 }
@@ -104,8 +103,7 @@ function effortOfEpoch(op: WorkloadOp, work: ExecuteWork, agents: number): Effor
   if (sets.length === 0 && bytes === 0) return null
 
   for (const set of sets) {
-    // All agents read what a coordinator has prepared alone.
-    const count = shareOf(set, work.sharing === 'isolated' ? 'isolated' : 'concurrent', agents)
+    const count = shareOf(set, work.sharing, agents)
     objects += count
     bytes += count * meanBytes(set)
   }

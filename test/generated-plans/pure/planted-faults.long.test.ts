@@ -10,7 +10,7 @@ const SEEDS_MAX = 1500
 
 type ObjectRange = ReturnType<typeof after>['lots'][number]
 
-const withLots =
+const withRanges =
   (change: (range: ObjectRange) => Partial<ObjectRange>): typeof after =>
   (...given) => {
     const next = after(...given)
@@ -18,11 +18,11 @@ const withLots =
   }
 
 const FAULTS: Record<string, typeof after> = {
-  'forgets deletes': withLots(({ state }) => (state === 'deleted' ? { state: 'there' } : {})),
+  'forgets deletes': withRanges(({ state }) => (state === 'deleted' ? { state: 'there' } : {})),
   'forgets cleanups': (known, effects, outcome) => (effects.cleans ? known : after(known, effects, outcome)),
-  'takes unsure objects for existing': withLots(({ state }) => (state === 'unsure' ? { state: 'there' } : {})),
-  'takes unsure objects for deleted': withLots(({ state }) => (state === 'unsure' ? { state: 'deleted' } : {})),
-  'forgets that puts change sizes': withLots(() => ({ otherSizes: [] })),
+  'takes unsure objects for existing': withRanges(({ state }) => (state === 'unsure' ? { state: 'there' } : {})),
+  'takes unsure objects for deleted': withRanges(({ state }) => (state === 'unsure' ? { state: 'deleted' } : {})),
+  'forgets that puts change sizes': withRanges(() => ({ otherSizes: [] })),
   'takes all hosts for one storage': (known, effects, outcome) => ({
     ...after(known, effects, outcome),
     seeingLocks: outcome.crew.agents,
