@@ -56,16 +56,8 @@ const NAP_MS = 100
 /** EAGAIN usually passes at once; from a pipe it may last forever. */
 const TRIES_MAX = 100
 
-const {
-  memory,
-  queueLength,
-  files,
-  transferBytes,
-  isOnFuse,
-  bell,
-  timeOrigin,
-  schedule: shared,
-}: QueueWorkerData = workerData
+const { memory, queueLength, bell, timeOrigin, schedule: shared }: QueueWorkerData = workerData
+const { files, transferBytes, isOnFuse }: QueueWorkerData = workerData
 const schedule = shared === undefined ? null : new Schedule(shared)
 const queue = new RequestQueue(memory, queueLength, PATH_BYTES)
 const { words, times } = queue

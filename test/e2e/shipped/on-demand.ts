@@ -81,7 +81,7 @@ export const USES: readonly Use[] = [
   {
     script: 'paceline abort --run-id old --hosts a',
     prints: /the mock refuses/,
-    loads: launch('remote/runs/abort-run', 'remote/runs/name-runs'),
+    loads: launch('remote/abort-run', 'remote/name-runs'),
   },
   { script: onlyOnLoopback(`${TASK} paceline run null.yaml`), prints: VERDICT, loads: launch('slurm/slurm-task') },
   {
