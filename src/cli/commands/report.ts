@@ -12,9 +12,9 @@ import { shortPath } from '../session/ending.ts'
 import { printJson } from '../terminal/json.ts'
 import { withProgress } from '../terminal/progress.ts'
 import { lookOf, verdictLine } from '../terminal/say.ts'
-import { recordFolders } from './record.ts'
 import { compareFolders, listFolders } from './many-runs.ts'
 import { runFoldersIn } from './read-runs.ts'
+import { recordFolders } from './record.ts'
 
 /** The exit code is about the folder, not about its run: 1 if a file isn't whole and can't be made again. */
 export async function rebuildReport(command: Options<'report'>, words: readonly string[] = []): Promise<number> {

@@ -8,10 +8,10 @@ import { ABORT_MAX_MS, KILLED_SIGNAL, REASON_FILE } from '../../../shared/parent
 import { say } from '../../terminal/say.ts'
 import { nothingFound } from './collect-results.ts'
 import { abortCommand, type Launcher } from './launcher.ts'
-import { DECIDED, IS_ALIVE, LAST_EVENT, type PeerFolder } from './remote-peer.ts'
-import { askHost } from './survey.ts'
 import { joined, type Listing, listScheduled, unanswered, visit } from './list-runs.ts'
 import { nameRuns, otherHostsOf } from './name-runs.ts'
+import { DECIDED, IS_ALIVE, LAST_EVENT, type PeerFolder } from './remote-peer.ts'
+import { askHost } from './survey.ts'
 
 /** A peer without a majority leaves after ABORT_MAX_MS, and then has to write its results. */
 const WAIT_SECONDS = (2 * ABORT_MAX_MS) / 1000

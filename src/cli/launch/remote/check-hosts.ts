@@ -8,10 +8,10 @@ import { chooseHome, type Home } from './home.ts'
 import type { Host, Problem } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
 import type { Launcher } from './launcher.ts'
-import { GLIBC_MIN, type Program, programFor } from './program.ts'
-import { describeGrant, type Grant, tryRights } from './rights.ts'
 import { joined, type Listing, listOn } from './list-runs.ts'
 import { nameRunning } from './name-runs.ts'
+import { GLIBC_MIN, type Program, programFor } from './program.ts'
+import { describeGrant, type Grant, tryRights } from './rights.ts'
 import { type HostFacts, mountsOn, surveyHost } from './survey.ts'
 
 export interface ReadyHost extends PlannedHost {

@@ -5,8 +5,8 @@ import { plural } from '../../../shared/format.ts'
 import { printable } from '../../../shared/width.ts'
 import { agentNameOf } from './host-list.ts'
 import { abortCommand, attachCommand, type HostFlags, type Launcher } from './launcher.ts'
-import type { RunState } from './run-state.ts'
 import type { ForeignPeer, ListedPeer, Listing } from './list-runs.ts'
+import type { RunState } from './run-state.ts'
 
 /** Results that nobody fetches pile up, so only the newest are named. All running runs are named. */
 const ENDED_MAX = 10

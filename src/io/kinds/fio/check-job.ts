@@ -19,9 +19,9 @@ import { datalessEngine } from './engines.ts'
 import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from './job-file.ts'
-import { jobsIn, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
 import { withOwnLogs } from './logs.ts'
 import { sharedFileNotes, withFiles } from './own-names.ts'
+import { jobsIn, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)

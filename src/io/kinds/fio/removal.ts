@@ -10,8 +10,8 @@ import type { Removed } from '../../shared/results/result.ts'
 import type { Containment } from '../../shared/types.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 import type { Lease } from '../../system/lease.ts'
-import { type FioWatch, whileWorking } from './silence.ts'
 import { reachedFiles } from './new-files.ts'
+import { type FioWatch, whileWorking } from './silence.ts'
 
 export class FileRemoval {
   readonly #containment: Containment

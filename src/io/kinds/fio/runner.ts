@@ -12,14 +12,14 @@ import type { FioWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
-import { watchSections } from './touches.ts'
-import { placesOf, watchJob } from './watch-job.ts'
 import { forTimeLeft } from './job-clock.ts'
 import { writes } from './job-file.ts'
 import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 import { namesDevice } from './paths.ts'
 import { whileWorking } from './silence.ts'
+import { watchSections } from './touches.ts'
+import { placesOf, watchJob } from './watch-job.ts'
 
 export const fio: Runner<FioWork> = {
   effects: () => ({ isUnknown: true, hasOwnContents: true }),

@@ -13,8 +13,8 @@ import { now, within } from '../../system/clock.ts'
 import { onAnyEndpoint, type Place } from './access.ts'
 import type { Checked } from './audit-stage.ts'
 import { folderOf, writerOf } from './ledger.ts'
-import { checkedTopic, EVIDENCE_MAX } from './topic.ts'
 import { type Removable, removedBefore, withLostAudits } from './lost-auditors.ts'
+import { checkedTopic, EVIDENCE_MAX } from './topic.ts'
 
 type Open = (work: IntegrityWork) => Promise<Place>
 

@@ -1,7 +1,7 @@
 /** The token of the service account of a Google machine or pod. */
 
-import { askForToken, askPatiently, noVmIdentity } from '../http/vm-identity.ts'
 import type { Variables } from '../http/variables.ts'
+import { askForToken, askPatiently, noVmIdentity } from '../http/vm-identity.ts'
 import type { Token } from './tokens.ts'
 
 const METADATA_SERVICE = 'http://metadata.google.internal'

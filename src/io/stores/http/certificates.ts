@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import tls from 'node:tls'
 import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
-import { Variables } from './variables.ts'
 import { secureContext } from './ciphers.ts'
+import { Variables } from './variables.ts'
 
 export interface Trust {
   /** Certificates to trust, a file (PEM); null: those of the runtime and of the system. Only read for `https:` endpoints. */

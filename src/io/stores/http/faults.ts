@@ -2,8 +2,8 @@
 
 import { BUCKET_QUOTA, causeCodeOf, classOf, codeOf, IoError, messageOf } from '../../shared/errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
-import { Busy } from './persistence.ts'
 import { certificateError, type Trust } from './certificates.ts'
+import { Busy } from './persistence.ts'
 import { NO_TUNNEL } from './proxy.ts'
 import { type Fault, parseFault } from './xml.ts'
 

@@ -4,7 +4,6 @@ import { causeCodeOf, IoError } from '../../shared/errors.ts'
 import { PROGRESS_BYTES } from '../../shared/progress.ts'
 import type { Call } from '../types.ts'
 import { type AnswerHeaders, headersIn, MalformedAnswer } from './answer-parser.ts'
-import type { Persistence } from './persistence.ts'
 import { BAD_CERTIFICATE, type Trust } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type BodyStream, type Connection, type Receiver, UnsentBody } from './connection.ts'
@@ -19,6 +18,7 @@ import {
   refusesCredentials,
   transportError,
 } from './faults.ts'
+import type { Persistence } from './persistence.ts'
 import type { Route } from './proxy.ts'
 import { falseSuccess, type RequestKind } from './success.ts'
 import { breaksOff, parseFault } from './xml.ts'

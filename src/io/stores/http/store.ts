@@ -13,16 +13,16 @@ import { asFolder } from '../../shared/uri.ts'
 import type { Call, ObjectRef, Store, Verifier, Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { removePersistently } from './busy-deletes.ts'
-import { type ListedPage, type Listing, type ListQuery, pageBelow } from './listing.ts'
-import { getRanges, ignoredRange } from './ranges.ts'
 import { type Checksum, checksumOf, checksumOfBuffer, checksumOfPart, type Header } from './checksum.ts'
 import { ChunkCheck } from './chunk-check.ts'
 import type { BodyStream } from './connection.ts'
 import type { Endpoint } from './endpoint.ts'
 import { isMissingObject, refusesBatch } from './faults.ts'
 import { checkPath, encodeKey, encodePart } from './keys.ts'
+import { type ListedPage, type Listing, type ListQuery, pageBelow } from './listing.ts'
 import { type HttpRequest, type HttpResponse, sizeIn } from './operation.ts'
 import { bodyOf, type PartRules, partSize, payloadHashOf, SENT_BYTES, type Upload } from './parts.ts'
+import { getRanges, ignoredRange } from './ranges.ts'
 
 /** If this many single deletes fail from the start, the rest of their batch isn't tried. */
 const TRIED_MAX = 20

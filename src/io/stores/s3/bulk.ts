@@ -2,11 +2,11 @@
 
 import { codeOf, type IoError, messageOf } from '../../shared/errors.ts'
 import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
-import { DeniedListing } from '../http/listing.ts'
 import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { answerError, isPassing } from '../http/faults.ts'
 import { encodePart, queryOf } from '../http/keys.ts'
+import { DeniedListing } from '../http/listing.ts'
 import type { HttpRequest, HttpResponse } from '../http/operation.ts'
 import { elementsOf, escapeText, markersCalled, pagesOf, textOf } from '../http/xml.ts'
 import type { Call } from '../types.ts'
