@@ -1,4 +1,5 @@
 import { globSync, readFileSync } from 'node:fs'
+import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defaultExclude, defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
@@ -26,6 +27,7 @@ const compute = [
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
   'test/{agent,report,results}/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth,rate-change}.long.test.ts',
   'test/lines/studies.long.test.ts',
+  'test/released/results/summaries.long.test.ts',
   'test/e2e/{installs,documented-scripts}.test.ts',
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
@@ -43,7 +45,8 @@ const slowest = [
   ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts', 'hosts/load'],
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
-  ...['e2e/load', 'e2e/load-data'],
+  ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],
+  ...['released/results/summaries.long', 'verdicts/verdicts', 'io/kinds/cleanup/listings', 'lines/translate'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
 
@@ -58,12 +61,28 @@ class SlowestFirst extends BaseSequencer {
 /** Projects of one group share their workers. The groups run one after another. */
 const group = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequence: { groupOrder } })
 
-/** Suites that replace nothing global share their processes: loading the sources would take longer than most of them run. */
 const root = new URL('.', import.meta.url)
-const shared = globSync(
-  'test/{agent,barrier,chaos,cli,docs,generated-plans,io,model,plan,report,results,shared,sim}/**/*.test.ts',
-  { cwd: root },
-).filter((file) => !/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/.test(readFileSync(new URL(file, root), 'utf8')))
+const suitesWith = (pattern: RegExp): string[] =>
+  globSync('test/**/*.test.ts', { cwd: root }).filter((file) => pattern.test(readFileSync(new URL(file, root), 'utf8')))
+
+/** Suites that replace nothing global share their processes: loading the sources would take longer than most of them run. */
+const SHARING_FOLDERS =
+  'agent,barrier,chaos,cli,docs,generated-plans,io,lines,model,plan,released,report,results,shared,sim,verdicts'
+const replacing = suitesWith(/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/)
+const sharing = globSync(`test/{${SHARING_FOLDERS}}/**/*.test.ts`, { cwd: root }).filter(
+  (file) => !replacing.includes(file),
+)
+
+const mocking = suitesWith(/\bvi\.(mock|doMock)\(/)
+const longMocking = mocking.filter((file) => long.some((pattern) => path.matchesGlob(file, pattern)))
+
+/**
+ * The runtime itself loads all modules but the suites. Vitest would turn each use of an import into the call of a getter, which slows
+ * hot code down. Suites that mock a module need just that, so their projects lack this setting.
+ */
+const loadedNatively = {
+  server: { deps: { external: [/^(?!.*\/node_modules\/|.*\.test\.ts$|.*\/test\/setup\.ts$).*\.ts$/] } },
+}
 
 export default defineConfig({
   test: {
@@ -72,7 +91,9 @@ export default defineConfig({
     // These only end a test that hangs. Beside other suites, a slow machine needs several times as long as a fast one.
     testTimeout: 180_000,
     hookTimeout: 180_000,
-    tags: [{ name: 'soak', description: 'A slow variant of another test. `.ci/run slow` runs it.' }],
+    tags: [
+      { name: 'soak', description: 'Too slow for the gate, unlike the rest of its suite. `.ci/run slow` runs it.' },
+    ],
     // For .ci/parts.ts: Vitest's flag --exclude doesn't reach projects.
     exclude: [...defaultExclude, ...(process.env.PACELINE_TEST_EXCLUDE?.split(' ') ?? [])],
     setupFiles: ['test/setup.ts'],
@@ -81,22 +102,40 @@ export default defineConfig({
     env: { NODE_COMPILE_CACHE: fileURLToPath(new URL('node_modules/.cache/paceline', root)) },
     sequence: { sequencer: SlowestFirst },
     projects: [
-      { extends: true, test: { name: 'smoke', include: smoke } },
-      { extends: true, test: { name: 'shared', include: shared, exclude: long, isolate: false } },
-      { extends: true, test: { name: 'quick', include: ['test/**/*.test.ts'], exclude: [...long, ...shared] } },
+      { extends: true, test: { name: 'smoke', include: smoke, ...loadedNatively } },
+      { extends: true, test: { name: 'shared', include: sharing, exclude: long, isolate: false, ...loadedNatively } },
+      {
+        extends: true,
+        test: {
+          name: 'quick',
+          include: ['test/**/*.test.ts'],
+          exclude: [...long, ...sharing, ...mocking],
+          ...loadedNatively,
+        },
+      },
+      { extends: true, test: { name: 'quick with mocks', include: mocking, exclude: long } },
       {
         extends: true,
         test: {
           name: 'long',
           include: long,
-          exclude: [...smoke, ...alone, ...launchers, ...compute, ...timed],
+          exclude: [...smoke, ...alone, ...launchers, ...compute, ...timed, ...longMocking],
           ...group(1, 3),
+          ...loadedNatively,
         },
       },
-      { extends: true, test: { name: 'timed', include: timed, exclude: compute, ...group(2, 2) } },
+      { extends: true, test: { name: 'long with mocks', include: longMocking, ...group(1, 3) } },
+      { extends: true, test: { name: 'timed', include: timed, exclude: compute, ...group(2, 2), ...loadedNatively } },
       {
         extends: true,
-        test: { name: 'compute', include: compute, testTimeout: 1_200_000, hookTimeout: 1_200_000, ...group(3, 2) },
+        test: {
+          name: 'compute',
+          include: compute,
+          testTimeout: 1_200_000,
+          hookTimeout: 1_200_000,
+          ...group(3, 2),
+          ...loadedNatively,
+        },
       },
       { extends: true, test: { name: 'alone', include: alone, ...group(4, 1) } },
       { extends: true, test: { name: 'launchers', include: launchers, ...group(5, 2) } },
@@ -107,6 +146,7 @@ export default defineConfig({
           name: 'without addons',
           include: ['test/io/**/{containment,counted-warmup,engine,file-faults,last-look,silent-mount}.long.test.ts'],
           execArgv: ['--no-addons'],
+          ...loadedNatively,
           ...group(1, 3),
         },
       },
