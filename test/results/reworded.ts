@@ -1,10 +1,14 @@
 /** Shows that no code reads a sentence: it makes the same results again, with other words in all tables. */
 
 import { deepStrictEqual } from 'node:assert'
+import process from 'node:process'
 import { IO_CAUSES } from '../../src/io/mod.ts'
 import { CAUSES, CHECKS, type RunSummary } from '../../src/model/mod.ts'
 import { overviewOf } from '../../src/report/mod.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
+
+/** Whether every made-up run is checked, and not only the samples. That triples their time, so only `.ci/run rest test` asks for it. */
+export const IS_REWORDING = process.env.PACELINE_TEST_REWORD === 'all'
 
 const WORDED = ['text', 'advice', 'when', 'claim']
 

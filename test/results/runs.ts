@@ -5,7 +5,7 @@ import type { StageResult } from '../../src/io/mod.ts'
 import type { RunSummary } from '../../src/model/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import type { ResultsEnd } from '../../src/results/mod.ts'
-import { sameInOtherWords } from './reworded.ts'
+import { IS_REWORDING, sameInOtherWords } from './reworded.ts'
 import { madeUpRun, type StageSketch, statsOf, type Work } from './samples.ts'
 
 export const MS = 1e6
@@ -43,13 +43,14 @@ export function sketchOf(
   return madeUpRun({ agents, yaml, stages })
 }
 
-/** It also checks that no verdict and no line of this run depends on a sentence. */
+/** With IS_REWORDING, it also checks that no verdict and no line of this run depends on a sentence. */
 export function summaryOf(yaml: string, works: readonly (Work | readonly Work[])[], changes: Changes = {}): RunSummary {
   const { start, decisions } = sketchOf(yaml, works, changes)
   const { status = 'completed', reason = '', unilateral = false } = changes
-  return sameInOtherWords(() => {
+  const summarize = (): RunSummary => {
     const results = new ResultsSoFar('made-up', start)
     for (const decision of decisions) results.add(decision, false, 0)
     return results.summary({ status, reason, unilateral })
-  })
+  }
+  return IS_REWORDING ? sameInOtherWords(summarize) : summarize()
 }

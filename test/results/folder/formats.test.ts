@@ -9,7 +9,8 @@
  */
 
 import { execFile } from 'node:child_process'
-import { chmod, cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cpSync, rmSync } from 'node:fs'
+import { chmod, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -35,11 +36,10 @@ const main = fileURLToPath(new URL('../../../bin/paceline.js', import.meta.url))
 let folder: string
 beforeEach(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'paceline-formats-'))
-  await cp(samples, folder, { recursive: true })
+  // The asynchronous forms take many times as long for these hundreds of files.
+  cpSync(samples, folder, { recursive: true })
 })
-afterEach(async () => {
-  await rm(folder, { recursive: true })
-})
+afterEach(() => rmSync(folder, { recursive: true }))
 
 async function paceline(...args: readonly string[]): Promise<string> {
   const { stdout } = await promisify(execFile)(process.execPath, [main, ...args], { cwd: folder })
