@@ -23,7 +23,9 @@ function listed(flags: string, variables = ''): string[] {
 function suitesOf(scope: string): string[] {
   const { scripts } = JSON.parse(read('package.json'))
   const shortTests = `npm run test:all -- ${scripts.test.split(scripts['test:all'])[1]}`
-  return commandsOf([scope]).flatMap((command) => {
+  // The rest repeats `npm test` with other words in the tables.
+  const commands = commandsOf([scope]).filter((command) => !command.startsWith('PACELINE_TEST_REWORD=all npm test'))
+  return commands.flatMap((command) => {
     const [variables, flags] = command.replace('npm test --', shortTests).split('npm run test:all -- ')
     return flags?.includes('!soak') ? listed(flags, variables) : []
   })

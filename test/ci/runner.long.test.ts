@@ -142,6 +142,23 @@ it('a part that crashes, hangs or runs no test fails, and the next one runs', as
   expect(list).toMatch(/crashes:.*ended with SIGKILL.*hangs:.*didn't end within 0.5 s.*idle:.*ran no test/s)
 })
 
+it('two jobs that use one core each run together, and the next job waits for both', async () => {
+  const meeting = (own: string, other: string): Step => ({
+    command: `echo ${own} began; touch ${own}; until [ -e ${other} ]; do sleep 0.05; done; echo ${own} ended; touch ${own}.done`,
+    usesOneCore: true,
+  })
+  const folder = projectWith({}, [
+    job('first', meeting('a', 'b')),
+    job('second', meeting('b', 'a')),
+    job('third', { command: 'exit 3', usesOneCore: true }),
+    job('alone', { command: '[ -e a.done ] && [ -e b.done ]' }),
+  ])
+
+  const run = start(folder, './jobs')
+  expect(await endOf(run)).toMatchObject({ code: 1, failed: ['third: exit 3'], last: '3 passed, 1 failed' })
+  for (const name of ['a', 'b']) expect(run.stdout).toContain(`${name} began\n${name} ended\n`)
+})
+
 it('Ctrl-C ends the run as a failure, and names the suite that hung', async () => {
   const hangs = "it('waits', { timeout: 150_000 }, () => new Promise(() => console.log('is waiting')))"
   const folder = projectWith({ hangs }, [job('first', suites('test/')), job('second', { command: 'touch ran' })])
@@ -161,7 +178,7 @@ it('the end lists the twenty slowest suites, the slowest first', () => {
     return { type: 'ended', suite: { file: `${at}.test.ts`, project: 'long' }, ms: at * 5000 } as const
   })
 
-  const summary = summaryOf([{ job: job('long', suites('')), ms: 0, trouble: null, events }])
+  const summary = summaryOf([{ job: job('long', suites('')), ms: 0, trouble: null, events }], 0)
   const rows = summary.match(/\S+ +\d+\.test\.ts/g) ?? []
   expect([rows.length, rows[0], rows.at(-1)]).toEqual([20, '2:25  29.test.ts', '0:50  10.test.ts'])
 })

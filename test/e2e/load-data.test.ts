@@ -25,6 +25,8 @@ import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
 
 const MIB = 2 ** 20
 const LONG = { timeout: 600_000 }
+/** The gate only has the tests that guard other people's data. */
+const SOAK = { ...LONG, tags: ['soak'] }
 const canMount = isRoot && existsSync('/dev/fuse')
 
 function start(cluster: Cluster, line: string, options?: PeerOptions): Program {
@@ -76,7 +78,7 @@ it('ten lines write a set in a folder once, and its deletion leaves foreign file
   for (const name of foreign) expect(readFileSync(path.join(set, name), 'utf8')).toBe(name)
 })
 
-it('ten lines write a set in a bucket once', LONG, async () => {
+it('ten lines write a set in a bucket once', SOAK, async () => {
   await using cluster = await Cluster.create()
   const service = new Service({ ms: 2 })
   const endpoint = await bucketOf(service)
@@ -102,7 +104,7 @@ function processesOf(pid: number): number[] {
 
 it.skipIf(!canMount).each(['SIGKILL', 'SIGINT'] as const)(
   'after %s in a prepare, a line writes only the rest',
-  LONG,
+  SOAK,
   async (signal) => {
     await using cluster = await Cluster.create()
     const service = new Service({ ms: 20 })
@@ -129,7 +131,7 @@ it.skipIf(!canMount).each(['SIGKILL', 'SIGINT'] as const)(
   },
 )
 
-it('writes files again that are missing, short, sparse or only reserved', LONG, async () => {
+it('writes files again that are missing, short, sparse or only reserved', SOAK, async () => {
   await using cluster = await Cluster.create()
   const line = 'data read --size 1m --count 6 --once --verify --data set --json'
   const file = (number: number) => path.join(cluster.folder, `data/set/kept-1MiB/prepared-0000000${number}.dat`)
@@ -144,7 +146,7 @@ it('writes files again that are missing, short, sparse or only reserved', LONG, 
   expect(preparedIn(summaryOf(await ended(cluster, line)))).toBe(4)
 })
 
-it('a large file of a set is complete, and is found again', LONG, async () => {
+it('a large file of a set is complete, and is found again', SOAK, async () => {
   await using cluster = await Cluster.create()
   const line = `data get --size ${64 * MIB + 100} --count 1 --once --verify --data set --json`
 
@@ -212,7 +214,7 @@ it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
   },
 )
 
-it('a mistyped set in a bucket is named, because nothing was deleted', LONG, async () => {
+it('a mistyped set in a bucket is named, because nothing was deleted', SOAK, async () => {
   await using cluster = await Cluster.create()
   const endpoint = await bucketOf(new Service({ ms: 1 }))
 

@@ -16,16 +16,28 @@ ${Array.from({ length: stages }, (_, at) => `    - { name: s${at}, order: ${at},
 `
 }
 
+function objectsWithOwnTargets(agents: number, stages: number): number | null | undefined {
+  const plan = planFor(agents, stages, (at) => `{ id: a${at}, target_override: null://${at}/ }`)
+  return describePlan(parsePlan(plan)).stages[0]?.objects
+}
+
 describe('a thousand agents and fifty stages', () => {
   it.each([
     ['one target', (at: number) => `{ id: a${at} }`, '', 1010],
     ['two targets', (at: number) => `{ id: a${at}, target_override: null://${at % 2}/ }`, '', 2010],
-    ['a target each', (at: number) => `{ id: a${at}, target_override: null://${at}/ }`, '', 1_000_010],
     ['folders of their own', (at: number) => `{ id: a${at} }`, 'tree_creation_mode: isolated', 1_010_000],
   ])('with %s count each object once', (_, agent, more, objects) => {
     const { stages } = describePlan(parsePlan(planFor(1000, 50, agent, more)))
     expect(stages[0]?.objects).toBe(objects)
   })
+
+  it('with a target each count each object once', { tags: ['soak'] }, () => {
+    expect(objectsWithOwnTargets(1000, 50)).toBe(1_000_010)
+  })
+})
+
+it('a hundred agents with a target each count each object once', () => {
+  expect(objectsWithOwnTargets(100, 8)).toBe(100_010)
 })
 
 it('a plan without a target has none in its description, and a note', () => {

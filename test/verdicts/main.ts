@@ -25,7 +25,8 @@ const { values } = parseArgs({
     runs: { type: 'string' },
     seconds: { type: 'string' },
     from: { type: 'string', default: '1' },
-    seed: { type: 'string' },
+    // May be repeated.
+    seed: { type: 'string', multiple: true },
     trace: { type: 'boolean', default: false },
     // Only histories whose kind contains this text, such as "integrity" or "heals in part".
     only: { type: 'string', default: '' },
@@ -39,7 +40,7 @@ const kindOf = ({ stage, story, kills, cutOff }: History): string =>
 // Each failed request makes an error, and its stack costs more than the request.
 if (!values.trace) Error.stackTraceLimit = 0
 const { play } = await loadWorld()
-const wrong = values.seed === undefined ? await many() : await one(wholeNumber('--seed', values.seed))
+const wrong = values.seed === undefined ? await many() : await each(values.seed)
 process.exitCode = wrong === 0 ? 0 : 1
 
 function wholeNumber(flag: string, text: string): number {
@@ -86,6 +87,12 @@ function tell(history: History, { mistake, known, played }: Judged): void {
   const result = `${mistake ?? played?.summary.verdict}${checks}${why}`
   const word = mistake === null ? 'right' : known ? `known limit "${known}":` : 'WRONG'
   say(`${word} seed=${history.seed} (${history.story}) ${result}. ${inWords(history)}`)
+}
+
+async function each(seeds: readonly string[]): Promise<number> {
+  let wrong = 0
+  for (const seed of seeds) wrong += await one(wholeNumber('--seed', seed))
+  return wrong
 }
 
 async function one(seed: number): Promise<number> {

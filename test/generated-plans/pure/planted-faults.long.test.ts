@@ -7,6 +7,9 @@ import { judge } from '../oracle/judge.ts'
 import { playPure } from './play.ts'
 
 const SEEDS_MAX = 1500
+/** These find the faults, which saves a search. After a change of the generator, the others may be needed. */
+const LIKELY_SEEDS = [2, 7, 36, 194, 206]
+const SEEDS = new Set([...LIKELY_SEEDS, ...Array.from({ length: SEEDS_MAX }, (_, at) => at + 1)])
 
 type ObjectRange = ReturnType<typeof after>['lots'][number]
 
@@ -30,7 +33,7 @@ const FAULTS: Record<string, typeof after> = {
 }
 
 it.each(Object.entries(FAULTS))('an inventory that %s is found', async (_, fold) => {
-  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+  for (const seed of SEEDS) {
     const given = generate(seed)
     if (judge(given, await playPure(given, fold)).length === 0) continue
 

@@ -130,7 +130,7 @@ it.skipIf(!hasProgram('minio'))(
 
 it.skipIf(!hasProgram('minio') || !hasProgram('openssl'))(
   'MinIO encrypts objects in three ways, behind a private CA',
-  { timeout: TIMEOUT_MS },
+  { timeout: TIMEOUT_MS, tags: ['soak'] },
   async () => {
     hideClouds()
     const folder = makeAuthority()
@@ -161,7 +161,7 @@ it.skipIf(!hasProgram('minio') || !hasProgram('openssl'))(
 
 it.skipIf(!hasProgram('azurite-blob'))(
   'all operations work on Azurite, with a key and with a SAS token',
-  { timeout: TIMEOUT_MS },
+  { timeout: TIMEOUT_MS, tags: ['soak'] },
   async () => {
     hideClouds()
     const server = await startAzurite()

@@ -23,17 +23,20 @@ import {
   noisyGroups,
 } from './known-truth.ts'
 
+/** Each of these takes hundreds of comparisons. The gate keeps the worst mistake: a real difference that is called the same. */
+const SOAK = { tags: ['soak'] }
+
 it.each([
   [2, 3],
   [2, 5],
   [2, 10],
   [4, 3],
   [1, 10],
-])('%i equal groups of %i runs rarely get a sure difference', (groups, rounds) => {
+])('%i equal groups of %i runs rarely get a sure difference', SOAK, (groups, rounds) => {
   expect(falseClaims(200, groups, rounds)).toBeLessThanOrEqual(0.06)
 })
 
-it.each(['two labels', 'before and after'] as const)('a step that loses 30 percent is named: %s', (layout) => {
+it.each(['two labels', 'before and after'] as const)('a step that loses 30 percent is named: %s', SOAK, (layout) => {
   expect(namedLosses(200, layout)).toBeGreaterThanOrEqual(0.95)
 })
 
@@ -41,13 +44,14 @@ it.each(Object.entries(HIDDEN_DIFFERENCES))('a difference of a fifth with %s is 
   expect(falseSames(200, truth)).toBeLessThanOrEqual(0.01)
 })
 
-it('equal single runs rarely raise an alarm, although neighbouring seconds are alike', () => {
+it('equal single runs rarely raise an alarm, although neighbouring seconds are alike', SOAK, () => {
   expect(alarmsOfSingleRuns(2000, 1)).toBeLessThanOrEqual(0.01)
   expect(alarmsOfSingleRuns(500, 0.8)).toBeGreaterThan(0.99)
 })
 
 it.each(Object.entries(NOISES))(
   '20 nights with %s noise rarely fail, unless the last five lost 15 percent',
+  SOAK,
   (_, noise) => {
     expect(failedHistories(500, 1, noise)).toBeLessThanOrEqual(0.02)
     expect(failedHistories(200, 0.85, noise)).toBeGreaterThanOrEqual(0.9)

@@ -2,7 +2,14 @@ import { describe, expect, it } from 'vitest'
 import { sharesToCreate } from '../../../../src/io/engine/inventory/preparing.ts'
 import { EMPTY_INVENTORY } from '../../../../src/io/mod.ts'
 import { Automaton } from '../../../../src/io/shared/objects/automaton.ts'
-import { agentFolder, FlatSet, fillMask, laneTag, putNames, Tree } from '../../../../src/io/shared/objects/collections.ts'
+import {
+  agentFolder,
+  FlatSet,
+  fillMask,
+  laneTag,
+  putNames,
+  Tree,
+} from '../../../../src/io/shared/objects/collections.ts'
 import { parsePattern, stepsOf } from '../../../../src/io/shared/objects/glob.ts'
 import { Permutation } from '../../../../src/io/shared/objects/permutation.ts'
 import {

@@ -5,7 +5,13 @@ import { EMPTY_INVENTORY } from '../../../../src/io/engine/inventory/inventory.t
 import { leftoversOf } from '../../../../src/io/engine/inventory/leftovers.ts'
 import { preparedShareOf } from '../../../../src/io/kinds/cleanup/prepared-share.ts'
 import { PutShare } from '../../../../src/io/kinds/cleanup/put-share.ts'
-import { collectionsIn, FlatSet, laneTag, putNames, shardFolder } from '../../../../src/io/shared/objects/collections.ts'
+import {
+  collectionsIn,
+  FlatSet,
+  laneTag,
+  putNames,
+  shardFolder,
+} from '../../../../src/io/shared/objects/collections.ts'
 import { sectionsOf } from '../../../../src/io/shared/objects/sections.ts'
 import { isIn, objectsIn } from '../../../../src/io/shared/objects/shares.ts'
 import { agentOf, cleanup, context, objectSet, tree } from '../../works.ts'
