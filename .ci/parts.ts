@@ -7,6 +7,8 @@ export interface Step {
   readonly command: string
   /** The command ends with a call of Vitest, and takes more flags for it. */
   readonly hasSuites?: boolean
+  /** It keeps about one core busy, and judges no rate or pause in real time. So a second such step may run beside it. */
+  readonly usesOneCore?: boolean
   /** Repeats a failure, if `.ci/run FILE` wouldn't. */
   readonly again?: string
 }
@@ -23,6 +25,7 @@ export interface Part {
 /** Long suites of the gate: one of each kind, those that have found faults, and those that guard verdicts or data in a few seconds. */
 export const GATE_SUITES = {
   compute: [
+    'released/results/summaries.long',
     'fuzz/decoders.long',
     'sim/seeds.long',
     'sim/editions.long',
@@ -31,7 +34,7 @@ export const GATE_SUITES = {
     'results/figures/rates/rate-change.long',
     'lines/studies.long',
   ],
-  clusters: ['hosts/readme', 'hosts/old-node', 'hosts/untidy-site'],
+  clusters: ['hosts/readme', 'hosts/untidy-site'],
   timed: [
     'e2e/failover',
     'lines/exact.long',
@@ -49,14 +52,13 @@ export const GATE_SUITES = {
     'e2e/mounted-bucket',
     // The committed binaries come from their sources.
     'ci/binaries.long',
-    // Sanitizers, a browser, MinIO and Azurite.
+    // Sanitizers, a browser and MinIO.
     'io/native/native-lanes.long',
     'io/native/schedule.long',
     'e2e/report-page',
     'io/stores/real-stores.long',
     // Lost agents, Ctrl-C and failing storage.
     'e2e/kill',
-    'e2e/load',
     'e2e/partial-results',
     'e2e/resume/curve',
     'e2e/failed-operations',
@@ -76,14 +78,16 @@ export const GATE_SUITES = {
     'e2e/load-data',
     // The gate itself.
     'ci/parts.long',
-    'ci/runner.long',
   ],
 }
 
 const ROOT = new URL('..', import.meta.url)
 const WITHOUT_SOAK = "--tags-filter '!soak'"
+/** Made-up runs are then summarized three times: see test/results/reworded.ts. */
+const REWORD = 'PACELINE_TEST_REWORD=all'
 
 const script = (words: string): Step => ({ command: `npm run ${words}` })
+const onOneCore = (step: Step): Step => ({ ...step, usesOneCore: true })
 export const suites = (flags: string): Step => ({ command: `npm run test:all -- ${flags}`, hasSuites: true })
 
 /** The gate gets the named suites of these projects, and the rest gets all others. So a new suite is in the rest by itself. */
@@ -92,7 +96,7 @@ function divided(projects: string, names: readonly string[]): { gate: Step; rest
   const all = suites(`${projects} ${WITHOUT_SOAK}`)
   return {
     gate: { ...all, command: `${all.command} ${files}` },
-    rest: { ...all, command: `PACELINE_TEST_EXCLUDE='${files}' ${all.command}` },
+    rest: { ...all, command: `${REWORD} PACELINE_TEST_EXCLUDE='${files}' ${all.command}` },
   }
 }
 
@@ -107,20 +111,33 @@ export function partsWith(seed: number): Part[] {
   const compute = divided('--project compute', GATE_SUITES.compute)
   const clusters = divided('--project alone --project launchers', GATE_SUITES.clusters)
   const timed = divided('--project timed', GATE_SUITES.timed)
-  const long = divided("--project long --project 'without addons'", GATE_SUITES.long)
+  const long = divided("--project long --project 'long with mocks' --project 'without addons'", GATE_SUITES.long)
   // Otherwise two suites that start together would both build it.
   const executable = script('build:executable -- --if-changed')
+  // The longest come first, so that both cores finish together.
+  const computing = [
+    'plans -- --pure --count 800',
+    'verdicts -- --runs 150',
+    'sim:mutations -- --one-in 20 --workers 1',
+    'verdicts:records -- --runs 500',
+    'sim -- --runs 600 --workers 1',
+    'sim -- --restarts --runs 300 --workers 1',
+    'sim -- --editions --restarts --runs 200 --workers 1',
+    'sim -- --editions --runs 200 --workers 1',
+    "verdicts:mutations -- --only 'a failed request for a success'",
+    'sim -- --groups --runs 200 --workers 1',
+  ]
 
   return [
     {
       name: 'lint',
-      gate: [script('lint'), script('types')],
+      gate: [script('lint'), script('types:node')],
       rest: [],
     },
     {
       name: 'test',
       gate: [{ command: `npm test -- ${WITHOUT_SOAK}`, hasSuites: true }],
-      rest: [],
+      rest: [{ command: `${REWORD} npm test --`, hasSuites: true }],
     },
     {
       name: 'long',
@@ -151,30 +168,20 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'deno',
-      gate: [{ command: '.ci/deno node_modules/deno/deno' }],
+      gate: [{ command: '.ci/deno node_modules/deno/deno' }, script('types:deno')].map(onOneCore),
       rest: [],
     },
     {
       name: 'native',
-      gate: [{ command: `.ci/native ${WITHOUT_SOAK}`, hasSuites: true, again: '.ci/run native' }],
+      gate: [onOneCore({ command: `.ci/native ${WITHOUT_SOAK}`, hasSuites: true, again: '.ci/run native' })],
       rest: [],
     },
     {
       name: 'compute',
       gate: [
-        script('sim -- --runs 600'),
-        script('sim -- --groups --runs 200'),
-        script('sim -- --restarts --runs 300'),
-        script('sim -- --editions --runs 200'),
-        script('sim -- --editions --restarts --runs 200'),
+        ...computing.map((words) => onOneCore(script(words))),
         script("model -- --only '1 restart' --only 'a quorum is one too small' --only 'votes before it is admitted'"),
-        script('sim:mutations -- --one-in 20'),
-        script('verdicts -- --runs 150'),
-        script('verdicts:records -- --runs 500'),
-        script("verdicts:mutations -- --only 'a failed request for a success'"),
-        // One process uses only one core.
-        { command: 'echo 1 1001 | xargs -P 2 -n 1 npm run plans -- --pure --count 1000 --from' },
-        script('plans -- --count 24'),
+        script('plans -- --count 12'),
         compute.gate,
       ],
       rest: [
@@ -183,8 +190,8 @@ export function partsWith(seed: number): Part[] {
         script("verdicts -- --only 'a small share' --from 601 --runs 40"),
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
-        script('plans -- --pure --from 2001 --count 8000'),
-        script('plans -- --from 25 --count 250'),
+        script('plans -- --pure --from 801 --count 9200'),
+        script('plans -- --from 13 --count 262'),
         script('sim:ci'),
         script('sim:scale'),
         script('model'),

@@ -1,9 +1,9 @@
-/** Runs jobs one after another. Each runs exactly once, whatever became of the others. */
+/** Runs jobs in their order: alone, or two at a time if both use one core. Each runs exactly once, whatever became of the others. */
 
 import { spawn } from 'node:child_process'
 import console from 'node:console'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -16,23 +16,37 @@ import { clock, failuresOf, type Outcome, summaryOf } from './summary.ts'
 const REPORTER = fileURLToPath(new URL('reporter.ts', import.meta.url))
 /** How long processes may clean up after SIGTERM. */
 const GRACE_MS = 5000
+/** As many as vitest.config.ts expects. */
+const CORES = 2
 
 /** Returns the exit code. After Ctrl-C, it still tells what has failed so far. */
 export async function runJobs(jobs: readonly Job[]): Promise<number> {
   const interrupt = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => interrupt.abort())
 
+  const began = performance.now()
   const outcomes: Outcome[] = []
-  for (const job of jobs) {
-    if (interrupt.signal.aborted) break
-
+  const run = async (job: Job): Promise<void> => {
     console.log(`\n== ${clock(performance.now())} ${job.part}: ${job.command}`)
     const outcome = await runJob(job, interrupt.signal)
     outcomes.push(outcome)
     console.log(`== ${job.part}: ${failuresOf(outcome).length === 0 ? 'passed' : 'FAILED'} in ${clock(outcome.ms)}`)
   }
 
-  console.log(summaryOf(outcomes))
+  const running = new Map<Job, Promise<void>>()
+  const hasRoomFor = (job: Job): boolean =>
+    running.size === 0 || (running.size < CORES && [job, ...running.keys()].every(({ usesOneCore }) => usesOneCore))
+
+  for (const job of jobs) {
+    while (!hasRoomFor(job)) await Promise.race(running.values())
+    if (interrupt.signal.aborted) break
+
+    const ended = run(job).finally(() => running.delete(job))
+    running.set(job, ended)
+  }
+  await Promise.all(running.values())
+
+  console.log(summaryOf(outcomes, performance.now() - began))
   return outcomes.flatMap(failuresOf).length === 0 ? 0 : 1
 }
 
@@ -42,11 +56,15 @@ async function runJob(job: Job, interrupt: AbortSignal): Promise<Outcome> {
   const eventFile = path.join(folder, 'events.jsonl')
   writeFileSync(eventFile, '')
 
+  // Two jobs at a time would mix their lines, so each prints them at its end.
+  const outputFile = path.join(folder, 'output.txt')
+  const output = job.usesOneCore ? openSync(outputFile, 'w') : 'inherit'
+
   const reporters = job.hasSuites ? ` --reporter=default --reporter=${quoted(REPORTER)}` : ''
   const child = spawn('bash', ['-c', job.command + reporters], {
     // A process group of its own, which can be ended as a whole.
     detached: true,
-    stdio: ['ignore', 'inherit', 'inherit'],
+    stdio: ['ignore', output, output],
     env: { ...process.env, PACELINE_TEST_EVENTS: eventFile },
   })
 
@@ -61,6 +79,11 @@ async function runJob(job: Job, interrupt: AbortSignal): Promise<Outcome> {
 
   if (child.pid !== undefined) await endGroup(child.pid)
   if (interrupt.aborted) trouble = 'It was interrupted, and no later command ran.'
+
+  if (output !== 'inherit') {
+    closeSync(output)
+    console.log(`\n== the output of ${job.command}\n${readFileSync(outputFile, 'utf8')}`)
+  }
 
   const lines = readFileSync(eventFile, 'utf8').split('\n').slice(0, -1)
   rmSync(folder, { recursive: true })

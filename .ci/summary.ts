@@ -61,8 +61,8 @@ export function failuresOf({ job, trouble, events }: Outcome): string[] {
   return failures
 }
 
-/** In the last line, a command without suites counts as one test. */
-export function summaryOf(outcomes: readonly Outcome[]): string {
+/** In the last line, a command without suites counts as one test. `totalMs` is less than the sum of the parts if they overlap. */
+export function summaryOf(outcomes: readonly Outcome[], totalMs: number): string {
   const events = outcomes.flatMap((outcome) => outcome.events)
   const slowest = events
     .filter((event) => event.type === 'ended')
@@ -80,7 +80,7 @@ export function summaryOf(outcomes: readonly Outcome[]): string {
 
   return [
     ...section('the slowest suites', slowest),
-    ...section('times', [...parts, timeRow(timeOf(outcomes), 'in all, without the setup')]),
+    ...section('times', [...parts, timeRow(totalMs, 'in all, without the setup')]),
     ...section('skipped', skipped),
     ...section('failures', failures),
     '',

@@ -49,7 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [long, timed, clusters, chaos, compute, slow]
+        part: [test, long, timed, clusters, chaos, compute, slow]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
