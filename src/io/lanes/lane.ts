@@ -24,7 +24,7 @@ export type Next = 'ready' | 'later' | 'over'
 
 /** What the C module knows about a lane when its load has ended. */
 export interface LoadEnd {
-  /** Turns of each entry's stretch. */
+  /** Items of each entry's stretch. */
   readonly made: readonly number[]
   readonly ranOut: readonly LoadEntry[]
 }

@@ -120,7 +120,7 @@ typedef struct {
   _Atomic uint32_t lock, opening;
 } JobFiles;
 
-/** The operations that some lanes may begin together after the warm-up. See lanes/allowances.ts. */
+/** The operations that some lanes may begin together after the warm-up. See lanes/counters/allowances.ts. */
 typedef struct { _Atomic Int taken; Int most; } Allowance;
 
 /** `schedule`: 0 without a fixed rate. `job_files`: 0 without jobs. `allowance`: 0 without a limit of operations. */

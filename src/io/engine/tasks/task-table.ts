@@ -1,4 +1,4 @@
-/** Work that blocks its thread, so threads.ts runs it in another one. Arguments and results are copied. */
+/** Work that blocks its thread, so run-task.ts runs it in another one. Arguments and results are copied. */
 
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
 import { renewAccess } from '../../stores/remote.ts'
