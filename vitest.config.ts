@@ -23,9 +23,9 @@ const alone = [
 ]
 /** These only compute or build, so one runs on each core, with long time limits. */
 const compute = [
-  'test/{barrier,fuzz,sim}/**/*.long.test.ts',
+  'test/{barrier,fuzz,sim,verdicts}/**/*.long.test.ts',
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
-  'test/{agent,report,results}/**/{bottlenecks,clusters,less-evidence,step-watch,noise,known-truth,rate-change}.long.test.ts',
+  'test/{agent,report,results}/**/{bottlenecks,clusters,formats,less-evidence,step-watch,noise,known-truth,rate-change}.long.test.ts',
   'test/lines/studies.long.test.ts',
   'test/released/results/summaries.long.test.ts',
   'test/e2e/{installs,documented-scripts}.test.ts',
@@ -46,7 +46,7 @@ const slowest = [
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],
-  ...['released/results/summaries.long', 'verdicts/verdicts', 'io/kinds/cleanup/listings', 'lines/translate'],
+  ...['released/results/summaries.long', 'results/folder/formats.long', 'io/kinds/cleanup/listings'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
 
@@ -84,6 +84,9 @@ const loadedNatively = {
   server: { deps: { external: [/^(?!.*\/node_modules\/|.*\.test\.ts$|.*\/test\/setup\.ts$).*\.ts$/] } },
 }
 
+/** Projects share one server of Vite unless they change its settings. That server would load the mocked modules natively too. */
+const withMocks = () => ({ extends: true as const, plugins: [{ name: 'a server of its own' }] })
+
 export default defineConfig({
   test: {
     // For two cores: a third suite computes while another one waits, and more would starve each other.
@@ -113,7 +116,7 @@ export default defineConfig({
           ...loadedNatively,
         },
       },
-      { extends: true, test: { name: 'quick with mocks', include: mocking, exclude: long } },
+      { ...withMocks(), test: { name: 'quick with mocks', include: mocking, exclude: long } },
       {
         extends: true,
         test: {
@@ -124,7 +127,7 @@ export default defineConfig({
           ...loadedNatively,
         },
       },
-      { extends: true, test: { name: 'long with mocks', include: longMocking, ...group(1, 3) } },
+      { ...withMocks(), test: { name: 'long with mocks', include: longMocking, ...group(1, 3) } },
       { extends: true, test: { name: 'timed', include: timed, exclude: compute, ...group(2, 2), ...loadedNatively } },
       {
         extends: true,

@@ -26,12 +26,13 @@ export interface Part {
 export const GATE_SUITES = {
   compute: [
     'released/results/summaries.long',
+    'results/folder/formats.long',
     'fuzz/decoders.long',
+    'verdicts/seeds.long',
     'sim/seeds.long',
     'sim/editions.long',
     'results/folder/less-evidence.long',
     'report/compare/known-truth.long',
-    'results/figures/rates/rate-change.long',
     'lines/studies.long',
   ],
   clusters: ['hosts/readme', 'hosts/untidy-site'],
@@ -60,13 +61,10 @@ export const GATE_SUITES = {
     // Lost agents, Ctrl-C and failing storage.
     'e2e/kill',
     'e2e/partial-results',
-    'e2e/resume/curve',
     'e2e/failed-operations',
     'io/engine/running/late-start.long',
-    // Long listings, and which objects a path means.
-    'e2e/common-start',
+    // Long listings, and the judges of generated plans.
     'io/engine/plan/kept-listings.long',
-    'io/shared/objects/matching.long',
     'generated-plans/nodes/planted-faults.long',
     'generated-plans/pure/planted-faults.long',
     // The requests of each operation, and that all lanes work.
@@ -116,7 +114,7 @@ export function partsWith(seed: number): Part[] {
   const executable = script('build:executable -- --if-changed')
   // The longest come first, so that both cores finish together.
   const computing = [
-    'plans -- --pure --count 800',
+    'plans -- --pure --count 500',
     'verdicts -- --runs 150',
     'sim:mutations -- --one-in 20 --workers 1',
     'verdicts:records -- --runs 500',
@@ -156,8 +154,9 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'chaos',
-      gate: [script('chaos -- --seed 1 --rounds 3'), script('chaos -- --outages --seed 5 --rounds 1')],
+      gate: [script('chaos -- --seed 2 --rounds 2'), script('chaos -- --outages --seed 5 --rounds 1')],
       rest: [
+        script('chaos -- --seed 1 --rounds 1'),
         script('chaos -- --seed 4 --rounds 6'),
         script('chaos -- --outages --seed 1 --rounds 4'),
         script('chaos -- --groups --seed 1 --rounds 1'),
@@ -190,7 +189,7 @@ export function partsWith(seed: number): Part[] {
         script("verdicts -- --only 'a small share' --from 601 --runs 40"),
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
-        script('plans -- --pure --from 801 --count 9200'),
+        script('plans -- --pure --from 501 --count 9500'),
         script('plans -- --from 13 --count 262'),
         script('sim:ci'),
         script('sim:scale'),

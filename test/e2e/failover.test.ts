@@ -213,7 +213,7 @@ describe('two agents', () => {
 
   describe.skipIf(
     process.getuid?.() !== 0 || spawnSync('xfs_io', ['-V']).status !== 0 || !existsSync('/dev/loop-control'),
-  )('on ext4', () => {
+  )('on ext4', { tags: ['soak'] }, () => {
     async function onExt4(script: (dir: string, image: string) => string, keys: object) {
       const dir = folder()
       const image = `${dir}.img`

@@ -25,7 +25,7 @@ import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
 
 const MIB = 2 ** 20
 const LONG = { timeout: 600_000 }
-/** The gate only has the tests that guard other people's data. */
+/** The gate keeps the short tests that guard other people's data. */
 const SOAK = { ...LONG, tags: ['soak'] }
 const canMount = isRoot && existsSync('/dev/fuse')
 
@@ -49,7 +49,7 @@ async function bucketOf(service: Service): Promise<string> {
   return endpoint
 }
 
-it('ten lines write a set in a folder once, and its deletion leaves foreign files', LONG, async () => {
+it('ten lines write a set in a folder once, and its deletion leaves foreign files', SOAK, async () => {
   await using cluster = await Cluster.create()
   const set = path.join(cluster.folder, 'data/set')
   const foreign = ['kept-64KiB/copy/prepared-00000000.dat', 'kept-64KiB/notes.txt', 'mine/prepared-00000000.dat']

@@ -66,7 +66,7 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 240_000 }, () => {
     expect(readdirSync(path.join(shared, 'data'))).toEqual([])
   })
 
-  it('with a storage of their own, after the line that the message names was added', async () => {
+  it('with a storage of their own, after the line that the message names was added', { tags: ['soak'] }, async () => {
     const plan = readmePlan('/tmp/bench')
     const refused = await run(plan)
     expect(refused.code, refused.text).toBe(1)
@@ -75,7 +75,7 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 240_000 }, () => {
     expect(code, text).toBe(0)
   })
 
-  it('with another device on each host, each allowed by itself', async () => {
+  it('with another device on each host, each allowed by itself', { tags: ['soak'] }, async () => {
     const devices = HOSTS.map((name) => {
       const temp = path.join(set.folder, 'temp', name)
       mkdirSync(temp, { recursive: true })

@@ -44,7 +44,7 @@ async function play(line: ExactLine): Promise<Request[][]> {
   }
 }
 
-const GATE_SEEDS = 10
+const GATE_SEEDS = 6
 const first = Number(process.env.PACELINE_TEST_FIRST_SEED ?? GATE_SEEDS)
 
 for (let at = 0; at < 50; at++) {

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { GUIDES } from '../../src/cli/arguments/guides.ts'
 import { describePlan } from '../../src/plan/mod.ts'
@@ -14,13 +14,20 @@ import { planOf, workingLine } from './translate.ts'
 
 const stagesOf = async (text: string) => parse((await planOf(text)).yaml).stages.slice(1)
 
-it.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one s3://two/b', '/dev/no1 /dev/no2'])(
+describe.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one s3://two/b', '/dev/no1 /dev/no2'])(
   'any line for %s gives a plan without notes, or offers one that does',
-  async (target) => {
-    for (let seed = 0; seed < (target.includes(' ') ? 30 : 60); seed++) {
-      const line = await workingLine(`${target} ${anyWords(seed).join(' ')}`)
-      expect((await planOf(line)).notices, line).toEqual([])
+  (target) => {
+    const QUICK_SEEDS = 8
+
+    async function expectPlans(from: number, until: number): Promise<void> {
+      for (let seed = from; seed < until; seed++) {
+        const line = await workingLine(`${target} ${anyWords(seed).join(' ')}`)
+        expect((await planOf(line)).notices, line).toEqual([])
+      }
     }
+
+    it('with the first seeds', () => expectPlans(0, QUICK_SEEDS))
+    it('with more seeds', { tags: ['soak'] }, () => expectPlans(QUICK_SEEDS, target.includes(' ') ? 30 : 60))
   },
 )
 
