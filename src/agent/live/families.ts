@@ -1,4 +1,4 @@
-/** All metrics with their descriptions, used by metrics.ts and docs/reference/metrics.md. Data only. */
+/** All metrics with their descriptions, used by prometheus.ts and docs/reference/metrics.md. Data only. */
 
 export interface Family {
   /** Without `_total`, which the library adds. */

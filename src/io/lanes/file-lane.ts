@@ -32,13 +32,13 @@ export class FileLane {
   readonly #queue: RequestQueue
   /** Null without a load, and after its end. */
   #reader: LoadReader | null
-  /** By their requests. */
+  /** By the slots of their requests in the queue. */
   readonly #ops: Operation[] = []
   /** Those that have ended are used again: creating one for each request would delay the start of many lanes. */
   readonly #idle: Operation[] = []
   /** The one to write next. If it has to wait, it stays here. */
   #next = new Operation()
-  // Numbers of requests: they wrap at 2 ** 32 like those of the queue.
+  // Sequence numbers of requests: they wrap at 2 ** 32 like those of the queue.
   #written = 0
   #read = 0
   #heard = 0

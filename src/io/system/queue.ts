@@ -34,7 +34,7 @@ export class RequestQueue {
   /** The whole memory, as words of 4 bytes, and of 8 bytes. */
   readonly words: Int32Array
   readonly times: Float64Array
-  /** A request after the ring, for repeating another one. */
+  /** A slot after the queue, for repeating another one. */
   readonly extra: number
   readonly mask: number
   /** Whether the lane works in a ring: see native/ring.h. */
@@ -73,7 +73,7 @@ export class RequestQueue {
     this.resume(HALT.RUNS, 0)
   }
 
-  /** From this time on, ms, requests wait for a later one. */
+  /** From this time on, ms, requests wait for a new lease. */
   renew(leaseEnd: number): void {
     this.times[MARK_TIME.LEASE] = leaseEnd
   }

@@ -9,7 +9,7 @@ export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectati
   const toDevice = mostToDevice(iteration)
   const writers = iteration.agents.filter(({ ops }) => ops.some(({ op, bytes }) => isWrite(op) && bytes > 0))
   const evidence = writers.flatMap(({ reach }) => reach ?? [])
-  const syncs = evidence.filter((reach) => !isFlushedOnClose(reach, iteration)).flatMap(syncsOfBufferedWrites)
+  const syncs = evidence.filter((one) => !isFlushedOnClose(one, iteration)).flatMap(syncsOfBufferedWrites)
 
   // Counters can't clear this: in a short stage, the disk may still be receiving what the prepare wrote.
   if (syncs.includes('never')) return causeOf('WRITES_NOT_SYNCED', {})

@@ -20,7 +20,7 @@ export const liesOfLeases: readonly Mutation[] = [
   },
   {
     name: 'a leader without a majority renews leases',
-    edits: [edit('plan/lease.ts', 'followedAt + outlastMsOf(timers)', 'now + reachMsOf(timers)')],
+    edits: [edit('plan/lease.ts', 'followedAt + outlastMsOf(timers)', 'now + outlastMsOf(timers)')],
     test: { file, name: 'a minority with the leader' },
   },
   {

@@ -76,7 +76,7 @@ function workOf(contract: Contract, step: Step, pass: Pass, agent: string): Work
     lateStartMs: 1000 * lateSeconds,
     result: {
       stats,
-      reach: reachOf(contract, pass.event, event),
+      reach: cacheEvidenceOf(contract, pass.event, event),
       room: roomOf(contract, event),
       ...diagnosedWith(REPORTED[event] ?? []),
       measuring: { ...plainResult({ startedAt: 0, endedAt: 0 }).measuring, lanes: step.lanes },
@@ -86,7 +86,7 @@ function workOf(contract: Contract, step: Step, pass: Pass, agent: string): Work
 }
 
 /** `ofPass`: what happened to any agent. `own`: to this one. */
-function reachOf({ writes }: Contract, ofPass: Event, own: Event): CacheEvidence {
+function cacheEvidenceOf({ writes }: Contract, ofPass: Event, own: Event): CacheEvidence {
   const folder = '/mnt/x'
   return {
     ...WRITES[writes],

@@ -175,13 +175,13 @@ function ownerByName(path: string, agents: readonly string[], { work, context }:
 
 /**
  * The owner of each object. Makers keep all of theirs if each agent has made as many as it needs. The other objects go to the agents in
- * turn, or `inRows` to one agent after another.
+ * turn, or with `isContiguous` to one agent after another.
  */
 function evenly(
   makers: readonly (string | undefined)[],
   agents: readonly string[],
   needed: number,
-  inRows = false,
+  isContiguous = false,
 ): string[] {
   const hands = agents.map((agent, rank) => ({
     agent,
@@ -204,7 +204,7 @@ function evenly(
   return kept.map((owner) => {
     if (owner !== undefined) return owner
 
-    const hand = open[inRows ? 0 : ticket++ % open.length] as (typeof hands)[number]
+    const hand = open[isContiguous ? 0 : ticket++ % open.length] as (typeof hands)[number]
     if (--hand.room === 0) open = open.filter((one) => one !== hand)
     return hand.agent
   })

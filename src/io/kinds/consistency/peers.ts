@@ -24,17 +24,17 @@ class Peer {
   /** Its clock minus ours, from the quickest recent exchange. It only times races, and tells whether calls overlapped. */
   offset = { ms: 0, errorMs: Number.POSITIVE_INFINITY, at: 0 }
   roundTripMs = 0
-  endpoints: number
+  endpointCount: number
   /** By endpoint: its calls without an answer, and since when it has been quiet. */
   readonly #waiting = new Map<number, { calls: number; since: number }>()
 
-  constructor(endpoints: number) {
-    this.endpoints = endpoints
+  constructor(endpointCount: number) {
+    this.endpointCount = endpointCount
   }
 
   waitingAt(endpoint: number): { calls: number; since: number } {
-    const waiting = this.#waiting.get(endpoint % this.endpoints) ?? { calls: 0, since: 0 }
-    this.#waiting.set(endpoint % this.endpoints, waiting)
+    const waiting = this.#waiting.get(endpoint % this.endpointCount) ?? { calls: 0, since: 0 }
+    this.#waiting.set(endpoint % this.endpointCount, waiting)
     return waiting
   }
 
@@ -107,7 +107,7 @@ export class Peers {
 
   /** The agent's first endpoint from this one on that doesn't hang. */
   freeEndpoint(agent: string, from = 0): number | undefined {
-    const endpoints = Array.from({ length: (this.#peers.get(agent) as Peer).endpoints }, (_, step) => from + step)
+    const endpoints = Array.from({ length: (this.#peers.get(agent) as Peer).endpointCount }, (_, step) => from + step)
     return endpoints.find((endpoint) => !this.hangs({ agent, endpoint }))
   }
 
@@ -149,7 +149,7 @@ export class Peers {
         ended: at,
       }
     }
-    peer.endpoints = answer.ways
+    peer.endpointCount = answer.ways
     if (agent !== this.#options.agent) peer.learn(sent, answer, at)
     const { ms } = peer.offset
     return { ...answer, at: answer.began, began: answer.began - ms, ended: answer.ended - ms }

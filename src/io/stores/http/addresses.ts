@@ -26,8 +26,7 @@ export class Addresses {
   /** Sockets gave them up. While no known address has worked, this host may only lack a route for their IP version. */
   readonly #givenUp = new Set<string>()
   #hasRoute = false
-  /** Agents and threads start at different addresses. */
-  /** Counts the requests. A request goes to the address `ticket % count`. */
+  /** Counts the requests: each goes to the address `ticket % count`. Agents and threads start at different addresses. */
   #ticket = Math.floor(Math.random() * 2 ** 16)
 
   /** `onMissed`: it was the turn of this address, but the request had to go elsewhere. */
@@ -40,7 +39,7 @@ export class Addresses {
     return this.#known.length
   }
 
-  /** The position of the address for the next request, counted in a circle. */
+  /** The ticket of the next request. Skipped addresses lose theirs. */
   nextTicket(): number {
     // If all are skipped, the request has to try them anyway.
     while (this.#skipped.size > 0 && this.#skipped.size < this.count) {
@@ -70,7 +69,7 @@ export class Addresses {
     return answer.toSorted((a, b) => rankOf(a) - rankOf(b))
   }
 
-  /** A socket has tried addresses in this order, and reached `remote`. Returns the turn that its connection serves from now on. */
+  /** A socket has tried addresses in this order, and reached `remote`. Returns the ticket that its connection serves from now on. */
   connected(order: readonly LookupAddress[], remote: string, ticket: number): number {
     const position = this.#known.indexOf(remote)
     const wanted = order[0]?.address ?? remote

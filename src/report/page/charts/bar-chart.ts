@@ -29,7 +29,7 @@ export function barChart({ title, load, note, bars }: BarChart): HTMLElement {
       h('span', { class: 'group' }, label),
       h(
         'span',
-        { class: 'reach', 'aria-hidden': 'true' },
+        { class: 'bar-area', 'aria-hidden': 'true' },
         h('i', { class: 'amount', style: { width: percent(value / end) } }),
         whisker,
       ),
