@@ -1,6 +1,6 @@
 // What JavaScript and C share about one lane. system/queue-layout.ts has the same layout, and a test compares the two.
 //
-// A request is one operation. Each lane has a ring of requests, which works in two directions, one after the other. While the lane runs its
+// A request is one operation. Each lane has a queue of requests, which works in two directions, one after the other. While the lane runs its
 // load (load.h), it writes the requests that JavaScript must hear of. Afterwards JavaScript writes scripted requests, and the lane performs them.
 #ifndef REQUEST_H
 #define REQUEST_H
@@ -97,13 +97,13 @@ static inline bool has_failed(double result) { return result < 0 && result > NOT
 enum Halt {
   HALTED, // not before JavaScript has decided what to do: before the start, and after a request that failed
   RUNS,
-  AGAIN,  // first comes the extra request after the ring, which repeats one
+  AGAIN,  // first comes the extra request after the queue, which repeats one
 };
 
 typedef struct {
   _Atomic uint32_t head; char pad1[60]; // scripted requests written
   _Atomic uint32_t tail;                // scripted requests finished
-  _Atomic double lease;                 // from this time on, requests wait for a later one. Each request reads this cache line anyway
+  _Atomic double lease;                 // from this time on, requests wait for a new lease. Each request reads this cache line anyway
   _Atomic double due; char pad2[40];    // `start` of the request in progress. It is set before `busy`
   _Atomic uint32_t halt;
   _Atomic uint32_t stop;    // 1: no further request begins, and long ones end early
