@@ -1,5 +1,4 @@
 import { globSync, readFileSync } from 'node:fs'
-import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defaultExclude, defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
@@ -46,7 +45,7 @@ const slowest = [
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],
-  ...['released/results/summaries.long', 'results/folder/formats.long', 'io/kinds/cleanup/listings'],
+  ...['released/results/summaries.long', 'results/folder/formats.long'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
 
@@ -74,18 +73,14 @@ const sharing = globSync(`test/{${SHARING_FOLDERS}}/**/*.test.ts`, { cwd: root }
 )
 
 const mocking = suitesWith(/\bvi\.(mock|doMock)\(/)
-const longMocking = mocking.filter((file) => long.some((pattern) => path.matchesGlob(file, pattern)))
 
 /**
  * The runtime itself loads all modules but the suites. Vitest would turn each use of an import into the call of a getter, which slows
- * hot code down. Suites that mock a module need just that, so their projects lack this setting.
+ * hot code down. Suites that mock a module need just that, so their project lacks this setting.
  */
 const loadedNatively = {
   server: { deps: { external: [/^(?!.*\/node_modules\/|.*\.test\.ts$|.*\/test\/setup\.ts$).*\.ts$/] } },
 }
-
-/** Projects share one server of Vite unless they change its settings. That server would load the mocked modules natively too. */
-const withMocks = () => ({ extends: true as const, plugins: [{ name: 'a server of its own' }] })
 
 export default defineConfig({
   test: {
@@ -116,18 +111,22 @@ export default defineConfig({
           ...loadedNatively,
         },
       },
-      { ...withMocks(), test: { name: 'quick with mocks', include: mocking, exclude: long } },
       {
         extends: true,
         test: {
           name: 'long',
           include: long,
-          exclude: [...smoke, ...alone, ...launchers, ...compute, ...timed, ...longMocking],
+          exclude: [...smoke, ...alone, ...launchers, ...compute, ...timed, ...mocking],
           ...group(1, 3),
           ...loadedNatively,
         },
       },
-      { ...withMocks(), test: { name: 'long with mocks', include: longMocking, ...group(1, 3) } },
+      {
+        extends: true,
+        // Projects share one server of Vite unless they change its settings. That server would load the mocked modules natively too.
+        plugins: [{ name: 'a server of its own' }],
+        test: { name: 'with mocks', include: mocking, ...group(1, 3) },
+      },
       { extends: true, test: { name: 'timed', include: timed, exclude: compute, ...group(2, 2), ...loadedNatively } },
       {
         extends: true,

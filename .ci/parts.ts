@@ -74,6 +74,20 @@ export const GATE_SUITES = {
     'io/shared/containment.long',
     'plan/kinds/losses.long',
     'e2e/load-data',
+    // Short ones that mock a module. Transforming the sources for them would take a sixth of `npm test`.
+    'agent/channel-end',
+    'cli/launch/quickstart',
+    'cli/launch/remote/no-program',
+    'cli/starter',
+    'io/engine/running/editor',
+    'io/kinds/fio/without-statx',
+    'io/stores/stale-folders',
+    'io/system/free-space',
+    'mesh/discovery/addresses',
+    'mesh/links/forgetting',
+    'mesh/transport/echo',
+    'mesh/transport/listen',
+    'model/new-metric',
     // The gate itself.
     'ci/parts.long',
   ],
@@ -109,7 +123,7 @@ export function partsWith(seed: number): Part[] {
   const compute = divided('--project compute', GATE_SUITES.compute)
   const clusters = divided('--project alone --project launchers', GATE_SUITES.clusters)
   const timed = divided('--project timed', GATE_SUITES.timed)
-  const long = divided("--project long --project 'long with mocks' --project 'without addons'", GATE_SUITES.long)
+  const long = divided("--project long --project 'with mocks' --project 'without addons'", GATE_SUITES.long)
   // Otherwise two suites that start together would both build it.
   const executable = script('build:executable -- --if-changed')
   // The longest come first, so that both cores finish together.

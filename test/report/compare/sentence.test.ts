@@ -90,7 +90,7 @@ it('has nothing to compare in one loop', () => {
   )
 })
 
-it('has at most 40 words and hides no sure loss, whatever is compared', () => {
+it('has at most 40 words and hides no sure loss, whatever is compared', { tags: ['soak'] }, () => {
   const random = new Prng(1)
   const oneOf = <T>(...all: readonly T[]): T => all[Math.floor(random.next() * all.length)] as T
   const long = 'a name with very many words '.repeat(3)

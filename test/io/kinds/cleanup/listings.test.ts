@@ -51,7 +51,7 @@ it('lists the versions of prepared objects in shards about once', async () => {
   expect(bucket.listed).toBeLessThan(1.5 * set.count)
 })
 
-it('fails after the first batches if only deletes hang', async () => {
+it('fails after the first batches if only deletes hang', { tags: ['soak'] }, async () => {
   const { bucket, base, newEngine } = await startBucket()
   for (let at = 0; at < 6000; at++) bucket.objects.set(laneTag(context(), 0) + at, 1)
   bucket.hold = (asked) => (asked === 'batch' ? new Promise(() => {}) : undefined)
