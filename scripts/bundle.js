@@ -101,7 +101,7 @@ async function makeProgram(bundler, project, dir, places) {
     preserveEntrySignatures: 'allow-extension',
     plugins: [ownPlaces(places)],
     transform: withPageScript(project),
-    output: { dir, format: 'cjs', comments: false, codeSplitting: { groups } },
+    output: { dir, format: 'cjs', comments: false, codeSplitting: { groups: groupsOf(project) } },
   })
   changeAll(dir, output, (code) => inAscii(loadLate(exportLive(code))))
   return output.flatMap(({ moduleIds = [] }) => moduleIds)
@@ -117,13 +117,18 @@ export function withPageScript(project = root) {
 }
 
 /** Code that is only needed once there is a plan. */
-const groups = [
-  { name: 'yaml', test: /node_modules.yaml/ },
-  { name: 'zod', test: /node_modules.zod/ },
-  { name: 'plan', test: /src.plan.(?!kinds.|language.)/ },
-  { name: 'results', test: /src.results/ },
-  { name: 'report', test: /src.report/ },
-].map((group) => ({ ...group, includeDependenciesRecursively: false }))
+function groupsOf(project) {
+  // A pattern such as /src.report/ would take all modules of a clone in ~/src/reports.
+  const isIn = (folder, id) => id.startsWith(path.join(project, 'src', folder, path.sep))
+  const groups = [
+    { name: 'yaml', test: /node_modules.yaml/ },
+    { name: 'zod', test: /node_modules.zod/ },
+    { name: 'plan', test: (id) => isIn('plan', id) && !isIn('plan/kinds', id) && !isIn('plan/language', id) },
+    { name: 'results', test: (id) => isIn('results', id) },
+    { name: 'report', test: (id) => isIn('report', id) },
+  ]
+  return groups.map((group) => ({ ...group, includeDependenciesRecursively: false }))
+}
 
 /** The entry points of the engine's threads, below src/io. `starter`: the module that finds the entry point by its own URL. */
 export const THREADS = [
