@@ -82,6 +82,9 @@ const loadedNatively = {
   server: { deps: { external: [/^(?!.*\/node_modules\/|.*\.test\.ts$|.*\/test\/setup\.ts$).*\.ts$/] } },
 }
 
+/** For the short suites: see test/results/reworded.ts. */
+const rewordingLess = { env: { PACELINE_TEST_REWORD: process.env.PACELINE_TEST_REWORD ?? 'samples' } }
+
 export default defineConfig({
   test: {
     // For two cores: a third suite computes while another one waits, and more would starve each other.
@@ -101,7 +104,10 @@ export default defineConfig({
     sequence: { sequencer: SlowestFirst },
     projects: [
       { extends: true, test: { name: 'smoke', include: smoke, ...loadedNatively } },
-      { extends: true, test: { name: 'shared', include: sharing, exclude: long, isolate: false, ...loadedNatively } },
+      {
+        extends: true,
+        test: { name: 'shared', include: sharing, exclude: long, isolate: false, ...loadedNatively, ...rewordingLess },
+      },
       {
         extends: true,
         test: {
@@ -109,6 +115,7 @@ export default defineConfig({
           include: ['test/**/*.test.ts'],
           exclude: [...long, ...sharing, ...mocking],
           ...loadedNatively,
+          ...rewordingLess,
         },
       },
       {

@@ -74,7 +74,7 @@ export const GATE_SUITES = {
     'io/shared/containment.long',
     'plan/kinds/losses.long',
     'e2e/load-data',
-    // Short ones that mock a module. Transforming the sources for them would take a sixth of `npm test`.
+    // Short ones that mock a module. `npm test` lacks them, because Vitest has to transform the sources for them.
     'agent/channel-end',
     'cli/launch/quickstart',
     'cli/launch/remote/no-program',
@@ -95,8 +95,6 @@ export const GATE_SUITES = {
 
 const ROOT = new URL('..', import.meta.url)
 const WITHOUT_SOAK = "--tags-filter '!soak'"
-/** Made-up runs are then summarized three times: see test/results/reworded.ts. */
-const REWORD = 'PACELINE_TEST_REWORD=all'
 
 const script = (words: string): Step => ({ command: `npm run ${words}` })
 const onOneCore = (step: Step): Step => ({ ...step, usesOneCore: true })
@@ -108,7 +106,7 @@ function divided(projects: string, names: readonly string[]): { gate: Step; rest
   const all = suites(`${projects} ${WITHOUT_SOAK}`)
   return {
     gate: { ...all, command: `${all.command} ${files}` },
-    rest: { ...all, command: `${REWORD} PACELINE_TEST_EXCLUDE='${files}' ${all.command}` },
+    rest: { ...all, command: `PACELINE_TEST_EXCLUDE='${files}' ${all.command}` },
   }
 }
 
@@ -149,7 +147,8 @@ export function partsWith(seed: number): Part[] {
     {
       name: 'test',
       gate: [{ command: `npm test -- ${WITHOUT_SOAK}`, hasSuites: true }],
-      rest: [{ command: `${REWORD} npm test --`, hasSuites: true }],
+      // Made-up runs are then summarized three times: see test/results/reworded.ts.
+      rest: [{ command: 'PACELINE_TEST_REWORD=all npm test --', hasSuites: true, again: '.ci/run rest test' }],
     },
     {
       name: 'long',

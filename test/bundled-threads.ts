@@ -1,6 +1,6 @@
 /**
- * Lets the engine start its threads from the bundle, if that is current. A thread that loads the sources takes four times as long to
- * start, and the suites start hundreds. Processes that tests start aren't affected, so those that run the sources still cover that case.
+ * Lets the engine start its threads from the bundle, if that is current. A thread that loads the sources takes much longer to
+ * start, and many tests start several. Processes that tests start aren't affected, so those that run the sources still cover that case.
  */
 
 import { syncBuiltinESMExports } from 'node:module'

@@ -7,8 +7,8 @@ import { CAUSES, CHECKS, type RunSummary } from '../../src/model/mod.ts'
 import { overviewOf } from '../../src/report/mod.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
 
-/** Whether every made-up run is checked, and not only the samples. That triples their time, so only `.ci/run rest test` asks for it. */
-export const IS_REWORDING = process.env.PACELINE_TEST_REWORD === 'all'
+/** Whether every made-up run is checked, and not only the samples. vitest.config.ts turns that off for `npm test`, to save its time. */
+export const IS_REWORDING = process.env.PACELINE_TEST_REWORD !== 'samples'
 
 const WORDED = ['text', 'advice', 'when', 'claim']
 

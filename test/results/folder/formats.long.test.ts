@@ -36,7 +36,6 @@ const main = fileURLToPath(new URL('../../../bin/paceline.js', import.meta.url))
 let folder: string
 beforeEach(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'paceline-formats-'))
-  // The asynchronous forms take many times as long for these hundreds of files.
   cpSync(samples, folder, { recursive: true })
 })
 afterEach(() => rmSync(folder, { recursive: true }))
