@@ -1,12 +1,13 @@
 /** Runs a line of fio and our line for it on a storage that logs them, and compares the two. */
 
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { sum } from '../../bench/statistics.ts'
 import { REPEAT_MAX } from '../../src/cli/commands/load/fio/requests.ts'
 import type { RunSummary } from '../../src/model/mod.ts'
+import { clockVariables, readClocks } from '../agent-clocks.ts'
 import { type Difference, differencesOf, type JobFacts, type Measured, rateOf } from './compare.ts'
 import { fioLineOf } from './generate.ts'
 import { isExplainedBy } from './notes.ts'
@@ -51,7 +52,6 @@ interface Offer {
 /** In a guest, only a bundle starts within seconds. */
 const MAIN = process.env.PACELINE_TEST_MAIN ?? fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
 const PACELINE = [process.execPath, MAIN]
-const AGENT_CLOCK = fileURLToPath(new URL('agent-clock.cjs', import.meta.url))
 const TIMEOUT_MS = 300_000
 const EXIT_USAGE = 2
 /** A run looks at its lock file every two seconds. No file of a load is this small. */
@@ -174,7 +174,7 @@ async function measureOurs(
   const results = await mkdtemp(path.join(scratch, 'results-'))
   const clockFile = `${results}.clock`
   const command = [
-    ...['env', `NODE_OPTIONS=--require ${JSON.stringify(AGENT_CLOCK)}`, `PACELINE_TEST_CLOCK_FILE=${clockFile}`],
+    ...['env', ...Object.entries(clockVariables(clockFile)).map(([name, value]) => `${name}=${value}`)],
     ...(trial.deniesRing ? [path.join(scratch, 'without-ring')] : []),
     ...PACELINE,
     ...words,
@@ -187,13 +187,13 @@ async function measureOurs(
   const stages = summary.stages.filter(({ name, type }) =>
     trial.stage === undefined ? type === 'execute' && !name.startsWith('fill') : name.startsWith(trial.stage),
   )
-  const aheadMs = Number(await readFile(clockFile, 'utf8'))
+  const toMonotonic = await readClocks(clockFile)
   // The start has a margin. The last request of the stage before has arrived a whole delay before that one ended.
-  const during = (log: readonly Request[], { startedAt, endedAt }: { startedAt: number; endedAt: number }): Request[] =>
-    log.filter(
-      ({ fileBytes, arrivedAt }) =>
-        fileBytes > LOCK_BYTES_MAX && arrivedAt + aheadMs > startedAt - delayMs / 2 && arrivedAt + aheadMs < endedAt,
-    )
+  const during = (log: readonly Request[], agent: { name: string; startedAt: number; endedAt: number }): Request[] => {
+    const from = toMonotonic(agent.name, agent.startedAt) - delayMs / 2
+    const until = toMonotonic(agent.name, agent.endedAt)
+    return log.filter(({ fileBytes, arrivedAt }) => fileBytes > LOCK_BYTES_MAX && arrivedAt > from && arrivedAt < until)
+  }
 
   return logs.map((log, at) => {
     const passes = stages.flatMap(({ agents }) => agents).map((agent) => during(log, agent))

@@ -8,13 +8,14 @@ import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage
 import { mountFolder } from '../../bench/calibration/storage/folder.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
+import { clockVariables, ownAheadMs, readClocks } from '../agent-clocks.ts'
 import { Cluster } from '../e2e/cluster.ts'
 import { isRoot } from '../io/helpers.ts'
 import { type ExactLine, exactLine, wordsOf } from './generate.ts'
 import { faultsOf, type Request, readsOfHoles } from './judge.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
-/** The clocks of two processes agree this well. */
+/** Lanes have their own threads, whose clocks agree this well with their agent's. */
 const SLACK_MS = 1
 
 /** Returns the requests of each measured iteration. Only their times come from Paceline. */
@@ -28,8 +29,9 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
   try {
     const target = bucket === null ? [folder] : ['s3://bucket', '--endpoint', bucket.endpoint]
     const flags = kills.length === 0 ? [] : [...kills.flatMap((kill) => ['--kill', kill]), '--back-after', '100ms']
+    const clockFile = path.join(cluster.folder, 'clocks')
     const program = cluster.command(['load', ...target, ...wordsOf(line), ...flags, '--json'], {
-      env: BUCKET_ENVIRONMENT,
+      env: { ...BUCKET_ENVIRONMENT, ...clockVariables(clockFile) },
     })
     expect((await program.ended).code, program.stderr).toBe(0)
     expect([...service.objects.keys(), ...(await readdir(folder))]).toEqual([])
@@ -38,9 +40,12 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
     const { stages, answers }: RunSummary = JSON.parse(program.stdout).summary
     expect(stages.flatMap(({ killed = [] }) => killed)).toHaveLength(kills.length)
     const measured = stages.filter(({ sequence }) => answers.some(({ sequences }) => sequences.includes(sequence)))
+    const toMonotonic = await readClocks(clockFile)
+    const inLog = (name: string, time: number): number => toMonotonic(name, time) + ownAheadMs()
+
     return measured.map(({ agents }) => {
-      const from = Math.min(...agents.map(({ startedAt }) => startedAt)) - SLACK_MS
-      const until = Math.max(...agents.map(({ endedAt }) => endedAt)) + SLACK_MS
+      const from = Math.min(...agents.map(({ name, startedAt }) => inLog(name, startedAt))) - SLACK_MS
+      const until = Math.max(...agents.map(({ name, endedAt }) => inLog(name, endedAt))) + SLACK_MS
       return [...service.log, ...service.others].filter(({ arrivedAt }) => from <= arrivedAt && arrivedAt <= until)
     })
   } finally {
