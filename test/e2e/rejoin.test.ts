@@ -40,6 +40,8 @@ stages:
   for (const [at, name] of order.entries()) {
     await untilStarted(cluster, name, at + 2)
     await cluster.kill(name)
+    // On a busy machine, it could otherwise be back before the barrier waits for it.
+    await submit.says(`for ${name} to come back`)
     cluster.start(name, { ...options, runtime: at === 1 && hasDeno ? 'deno' : 'node' })
   }
   expect((await submit.ended).code, submit.stdout + submit.stderr).toBe(0)
