@@ -125,6 +125,10 @@ it('the folders of 13 killed agents can be joined, and then have the work of all
   expect(joined.verdict).toBe('unfinished')
   await expectWork(first, service, killedAt - 2000)
   expect(await report(cluster, [first])).toEqual(joined)
+
+  const again = cluster.command(['report', '--join', first, ...others])
+  await again.ended
+  expect(again.stderr).toContain(`Joined the results of 10 folders in ${first}`)
 })
 
 it('the folder of a killed run with local peers has its work, and the wrong data that it has read', async () => {

@@ -12,7 +12,7 @@ import type { Options } from '../arguments/command-table.ts'
 import { shortPath } from '../session/ending.ts'
 import { printJson } from '../terminal/json.ts'
 import { withProgress } from '../terminal/progress.ts'
-import { lookOf, verdictLine } from '../terminal/say.ts'
+import { lookOf, say, verdictLine } from '../terminal/say.ts'
 import { compareFolders, listFolders } from './many-runs.ts'
 import { runFoldersIn } from './read-runs.ts'
 import { recordFolders } from './record.ts'
@@ -28,6 +28,7 @@ export async function rebuildReport(command: Options<'report'>, words: readonly 
 
   const [dir = command.dir, ...others] = new Set([...command.join, ...given])
   const summary = await rebuild(dir, others)
+  if (others.length > 0) say(`Joined the results of ${others.length + 1} folders in ${printable(dir)}`)
   if (command.json) printJson(summary)
   else {
     const look = lookOf(process.stdout)
