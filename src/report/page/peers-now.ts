@@ -25,7 +25,11 @@ function notablePeers({ peers, leader, node }: RunNow): readonly PeerNow[] {
 }
 
 function peerChip({ name, runtime, connected }: PeerNow, { leader, node }: RunNow): HTMLElement {
-  const notes = [leader === name ? 'leader' : '', node === name ? 'this node' : '', connected ? '' : 'not connected']
+  const notes = [
+    leader === name ? 'leader' : '',
+    node === name ? 'source of this page' : '',
+    connected ? '' : 'not connected',
+  ]
   const text = notes.filter((note) => note !== '').join(', ')
   return h(
     'li',
