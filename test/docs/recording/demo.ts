@@ -19,10 +19,10 @@ export class Demo {
 
   /** Returns what the command prints on stdout. */
   async paceline(...args: string[]): Promise<string> {
+    const { PATH, COLUMNS } = process.env
     const child = spawn(process.execPath, [path.join(root, 'bin/paceline.js'), ...args], {
       cwd: this.folder,
-      // GitHub shows 120 characters of a block without scrolling.
-      env: { PATH: process.env.PATH, HOME: this.folder, NO_COLOR: '1', COLUMNS: '120', ...BUCKET_ENVIRONMENT },
+      env: { PATH, COLUMNS, HOME: this.folder, NO_COLOR: '1', ...BUCKET_ENVIRONMENT },
     })
     const [output, notices] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
 

@@ -17,6 +17,9 @@ import { RECORDINGS, type Recording } from './recordings.ts'
 
 const OUTPUTS = path.join(root, 'artifacts/outputs')
 
+// GitHub shows 120 characters of a block without scrolling.
+process.env.COLUMNS = '120'
+
 const { values } = parseArgs({ options: { only: { type: 'string' }, saved: { type: 'boolean' } } })
 mkdirSync(OUTPUTS, { recursive: true })
 
