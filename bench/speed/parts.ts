@@ -82,6 +82,8 @@ const engine: Part = {
 }
 
 const SHOWN_LINE = 'randread-4k-q32'
+/** The lines are those that people type, and fio may be faster with another engine. */
+const LIBAIO = 'fio with libaio'
 
 const linesSchema = z.array(z.object({ job: z.string(), paceline: z.array(z.number()), fio: z.array(z.number()) }))
 
@@ -96,7 +98,7 @@ const lines: Part = {
   rowsOf(json) {
     const jobs = linesSchema.parse(json).map(({ job, paceline, fio }) => ({
       job,
-      ...rowOfRates(job, 'fio', 'ops/s', { ours: paceline, theirs: fio }),
+      ...rowOfRates(job, LIBAIO, 'ops/s', { ours: paceline, theirs: fio }),
     }))
     const [worst] = jobs.toSorted((a, b) => median(a.ratios) - median(b.ratios))
     const shown = jobs.find(({ job }) => job === SHOWN_LINE)
@@ -106,7 +108,7 @@ const lines: Part = {
     const all = `[${jobs.length} common fio commands](bench/lines/README.md), direct I/O: the mean`
     return [
       { ...shown, test: '4 KiB random reads, direct I/O, queue depth 32' },
-      { test: all, peer: 'fio', figures: null, ratios: means, toItself: null },
+      { test: all, peer: LIBAIO, figures: null, ratios: means, toItself: null },
       { ...worst, test: `the worst of these for Paceline: \`${worst.job}\`` },
     ]
   },

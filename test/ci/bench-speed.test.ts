@@ -68,7 +68,12 @@ it('calls a ratio noisy if Paceline differs from itself', () => {
 it("has the geometric mean of fio's commands in each turn, and the worst command", () => {
   const [, mean, worst] = cellsOf(linesRows())
   expect(mean?.at(-1)).toBe('1.50 (1.00 to 2.00), noisy')
-  expect(worst).toEqual([expect.stringContaining('write-1m-q1'), '50 ops/s', 'fio: 100', '0.50 (0.50 to 0.50)'])
+  expect(worst).toEqual([
+    expect.stringContaining('write-1m-q1'),
+    '50 ops/s',
+    'fio with libaio: 100',
+    '0.50 (0.50 to 0.50)',
+  ])
 })
 
 it('gives S3 rates for a second of CPU time, beside warp or else the bare client', () => {
