@@ -135,6 +135,24 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     expect([(await run.ended).code, left(), runsLeft()], run.text()).toEqual([130, [], []])
   })
 
+  it('the hosts remove the folder of a detached load that is aborted, and --attach removes the rest', async () => {
+    const folders = ['h1', 'h2'].map((host) => path.join(set.folder, 'temp', host, 'detached'))
+    for (const folder of folders) mkdirSync(folder)
+    const left = () => folders.flatMap((folder) => readdirSync(folder, { recursive: true }))
+    const paceline = (line: string) => set.start([executable], line.split(' ')).ended
+
+    const load = 'load /tmp/detached get --size 4k --count 4 --io-rate 20 --duration 1h --not-shared'
+    const started = await paceline(`${load} --hosts h1,h2 --detach`)
+    expect(started.code, started.text).toBe(0)
+    const runId = /--attach (load-\w+)/.exec(started.text)?.[1]
+    await vi.waitFor(() => expect(left().join()).toContain('.dat'), { timeout: 60_000 })
+
+    expect((await paceline(`abort --run-id ${runId}`)).code).toBe(0)
+    await vi.waitFor(() => expect(left()).toEqual([]), { timeout: 60_000 })
+    const { text } = await paceline(`run --attach ${runId}`)
+    expect([summaryOf(text).status, runsLeft()], text).toEqual(['aborted', []])
+  })
+
   it('check passes a folder that two hosts share, and fails one that they only name alike', async () => {
     const shared = path.join(set.homeOf(set.net.host(3)), 'shared')
     const apart = ['h1', 'h2'].map((host) => path.join(set.folder, 'temp', host, 'apart'))
