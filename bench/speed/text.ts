@@ -21,8 +21,8 @@ export function speedText(rows: readonly Row[], { version, machine, programs }: 
   const turns = Math.min(...rows.map(({ ratios }) => ratios.length))
 
   return [
-    `\`npm run bench -- speed\` [measures](bench/README.md#the-table-of-speed) Paceline's own overhead, in turns with other tools. The figures are medians of`,
-    `${turns} or more turns. A ratio above 1 means that Paceline is faster, and below 1 that it is slower. Its range is that of single turns.`,
+    `\`npm run bench -- speed\` [measures](bench/README.md#the-table-of-speed) Paceline beside other tools. They take ${turns} or more turns at the same load, and each turn`,
+    'gives a ratio: above 1, Paceline is faster. The table has the medians of the figures and of these ratios. Both tools have the same unit.',
     '',
     ...tableOf(rows.map(cellsOf)),
     '',
