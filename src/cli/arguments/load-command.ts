@@ -115,7 +115,7 @@ export const load = command({
     agents: optional(
       'N,...',
       agentCounts,
-      'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes; for Slurm, see --nodes). With --hosts, the first N hosts run the load (default: all)',
+      'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes). With --hosts, the first N hosts run the load (default: all). With --slurm, it takes the place of --nodes',
     ),
     secretFile,
     envFile,
