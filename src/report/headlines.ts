@@ -260,7 +260,7 @@ function agentsIn(results: readonly StageSummary[]): { fewest: number; all: numb
 }
 
 /** An agent that has failed before its load, as in its listing, has a report but no work. */
-function countWorkers({ counted, partial, agents, ops }: StageSummary): number {
+export function countWorkers({ counted, partial, agents, ops }: StageSummary): number {
   const failedEarly = agents.filter(
     (one) => one.status === 'failed' && one.ops.length === 0 && counted.includes(one.name),
   )

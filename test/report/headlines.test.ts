@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { plainResult } from '../../src/io/mod.ts'
-import { overviewOf } from '../../src/report/mod.ts'
+import { overviewOf, renderPhases } from '../../src/report/mod.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 import { stagedRun } from './made-up-reports.ts'
 
@@ -32,4 +32,14 @@ it('an agent that failed before its load is not in the total, and may have misse
 
   expect(line?.notes.map(({ text }) => text)).toContain('the work of 1 of 2 agents')
   expect(line?.figure?.text).toBe('longest pause unknown')
+})
+
+it.each([
+  [gets(10, 1), '2 agents'],
+  [gets(0, 1, { stats: [], status: 'failed', code: 'FAILED', reason: 'no listing' }), 'the agents of each row'],
+])('the table of a load only says how many agents its rates have if all worked (%#)', (second, whose) => {
+  const plan = planOf('type: execute, barrier: { type: best_effort }')
+  const summary = summaryOf(plan, [[gets(10, 1), second]], { agents: ['a', 'b'] })
+
+  expect(renderPhases(summary, overviewOf(summary), {})).toContain(`Rates are the total of ${whose},`)
 })

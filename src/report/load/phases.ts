@@ -5,7 +5,7 @@ import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import type { Part } from '../charts.ts'
-import { headlineLine } from '../headlines.ts'
+import { countWorkers, headlineLine } from '../headlines.ts'
 import type { Column, Line, Overview } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
 import { partInWords } from '../study/load-words.ts'
@@ -33,10 +33,11 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
   const sweepsAgents = summary.answers.some(({ points }) =>
     points.some(({ steps }) => steps.some(({ setting }) => setting === 'agents')),
   )
+  const lacksAgents = loadedPoints(summary).some(({ results }) => results.some((one) => countWorkers(one) < agents))
   const total =
     agents > 1 && rows.length > 0
       ? [
-          `Rates are the total of ${sweepsAgents ? 'the agents of each row' : plural(agents, 'agent')}, and the depth is that of each`,
+          `Rates are the total of ${sweepsAgents || lacksAgents ? 'the agents of each row' : plural(agents, 'agent')}, and the depth is that of each`,
         ]
       : []
 
