@@ -138,7 +138,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
   it('the hosts remove the folder of a detached load that is aborted, and --attach removes the rest', async () => {
     const folders = ['h1', 'h2'].map((host) => path.join(set.folder, 'temp', host, 'detached'))
     for (const folder of folders) mkdirSync(folder)
-    const left = () => folders.flatMap((folder) => readdirSync(folder, { recursive: true }))
+    const left = () => folders.flatMap((folder) => readdirSync(folder, { recursive: true, encoding: 'utf8' }))
     const paceline = (line: string) => set.start([executable], line.split(' ')).ended
 
     const load = 'load /tmp/detached get --size 4k --count 4 --io-rate 20 --duration 1h --not-shared'
