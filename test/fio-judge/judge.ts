@@ -140,7 +140,8 @@ async function measureFio(
   words: readonly string[],
 ): Promise<{ fio: Measured[]; facts: JobFacts }> {
   // This keeps the writes that lay out its files from the log. Before the first --name, the option counts for all jobs.
-  await run(['fio', '--create_only=1', ...words, '--unlink=0'])
+  // Jobs that lay out one file at once replace it, and may leave it too short for the next run.
+  await run(['fio', '--create_only=1', ...words, '--unlink=0', '--create_serialize=1'])
   const { result, logs } = await watchAll(storages, () => run(['fio', '--output-format=json', ...words]))
 
   // Notes may come before the document.
