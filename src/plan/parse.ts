@@ -26,6 +26,7 @@ import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from './l
 import { objectFaults, reportFaults } from './object-faults.ts'
 import { noteFallingDedup, noteLargeCopies } from './pitfalls.ts'
 import { removalOf } from './removal.ts'
+import { noteEqualShifts } from './shifts.ts'
 import { checkSkews } from './skews.ts'
 import { checkRejoin, noteUnusedSettings } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
@@ -79,6 +80,7 @@ export function parsePlan(
   if (source.problems.length === 0) checkSkews(source, context, stages, schedule)
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)
+  noteEqualShifts(source, context, stages, schedule)
   const verifies = mustVerify(context, stages, all)
   if (verifies) noteNothingToVerify(source, context, stages, schedule)
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)
