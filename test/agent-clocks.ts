@@ -4,8 +4,8 @@
  */
 
 import { readFile } from 'node:fs/promises'
-import process from 'node:process'
 import { fileURLToPath } from 'node:url'
+import { now as monotonicNow } from '../bench/barrier/clock.ts'
 
 /** Of one process. `since`: its start, by its own clock. */
 interface Clock {
@@ -38,6 +38,6 @@ export async function readClocks(file: string): Promise<ToMonotonic> {
 
 /** How far the clock of this process is ahead of the monotonic one. An interruption between the two readings lowers it. */
 export function ownAheadMs(): number {
-  const aheadMs = (): number => performance.timeOrigin + performance.now() - Number(process.hrtime.bigint()) / 1e6
+  const aheadMs = (): number => performance.timeOrigin + performance.now() - monotonicNow()
   return Math.max(aheadMs(), aheadMs(), aheadMs())
 }

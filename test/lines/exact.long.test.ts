@@ -15,7 +15,7 @@ import { type ExactLine, exactLine, wordsOf } from './generate.ts'
 import { faultsOf, type Request, readsOfHoles } from './judge.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
-/** Lanes have their own threads, whose clocks agree this well with their agent's. */
+/** A margin around each stage, because no two clocks can be read at the same instant. */
 const SLACK_MS = 1
 
 /** Returns the requests of each measured iteration. Only their times come from Paceline. */
