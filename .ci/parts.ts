@@ -88,7 +88,7 @@ export const GATE_SUITES = {
     'mesh/links/forgetting',
     'mesh/transport/echo',
     'mesh/transport/listen',
-    'model/new-metric',
+    'criteria/new-metric',
     // The gate itself.
     'ci/parts.long',
   ],

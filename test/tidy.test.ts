@@ -3,7 +3,7 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { CAUSES } from '../src/model/mod.ts'
+import { CAUSES } from '../src/criteria/mod.ts'
 import { stageTypes } from '../src/plan/kinds/mod.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test', '..')
@@ -37,7 +37,7 @@ function importsOf(file: SourceFile): string[] {
 const source = filesBelow('src')
 
 /** From the bottom up. */
-const PARTS = ['barrier', 'io', 'mesh', 'shared', 'model', 'plan', 'results', 'report', 'agent', 'cli']
+const PARTS = ['barrier', 'io', 'mesh', 'shared', 'criteria', 'plan', 'results', 'report', 'agent', 'cli']
 
 /** The parts that users can import by themselves. Other parts enter them through their mod.ts. */
 const LIBRARIES = ['barrier', 'io', 'mesh']
@@ -45,7 +45,7 @@ const LIBRARIES = ['barrier', 'io', 'mesh']
 /** Small files that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
 const WITHOUT_LIBP2P = ['src/mesh/host-port.ts', 'src/mesh/version.ts']
 
-const BASE = [...LIBRARIES, 'shared', 'model']
+const BASE = [...LIBRARIES, 'shared', 'criteria']
 const BELOW_SESSION = [...BASE, 'plan/kinds', 'plan', 'results', 'report', 'agent/control', 'agent']
 const BELOW_LAUNCH = [...BELOW_SESSION, 'cli/arguments', 'cli/terminal', 'cli/session', 'agent/live']
 const BELOW_COMMANDS = [...BELOW_LAUNCH, 'plan/language', 'cli/launch']
@@ -246,7 +246,7 @@ describe('each thing has one mechanism', () => {
   it('results, reports and live views read the outline instead of parsing a plan', () => {
     // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
     const parses = /^import (?!type)[^']* from '(yaml|[./]+\/plan\/[^']*)'|\bimport\(/m
-    const below = /^src\/(model|results|report|agent\/live)\//
+    const below = /^src\/(criteria|results|report|agent\/live)\//
     expect(filesWith(parses, below)).toEqual(['src/results/folder/old-formats.ts'])
     expect(filesWith(/\boutlineIn\(/, below)).toEqual([
       'src/results/folder/old-formats.ts',
@@ -271,7 +271,7 @@ describe('each thing has one mechanism', () => {
 
   it('results, reports and live views know stages and iterations, not load curves', () => {
     expect(
-      filesWith(/\b(LoadCurve|CurveStep)\b|\bstep\??\.curve\b/, /^src\/(model|results|report|agent\/live)\//),
+      filesWith(/\b(LoadCurve|CurveStep)\b|\bstep\??\.curve\b/, /^src\/(criteria|results|report|agent\/live)\//),
     ).toEqual([])
   })
 

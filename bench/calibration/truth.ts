@@ -1,6 +1,6 @@
 /** Computes true figures from the storage's log, and puts Paceline's beside them. No truth reads a result of Paceline. Pure. */
 
-import type { StageSummary } from '../../src/model/mod.ts'
+import type { StageSummary } from '../../src/criteria/mod.ts'
 import { quantile, sum } from '../statistics.ts'
 import type { Comparison } from './comparison.ts'
 import type { TimeOf } from './simulation.ts'

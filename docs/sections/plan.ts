@@ -1,7 +1,7 @@
 /** The plan reference and the JSON Schema for editors, both from the schema that plans are read with. */
 
 import { z } from 'zod'
-import { METRICS } from '../../src/model/mod.ts'
+import { METRICS } from '../../src/criteria/mod.ts'
 import { stageTypes } from '../../src/plan/kinds/mod.ts'
 import { planSchema } from '../../src/plan/mod.ts'
 import { joinedRows, markdownList, markdownTable, wrapped } from './table.ts'

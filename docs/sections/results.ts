@@ -1,5 +1,4 @@
 import type { z } from 'zod'
-import { type CauseRow, PROMISES } from '../../src/io/mod.ts'
 import {
   absenceSchema,
   agentSchema,
@@ -25,7 +24,8 @@ import {
   type Verdict,
   verdictSchema,
   weightOf,
-} from '../../src/model/mod.ts'
+} from '../../src/criteria/mod.ts'
+import { type CauseRow, PROMISES } from '../../src/io/mod.ts'
 import { joinedRows, markdownList, titledLists, wrapped } from './table.ts'
 
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>, intro?: string])[] = [

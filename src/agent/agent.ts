@@ -13,9 +13,9 @@ import {
   type StartDecision,
   type WantedEdition,
 } from '../barrier/mod.ts'
+import { exitOf, NO_OUTLINE } from '../criteria/mod.ts'
 import { type CommandNews, type Containment, now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
-import { exitOf, NO_OUTLINE } from '../model/mod.ts'
 import {
   inWholeRun,
   Journal,

@@ -1,7 +1,7 @@
 /** What an agent writes into its result folder when a plan has ended. */
 
 import type { StageReport } from '../barrier/mod.ts'
-import type { Verdict } from '../model/mod.ts'
+import type { Verdict } from '../criteria/mod.ts'
 import { writeReport } from '../report/mod.ts'
 import {
   type Journal,

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { StartDecision } from '../barrier/mod.ts'
+import type { EndedAttempt } from '../criteria/mod.ts'
 import {
   type Attempt,
   effectsOf,
@@ -11,7 +12,6 @@ import {
   type StageWork,
   type ValidationWork,
 } from '../io/mod.ts'
-import type { EndedAttempt } from '../model/mod.ts'
 import { attemptsBefore, type Past } from '../results/mod.ts'
 
 /** A folder may be resumed twice, so counting attempts wouldn't give new names. No run has a million plans. */

@@ -1,9 +1,9 @@
 /** What happens on a node, for everything that shows or records it: log, traces, clients, live view and metrics. */
 
 import type { PlanRef, StageReport } from '../barrier/mod.ts'
+import type { Outline } from '../criteria/mod.ts'
 import type { Post } from '../io/mod.ts'
 import type { MeshEvent } from '../mesh/mod.ts'
-import type { Outline } from '../model/mod.ts'
 import type { Editions } from '../results/mod.ts'
 import type { AgentProgress } from './control/feed.ts'
 import type { LogEvent } from './events.ts'

@@ -4,8 +4,8 @@
  */
 
 import { isFinal, type ReleaseDecision, type StartDecision } from '../barrier/mod.ts'
+import { describeOutside, type IterationOutline, outsideValues, type StageOutline } from '../criteria/mod.ts'
 import { type ArmedStage, plainResult } from '../io/mod.ts'
-import { describeOutside, type IterationOutline, outsideValues, type StageOutline } from '../model/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
 import {
   leftOutOf,

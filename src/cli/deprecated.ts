@@ -1,8 +1,8 @@
 /** Released names and forms of `paceline/cli` that Paceline itself no longer uses. */
 
 import type { StartDecision } from '../barrier/mod.ts'
+import type { Outline } from '../criteria/mod.ts'
 import { type Ledger, ledgerTopic } from '../io/mod.ts'
-import type { Outline } from '../model/mod.ts'
 import { comparedKeysOf } from '../plan/compared/keys.ts'
 import * as plan from '../plan/mod.ts'
 import * as report from '../report/mod.ts'

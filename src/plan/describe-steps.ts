@@ -1,6 +1,6 @@
 /** Tells the user of `validate` what the steps of each stage are, and which of them its limits judge. Pure. */
 
-import { type Outline, type StageOutline, turnsIn } from '../model/mod.ts'
+import { type Outline, type StageOutline, turnsIn } from '../criteria/mod.ts'
 
 export function describeSteps({ stages }: Outline): string[] {
   return stages.flatMap((stage) => {

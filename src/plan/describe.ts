@@ -1,6 +1,7 @@
 /** The output of `paceline validate`. Pure. */
 
 import { type BarrierSpec, limitRules, type Wanted } from '../barrier/mod.ts'
+import { type IterationOutline, joinedLoads, type Load, type Outline, type StageOutline } from '../criteria/mod.ts'
 import {
   byTenant,
   cacheNote,
@@ -10,7 +11,6 @@ import {
   storeNeeds,
   THREAD_BYTES,
 } from '../io/mod.ts'
-import { type IterationOutline, joinedLoads, type Load, type Outline, type StageOutline } from '../model/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
 import { describeSteps } from './describe-steps.ts'

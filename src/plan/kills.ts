@@ -1,6 +1,6 @@
 /** What a value of `--kill`, WHO@STAGE, means in a plan. Commands and agents read it in the same way. Pure. */
 
-import type { Outline } from '../model/mod.ts'
+import type { Outline } from '../criteria/mod.ts'
 import { curveName } from './stages/iterations.ts'
 
 export interface Kill {

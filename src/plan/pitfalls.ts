@@ -1,7 +1,7 @@
 /** Warns about valid plans that probably don't say what their author meant. */
 
+import { metricOf } from '../criteria/mod.ts'
 import { largestOf } from '../io/mod.ts'
-import { metricOf } from '../model/mod.ts'
 import { formatCount } from '../shared/format.ts'
 import { binarySpelling, parseNumber, parseSize, readingsOf, withoutPerSecond } from '../shared/quantities.ts'
 import { describeCharacter } from '../shared/width.ts'

@@ -1,8 +1,8 @@
 /** Recognizes a plan that only deletes, as those of `--cleanup-run` and `--delete-data` do. Pure. */
 
 import type { Wanted } from '../barrier/mod.ts'
+import type { Outline } from '../criteria/mod.ts'
 import { effectsOf, type LeftBehind } from '../io/mod.ts'
-import type { Outline } from '../model/mod.ts'
 import type { PlanStage } from './types.ts'
 
 interface Facts {

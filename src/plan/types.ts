@@ -1,8 +1,8 @@
 /** A validated plan. */
 
 import type { StageSpec, Wanted } from '../barrier/mod.ts'
+import type { Outline } from '../criteria/mod.ts'
 import type { Claim, CleanupWork, Inventory, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../io/mod.ts'
-import type { Outline } from '../model/mod.ts'
 import type { CurveStep, Expectation } from './deprecated.ts'
 import type { StageType } from './kinds/mod.ts'
 import type { Path } from './language/schema-walk.ts'

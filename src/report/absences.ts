@@ -1,6 +1,6 @@
 /** Says when agents were away, and which iterations lack their work. Pure. */
 
-import { type Absence, lacksWork, type RunSummary } from '../model/mod.ts'
+import { type Absence, lacksWork, type RunSummary } from '../criteria/mod.ts'
 import { formatSeconds, formatTimeOfDay, listed, plural } from '../shared/format.ts'
 import type { Row, ShownCheck, Table } from './shown.ts'
 import { textColumns } from './tables.ts'

@@ -1,7 +1,7 @@
 /** Says that a run was resumed, and shows the iterations that were interrupted. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
-import type { RunSummary } from '../model/mod.ts'
+import type { RunSummary } from '../criteria/mod.ts'
 import { formatCount, formatMeasured, formatRate, formatSeconds } from '../shared/format.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns } from './tables.ts'

@@ -8,7 +8,7 @@ import {
   readingIn,
   type StageSummary,
   type Verdict,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
 import { formatShare } from '../shared/format.ts'
 import type { Chart, ChartPoint } from './shown.ts'
 

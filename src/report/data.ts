@@ -1,7 +1,7 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
-import { describeCause, LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf } from '../model/mod.ts'
+import { describeCause, LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf } from '../criteria/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
 import { type ResultFolder, type RunSummary, type StageSummary, withLoads } from '../results/mod.ts'
 import { formatDate, listed, plural } from '../shared/format.ts'

@@ -1,6 +1,6 @@
 /** The released form of a report. `reportOf` of the package and `/events` of the live view keep its fields. Pure. */
 
-import { readingIn } from '../model/mod.ts'
+import { readingIn } from '../criteria/mod.ts'
 import type { ResultFolder, StageSummary } from '../results/mod.ts'
 import { type Curve, curvesOf } from './compare/released-curves.ts'
 import { reportOf as currentReport, type ReportOptions } from './data.ts'

@@ -1,6 +1,6 @@
 /** The answer of a diagnosis, ready to show: its causes, and for each load a table of hosts by endpoints. Pure. */
 
-import { type Bottleneck, isCulprit, type RunSummary } from '../model/mod.ts'
+import { type Bottleneck, isCulprit, type RunSummary } from '../criteria/mod.ts'
 import { bestSpeed, type HostSample, type Speed, speedText, type Trial, totalSpeed, trialsIn } from '../results/mod.ts'
 import type { Cell, Overview, Table } from './shown.ts'
 

@@ -9,7 +9,7 @@ import {
   type RunSummary,
   readingIn,
   type StageSummary,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
 import { formatValue, withoutZeros } from '../shared/format.ts'
 import type { Focus } from './types.ts'
 

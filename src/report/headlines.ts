@@ -1,6 +1,5 @@
 /** One line for each measured stage: its load, its headline and its p99. Pure. */
 
-import { countsInTotals, listsNames } from '../io/mod.ts'
 import {
   type AnswerPoint,
   type Cause,
@@ -17,8 +16,9 @@ import {
   sentenceOf,
   speedOf,
   VERDICTS,
-} from '../model/mod.ts'
-import { isWatchedInFull } from '../model/pause-sentence.ts'
+} from '../criteria/mod.ts'
+import { isWatchedInFull } from '../criteria/pause-sentence.ts'
+import { countsInTotals, listsNames } from '../io/mod.ts'
 import {
   formatBytes,
   formatMeasured,

@@ -1,7 +1,7 @@
 /** Compares the hosts of the stages in which some were slow. Pure. */
 
+import type { RunSummary, StageSummary } from '../criteria/mod.ts'
 import { countsInTotals } from '../io/mod.ts'
-import type { RunSummary, StageSummary } from '../model/mod.ts'
 import { isCompared } from '../shared/compared-agents.ts'
 import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'

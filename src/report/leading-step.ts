@@ -11,7 +11,7 @@ import {
   type MetricExpectation,
   readingIn,
   turnsIn,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
 import { wasOverloaded } from '../results/mod.ts'
 import type { Part } from './charts.ts'
 

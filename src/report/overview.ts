@@ -1,7 +1,6 @@
 /** Makes the tables and sentences of a run once, from its summary. The terminal, the page and Markdown show them. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
-import { distinctTls, REACHED_MIN } from '../io/mod.ts'
 import {
   FINDINGS,
   inCapitals,
@@ -11,7 +10,8 @@ import {
   type StageSummary,
   VERDICTS,
   verdictWords,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
+import { distinctTls, REACHED_MIN } from '../io/mod.ts'
 import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
 import { absencesTable } from './absences.ts'

@@ -1,4 +1,4 @@
-/** Turns the answers of the model into figures, sentences, tables and charts. It knows metrics, not kinds of stages. Pure. */
+/** Turns the answers of stages into figures, sentences, tables and charts. It knows metrics, not kinds of stages. Pure. */
 
 import {
   type AnswerPoint,
@@ -17,7 +17,7 @@ import {
   speedOf,
   turnsIn,
   VERDICTS,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { chartOf, type Part } from './charts.ts'

@@ -15,7 +15,7 @@ import {
   verdictSchema,
   weightOf,
   worstOf,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
 import { listed } from '../shared/format.ts'
 import { shownReturns } from './absences.ts'
 import { besideCulprits } from './causes/culprits.ts'

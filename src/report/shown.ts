@@ -1,10 +1,10 @@
 /** Tables, sentences and charts, ready to show. The terminal, the page and Markdown only lay them out. Data only. */
 
-import type { Unit, Verdict } from '../model/answer-schema.ts'
-import type { Line, Table, Tone } from '../model/table.ts'
+import type { Unit, Verdict } from '../criteria/answer-schema.ts'
+import type { Line, Table, Tone } from '../criteria/table.ts'
 import type { ShownSweep } from './study/chart-types.ts'
 
-export type * from '../model/table.ts'
+export type * from '../criteria/table.ts'
 
 export interface Chart {
   readonly title: string

@@ -1,6 +1,5 @@
 /** The tables of a run. Their columns come from the metrics that the rows have. Pure. */
 
-import { countsInTotals, listsNames } from '../io/mod.ts'
 import {
   type Answer,
   type Figures,
@@ -11,7 +10,8 @@ import {
   readingIn,
   type StageSummary,
   type Unit,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
+import { countsInTotals, listsNames } from '../io/mod.ts'
 import { medianOf } from '../results/mod.ts'
 import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'

@@ -1,6 +1,6 @@
 /** Lays out tables and sentences for a terminal. Pure. */
 
-import type { RunSummary } from '../model/mod.ts'
+import type { RunSummary } from '../criteria/mod.ts'
 import { plural } from '../shared/format.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { clip, columnsOf, printable } from '../shared/width.ts'

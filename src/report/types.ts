@@ -3,8 +3,8 @@
  * against it. Times are seconds after `origin` on one clock, unless the name says otherwise.
  */
 
-import type { Figures } from '../model/stage-schema.ts'
-import type { RunSummary, StageSummary } from '../model/summary-schema.ts'
+import type { Figures } from '../criteria/stage-schema.ts'
+import type { RunSummary, StageSummary } from '../criteria/summary-schema.ts'
 import type { About } from '../shared/about.ts'
 import type { Chart, Overview } from './shown.ts'
 import type { ShownSweep } from './study/chart-types.ts'

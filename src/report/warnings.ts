@@ -1,8 +1,8 @@
 /** Makes one sentence of the causes that several agents and iterations share. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
+import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../criteria/mod.ts'
 import type { CauseValues } from '../io/mod.ts'
-import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../model/mod.ts'
 import { listed, plural } from '../shared/format.ts'
 import { besideCulprits } from './causes/culprits.ts'
 import { inShort, type Mention, mentionsOfIterations } from './causes/mentions.ts'

@@ -7,7 +7,7 @@ export {
   type StageSummary,
   summarySchema,
   type TargetOnStorage,
-} from '../model/mod.ts'
+} from '../criteria/mod.ts'
 export { medianOf } from '../shared/numbers.ts'
 export {
   culpritsAmong,

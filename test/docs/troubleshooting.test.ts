@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { CAUSES } from '../../src/criteria/mod.ts'
 import { IO_ERROR_CODES } from '../../src/io/shared/errors.ts'
-import { CAUSES } from '../../src/model/mod.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/docs', '../..')
 const page = readFileSync(path.join(root, 'docs/reference/troubleshooting.md'), 'utf8')

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { causeOf } from '../../src/model/mod.ts'
+import { causeOf } from '../../src/criteria/mod.ts'
 import { overviewOf } from '../../src/report/mod.ts'
 import { Cluster } from './cluster.ts'
 

@@ -16,7 +16,7 @@ export const lookup = stageKind({
   effects: () => ({}),
 })`,
 
-  'src/model/kinds/lookup/findings.ts': `
+  'src/criteria/kinds/lookup/findings.ts': `
 import { z } from 'zod'
 import { causeMakerOf, type Findings, type ValuesIn, whole } from '../../findings.ts'
 import { sum } from '../../../shared/numbers.ts'
@@ -97,7 +97,7 @@ export const tables: Readonly<Record<string, TableEdit>> = {
     imports: "import { lookup } from './lookup/stage.ts'",
     rows: [[/^const table = \{/m, 'lookup,']],
   },
-  'src/model/kinds/table.ts': {
+  'src/criteria/kinds/table.ts': {
     imports: "import { lookup } from './lookup/findings.ts'",
     rows: [[/^const table = \[/m, 'lookup,']],
   },

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { checksOf, resultOf } from '../../src/model/mod.ts'
+import { checksOf, resultOf } from '../../src/criteria/mod.ts'
 
 /** The last line of a plan that completed. On a busy machine, its results may be doubtful. */
 export const COMPLETED = /^(PASSED|DOUBTFUL) {3}\S+report\.html$/m

@@ -1,7 +1,7 @@
 /** Made-up runs of real lines. Each figure follows from the load, so equal loads have equal figures however they were run. */
 
+import type { Load, RunSummary } from '../../src/criteria/mod.ts'
 import { plainResult } from '../../src/io/mod.ts'
-import type { Load, RunSummary } from '../../src/model/mod.ts'
 import { comparedKeysOf } from '../../src/plan/compared/keys.ts'
 import { describedOutline } from '../../src/plan/mod.ts'
 import { type MeasuredRun, measuredRun } from '../../src/report/mod.ts'

@@ -1,7 +1,7 @@
 /** Runs the stages of a plan on several engines of this process, without a mesh. */
 
+import { joinFindings } from '../../src/criteria/mod.ts'
 import { decodeResult, encodeResult, now, resolveContainment, type StageContext } from '../../src/io/mod.ts'
-import { joinFindings } from '../../src/model/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import { agentOf, startEngine } from '../io/helpers.ts'
 

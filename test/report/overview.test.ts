@@ -1,7 +1,7 @@
 /** The tables, sentences and charts that the terminal, the page and Markdown share. */
 
 import { describe, expect, it } from 'vitest'
-import type { RunSummary, StageSummary } from '../../src/model/mod.ts'
+import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
 import { renderOverview, renderTable, reportOf } from '../../src/report/mod.ts'
 import { overviewOf } from '../../src/report/overview.ts'
 import { usualChart } from '../../src/report/page/charts/sweep-view.ts'

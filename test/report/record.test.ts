@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { causeOf, NO_OUTLINE, type RunSummary } from '../../src/model/mod.ts'
+import { causeOf, NO_OUTLINE, type RunSummary } from '../../src/criteria/mod.ts'
 import { parsePlan, planInFolder } from '../../src/plan/mod.ts'
 import {
   type RecordedRun,

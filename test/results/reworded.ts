@@ -2,8 +2,8 @@
 
 import { deepStrictEqual } from 'node:assert'
 import process from 'node:process'
+import { CAUSES, CHECKS, type RunSummary } from '../../src/criteria/mod.ts'
 import { IO_CAUSES } from '../../src/io/mod.ts'
-import { CAUSES, CHECKS, type RunSummary } from '../../src/model/mod.ts'
 import { overviewOf } from '../../src/report/mod.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
 

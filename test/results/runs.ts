@@ -1,8 +1,8 @@
 /** Summaries of made-up runs of real plans. */
 
 import { ResultsSoFar } from '../../src/cli/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import type { StageResult } from '../../src/io/mod.ts'
-import type { RunSummary } from '../../src/model/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import type { ResultsEnd } from '../../src/results/mod.ts'
 import { IS_REWORDING, sameInOtherWords } from './reworded.ts'

@@ -1,6 +1,6 @@
 /** Cuts an agent off from the others, but not from the storage. The same history without the cut shows what nobody saw. */
 
-import type { RunSummary } from '../../src/model/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import { Prng } from '../sim/prng.ts'
 import type { History } from './history.ts'
 

@@ -1,6 +1,6 @@
 /** Kills agents in a history, and says what that may change in its totals and its verdict. Times are ms from the start of the load. */
 
-import type { RunSummary } from '../../src/model/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import { Prng } from '../sim/prng.ts'
 import type { History } from './history.ts'
 import type { Hit, Served } from './storage.ts'

@@ -3,7 +3,7 @@
  * only fail a run if they are too many. A fixed seed has no such excuse.
  */
 
-import type { RunSummary } from '../../src/model/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import type { History } from './history.ts'
 import { type Bounds, lengthOf, wrongLengthIn } from './lengths.ts'
 import type { Hit } from './storage.ts'

@@ -1,6 +1,6 @@
 /** Compares the rows of perf_log_all.tsv with the server's log. Times are ms from the start of the load. */
 
-import type { RunSummary } from '../../src/model/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import type { History } from './history.ts'
 import type { Served } from './storage.ts'
 

@@ -1,6 +1,6 @@
 /** One server of 10 or 20 is away under a quick load. The length of such an outage isn't exact, so only its limit is judged. */
 
-import type { RunSummary } from '../../src/model/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import { Prng } from '../sim/prng.ts'
 import type { Fault, History } from './history.ts'
 import type { Truth } from './truth.ts'

@@ -3,7 +3,7 @@
  * Where the rules leave room, or too few requests met a fault, it allows a range.
  */
 
-import type { RunSummary } from '../../src/model/mod.ts'
+import type { RunSummary } from '../../src/criteria/mod.ts'
 import type { AcceptanceRecord } from '../../src/report/mod.ts'
 import { type Fault, type History, isMeasured, type Run } from './history.ts'
 import { truthAfterKills } from './kills.ts'

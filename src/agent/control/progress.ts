@@ -9,8 +9,8 @@ import {
   type ReadinessDigest,
   someOf,
 } from '../../barrier/mod.ts'
+import type { IterationOutline, Outline, StageOutline } from '../../criteria/mod.ts'
 import type { StageProgress } from '../../io/mod.ts'
-import type { IterationOutline, Outline, StageOutline } from '../../model/mod.ts'
 import { skippedIn } from '../../results/mod.ts'
 import {
   formatBytes,

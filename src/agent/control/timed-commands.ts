@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
+import { SUBMITTER } from '../../criteria/mod.ts'
 import {
   type CommandNews,
   LoadStart,
@@ -11,7 +12,6 @@ import {
   type ToldAction,
   userEnvironment,
 } from '../../io/mod.ts'
-import { SUBMITTER } from '../../model/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
 import type { Contact } from './contact.ts'

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, PlanStatus } from '../../barrier/mod.ts'
+import type { Outline } from '../../criteria/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
-import type { Outline } from '../../model/mod.ts'
 import type { Observation, PlanEnd, ResultFolder } from '../../results/mod.ts'
 import { compareNames } from '../../shared/names.ts'
 import { type AskedMesh, agentsOf, askPeer } from '../control/ask-peers.ts'

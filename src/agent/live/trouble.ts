@@ -1,7 +1,7 @@
 /** Which agents need attention, and why. Pure. */
 
 import { describeLoss } from '../../barrier/mod.ts'
-import { workGroupOf } from '../../model/mod.ts'
+import { workGroupOf } from '../../criteria/mod.ts'
 import { slowAgentsNow, type Trouble } from '../../report/mod.ts'
 import { formatChange, formatNanoseconds, formatSeconds, plural, withoutZeros } from '../../shared/format.ts'
 import { medianOf } from '../../shared/numbers.ts'

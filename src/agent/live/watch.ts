@@ -1,8 +1,8 @@
 /** What a node or a command knows about the running plan or the last one, for the live page and the metrics. */
 
 import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
+import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { now } from '../../mesh/mod.ts'
-import { NO_OUTLINE, type Outline, type RunSummary } from '../../model/mod.ts'
 import { type Decided, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'

@@ -1,8 +1,8 @@
 /** The plan of `paceline diagnose`. Pure. */
 
 import { stringify } from 'yaml'
+import { DIAGNOSIS, LOADS, type LoadName, type Pass, stageOfPass } from '../../criteria/mod.ts'
 import { isRemote } from '../../io/mod.ts'
-import { DIAGNOSIS, LOADS, type LoadName, type Pass, stageOfPass } from '../../model/mod.ts'
 import { durationText, sizeText } from '../../shared/quantities.ts'
 
 export interface DiagnosisSettings {

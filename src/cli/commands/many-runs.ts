@@ -1,7 +1,7 @@
 /** What `paceline report` does with many runs: it compares them, lists them, and writes their measurements as CSV. */
 
 import path from 'node:path'
-import { VERDICTS } from '../../model/mod.ts'
+import { VERDICTS } from '../../criteria/mod.ts'
 import {
   compareMany,
   comparisonInMarkdown,

@@ -3,7 +3,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
-import { NO_OUTLINE } from '../../model/mod.ts'
+import { NO_OUTLINE } from '../../criteria/mod.ts'
 import {
   type RecordedRun,
   recordInJunit,

@@ -1,7 +1,7 @@
 /** `paceline report`: rebuilds the report of a result folder and prints its tables, lists or compares runs, or joins them into a record. */
 
 import path from 'node:path'
-import { besideVerdict, type Damage, VERDICTS } from '../../model/mod.ts'
+import { besideVerdict, type Damage, VERDICTS } from '../../criteria/mod.ts'
 import { isDiagnosed, overviewOf, renderPhases, renderTable, writeReport } from '../../report/mod.ts'
 import { copyKeptSamples } from '../../results/folder/kept-samples.ts'
 import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../../results/mod.ts'

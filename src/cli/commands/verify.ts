@@ -1,8 +1,8 @@
 /** `paceline verify`: checks again that the storage has what a run wrote. It only reads, and needs no peers. */
 
 import path from 'node:path'
+import { checksFrom, type Damage, VERDICTS, verdictOf } from '../../criteria/mod.ts'
 import { uriFault } from '../../io/mod.ts'
-import { checksFrom, type Damage, VERDICTS, verdictOf } from '../../model/mod.ts'
 import { joinRuns, type PastRun, verifyRun } from '../../plan/kinds/mod.ts'
 import { asFolder } from '../../plan/language/storage.ts'
 import { type Plan, parsePlan } from '../../plan/mod.ts'

@@ -1,7 +1,7 @@
 /** The one way in which every launcher runs a plan: it starts peers, follows the plan, tells its end and leaves. */
 
+import { exitOf } from '../../criteria/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
-import { exitOf } from '../../model/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
 import { type RunSummary, rebuildWithDisagreement, withDisagreement } from '../../results/mod.ts'

@@ -2,7 +2,7 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { exitOf } from '../../model/mod.ts'
+import { exitOf } from '../../criteria/mod.ts'
 import { readablePlan } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
 import { describeDamage, readDecisions, rebuildResults } from '../../results/mod.ts'

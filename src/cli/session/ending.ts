@@ -3,7 +3,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { besideVerdict, VERDICTS, type Verdict } from '../../model/mod.ts'
+import { besideVerdict, VERDICTS, type Verdict } from '../../criteria/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import {
   checkLines,

@@ -1,6 +1,6 @@
 /** Says the row of a line's iteration as soon as it has ended, so that a long sweep shows its figures on the way. */
 
-import type { Outline } from '../../model/mod.ts'
+import type { Outline } from '../../criteria/mod.ts'
 import { finishedRowLines } from '../../report/mod.ts'
 import { type Decided, noteOf, ResultsSoFar } from '../../results/mod.ts'
 import { isWatched, lookOf } from '../terminal/say.ts'

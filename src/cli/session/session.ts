@@ -21,9 +21,9 @@ import {
 import { TimedCommands } from '../../agent/control/timed-commands.ts'
 import { newSubmission } from '../../agent/control/trace-parent.ts'
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport, someOf } from '../../barrier/mod.ts'
+import { exitAfterSignal, exitOf, type Outline } from '../../criteria/mod.ts'
 import { orElse } from '../../io/mod.ts'
 import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
-import { exitAfterSignal, exitOf, type Outline } from '../../model/mod.ts'
 import { describedOutline, type Plan } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
 import {

@@ -1,7 +1,7 @@
 /** Sentences for the user, and the last line with the verdict. */
 
 import { fstatSync } from 'node:fs'
-import { inCapitals, VERDICTS, type Verdict } from '../../model/mod.ts'
+import { inCapitals, VERDICTS, type Verdict } from '../../criteria/mod.ts'
 import { paint, wantsColor } from '../../shared/paint.ts'
 import { printable } from '../../shared/width.ts'
 import { wrap } from '../../shared/wrap.ts'

@@ -1,8 +1,8 @@
 /** Keys that several kinds of stages have. */
 
 import { z } from 'zod'
+import { METRICS, type MetricExpectation, type MetricName, metricOf, type Unit } from '../../criteria/mod.ts'
 import { MEASURED_OPS, OPERATIONS, OPS, type RateSpec, THREADS_MAX } from '../../io/mod.ts'
-import { METRICS, type MetricExpectation, type MetricName, metricOf, type Unit } from '../../model/mod.ts'
 import { lanesMax } from '../language/schema-storage.ts'
 import {
   amount,

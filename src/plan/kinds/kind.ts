@@ -1,8 +1,8 @@
 /** What every kind of stage provides. The table of kinds is in table.ts; EXTENDING.md shows how to add one. */
 
 import type { z } from 'zod'
+import type { Load, MetricName, StageSummary } from '../../criteria/mod.ts'
 import type { DeviceRegion, ExecuteWork, FioWork, LeftBehind, ObjectSet, StageWork, TreeSpec } from '../../io/mod.ts'
-import type { Load, MetricName, StageSummary } from '../../model/mod.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'

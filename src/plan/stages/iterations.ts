@@ -1,8 +1,8 @@
 /** Turns a stage into iterations, each of which ends at a barrier: steps, rounds, runs, and the repeats of its own parts. */
 
 import type { z } from 'zod'
+import { axisRank, type IterationOutline } from '../../criteria/mod.ts'
 import { THREADS_MAX } from '../../io/mod.ts'
-import { axisRank, type IterationOutline } from '../../model/mod.ts'
 import { durationText, parseByteRate, shortSizeText, sizeText } from '../../shared/quantities.ts'
 import {
   acceleratorsMax,

@@ -1,7 +1,7 @@
 /** What is left of a plan that is resumed, for its announcement. Pure. */
 
+import type { StageOutline } from '../../criteria/mod.ts'
 import { effectsOf } from '../../io/mod.ts'
-import type { StageOutline } from '../../model/mod.ts'
 import { plural } from '../../shared/format.ts'
 import { kinds, type Shares } from '../kinds/mod.ts'
 import type { Plan } from '../types.ts'

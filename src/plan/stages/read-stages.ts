@@ -1,6 +1,6 @@
 /** Reads the stages of a plan: those that it lists, or those that a plan without stages implies. */
 
-import { isNarrow, type MetricExpectation, pathOfLimit } from '../../model/mod.ts'
+import { isNarrow, type MetricExpectation, pathOfLimit } from '../../criteria/mod.ts'
 import { type WrittenPlan, withoutInherited } from '../keys/schema.ts'
 import { defaultsOf, type WrittenCommon, type WrittenConfig, type WrittenStage } from '../keys/schema-stages.ts'
 import {

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { type BarrierSpec, barrierLimits, type StageSpec } from '../../barrier/mod.ts'
+import { metricOf, type Outline, type StageOutline } from '../../criteria/mod.ts'
 import { OPERATIONS, type StageWork } from '../../io/mod.ts'
-import { metricOf, type Outline, type StageOutline } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { releasedExpectations, releasedStep } from '../deprecated.ts'
 import type { WrittenPlan } from '../keys/schema.ts'

@@ -1,6 +1,6 @@
 /** Decides whether the steps of a stage are turns, a search or a list. Agents, results and `validate` follow that decision. Pure. */
 
-import type { StepKind } from '../../model/mod.ts'
+import type { StepKind } from '../../criteria/mod.ts'
 import type { WrittenRepeats } from '../kinds/mod.ts'
 
 export interface ClassifiedSteps {

@@ -1,6 +1,6 @@
 /** The settings `agent` and `endpoint` of `steps`: the same load on one agent at a time, or through one endpoint at a time. */
 
-import { endpointNames } from '../../model/endpoint-names.ts'
+import { endpointNames } from '../../criteria/endpoint-names.ts'
 import { plainName } from '../../shared/names.ts'
 import type { Reading } from '../kinds/mod.ts'
 

@@ -1,6 +1,6 @@
 /** Several lines may end with the same advice. Only the last of them keeps it, because that one stays on the screen. Pure. */
 
-import { CAUSES } from '../../model/mod.ts'
+import { CAUSES } from '../../criteria/mod.ts'
 import type { Line, Overview } from '../shown.ts'
 import { PEAK_ADVICE } from '../shown-answers.ts'
 

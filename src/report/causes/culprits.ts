@@ -3,7 +3,7 @@
  * the line about the culprit stands for them. It only does if the figures show that nothing else had such trouble. Pure.
  */
 
-import { type Cause, checksOf, isCulprit, type RunSummary, rowOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, checksOf, isCulprit, type RunSummary, rowOf, type StageSummary } from '../../criteria/mod.ts'
 import { culpritsAmong, explainsErrors, explainsWaits, isFailingHost, namesCulprit, roleOf } from '../../results/mod.ts'
 import type { Mention } from './mentions.ts'
 

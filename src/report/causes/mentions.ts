@@ -3,7 +3,15 @@
  * in both, so none has to be recognized again. Pure.
  */
 
-import { type Cause, type Check, causesOfCheck, checksOf, isDeciding, type RunSummary, rowOf } from '../../model/mod.ts'
+import {
+  type Cause,
+  type Check,
+  causesOfCheck,
+  checksOf,
+  isDeciding,
+  type RunSummary,
+  rowOf,
+} from '../../criteria/mod.ts'
 import { shortened } from '../../results/mod.ts'
 
 /** A cause in one place. */

@@ -1,7 +1,7 @@
 /** Says in a few words why an iteration is degraded. The checks and warnings have the whole story. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { type Cause, rowOf, type StageSummary, sentenceOf } from '../../model/mod.ts'
+import { type Cause, rowOf, type StageSummary, sentenceOf } from '../../criteria/mod.ts'
 import { topicsOf } from './topics.ts'
 
 /** Further reasons are only counted. */

@@ -1,6 +1,6 @@
 /** The sentence about a plan that didn't complete. Pure. */
 
-import { adviceOnAbort, DIAGNOSIS, type RunSummary, rowOf, type StageSummary } from '../../model/mod.ts'
+import { adviceOnAbort, DIAGNOSIS, type RunSummary, rowOf, type StageSummary } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { isWarning, type Mention } from './mentions.ts'
 

@@ -8,7 +8,7 @@ import {
   rowOf,
   type StageSummary,
   weightOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { isWarning, type Mention } from './mentions.ts'
 

@@ -1,6 +1,6 @@
 /** What to know before trusting a comparison: what failed, what can't be matched, and what the intervals can't see. Pure. */
 
-import { rowOf } from '../../model/mod.ts'
+import { rowOf } from '../../criteria/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
 import { mergedSentence } from '../warnings.ts'
 import { recounted } from './across-formats.ts'

@@ -1,6 +1,6 @@
 /** Compares runs: from the table of their measurements to all that the views show. README.md has the steps. Pure. */
 
-import type { RunSummary } from '../../model/mod.ts'
+import type { RunSummary } from '../../criteria/mod.ts'
 import type { PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { notesOf, runNamesOf, warningsOf } from './caveats.ts'

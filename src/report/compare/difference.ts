@@ -1,6 +1,6 @@
 /** The one place that decides whether a figure is better, worse or the same in one set of runs as in another: for rows, trends and `--fail-above`. Pure. */
 
-import { metricOf } from '../../model/mod.ts'
+import { metricOf } from '../../criteria/mod.ts'
 import { factorOfFormats } from './across-formats.ts'
 import {
   type Estimate,

@@ -1,6 +1,6 @@
 /** The released fields `stages` and `rows`: every figure of the two sides that `--fail-above` judges. Pure. */
 
-import { LISTING_METRICS, metricOf } from '../../model/mod.ts'
+import { LISTING_METRICS, metricOf } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { type Decided, differenceOf, isHalvedRate, sampleOf, verdictOf } from './difference.ts'
 import { stateOf } from './groups.ts'

@@ -1,6 +1,6 @@
 /** Whether a comparison found a change for the worse. Pure. */
 
-import type { Verdict } from '../../model/mod.ts'
+import type { Verdict } from '../../criteria/mod.ts'
 import { formatChange, formatShare, listed } from '../../shared/format.ts'
 import { alarmOf } from './difference.ts'
 import { abridged, fitted } from './sentence/clauses.ts'

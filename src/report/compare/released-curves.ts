@@ -1,6 +1,6 @@
 /** The load curves of a run, in the form that `--json` has released. Pure. */
 
-import { type AnswerPoint, isCurve, type RunSummary, readingIn, type StageSummary } from '../../model/mod.ts'
+import { type AnswerPoint, isCurve, type RunSummary, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 
 /** A stage that ran with several values of one setting. */

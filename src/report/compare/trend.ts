@@ -1,6 +1,6 @@
 /** Follows each row over the runs, in order of time, and finds its lasting changes. Pure. */
 
-import { isCurve, readingIn } from '../../model/mod.ts'
+import { isCurve, readingIn } from '../../criteria/mod.ts'
 import { stepsText } from '../headlines.ts'
 import type { Tone } from '../shown.ts'
 import { differenceOf, directionOf, isChange, sampleOf } from './difference.ts'

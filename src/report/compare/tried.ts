@@ -1,6 +1,6 @@
 /** Tells the runs that tried to measure from those that a comparison leaves out. If the reason for an end is unclear, the run counts. Pure. */
 
-import type { RunSummary, StageSummary } from '../../model/mod.ts'
+import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
 import { firstUnreleased } from '../../results/mod.ts'
 import { hasOnlyExpired } from '../../results/resume/expiry.ts'
 

@@ -1,6 +1,6 @@
 /** What a comparison has decided, as `--json` prints it. The views only lay it out. Data only. */
 
-import type { Load, Unit, Verdict } from '../../model/mod.ts'
+import type { Load, Unit, Verdict } from '../../criteria/mod.ts'
 import type { Chart, ComparedCharts, Tone } from '../shown.ts'
 import type { Curve } from './released-curves.ts'
 import type { Interval } from './statistics.ts'

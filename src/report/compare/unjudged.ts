@@ -1,6 +1,6 @@
 /** Finds what `--fail-above` can't judge. A comparison that couldn't be made never passes. Pure. */
 
-import { metricOf } from '../../model/mod.ts'
+import { metricOf } from '../../criteria/mod.ts'
 import { calledIn, type RunNames } from './caveats.ts'
 import { sampleOf } from './difference.ts'
 import { columnsOfOneGroup, type Group } from './groups.ts'

@@ -1,6 +1,6 @@
 /** The rows of `paceline load` one by one, as they are finished. The last table has them all again, in order. Pure. */
 
-import { metricOf, type Outline, type RunSummary } from '../../model/mod.ts'
+import { metricOf, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import type { Loaded } from '../study/points.ts'
 import { varyingParts } from '../study/varying.ts'

@@ -1,6 +1,6 @@
 /** The table of `paceline load`: a row for each phase and load. Pure. */
 
-import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
+import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../criteria/mod.ts'
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'

@@ -1,7 +1,7 @@
 /** The figures of each target of a line with several, and which of them are clearly slower. Pure. */
 
+import { metricOf, type StageSummary } from '../../criteria/mod.ts'
 import { countsInTotals } from '../../io/mod.ts'
-import { metricOf, type StageSummary } from '../../model/mod.ts'
 import { formatMeasured } from '../../shared/format.ts'
 import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'

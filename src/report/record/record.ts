@@ -8,7 +8,7 @@ import {
   type RunSummary,
   rowOf,
   VERDICTS,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
 import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeEnd } from '../causes/plan-end.ts'

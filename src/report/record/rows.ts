@@ -14,7 +14,7 @@ import {
   readingIn,
   type StageOutline,
   valuesOfLimit,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { type JudgedRow, type JudgedStep, type Requirement, requirementsOf } from '../../results/mod.ts'
 import { formatCount } from '../../shared/format.ts'
 import type { RecordRow, RecordStep } from './types.ts'

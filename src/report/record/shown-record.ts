@@ -1,6 +1,6 @@
 /** An acceptance record for people: in the terminal, and as a page. */
 
-import { inCapitals, metricOf } from '../../model/mod.ts'
+import { inCapitals, metricOf } from '../../criteria/mod.ts'
 import { formatDate, formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'

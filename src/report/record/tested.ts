@@ -1,7 +1,7 @@
 /** What an acceptance record needs besides the checks: what was tested, where, when, and with which versions. Pure. */
 
+import type { StageOutline, StageSummary } from '../../criteria/mod.ts'
 import { transferOf, type WriteMode } from '../../io/mod.ts'
-import type { StageOutline, StageSummary } from '../../model/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import {
   formatBytes,

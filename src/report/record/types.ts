@@ -1,6 +1,6 @@
 /** What an acceptance record is made from, and the fields of record.json. */
 
-import type { Check, Outline, RunSummary, Verdict } from '../../model/mod.ts'
+import type { Check, Outline, RunSummary, Verdict } from '../../criteria/mod.ts'
 import type { Tested } from '../shown.ts'
 
 /** A plan with its results, or with the reason why there are none. */

@@ -1,6 +1,6 @@
 /** Chooses the figures that the chart of a sweep offers, from the table of metrics. Pure. */
 
-import { LATENCY_METRICS, metricOf } from '../../model/mod.ts'
+import { LATENCY_METRICS, metricOf } from '../../criteria/mod.ts'
 import type { ChartFigure, ShownSweep } from './chart-types.ts'
 import type { Sweep } from './types.ts'
 

@@ -1,6 +1,6 @@
 /** The line below the title of a chart, which lets a saved picture stand by itself. Pure. */
 
-import { LANES } from '../../model/mod.ts'
+import { LANES } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { partInWords, wholeLoadInWords } from './load-words.ts'
 import type { Loaded } from './points.ts'

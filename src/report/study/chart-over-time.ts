@@ -1,6 +1,6 @@
 /** The rate of a load over time, as a sweep whose only axis is the time. Pure. */
 
-import type { StageSummary } from '../../model/mod.ts'
+import type { StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { TIME } from '../page/charts/sweep-view.ts'
 import { stageSeries, stepOf } from '../timeline/series.ts'

@@ -1,6 +1,6 @@
 /** A sweep as the page gets it. The page has no table of metrics, so it is told what the figures are. Data only. */
 
-import type { Unit } from '../../model/answer-schema.ts'
+import type { Unit } from '../../criteria/answer-schema.ts'
 import type { Sweep } from './types.ts'
 
 export interface ChartFigure {

@@ -1,6 +1,6 @@
 /** Says a load and its parts in words. Pure. */
 
-import { LANES, type Load } from '../../model/mod.ts'
+import { LANES, type Load } from '../../criteria/mod.ts'
 import { formatCount, plural } from '../../shared/format.ts'
 
 const TITLES: Readonly<Record<string, string>> = {

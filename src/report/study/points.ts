@@ -11,7 +11,7 @@ import {
   type StageOutline,
   type StageSummary,
   withoutParts,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { joinReadings } from '../../results/mod.ts'
 import { shortSizeText } from '../../shared/quantities.ts'
 

@@ -1,6 +1,6 @@
 /** Gathers measurements into sweeps, for the report of one run and for comparisons. Pure. */
 
-import { type AnswerPoint, metricOf, type Reading, type RunSummary, readingIn, speedOf } from '../../model/mod.ts'
+import { type AnswerPoint, metricOf, type Reading, type RunSummary, readingIn, speedOf } from '../../criteria/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
 import { shownKnee } from '../leading-step.ts'
 import { loadOfChart } from './chart-load.ts'

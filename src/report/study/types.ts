@@ -1,6 +1,6 @@
 /** The one form of a sweep, whether it ran as steps, as stages or as several runs. Data only. */
 
-import type { Tone } from '../../model/table.ts'
+import type { Tone } from '../../criteria/table.ts'
 
 /** The measurements of one phase, whose loads differ in at least one part. */
 export interface Sweep {

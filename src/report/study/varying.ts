@@ -1,6 +1,6 @@
 /** Finds the parts of the load that vary within a phase, and puts its loads in order. Pure. */
 
-import { axisRank, LANES, type Load } from '../../model/mod.ts'
+import { axisRank, LANES, type Load } from '../../criteria/mod.ts'
 import { parseByteRate, parseSize } from '../../shared/quantities.ts'
 import { keyOf, type Loaded } from './points.ts'
 

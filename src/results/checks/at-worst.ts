@@ -1,7 +1,7 @@
 /** Whether a limit holds although every unseen operation failed, or never ended. figures/at-worst.ts has the values. Pure. */
 
+import { type MetricExpectation, mayHaveDoneMore, metricOf, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { countsInTotals } from '../../io/mod.ts'
-import { type MetricExpectation, mayHaveDoneMore, metricOf, readingIn, type StageSummary } from '../../model/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
 
 const ANY = Number.POSITIVE_INFINITY

@@ -1,6 +1,6 @@
 /** For checks that judge the evidence of each agent. Pure. */
 
-import { type Cause, causeOf, resultOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, resultOf, type StageSummary } from '../../criteria/mod.ts'
 import type { Checked } from './iteration.ts'
 
 export type Agent = StageSummary['agents'][number]

@@ -1,7 +1,7 @@
 /** The checks of a run with `--kill`: each kill took place, and the agents agreed on each decision. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { type Cause, causeOf, type RunSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type RunSummary } from '../../criteria/mod.ts'
 
 /** They belong to the whole run, so they count whichever step a stage takes its answer from. */
 export function chaosCauses({ kills = [], outline }: Pick<RunSummary, 'kills' | 'outline'>): Cause[] {

@@ -1,6 +1,6 @@
 /** The check `complete`: every agent's work is in the result, and the result folder is whole. Pure. */
 
-import { type Cause, type Check, causeOf, causesOfCheck, type RunSummary, rowOf } from '../../model/mod.ts'
+import { type Cause, type Check, causeOf, causesOfCheck, type RunSummary, rowOf } from '../../criteria/mod.ts'
 import type { Checked } from './iteration.ts'
 import { missingLoad } from './missing-load.ts'
 

@@ -1,6 +1,6 @@
 /** Evidence for the smaller conditions of a valid measurement. The causes of iterations are the evidence against them. Pure. */
 
-import { type Cause, causeOf, isMeasurement } from '../../model/mod.ts'
+import { type Cause, causeOf, isMeasurement } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { Checked } from './iteration.ts'
 

@@ -24,7 +24,7 @@ import {
   type StageSummary,
   stepValues,
   valuesOfLimit,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import type { Iteration } from '../figures/points.ts'
 import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'

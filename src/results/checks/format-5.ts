@@ -1,13 +1,13 @@
 /** Limits on the worst in results of format 5, whose totals lack the work of lost processes. Pure. */
 
-import { countsInTotals } from '../../io/mod.ts'
 import {
   type LimitCause,
   lacksBeginning,
   type MetricExpectation,
   metricOf,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { countsInTotals } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { Evidence } from './iteration.ts'
 

@@ -7,7 +7,7 @@ import {
   lacksWork,
   type StageOutline,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import type { Losses } from '../timeline/excuses.ts'
 
 /** An iteration that ran. Checks only read the summary, so that old result folders get them too. */

@@ -1,6 +1,6 @@
 /** The wait for a lease is the agent's own. A limit that it may have broken is unchecked, and doesn't blame the storage. Pure. */
 
-import { type LimitCause, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
+import { type LimitCause, type MetricExpectation, metricOf, type StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 /** Agents round their waits to tenths. */

@@ -1,6 +1,5 @@
 /** Finds the value that a limit is compared with, and says if the measurement itself can't be trusted. Pure. */
 
-import { countsInTotals, isCapped, timedIn } from '../../io/mod.ts'
 import {
   type AnswerPoint,
   type Figures,
@@ -10,7 +9,8 @@ import {
   metricOf,
   readingIn,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { countsInTotals, isCapped, timedIn } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { agentsOfStep } from '../figures/curves.ts'

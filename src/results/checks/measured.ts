@@ -1,6 +1,6 @@
 /** Causes that only matter if an iteration is a measurement. Pure. */
 
-import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../criteria/mod.ts'
 import { memoryCauses } from './reached-storage.ts'
 
 export function measuredCauses(stage: StageSummary): Cause[] {

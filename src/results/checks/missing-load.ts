@@ -3,7 +3,14 @@
  * is doubtful if its load was lighter than planned for longer than that result can bear. Pure.
  */
 
-import { type Cause, causeOf, isCurve, type MetricExpectation, metricOf, type StageSummary } from '../../model/mod.ts'
+import {
+  type Cause,
+  causeOf,
+  isCurve,
+  type MetricExpectation,
+  metricOf,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { LOST_MS_MAX } from '../figures/unseen.ts'
 import type { Checked } from './iteration.ts'

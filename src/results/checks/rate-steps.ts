@@ -3,7 +3,7 @@
  * that step meets `ops_above: 65`, unless it breaks another limit. Pure.
  */
 
-import { demandsRate, type MetricExpectation, readingIn, resultOf } from '../../model/mod.ts'
+import { demandsRate, type MetricExpectation, readingIn, resultOf } from '../../criteria/mod.ts'
 import { answerKeyOf, type Point } from '../figures/curves.ts'
 import { type Gaps, isAbout, judgeExpectations } from './expectations.ts'
 

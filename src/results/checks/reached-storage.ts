@@ -1,5 +1,6 @@
 /** The check `reached_storage`: reads came from the storage, and synced writes went there. On NFS and SMB, so did operations on names. Pure. */
 
+import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../criteria/mod.ts'
 import {
   CACHEABLE_OPS,
   type CacheEvidence,
@@ -11,7 +12,6 @@ import {
   traitsOf,
   transferOf,
 } from '../../io/mod.ts'
-import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { mostToDevice, RESULT_BYTES_PER_SECOND } from '../figures/device-shares.ts'
 import { type Agent, judgeAgents } from './by-agent.ts'

@@ -1,6 +1,6 @@
 /** Judges a run that only deletes. The deletion is its result, so data that may be left fails it. Pure. */
 
-import { REMOVAL_CAUSES } from '../../model/causes/removal.ts'
+import { REMOVAL_CAUSES } from '../../criteria/causes/removal.ts'
 import {
   type Cause,
   causeOf,
@@ -9,7 +9,7 @@ import {
   type RunSummary,
   resultOf,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 
 type Run = Pick<RunSummary, 'format' | 'status' | 'outline' | 'agents' | 'machines' | 'stages'>

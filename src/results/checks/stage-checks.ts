@@ -14,7 +14,7 @@ import {
   rowOf,
   type StageOutline,
   weightOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { overlapIn } from '../figures/overlap.ts'
 import { clientHadRoom } from './client-had-room.ts'
 import { complete, notRun } from './complete.ts'

@@ -1,6 +1,5 @@
 /** Work that nobody saw leaves the limits unchecked that it could break, and no others. Pure. */
 
-import { timedIn } from '../../io/mod.ts'
 import {
   isReleased,
   type LimitCause,
@@ -11,7 +10,8 @@ import {
   type StageSummary,
   tenths,
   type Unseen,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { timedIn } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { holdsAtWorst } from './at-worst.ts'

@@ -8,7 +8,7 @@ import {
   readingIn,
   type StageOutline,
   stepValues,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 
 /** A search narrows its answer to 5 %, and rounds its rates. */
 const NARROW = 1.06

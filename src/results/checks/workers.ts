@@ -1,6 +1,6 @@
 /** Says which agents a limit on each agent is about. Only the plan excuses an agent that did nothing. Pure. */
 
-import { type IterationOutline, type LimitCause, type StageSummary, turnsIn } from '../../model/mod.ts'
+import { type IterationOutline, type LimitCause, type StageSummary, turnsIn } from '../../criteria/mod.ts'
 import { agentsOfStep } from '../figures/curves.ts'
 import type { Iteration } from '../figures/points.ts'
 

@@ -1,7 +1,7 @@
 /** Makes the answer of a diagnosis from what the judge of hosts and endpoints has confirmed for each load. Pure. */
 
-import { endpointNames } from '../../model/endpoint-names.ts'
-import { type Bottleneck, isCulprit, type LoadName, type RunSummary } from '../../model/mod.ts'
+import { endpointNames } from '../../criteria/endpoint-names.ts'
+import { type Bottleneck, isCulprit, type LoadName, type RunSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { covers, iterationsWithLag, LAG, type Suspect } from '../checks/hosts/compare.ts'
 import { FAILED_SHARE_MIN, type Failing, failedShare } from '../checks/hosts/failing.ts'

@@ -1,6 +1,6 @@
 /** What a diagnosis can find, as data. Pure. */
 
-import type { Bottleneck } from '../../model/mod.ts'
+import type { Bottleneck } from '../../criteria/mod.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'
 import type { Speed } from './trials.ts'
 

@@ -1,6 +1,6 @@
 /** Reads what a diagnosis has measured from its summary. Pure. */
 
-import { DIAGNOSIS, LOADS, type LoadName, type RunSummary } from '../../model/mod.ts'
+import { DIAGNOSIS, LOADS, type LoadName, type RunSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { type HostSample, type LoadIteration, loadsIn } from '../checks/hosts/load-iterations.ts'
 

@@ -1,7 +1,7 @@
 /** When agents were away from a plan with `rejoin`. It only reads decisions, so all result folders say the same. Pure. */
 
 import type { Exclusion } from '../../barrier/mod.ts'
-import type { Absence, EndedAttempt, RunSummary, StageSummary } from '../../model/mod.ts'
+import type { Absence, EndedAttempt, RunSummary, StageSummary } from '../../criteria/mod.ts'
 import { type DecisionLine, figuredAgents, returnedAt, type StageRecord } from '../reports/plan-record.ts'
 
 export function absencesOf(

@@ -1,7 +1,7 @@
 /** The rate of a stage while all its agents were working, from their samples. Pure. */
 
+import type { StageSummary } from '../../criteria/mod.ts'
 import type { StageResult } from '../../io/mod.ts'
-import type { StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 /** If all agents worked for this share of the stage, its usual rate says enough. */

@@ -5,8 +5,8 @@
  * most 6.7 % have failed. The p95 may be any value, because it may be one of the 60.
  */
 
+import { METRICS, type Metric, type StageSummary } from '../../criteria/mod.ts'
 import { countsInTotals, isCapped, type OpStats, type Quota, readPercentiles } from '../../io/mod.ts'
-import { METRICS, type Metric, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from '../reports/plan-record.ts'
 import { byOp, jobsIn, mergeIgnoringBucket } from './by-op.ts'

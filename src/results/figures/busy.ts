@@ -1,7 +1,7 @@
 /** How often the storage answered "busy" in an iteration. Pure. */
 
+import { type Cause, causeOf, type StageSummary } from '../../criteria/mod.ts'
 import type { StageResult } from '../../io/mod.ts'
-import { type Cause, causeOf, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 /** A cloud refuses a request now and then at any load. */

@@ -1,6 +1,5 @@
 /** What became of the commands of `during` in one iteration, and the load before and after each. Pure. */
 
-import type { Action } from '../../io/mod.ts'
 import {
   type Cause,
   causeOf,
@@ -8,7 +7,8 @@ import {
   isReleased,
   type StageSummary,
   SUBMITTER,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import type { Action } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 

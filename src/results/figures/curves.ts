@@ -12,7 +12,7 @@ import {
   type StageOutline,
   type StageSummary,
   turnsIn,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { areBusyAnswers } from './busy.ts'
 import { isOnlyBusy } from './failures.ts'
 import {

@@ -1,7 +1,7 @@
 /** How much of the transferred data came from the storage or reached it. Pure. */
 
+import type { StageSummary } from '../../criteria/mod.ts'
 import { CACHEABLE_OPS, REACHED_MIN, type StageResult, transferOf } from '../../io/mod.ts'
-import type { StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 /** The most that an agent writes to its result folder during a stage. */

@@ -1,7 +1,7 @@
 /** What failed in a stage, by operation, with the most frequent reasons. Pure. */
 
+import { type Cause, causeOf, type OpFailures } from '../../criteria/mod.ts'
 import { type Failure, failuresInOldSamples, isFull, isOverload, type StageResult } from '../../io/mod.ts'
-import { type Cause, causeOf, type OpFailures } from '../../model/mod.ts'
 import { formatShare } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 

@@ -1,5 +1,6 @@
 /** The figures of one iteration: its results, the agents that they include, and what is missing. Pure. */
 
+import { type Figures, joinFindings, readingsOf, rowOf, type StageSummary } from '../../criteria/mod.ts'
 import {
   addEndpoints,
   addFirstBytes,
@@ -11,7 +12,6 @@ import {
   type StageResult,
   summarizeTimes,
 } from '../../io/mod.ts'
-import { type Figures, joinFindings, readingsOf, rowOf, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { heardOfLost } from '../reports/format-5.ts'
 import { memo } from '../reports/memo.ts'

@@ -1,6 +1,6 @@
 /** What came of the flags `--kill` that the agents' reports name. Pure. */
 
-import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../criteria/mod.ts'
 import { attemptsBefore } from '../reports/plan-note.ts'
 import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 

@@ -1,6 +1,6 @@
 /** What has become of the shares of agents that didn't finish a prepare or a cleanup. Pure. */
 
-import { type Cause, causeOf, type IterationOutline, type RunSummary, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type IterationOutline, type RunSummary, type StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 

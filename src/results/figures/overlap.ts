@@ -3,7 +3,7 @@
  * time of the slowest. So agents may end at different times, but no load may reach far beyond that time. Pure.
  */
 
-import { type Cause, causeOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { startSpread } from './start-spread.ts'
 

@@ -1,7 +1,13 @@
 /** Joins the iterations of a stage that have the same settings into points: their median, or their steady window. Pure. */
 
+import {
+  type IterationOutline,
+  metricOf,
+  type Reading,
+  type StageOutline,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { countsInTotals } from '../../io/mod.ts'
-import { type IterationOutline, metricOf, type Reading, type StageOutline, type StageSummary } from '../../model/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import type { Point } from './curves.ts'
 import { steadinessOf } from './steady.ts'

@@ -10,7 +10,7 @@ import {
   rowOf,
   type StageSummary,
   tenths,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
 import { throttlingCauses } from './busy.ts'

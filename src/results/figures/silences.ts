@@ -3,7 +3,7 @@
  * seen. Neither knows all: a suspended agent notices nothing, and a leader doesn't know of its own silence. Pure.
  */
 
-import { type Cause, causeOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, causeOf, type StageSummary } from '../../criteria/mod.ts'
 import { formatTimeOfDay } from '../../shared/format.ts'
 import type { StageRecord } from '../reports/plan-record.ts'
 import { processesOf } from '../reports/processes.ts'

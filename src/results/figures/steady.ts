@@ -1,6 +1,6 @@
 /** Whether the rate of a stage that runs in rounds has settled, by the rule of SNIA's tests of solid-state storage. Pure. */
 
-import type { AnswerPoint, StageOutline } from '../../model/mod.ts'
+import type { AnswerPoint, StageOutline } from '../../criteria/mod.ts'
 import { formatShare } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 

@@ -1,5 +1,6 @@
 /** What a step of a load curve reached, whether it is within the limit, and whether the curve should go on. Pure. */
 
+import { checksOf, FINDINGS, type Outside } from '../../criteria/mod.ts'
 import {
   countsInTotals,
   decodeHistogram,
@@ -10,7 +11,6 @@ import {
   totalOf,
   valueAtPercentile,
 } from '../../io/mod.ts'
-import { checksOf, FINDINGS, type Outside } from '../../model/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../../shared/format.ts'
 import { meanOfAll, medianOf, sumOfCounts } from '../../shared/numbers.ts'

@@ -1,6 +1,6 @@
 /** What the targets of a plan are stored on, with the agents that agree about it. Pure. */
 
-import type { TargetOnStorage } from '../../model/mod.ts'
+import type { TargetOnStorage } from '../../criteria/mod.ts'
 import { memo } from '../reports/memo.ts'
 import type { PlanRecord, StageRecord } from '../reports/plan-record.ts'
 

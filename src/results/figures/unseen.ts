@@ -1,8 +1,14 @@
 /** The work of a released iteration that no report shows. It only reads decisions, so all result folders say the same. Pure. */
 
 import type { Exclusion } from '../../barrier/mod.ts'
+import {
+  type IterationOutline,
+  mayHaveDoneMore,
+  type StageSummary,
+  type Unseen,
+  workGroupOf,
+} from '../../criteria/mod.ts'
 import type { Quota } from '../../io/mod.ts'
-import { type IterationOutline, mayHaveDoneMore, type StageSummary, type Unseen, workGroupOf } from '../../model/mod.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf } from '../reports/processes.ts'
 import { atWorstIn, type OpenEnd, unseenOpsOf } from './at-worst.ts'

@@ -1,7 +1,7 @@
 /** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
 
+import { type Cause, causeOf } from '../../criteria/mod.ts'
 import { type Failure, isRemote, type StageResult } from '../../io/mod.ts'
-import { type Cause, causeOf } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { heardIn } from '../reports/format-5.ts'
 import { attemptsBefore } from '../reports/plan-note.ts'

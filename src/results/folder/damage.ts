@@ -11,7 +11,7 @@ import {
   type RunSummary,
   verdictOf,
   worstOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import type { Disagreement } from './decision-logs.ts'
 import { ResultsError } from './errors.ts'
 

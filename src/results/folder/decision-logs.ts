@@ -1,7 +1,7 @@
 /** Compares the copies of decisions.jsonl that several processes have written. */
 
 import path from 'node:path'
-import type { Outline } from '../../model/mod.ts'
+import type { Outline } from '../../criteria/mod.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { checkJson, linesIn } from './reader.ts'
 

@@ -6,7 +6,7 @@
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision } from '../../barrier/mod.ts'
-import type { RunSummary } from '../../model/mod.ts'
+import type { RunSummary } from '../../criteria/mod.ts'
 import { JOURNAL, Journal } from './journal.ts'
 import type { Observation } from './observed.ts'
 import type { ResultsEnd, ResultsInit } from './types.ts'

@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
-import { summarySchema } from '../../model/mod.ts'
+import { summarySchema } from '../../criteria/mod.ts'
 import { unwritable, writeWhole } from './files/atomic-files.ts'
 import { keptSamplesIn } from './kept-samples.ts'
 import { checkJson, readText, sizeOf } from './reader.ts'

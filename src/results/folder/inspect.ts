@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { open, readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { type Damage, NO_OUTLINE, type Outline, outlineSchema, type RunSummary } from '../../model/mod.ts'
+import { type Damage, NO_OUTLINE, type Outline, outlineSchema, type RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import type { DecisionLine } from '../reports/plan-record.ts'
 import { isWholeReport } from '../reports/stage-report.ts'

@@ -1,6 +1,13 @@
 /** Summaries up to format 5 have `diagnostics`, and no `causes`. This is the one place that reads the view as evidence. Pure. */
 
-import { type Cause, endOf, type RunSummary, rowOf, type StageDiagnostic, type StageSummary } from '../../model/mod.ts'
+import {
+  type Cause,
+  endOf,
+  type RunSummary,
+  rowOf,
+  type StageDiagnostic,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { withFormerTimeline } from '../timeline/former.ts'
 import { conclude } from '../verdict/conclude.ts'
 import { diagnosticOf } from '../verdict/views.ts'

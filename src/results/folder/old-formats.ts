@@ -5,7 +5,6 @@
  */
 
 import { z } from 'zod'
-import { countsInTotals } from '../../io/mod.ts'
 import {
   causeOf,
   type Figures,
@@ -14,7 +13,8 @@ import {
   type RunSummary,
   readingsOf,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { countsInTotals } from '../../io/mod.ts'
 import { describedOutline, readablePlan } from '../../plan/mod.ts'
 import { wasReplacedAtBarrier } from '../figures/absences.ts'
 import { failureCause, failuresOf } from '../figures/failures.ts'

@@ -4,8 +4,8 @@
  */
 
 import path from 'node:path'
+import type { RunSummary } from '../../criteria/mod.ts'
 import { addHistogram, encodeHistogram, scratchCounts } from '../../io/mod.ts'
-import type { RunSummary } from '../../model/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import type { Latency } from '../tables/latency-log.ts'
 import type { PerfGroup, PerfRow } from '../tables/perf-log.ts'

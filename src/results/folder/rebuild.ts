@@ -3,7 +3,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { Damage, RunSummary } from '../../model/mod.ts'
+import type { Damage, RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import { type AgentReport, readReports } from './agent-report.ts'
 import { damageError, withDamage, withDisagreement } from './damage.ts'

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 import type { Decision, Member, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { Outline, RunSummary } from '../../model/mod.ts'
+import type { Outline, RunSummary } from '../../criteria/mod.ts'
 import type { DecisionLine } from '../reports/plan-record.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'

@@ -1,7 +1,7 @@
 /** The results of a running plan in memory, with the same content as its result folder. */
 
 import type { StartDecision } from '../../barrier/mod.ts'
-import type { Outline, RunSummary } from '../../model/mod.ts'
+import type { Outline, RunSummary } from '../../criteria/mod.ts'
 import { figuredAgents, PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 import { latenciesOf } from '../tables/latency-log.ts'
 import { addLatencyRow, columnSeconds, type LatencyRow, latencyRowOf } from '../tables/latency-rows.ts'

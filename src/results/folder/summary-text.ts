@@ -1,6 +1,6 @@
 /** The text of summary.json, in parts: with many stages and agents, writing it at once would block other work. Pure. */
 
-import type { RunSummary } from '../../model/mod.ts'
+import type { RunSummary } from '../../criteria/mod.ts'
 import { jsonParts } from '../../shared/json-parts.ts'
 
 /** All parts together equal `JSON.stringify(summary, null, 2)` and a line end. */

@@ -1,8 +1,8 @@
 /** Types for writing the results of a run. */
 
 import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Outline, RunSummary } from '../../criteria/mod.ts'
 import type { Post } from '../../io/mod.ts'
-import type { Outline, RunSummary } from '../../model/mod.ts'
 import type { Observation } from './observed.ts'
 
 export interface ResultsInit {

@@ -5,8 +5,8 @@
 
 import path from 'node:path'
 import type { Decision, StageReport } from '../../barrier/mod.ts'
+import { KIND_FILES, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import type { Action, Post } from '../../io/mod.ts'
-import { KIND_FILES, type Outline, type RunSummary } from '../../model/mod.ts'
 import { Yielder } from '../../shared/yielding.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
 import { mergeAhead, mergedStats } from '../figures/merged.ts'

@@ -1,7 +1,7 @@
 /** Finds reads and calls on names that the plan itself lets a cache answer. That needs no counters, but counters can clear it. Pure. */
 
+import { type Cause, causeOf, type MetricExpectation, type StageSummary } from '../../criteria/mod.ts'
 import { CACHEABLE_OPS, REACHED_MIN, type Touch, transferOf } from '../../io/mod.ts'
-import { type Cause, causeOf, type MetricExpectation, type StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { sharesRequests } from '../checks/reached-storage.ts'
 import { type CacheHistory, touchesIn } from './warm-share.ts'

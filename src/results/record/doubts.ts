@@ -1,6 +1,5 @@
 /** Collects the doubts of a stage, and says in which direction each one may have moved a figure. Pure. */
 
-import type { Direction } from '../../io/mod.ts'
 import {
   type Cause,
   type Check,
@@ -12,7 +11,8 @@ import {
   rowOf,
   type StageSummary,
   weightOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import type { Direction } from '../../io/mod.ts'
 import { isAllowedBy } from './allowed-errors.ts'
 
 /** A cause against a condition of a valid measurement. */

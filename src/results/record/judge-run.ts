@@ -24,7 +24,7 @@ import {
   type StageOutline,
   type StageSummary,
   verdictOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { isSearch, stepsForRate } from '../figures/curves.ts'
 import { doubtAboutWrites } from './buffered-writes.ts'
 import { doubtAboutReads } from './cached-reads.ts'

@@ -1,6 +1,5 @@
 /** What somebody who signs should know about a limit that held. None of it changes a row's result. Pure. */
 
-import { CACHEABLE_OPS, timedIn } from '../../io/mod.ts'
 import {
   type Cause,
   causeOf,
@@ -10,7 +9,8 @@ import {
   type StageOutline,
   type StageSummary,
   valuesOfLimit,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { CACHEABLE_OPS, timedIn } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { isOnFileServer } from '../checks/reached-storage.ts'
 import { checkOfStep, type MeasuredPoint } from './steps.ts'

@@ -1,6 +1,12 @@
 /** What a stage asks of the storage. Each requirement is a row of an acceptance record. Pure. */
 
-import { type Check, isRequirement, type MetricExpectation, pathOfLimit, type StageOutline } from '../../model/mod.ts'
+import {
+  type Check,
+  isRequirement,
+  type MetricExpectation,
+  pathOfLimit,
+  type StageOutline,
+} from '../../criteria/mod.ts'
 
 export interface Requirement {
   /** The name of its check. */

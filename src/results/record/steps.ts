@@ -10,7 +10,7 @@ import {
   readingIn,
   type StageOutline,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { appliesToEachStep, type Chosen, judgeLimitAtStep, keyOf } from '../checks/expectations.ts'
 
 /** A point of a stage's answer, with its iterations. */

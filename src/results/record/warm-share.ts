@@ -1,7 +1,7 @@
 /** Estimates how much of what an agent has read its host had read or written before. It assumes that a cache forgets nothing. Pure. */
 
+import type { StageSummary } from '../../criteria/mod.ts'
 import { type Touch, transferOf } from '../../io/mod.ts'
-import type { StageSummary } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
 /** The touches of a run, by iteration and cache. */

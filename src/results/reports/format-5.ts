@@ -3,8 +3,8 @@
  * That work is in no total. Pure.
  */
 
+import { endOf, lacksBeginning, type StageSummary } from '../../criteria/mod.ts'
 import { PAUSE_MS_MIN, plainResult, type StageResult, USUAL_TIMES } from '../../io/mod.ts'
-import { endOf, lacksBeginning, type StageSummary } from '../../model/mod.ts'
 import type { Witnessed } from './format-5-schema.ts'
 import type { AgentStage, StageRecord } from './plan-record.ts'
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { barrierLimits, type PlanSpec } from '../../barrier/mod.ts'
-import { attemptSchema, type EndedAttempt } from '../../model/mod.ts'
+import { attemptSchema, type EndedAttempt } from '../../criteria/mod.ts'
 import { jsonIn } from '../../shared/json-in.ts'
 
 const text = z.string().max(10_000)

@@ -12,8 +12,8 @@ import {
   type StartDecision,
   schemas,
 } from '../../barrier/mod.ts'
+import { FORMAT, KIND_FILES, type Outline } from '../../criteria/mod.ts'
 import type { Action } from '../../io/mod.ts'
-import { FORMAT, KIND_FILES, type Outline } from '../../model/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'

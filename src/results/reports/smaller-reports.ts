@@ -1,7 +1,7 @@
 /** What a report gives up if it is too large to be sent. Its totals always stay, and a cause says what is lost. Pure. */
 
+import { KIND_FILES } from '../../criteria/mod.ts'
 import { causeOf, coarsened, coarsenedShare, mergeStats, type StageResult, withCauses } from '../../io/mod.ts'
-import { KIND_FILES } from '../../model/mod.ts'
 
 /** A longer output keeps only its end. */
 const OUTPUT_CHARS_MAX = 2000

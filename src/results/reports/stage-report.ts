@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { barrierLimits, encodedBytes, type PlanSpec } from '../../barrier/mod.ts'
+import { FORMAT } from '../../criteria/mod.ts'
 import {
   checkResult,
   commandNewsSchema,
@@ -17,7 +18,6 @@ import {
   type StageResult,
   type ToldAction,
 } from '../../io/mod.ts'
-import { FORMAT } from '../../model/mod.ts'
 import type { Kill } from '../../plan/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'

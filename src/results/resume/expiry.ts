@@ -1,6 +1,6 @@
 /** Tells whether an iteration has failed because its credentials expired, which is no fault of the storage. Pure. */
 
-import type { Cause, StageSummary } from '../../model/mod.ts'
+import type { Cause, StageSummary } from '../../criteria/mod.ts'
 
 /** How S3, Azure, Google and Kerberos say it. Azure and Google have one answer for all credentials that they don't accept. */
 const EXPIRED =

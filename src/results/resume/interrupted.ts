@@ -1,7 +1,7 @@
 /** What the summary of a run says about its interruption. Pure. */
 
+import { isReleased, type RunSummary } from '../../criteria/mod.ts'
 import { type Removals, traitsOf } from '../../io/mod.ts'
-import { isReleased, type RunSummary } from '../../model/mod.ts'
 
 /** The sequence of the first iteration without a release. */
 export function firstUnreleased({ stages }: RunSummary): number {

@@ -2,8 +2,8 @@
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { z } from 'zod'
+import { KIND_FILES, summarySchema } from '../../criteria/mod.ts'
 import { causeOf, decodeResult, encodeResult, mountSchema, postSchema, withCauses } from '../../io/mod.ts'
-import { KIND_FILES, summarySchema } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { decisionLineSchema } from '../reports/plan-record.ts'
 

@@ -1,8 +1,8 @@
 /** Reads what a result folder knows about a plan that is to be resumed. It writes nothing. */
 
 import type { Decision, ReleaseDecision, StageReport } from '../../barrier/mod.ts'
+import type { RunSummary } from '../../criteria/mod.ts'
 import { isRemote, TOPICS } from '../../io/mod.ts'
-import type { RunSummary } from '../../model/mod.ts'
 import { damageError } from '../folder/damage.ts'
 import { reportsToJoin } from '../folder/editions/join.ts'
 import { readHeard } from '../folder/heard-log.ts'

@@ -1,6 +1,5 @@
 /** The causes of an attempt that no repetition can undo: resuming is no second chance. Pure. */
 
-import { type IoErrorCode, timedIn } from '../../io/mod.ts'
 import {
   type Cause,
   causeOf,
@@ -22,7 +21,8 @@ import {
   type Verdict,
   weightOf,
   worstOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { type IoErrorCode, timedIn } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { judgeLimitAtStep } from '../checks/expectations.ts'
 import { excusesLimit, hasOnlyExpired, isOfExpiry } from './expiry.ts'

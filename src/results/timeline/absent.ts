@@ -1,6 +1,6 @@
 /** When agents were absent from the load of an iteration. Pure. */
 
-import { type Absence, type Disturbance, isReleased, type StageSummary } from '../../model/mod.ts'
+import { type Absence, type Disturbance, isReleased, type StageSummary } from '../../criteria/mod.ts'
 
 /** `away`: the absences that barriers have timed. Without such a time, an agent is absent from the end of its known work. */
 export function absencesIn(stage: StageSummary, away: readonly Absence[]): Disturbance[] {

@@ -1,6 +1,5 @@
 /** The causes that the timeline of one iteration gives. Every pause and outage has one, however many there are. Pure. */
 
-import { PAUSES_MAX, transferOf } from '../../io/mod.ts'
 import {
   type Cause,
   causeOf,
@@ -10,7 +9,8 @@ import {
   isSlowAnswer,
   type StageSummary,
   tenths,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { PAUSES_MAX, transferOf } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 import { lagOf, longestOf, overlapping, SLACK_MS, startOf } from './seen.ts'

@@ -10,7 +10,7 @@ import {
   type RunDisturbance,
   rowOf,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { areBusyAnswers } from '../figures/busy.ts'
 import { isOnlyBusy } from '../figures/failures.ts'

@@ -6,7 +6,7 @@ import {
   isMeasurement,
   type StageOutline,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { slowLoadOf } from './recovery.ts'
 
 /**

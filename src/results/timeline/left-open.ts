@@ -1,7 +1,7 @@
 /** How long a disturbance may have lasted in which a process was lost. Pure. */
 
+import { type Disturbance, endOf, type Unseen } from '../../criteria/mod.ts'
 import { PAUSE_MS_MIN, USUAL_TIMES } from '../../io/mod.ts'
-import { type Disturbance, endOf, type Unseen } from '../../model/mod.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 import { knownSpanOf } from '../reports/processes.ts'
 import { type Load, lagOf, SLACK_MS, seenBy, startOf } from './seen.ts'

@@ -1,6 +1,6 @@
 /** Finds out whether a load has only missed its fixed rate in the faults that the user asked for. Pure. */
 
-import { type Cause, rowOf, type StageSummary } from '../../model/mod.ts'
+import { type Cause, rowOf, type StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 

@@ -1,7 +1,7 @@
 /** Joins what the agents of one iteration saw into disturbances on one clock. Pure. */
 
+import { type Disturbance, endOf, tenths } from '../../criteria/mod.ts'
 import { type Burst, type Failing, GAPS_KEPT, PAUSE_MS_MIN, type Span, type StageResult } from '../../io/mod.ts'
-import { type Disturbance, endOf, tenths } from '../../model/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 

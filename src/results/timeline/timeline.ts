@@ -1,6 +1,5 @@
 /** The timeline of one iteration: its disturbances, the windows of its faults, and the fields and metrics that come from them. Pure. */
 
-import { isRemote } from '../../io/mod.ts'
 import {
   backInTime,
   type Disturbance,
@@ -10,7 +9,8 @@ import {
   readingsOf,
   type StageSummary,
   type Unseen,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
+import { isRemote } from '../../io/mod.ts'
 import { heardOfLost, replacedOf } from '../reports/format-5.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { knownSpanOf } from '../reports/processes.ts'

@@ -12,7 +12,7 @@ import {
   type StageOutline,
   type StageSummary,
   type Verdict,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import type { Point } from '../figures/curves.ts'
 import { joinReadings } from '../figures/points.ts'
 

@@ -16,7 +16,7 @@ import {
   type StageOutline,
   type StageSummary,
   verdictOf,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import { chaosCauses } from '../checks/chaos.ts'
 import { completeRun } from '../checks/complete.ts'
 import { appliesToEachStep, type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'

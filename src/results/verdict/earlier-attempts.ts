@@ -10,7 +10,7 @@ import {
   type LimitValues,
   type StageOutline,
   type StageSummary,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 import type { Checked } from '../checks/iteration.ts'
 
 /** An interrupted step of a curve is judged like its repetition: only the answer has limits, and an overload may have errors. */

@@ -1,6 +1,6 @@
 /** Says what limited the highest rate of a curve with `answer: peak`. Pure. */
 
-import { type PeakLimit, readingIn, type StageSummary } from '../../model/mod.ts'
+import { type PeakLimit, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { roomOfAgents } from '../checks/client-had-room.ts'
 import { wasThrottled } from '../figures/busy.ts'

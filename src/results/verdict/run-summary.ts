@@ -1,6 +1,6 @@
 /** Makes the content of summary.json, in the order of the folders: reports, figures, timeline, checks, verdict. Pure. */
 
-import type { RunSummary } from '../../model/mod.ts'
+import type { RunSummary } from '../../criteria/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
 import { withActions } from '../figures/command-results.ts'
 import { summaryOfStage } from '../figures/iteration.ts'

@@ -9,7 +9,7 @@ import {
   sentenceOf,
   withAdvice,
   withPhrases,
-} from '../../model/mod.ts'
+} from '../../criteria/mod.ts'
 
 /** The pauses of an iteration that get a sentence, and the same number of outages. */
 const SENTENCES_MAX = 5

@@ -1,7 +1,7 @@
 /** Says what is wrong with a run on a bad network. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { isDeciding } from '../../../src/model/mod.ts'
+import { isDeciding } from '../../../src/criteria/mod.ts'
 import type { Played } from './play.ts'
 import { COUNTED_PUTS, PREPARED, type Story } from './story.ts'
 

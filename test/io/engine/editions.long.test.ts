@@ -6,6 +6,7 @@ import { expect, it, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../../bench/calibration/storage/service.ts'
 import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
+import { integrityOf } from '../../../src/criteria/kinds/integrity/findings.ts'
 import {
   createAgentEngine,
   decodeHistogram,
@@ -24,7 +25,6 @@ import {
   withSamples,
 } from '../../../src/io/mod.ts'
 import { EDITION_MS } from '../../../src/io/shared/limits.ts'
-import { integrityOf } from '../../../src/model/kinds/integrity/findings.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { context, countOf, onCleanup, tempFolder } from '../helpers.ts'
 import { hasFio } from '../kinds/fio/fio-program.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { accelerators as findings } from '../../../src/criteria/kinds/accelerators/findings.ts'
 import { weightedShare } from '../../../src/io/shared/objects/shares.ts'
-import { accelerators as findings } from '../../../src/model/kinds/accelerators/findings.ts'
 import { stepLoadOf, stepRateOf } from '../../../src/results/mod.ts'
 import { countOf } from '../../io/helpers.ts'
 import { startLoggedBucket } from '../../io/stores/logged-bucket.ts'

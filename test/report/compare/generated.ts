@@ -1,6 +1,6 @@
 /** Generated runs whose true rates are known. Each is a made-up summary with other figures, which is much faster than making it anew. */
 
-import type { Reading, RunSummary } from '../../../src/model/mod.ts'
+import type { Reading, RunSummary } from '../../../src/criteria/mod.ts'
 import { comparedKeysOf } from '../../../src/plan/compared/keys.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type MeasuredRun, measuredRun } from '../../../src/report/mod.ts'

@@ -1,7 +1,7 @@
 /** Runs become groups by their labels and settings, and the first sentence says which is the best. */
 
 import { describe, expect, it } from 'vitest'
-import type { RunSummary } from '../../../src/model/mod.ts'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import {
   compareMany,
   compareRuns,

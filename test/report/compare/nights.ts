@@ -1,6 +1,6 @@
 /** Made-up runs of one plan, one each night. */
 
-import type { RunSummary } from '../../../src/model/mod.ts'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { gets, planOf, summaryOf } from '../../results/runs.ts'
 
 const DAY_MS = 86_400_000

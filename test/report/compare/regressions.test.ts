@@ -1,7 +1,7 @@
 /** `--fail-above` judges the answers of stages, each by the metrics of its kind. */
 
 import { describe, expect, it } from 'vitest'
-import type { RunSummary } from '../../../src/model/mod.ts'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { compareRuns, judge, judgementLines, verdictOfJudgement } from '../../../src/report/mod.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
 import { statsOf, type Work } from '../../results/samples.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { EndedAttempt, RunSummary } from '../../../src/model/mod.ts'
+import type { EndedAttempt, RunSummary } from '../../../src/criteria/mod.ts'
 import { identityOf, onePerRun } from '../../../src/report/mod.ts'
 import type { DecisionLine } from '../../../src/results/mod.ts'
 import { gets, planOf, summaryOf } from '../../results/runs.ts'

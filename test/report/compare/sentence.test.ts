@@ -1,7 +1,7 @@
 /** The first sentence has at most 40 words, agrees with the rows, and says if the loads differ. */
 
 import { expect, it } from 'vitest'
-import type { RunSummary } from '../../../src/model/mod.ts'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { compareMany, judge, type MeasuredRun, withJudgement } from '../../../src/report/mod.ts'
 import { planOf } from '../../results/runs.ts'
 import { Prng } from '../../sim/prng.ts'

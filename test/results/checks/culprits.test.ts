@@ -1,8 +1,8 @@
 /** Whom a run names as slow or failing, from its plan and its reports to the lines that people see. */
 
 import { describe, expect, it } from 'vitest'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
-import type { RunSummary } from '../../../src/model/mod.ts'
 import { overviewOf } from '../../../src/report/mod.ts'
 import { lossOf } from '../../../src/results/diagnosis/host-evidence.ts'
 import { diagnose, namedInRun } from '../diagnosis/model.ts'

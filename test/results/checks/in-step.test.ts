@@ -1,7 +1,7 @@
 /** Rates of agents may only be added if their loads overlapped. */
 
 import { expect, it } from 'vitest'
-import { describeCause, resultOf, type StageSummary } from '../../../src/model/mod.ts'
+import { describeCause, resultOf, type StageSummary } from '../../../src/criteria/mod.ts'
 import { overlapIn } from '../../../src/results/figures/overlap.ts'
 import { startSpread, startSpreadError } from '../../../src/results/figures/start-spread.ts'
 import { skewText } from '../../../src/shared/start-skew.ts'

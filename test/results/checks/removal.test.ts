@@ -1,8 +1,8 @@
 /** A run that only deletes fails if data may be left, and is doubtful if nothing had its name. */
 
 import { expect, it } from 'vitest'
+import { exitOf } from '../../../src/criteria/mod.ts'
 import { causeOf, type LeftBehind, type StageResult, withCauses } from '../../../src/io/mod.ts'
-import { exitOf } from '../../../src/model/mod.ts'
 import { withLeftBehind } from '../../../src/plan/mod.ts'
 import { summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'

@@ -1,7 +1,7 @@
 /** The judge of a diagnosis finds planted faults in noisy figures, and blames nobody else. */
 
 import { describe, expect, it } from 'vitest'
-import type { Bottleneck } from '../../../src/model/mod.ts'
+import type { Bottleneck } from '../../../src/criteria/mod.ts'
 import { diagnose, HEALTHY, type World } from './model.ts'
 
 const answerOf = ({ cause, agents, endpoints }: Bottleneck): string =>

@@ -1,7 +1,7 @@
 /** The judge of hosts and endpoints against the planted truth of seeded clusters, in a diagnosis and in an ordinary run. */
 
 import { describe, expect, it } from 'vitest'
-import { isCulprit } from '../../../src/model/mod.ts'
+import { isCulprit } from '../../../src/criteria/mod.ts'
 import { CLUSTERS, CONDITIONS } from './clusters.ts'
 import { diagnose, namedInRun, type World } from './model.ts'
 

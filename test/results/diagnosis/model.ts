@@ -1,7 +1,7 @@
 /** Runs a plan on a model of hosts, links and gateways, with planted faults, seeded noise and passing disturbances. */
 
 import { planOfDiagnosis } from '../../../src/cli/commands/diagnose-plan.ts'
-import type { Bottleneck, RunSummary } from '../../../src/model/mod.ts'
+import type { Bottleneck, RunSummary } from '../../../src/criteria/mod.ts'
 import { describedOutline, type Plan, parsePlan, withAgents } from '../../../src/plan/mod.ts'
 import { hostCausesIn } from '../../../src/results/checks/hosts/causes.ts'
 import { chooseSuspects } from '../../../src/results/checks/hosts/rates.ts'

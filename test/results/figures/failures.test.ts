@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { ResultsSoFar, type RunSummary, renderTable } from '../../../src/cli/mod.ts'
+import { exitOf, summarySchema } from '../../../src/criteria/mod.ts'
 import type { OpStats } from '../../../src/io/mod.ts'
-import { exitOf, summarySchema } from '../../../src/model/mod.ts'
 import { failuresOf } from '../../../src/results/figures/failures.ts'
 import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
 

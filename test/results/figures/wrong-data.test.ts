@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
+import { causeOf, exitAfterSignal, exitOf, interruptedName, type RunSummary } from '../../../src/criteria/mod.ts'
 import type { Failure, StageResult } from '../../../src/io/mod.ts'
-import { causeOf, exitAfterSignal, exitOf, interruptedName, type RunSummary } from '../../../src/model/mod.ts'
 import { stageNames } from '../../../src/report/warnings.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
 import { planOf, summaryOf } from '../runs.ts'

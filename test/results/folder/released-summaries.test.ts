@@ -11,7 +11,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { readSummary, rebuildResults } from '../../../src/cli/mod.ts'
-import { verdictOf } from '../../../src/model/mod.ts'
+import { verdictOf } from '../../../src/criteria/mod.ts'
 import { tempFolder } from '../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../released/formats/', import.meta.url))

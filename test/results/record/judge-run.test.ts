@@ -1,8 +1,8 @@
 /** The rules of acceptance records at their edges. test/verdicts/records crosses them with each other. */
 
 import { describe, expect, it } from 'vitest'
+import { CAUSES, checkRuleOf, isRequirement } from '../../../src/criteria/mod.ts'
 import type { CacheEvidence, StageResult } from '../../../src/io/mod.ts'
-import { CAUSES, checkRuleOf, isRequirement } from '../../../src/model/mod.ts'
 import { recordOf } from '../../../src/report/mod.ts'
 import { contractOf } from '../../verdicts/records/contract.ts'
 import { recordOfContract } from '../../verdicts/records/reports.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import type { StageSummary } from '../../../src/criteria/mod.ts'
 import { answerError } from '../../../src/io/stores/http/faults.ts'
-import type { StageSummary } from '../../../src/model/mod.ts'
 import { hasOnlyExpired } from '../../../src/results/resume/expiry.ts'
 
 const answer = (status: number, code: string) =>

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { classOf } from '../../../src/io/shared/errors.ts'
-import type { RunSummary } from '../../../src/model/mod.ts'
 import { renderTable } from '../../../src/report/mod.ts'
 import { sameInOtherWords } from '../reworded.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'

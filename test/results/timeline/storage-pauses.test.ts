@@ -1,9 +1,9 @@
 /** What results say about outages, and about pauses that nobody could see. */
 
 import { expect, it } from 'vitest'
+import { describePauses } from '../../../src/criteria/findings.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import { describePauses } from '../../../src/model/findings.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 
 const OUTAGE = { op: 'get', fromMs: 2000, ms: 10_000 }

@@ -1,12 +1,12 @@
 /** A fault excuses only its own time, and what hasn't recovered hasn't passed. */
 
 import { expect, it } from 'vitest'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import type { StageResult } from '../../../src/io/mod.ts'
 import { classOf } from '../../../src/io/shared/errors.ts'
 import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { FailureLog } from '../../../src/io/shared/results/failing.ts'
 import { PAUSES_MAX } from '../../../src/io/shared/results/spans.ts'
-import type { RunSummary } from '../../../src/model/mod.ts'
 import { renderTable } from '../../../src/report/mod.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf } from '../samples.ts'

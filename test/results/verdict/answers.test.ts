@@ -1,8 +1,8 @@
 /** Each stage has one answer, and each run has one verdict. */
 
 import { describe, expect, it } from 'vitest'
+import { exitOf, type RunSummary, summarySchema, verdictWords } from '../../../src/criteria/mod.ts'
 import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
-import { exitOf, type RunSummary, summarySchema, verdictWords } from '../../../src/model/mod.ts'
 import { type Changes, gets, MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'
 

@@ -1,9 +1,9 @@
 /** `answer: peak`: which step answers, what limited it, and what that means for the verdict. */
 
 import { expect, it } from 'vitest'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { plainResult } from '../../../src/io/mod.ts'
 import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import type { RunSummary } from '../../../src/model/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { compareRuns } from '../../../src/report/compare/compare.ts'
 import { judge } from '../../../src/report/compare/regressions.ts'

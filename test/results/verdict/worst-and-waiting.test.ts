@@ -1,9 +1,9 @@
 /** A limit on the worst takes the worst, and waiting counts. */
 
 import { expect, it } from 'vitest'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { isCapped, plainResult } from '../../../src/io/mod.ts'
 import { causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import type { RunSummary } from '../../../src/model/mod.ts'
 import { compareRuns } from '../../../src/report/compare/compare.ts'
 import { judge } from '../../../src/report/compare/regressions.ts'
 import { overviewOf } from '../../../src/report/overview.ts'

@@ -1,6 +1,6 @@
 /** A made-up run that tests one rule about limits, with the results that it deserves by the manual. */
 
-import type { Check, Verdict } from '../../../src/model/mod.ts'
+import type { Check, Verdict } from '../../../src/criteria/mod.ts'
 import type { Work } from '../../results/samples.ts'
 
 export type Results = Readonly<Record<string, Check['result']>>

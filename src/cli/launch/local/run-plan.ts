@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { type AgentState, type PlanView, totalsOf } from '../../../agent/control/progress.ts'
-import { type RunSummary, verdictWords } from '../../../model/mod.ts'
+import { type RunSummary, verdictWords } from '../../../criteria/mod.ts'
 import { readPlanFile } from '../../../plan/mod.ts'
 import { checkWritable } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'

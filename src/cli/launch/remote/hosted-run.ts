@@ -5,8 +5,8 @@
 
 import { EndedPeers } from '../../../agent/control/ended-peers.ts'
 import { isDecided } from '../../../agent/control/follow.ts'
+import { exitAfterSignal } from '../../../criteria/mod.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
-import { exitAfterSignal } from '../../../model/mod.ts'
 import { atMost } from '../../../shared/at-most.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../../shared/exit-codes.ts'

@@ -1,7 +1,7 @@
 /** The last lines of a run that can be resumed. Pure. */
 
 import path from 'node:path'
-import { inCapitals, type StageSummary, VERDICTS } from '../../../model/mod.ts'
+import { inCapitals, type StageSummary, VERDICTS } from '../../../criteria/mod.ts'
 import { bestVerdictOf } from '../../../results/mod.ts'
 import { printable, shellWord } from '../../../shared/width.ts'
 import { OUT_DEFAULT } from '../../arguments/command-table.ts'

@@ -1,7 +1,7 @@
 /** Says why a run can't be resumed, and what to do instead. Pure. */
 
+import type { RunSummary } from '../../../criteria/mod.ts'
 import type { IoErrorCode } from '../../../io/mod.ts'
-import type { RunSummary } from '../../../model/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import type { Plan } from '../../../plan/mod.ts'
 import { inputError, PacelineError } from '../../../shared/errors.ts'

@@ -1,7 +1,7 @@
 /** Says ahead what the agents of a resumed plan will restore, and what they can't. They know more, and have the last word. Pure. */
 
+import type { EndedAttempt, RunSummary } from '../../../criteria/mod.ts'
 import { type Damage, damageOf, type ObjectRange } from '../../../io/mod.ts'
-import type { EndedAttempt, RunSummary } from '../../../model/mod.ts'
 import { isStored, placesText } from '../../../plan/kinds/mod.ts'
 import type { Plan } from '../../../plan/mod.ts'
 import { firstUnreleased, hasEndedCleanly, removalsSeen } from '../../../results/mod.ts'

@@ -22,7 +22,7 @@ export interface KindWorks {
 /** Fields of `ExecuteWork` that turn a workload into another kind. */
 export interface KindWork extends CheckpointWork, PacedWork, KvCacheWork {}
 
-/** Fields of `StageResult`. All are optional. The findings in src/model/kinds/KIND join those of all agents. */
+/** Fields of `StageResult`. All are optional. The findings in src/criteria/kinds/KIND join those of all agents. */
 export const KIND_RESULTS = {
   ...checkpointResult,
   ...acceleratorsResult,

@@ -1,4 +1,4 @@
-/** The causes that one agent can notice by itself. Their rows are a part of the table in src/model/causes. Pure. */
+/** The causes that one agent can notice by itself. Their rows are a part of the table in src/criteria/causes. Pure. */
 
 import { KIND_CAUSES } from '../kinds/table.ts'
 import { type CauseRow, type CauseRows, type CauseValues, fillIn, type ValuesOf } from './cause-row.ts'

@@ -307,7 +307,7 @@ export const resultSchema = z.object({
     .array(diagnostic)
     .max(WARNINGS_MAX + LIMITS_MAX)
     .exactOptional(),
-  /** The agent's values of metrics that have no field of their own, by the names in src/model/metrics.ts. */
+  /** The agent's values of metrics that have no field of their own, by the names in src/criteria/metrics.ts. */
   metrics: z.record(text(64), z.number()).exactOptional(),
   /** The sentences of the diagnostics that aren't limits. They and `limits` are made from the codes, and aren't sent. */
   warnings: z.array(text(NOTE_CHARS_MAX)).max(WARNINGS_MAX),

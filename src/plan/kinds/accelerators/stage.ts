@@ -1,8 +1,8 @@
 /** The key `pace` of execute stages: gets at the pace of accelerators that train a model. */
 
 import { z } from 'zod'
+import type { MetricName } from '../../../criteria/mod.ts'
 import type { ExecuteWork, PaceSpec } from '../../../io/mod.ts'
-import type { MetricName } from '../../../model/mod.ts'
 import { formatNanoseconds, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { count, duration, percentage } from '../../language/schema-values.ts'

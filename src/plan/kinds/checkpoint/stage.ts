@@ -1,7 +1,7 @@
 /** Checkpoint stages write the checkpoints of a model one after another, then read each of them. */
 
+import { loadFrom } from '../../../criteria/mod.ts'
 import { type CheckpointSpec, type ExecuteWork, onlyRaised, onlySilence } from '../../../io/mod.ts'
-import { loadFrom } from '../../../model/mod.ts'
 import { formatGibibytes, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
 import type { Place } from '../../language/places.ts'

@@ -1,6 +1,7 @@
 /** Says which load a workload is, so that results can tell equal loads from different ones. Pure. */
 
 import { createHash } from 'node:crypto'
+import { joinedLoads, type Load, loadFrom } from '../../../criteria/mod.ts'
 import {
   type DataSpec,
   type ExecuteWork,
@@ -15,7 +16,6 @@ import {
   setsOfOp,
   type WorkloadOp,
 } from '../../../io/mod.ts'
-import { joinedLoads, type Load, loadFrom } from '../../../model/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
 import type { EarlierPuts } from '../earlier-puts.ts'

@@ -1,5 +1,6 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
+import { pathOfLimit } from '../../../criteria/mod.ts'
 import {
   changesExisting,
   type ExecuteWork,
@@ -15,7 +16,6 @@ import {
   type SkewSpec,
   type WorkloadOp,
 } from '../../../io/mod.ts'
-import { pathOfLimit } from '../../../model/mod.ts'
 import { formatBytes, formatCount, plural, withoutZeros } from '../../../shared/format.ts'
 import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration, flag, oneOf } from '../../language/schema-values.ts'

@@ -1,5 +1,6 @@
 /** fio stages run a job on all agents at once. Each group of the job is a part, whose files are laid out first. */
 
+import { joinedLoads, loadFrom } from '../../../criteria/mod.ts'
 import {
   describeJobs,
   type FioWork,
@@ -18,7 +19,6 @@ import {
   jobVariables,
   onlyRaised,
 } from '../../../io/mod.ts'
-import { joinedLoads, loadFrom } from '../../../model/mod.ts'
 import { scalarOf } from '../../language/job-files.ts'
 import { argument, text } from '../../language/schema-values.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, steppedProgram, untilSteady } from '../keys.ts'

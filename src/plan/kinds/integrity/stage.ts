@@ -1,5 +1,6 @@
 /** Integrity stages overwrite objects with rising versions, read them between agents, and audit them at the end. */
 
+import { loadFrom } from '../../../criteria/mod.ts'
 import {
   devicePath,
   INTEGRITY_LANES_MAX,
@@ -11,7 +12,6 @@ import {
   SECTOR_BYTES,
   withoutDeviceSlash,
 } from '../../../io/mod.ts'
-import { loadFrom } from '../../../model/mod.ts'
 import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
 import { checkUploads, requestKeys } from '../../language/object-storage.ts'

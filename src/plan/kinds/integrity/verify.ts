@@ -1,6 +1,16 @@
 /** What `paceline verify` does: it repeats the audits of a run from the ledgers in a result folder. It only reads. */
 
 import {
+  auditCoverage,
+  auditFindings,
+  describeAudit,
+  describeFinding,
+  type IntegritySummary,
+  integrityOf,
+  wrongObjects,
+} from '../../../criteria/kinds/integrity/findings.ts'
+import { type Check, causeOf, checksFrom, describeCause, type Verdict, verdictOf } from '../../../criteria/mod.ts'
+import {
   agentOfWriter,
   auditTopic,
   checkedTopic,
@@ -17,16 +27,6 @@ import {
   unreadLedgers,
   verifyLedgers,
 } from '../../../io/mod.ts'
-import {
-  auditCoverage,
-  auditFindings,
-  describeAudit,
-  describeFinding,
-  type IntegritySummary,
-  integrityOf,
-  wrongObjects,
-} from '../../../model/kinds/integrity/findings.ts'
-import { type Check, causeOf, checksFrom, describeCause, type Verdict, verdictOf } from '../../../model/mod.ts'
 import { PacelineError, usageError } from '../../../shared/errors.ts'
 import { type AuditHosts, readOnHost } from './on-hosts.ts'
 

@@ -1,6 +1,6 @@
 /** The first sentence about the runs of one test: what has changed and since which run, or how far they vary. Pure. */
 
-import type { Unit } from '../../../model/mod.ts'
+import type { Unit } from '../../../criteria/mod.ts'
 import { formatDate, formatPercent, formatValue, plural } from '../../../shared/format.ts'
 import type { Tone } from '../../shown.ts'
 import { isChange } from '../difference.ts'

@@ -1,6 +1,6 @@
 /** The first sentence about several groups: how the favourite does against the baseline, and whether it is the best. Pure. */
 
-import { metricOf } from '../../../model/mod.ts'
+import { metricOf } from '../../../criteria/mod.ts'
 import { formatPercent, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { type Decided, differenceOf, isChange } from '../difference.ts'

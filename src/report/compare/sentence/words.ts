@@ -1,6 +1,6 @@
 /** The phrases that the first sentences share. Pure. */
 
-import { metricOf, type Unit } from '../../../model/mod.ts'
+import { metricOf, type Unit } from '../../../criteria/mod.ts'
 import { formatChange, formatValue } from '../../../shared/format.ts'
 import type { Grid, GridRow } from '../rows.ts'
 import type { Interval } from '../statistics.ts'

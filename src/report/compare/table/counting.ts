@@ -1,6 +1,6 @@
 /** The few facts about a step that the rules in across-formats.ts need, so that the table keeps no results of single agents. Pure. */
 
-import { FINDINGS, type StageSummary } from '../../../model/mod.ts'
+import { FINDINGS, type StageSummary } from '../../../criteria/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 

@@ -1,6 +1,6 @@
 /** Finds the parts of the load in which groups differ. Those are what they compare. Pure. */
 
-import { withoutParts } from '../../../model/mod.ts'
+import { withoutParts } from '../../../criteria/mod.ts'
 import { listed } from '../../../shared/format.ts'
 import { partInWords, titleOfPart, valueText } from '../../study/load-words.ts'
 import { keyOf } from '../../study/points.ts'

@@ -1,6 +1,6 @@
 /** Finds the same load and the same operation in all runs. Pure. */
 
-import { LANES, type Load, metricOf, readingIn, withoutParts } from '../../../model/mod.ts'
+import { LANES, type Load, metricOf, readingIn, withoutParts } from '../../../criteria/mod.ts'
 import { loadInBrief, partInWords } from '../../study/load-words.ts'
 import { keyOf } from '../../study/points.ts'
 import { speedOfSweep, steppedIn } from '../../study/sweeps.ts'

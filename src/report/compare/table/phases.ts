@@ -1,6 +1,6 @@
 /** Finds the same phase in all runs, also if it has another name in some. Pure. */
 
-import { loadFrom } from '../../../model/mod.ts'
+import { loadFrom } from '../../../criteria/mod.ts'
 import { keyOf } from '../../study/points.ts'
 import { sweepsOf } from '../../study/sweeps.ts'
 import type { Sweep } from '../../study/types.ts'

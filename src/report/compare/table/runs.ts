@@ -1,6 +1,6 @@
 /** One run in the table of measurements. It has no results of single agents, so thousands of runs fit into memory. Pure. */
 
-import { describeDamage, type RunSummary, type StageSummary } from '../../../model/mod.ts'
+import { describeDamage, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import type { PerfRow } from '../../../results/mod.ts'
 import { warningTopics } from '../../warnings.ts'
 import { type Curve, curvesOf } from '../released-curves.ts'

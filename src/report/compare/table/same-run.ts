@@ -1,6 +1,6 @@
 /** Finds folders of the same run: those of its agents, copies, and the attempts before a resume. Pure. */
 
-import { type RunSummary, verdictSchema } from '../../../model/mod.ts'
+import { type RunSummary, verdictSchema } from '../../../criteria/mod.ts'
 import type { DecisionLine } from '../../../results/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 

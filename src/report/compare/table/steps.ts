@@ -1,6 +1,5 @@
 /** The measurements of one run: a value for each stage, step, operation and metric. Pure. */
 
-import { countsInTotals } from '../../../io/mod.ts'
 import {
   type AnswerPoint,
   countsWaiting,
@@ -15,7 +14,8 @@ import {
   readingsOf,
   rowOf,
   type StageSummary,
-} from '../../../model/mod.ts'
+} from '../../../criteria/mod.ts'
+import { countsInTotals } from '../../../io/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'

@@ -1,6 +1,6 @@
 /** Sorts runs into groups and rows. The comparison and the CSV file both start from here. Pure. */
 
-import { LANES } from '../../../model/mod.ts'
+import { LANES } from '../../../criteria/mod.ts'
 import { type Group, groupsOf } from '../groups.ts'
 import { type MatchedStep, matchedSteps } from './matching.ts'
 import type { MeasuredRun } from './runs.ts'

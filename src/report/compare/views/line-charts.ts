@@ -1,6 +1,6 @@
 /** The charts of a comparison, with a line for each group: each sweep, and each load over time and by percentile. Pure. */
 
-import { metricOf, PERCENTILE_METRICS } from '../../../model/mod.ts'
+import { metricOf, PERCENTILE_METRICS } from '../../../criteria/mod.ts'
 import { usualChart } from '../../page/charts/sweep-view.ts'
 import type { Chart, ComparedCharts } from '../../shown.ts'
 import { shownSweeps } from '../../study/chart-figures.ts'

@@ -1,6 +1,6 @@
 /** The table of measurements as CSV: a row for each run, stage, step and operation, with plain numbers. Pure. */
 
-import { LANES, METRICS, metricOf, type Unit } from '../../../model/mod.ts'
+import { LANES, METRICS, metricOf, type Unit } from '../../../criteria/mod.ts'
 import { type CsvValue, csvOf } from '../../page/csv.ts'
 import { amountOf } from '../../study/varying.ts'
 import type { MeasuredRun } from '../table/runs.ts'

@@ -1,6 +1,6 @@
 /** Lists the runs of a folder: date, label, load, answer and verdict. Pure. */
 
-import { inCapitals, type RunSummary, VERDICTS } from '../../../model/mod.ts'
+import { inCapitals, type RunSummary, VERDICTS } from '../../../criteria/mod.ts'
 import { formatDate } from '../../../shared/format.ts'
 import { columnsOf } from '../../../shared/width.ts'
 import { overviewOf } from '../../overview.ts'

@@ -1,6 +1,6 @@
 /** The tables and the sentences of a comparison, made once for the terminal, the page and Markdown. Pure. */
 
-import { inCapitals, VERDICTS } from '../../../model/mod.ts'
+import { inCapitals, VERDICTS } from '../../../criteria/mod.ts'
 import { formatDate, formatShare, plural } from '../../../shared/format.ts'
 import { clip } from '../../../shared/width.ts'
 import type { ShownComparison } from '../../shown.ts'

@@ -1,6 +1,6 @@
 /** Puts the table of a comparison into words, bars and plain numbers. Pure. */
 
-import { LISTING_METRICS, metricOf } from '../../../model/mod.ts'
+import { LISTING_METRICS, metricOf } from '../../../criteria/mod.ts'
 import { formatChange, formatMeasured, plural } from '../../../shared/format.ts'
 import type { BarChart, ComparedCharts, ShownCell, ShownGrid, Tone } from '../../shown.ts'
 import { intervalText, titleOf, withUnit } from '../sentence/words.ts'

@@ -1,6 +1,6 @@
 /** Turns the judge's suspects into the causes of the iterations in which they showed. They change no verdict. Pure. */
 
-import { type Cause, causeOf, DIAGNOSIS, type RunSummary, type StageSummary } from '../../../model/mod.ts'
+import { type Cause, causeOf, DIAGNOSIS, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import { isEvidentIn, lagIn, middleOf, type Suspect } from './compare.ts'
 import { FAILED_SHARE_MIN, type Failing, failedShare } from './failing.ts'
 import type { FullLink } from './full-links.ts'

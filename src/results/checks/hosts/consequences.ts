@@ -1,6 +1,6 @@
 /** Says which other causes of an iteration follow from its slow or failing hosts and endpoints. Pure. */
 
-import { type Cause, type causeOf, rowOf, type StageSummary } from '../../../model/mod.ts'
+import { type Cause, type causeOf, rowOf, type StageSummary } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { groupsOf } from './load-iterations.ts'
 

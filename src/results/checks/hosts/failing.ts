@@ -1,6 +1,6 @@
 /** Finds the hosts, endpoints and paths at which requests fail while they work elsewhere. Pure. */
 
-import type { StageSummary } from '../../../model/mod.ts'
+import type { StageSummary } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { covers, type Suspect } from './compare.ts'
 import { groupsOf, type HostSample, type LoadIteration } from './load-iterations.ts'

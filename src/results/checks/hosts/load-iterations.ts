@@ -12,7 +12,7 @@ import {
   type StageOutline,
   type StageSummary,
   workGroupOf,
-} from '../../../model/mod.ts'
+} from '../../../criteria/mod.ts'
 import { isCompared } from '../../../shared/compared-agents.ts'
 import { sum } from '../../../shared/numbers.ts'
 

@@ -1,6 +1,6 @@
 /** The judge's rules for callers that only have rates: the live views, and the agents that choose whose turn it is. Pure. */
 
-import { FINDINGS, type StageSummary, workGroupOf } from '../../../model/mod.ts'
+import { FINDINGS, type StageSummary, workGroupOf } from '../../../criteria/mod.ts'
 import { medianOf } from '../../../shared/numbers.ts'
 import { CHANCE, healthyRate, LAG } from './compare.ts'
 import { groupsOf, loadIterationOf } from './load-iterations.ts'

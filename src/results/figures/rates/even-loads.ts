@@ -3,8 +3,8 @@
  * the rate say something about the storage. Pure.
  */
 
+import { type IterationOutline, isSlowAnswer } from '../../../criteria/mod.ts'
 import type { PerfSample, Span, StageResult } from '../../../io/mod.ts'
-import { type IterationOutline, isSlowAnswer } from '../../../model/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
 import { knownSpanOf } from '../../reports/processes.ts'

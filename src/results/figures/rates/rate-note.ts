@@ -9,7 +9,7 @@ import {
   isMeasurement,
   type KindValues,
   type StageSummary,
-} from '../../../model/mod.ts'
+} from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
 import { type EvenLoad, evenLoadsIn } from './even-loads.ts'

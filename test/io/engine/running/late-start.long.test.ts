@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
+import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
 import { brokenTopic } from '../../../../src/io/kinds/consistency/topic.ts'
 import {
@@ -16,7 +17,6 @@ import {
   verifyLedgers,
   withCommands,
 } from '../../../../src/io/mod.ts'
-import { integrityOf } from '../../../../src/model/kinds/integrity/findings.ts'
 import { agentOf, allowing, cleanup, execute, onCleanup, op, tempFolder } from '../../helpers.ts'
 
 const AGENTS = ['a', 'b']

@@ -8,11 +8,11 @@ import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { parsePlan } from '../../../../src/cli/mod.ts'
+import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
 import { createEngine, now } from '../../../../src/io/public.ts'
 import { resolveContainment } from '../../../../src/io/shared/containment.ts'
-import { integrityOf } from '../../../../src/model/kinds/integrity/findings.ts'
 import { allowing, context, tempFolder } from '../../helpers.ts'
 
 it('the last audit counts the objects of an earlier run as lost if their folder is gone', async () => {

@@ -6,13 +6,13 @@ import { closeSync, existsSync, fsyncSync, openSync, readFileSync, writeFileSync
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { parsePlan } from '../../../../src/cli/mod.ts'
+import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { createEngine } from '../../../../src/io/create-engine.ts'
 import { placeOf } from '../../../../src/io/kinds/integrity/device-regions.ts'
 import { recordsOf } from '../../../../src/io/kinds/integrity/ledger.ts'
 import { type Ledger, verifyLedgers } from '../../../../src/io/mod.ts'
 import { now, type StageResult } from '../../../../src/io/public.ts'
 import { resolveContainment } from '../../../../src/io/shared/containment.ts'
-import { integrityOf } from '../../../../src/model/kinds/integrity/findings.ts'
 import { context, tempFolder } from '../../helpers.ts'
 
 const MIB = 2 ** 20

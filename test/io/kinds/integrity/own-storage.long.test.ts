@@ -1,8 +1,8 @@
 /** Seeded histories on storage that isn't shared, and with writers that come back. PACELINE_TEST_SEEDS sets how many of each are played. */
 
 import { describe, expect, it } from 'vitest'
-import { auditFindings } from '../../../../src/model/kinds/integrity/findings.ts'
-import { rowOf } from '../../../../src/model/mod.ts'
+import { auditFindings } from '../../../../src/criteria/kinds/integrity/findings.ts'
+import { rowOf } from '../../../../src/criteria/mod.ts'
 import { DURATION_MS, play, type Scenario } from './world.ts'
 
 const seeds = Array.from({ length: Number(process.env.PACELINE_TEST_SEEDS ?? 2) }, (_, seed) => seed + 1)

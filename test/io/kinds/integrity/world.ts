@@ -1,6 +1,7 @@
 /** Runs real loads and audits in simulated time, against a store that is unreliable but honest, or that lies. */
 
 import { setImmediate } from 'node:timers/promises'
+import { type IntegritySummary, integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
 import { Handover } from '../../../../src/io/engine/channel/handover.ts'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
@@ -14,7 +15,6 @@ import { type Ledger, ledgerSchema } from '../../../../src/io/shared/kinds/integ
 import { hashText, Random } from '../../../../src/io/shared/random.ts'
 import { keyOf, type Outage, OutageTracker } from '../../../../src/io/shared/results/outages.ts'
 import { agentOfWriter } from '../../../../src/io/shared/writers.ts'
-import { type IntegritySummary, integrityOf } from '../../../../src/model/kinds/integrity/findings.ts'
 
 const SIZE = 1536
 const REGION = { offset: 0, stride: 4096, lanes: 4 }

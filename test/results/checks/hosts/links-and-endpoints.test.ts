@@ -1,9 +1,9 @@
 /** Full links, slow and failing endpoints, and the rate while all agents were working. */
 
 import { describe, expect, it } from 'vitest'
+import type { StageSummary } from '../../../../src/criteria/mod.ts'
+import { NO_OUTLINE, sentenceOf } from '../../../../src/criteria/mod.ts'
 import { spreadsEvenly } from '../../../../src/io/lanes/lane-plan.ts'
-import type { StageSummary } from '../../../../src/model/mod.ts'
-import { NO_OUTLINE, sentenceOf } from '../../../../src/model/mod.ts'
 import { hostCausesIn } from '../../../../src/results/checks/hosts/causes.ts'
 import { type Sampled, whileAllWorked } from '../../../../src/results/figures/all-working.ts'
 

@@ -1,7 +1,7 @@
 /** Slow hosts, and the description of a disk. */
 
 import { describe, expect, it } from 'vitest'
-import { NO_OUTLINE } from '../../../../src/model/mod.ts'
+import { NO_OUTLINE } from '../../../../src/criteria/mod.ts'
 import { hostCausesIn } from '../../../../src/results/checks/hosts/causes.ts'
 import * as rates from '../../../../src/results/checks/hosts/rates.ts'
 import { describeStorage } from '../../../../src/results/mod.ts'

@@ -1,9 +1,9 @@
 /** Calibrates the note about a rate that doesn't hold, on generated loads whose truth is known. */
 
 import { describe, expect, test } from 'vitest'
+import type { Cause, IterationOutline } from '../../../../src/criteria/mod.ts'
 import { plainResult } from '../../../../src/io/mod.ts'
 import { hashText } from '../../../../src/io/shared/random.ts'
-import type { Cause, IterationOutline } from '../../../../src/model/mod.ts'
 import { changedRateIn } from '../../../../src/results/figures/rates/rate-note.ts'
 import type { AgentStage, StageRecord } from '../../../../src/results/reports/plan-record.ts'
 import { sum } from '../../../../src/shared/numbers.ts'

@@ -1,4 +1,4 @@
-/** The model of results, which plans, result folders and reports share: metrics, causes, checks, answers and the verdict. No I/O. */
+/** What runs are judged by, for plans, result folders and reports: metrics, causes, checks, answers and the verdict. No I/O. */
 
 export * from './advice.ts'
 export * from './answer-schema.ts'

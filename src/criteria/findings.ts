@@ -1,6 +1,6 @@
 /**
- * What a kind of stage provides for its results: its findings. They are in src/model/kinds/KIND/findings.ts, and their table is
- * src/model/kinds/table.ts. Findings are pure, and of the model they import only this file.
+ * What a kind of stage provides for its results: its findings. They are in src/criteria/kinds/KIND/findings.ts, and their table is
+ * src/criteria/kinds/table.ts. Findings are pure, and of src/criteria they import only this file.
  */
 
 import type { z } from 'zod'

@@ -1,16 +1,16 @@
 /** How causes are joined into checks, and checks into the verdict. */
 
 import { expect, it } from 'vitest'
+import { CLIENT_CAUSES } from '../../src/criteria/causes/client.ts'
+import { HOST_CAUSES } from '../../src/criteria/causes/hosts.ts'
+import { LIMIT_CAUSES } from '../../src/criteria/causes/limits.ts'
+import { LOAD_CAUSES } from '../../src/criteria/causes/load.ts'
+import { REMOVAL_CAUSES } from '../../src/criteria/causes/removal.ts'
+import { STORAGE_CAUSES } from '../../src/criteria/causes/storage.ts'
+import { WORK_CAUSES } from '../../src/criteria/causes/work.ts'
+import { KIND_CAUSES } from '../../src/criteria/kinds/table.ts'
+import { CAUSES, CHECKS, causeOf, causesOfCheck, checksFrom, describeCause, verdictOf } from '../../src/criteria/mod.ts'
 import { IO_CAUSES } from '../../src/io/mod.ts'
-import { CLIENT_CAUSES } from '../../src/model/causes/client.ts'
-import { HOST_CAUSES } from '../../src/model/causes/hosts.ts'
-import { LIMIT_CAUSES } from '../../src/model/causes/limits.ts'
-import { LOAD_CAUSES } from '../../src/model/causes/load.ts'
-import { REMOVAL_CAUSES } from '../../src/model/causes/removal.ts'
-import { STORAGE_CAUSES } from '../../src/model/causes/storage.ts'
-import { WORK_CAUSES } from '../../src/model/causes/work.ts'
-import { KIND_CAUSES } from '../../src/model/kinds/table.ts'
-import { CAUSES, CHECKS, causeOf, causesOfCheck, checksFrom, describeCause, verdictOf } from '../../src/model/mod.ts'
 import { shownChecks } from '../../src/report/mod.ts'
 
 const OF_DATA = {

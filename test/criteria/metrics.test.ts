@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { METRICS } from '../../src/model/metrics.ts'
+import { METRICS } from '../../src/criteria/metrics.ts'
 
 it('the longest pause is unknown if the stage may hide a longer one', () => {
   const longest = (ms: number[], unsureSeconds: number[]) => {

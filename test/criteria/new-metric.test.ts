@@ -8,8 +8,8 @@ import type { StageResult } from '../../src/io/mod.ts'
 import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../src/report/mod.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'
 
-vi.mock('../../src/model/metrics.ts', async (original) => {
-  const module = await original<typeof import('../../src/model/metrics.ts')>()
+vi.mock('../../src/criteria/metrics.ts', async (original) => {
+  const module = await original<typeof import('../../src/criteria/metrics.ts')>()
   const description = 'connections that were opened again'
   Object.assign(module.METRICS, {
     reconnects: { title: 'reconnects', description, unit: 'count', better: 'lower', agents: 'sum' },

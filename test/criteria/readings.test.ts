@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { readingIn } from '../../src/model/metrics.ts'
+import { readingIn } from '../../src/criteria/metrics.ts'
 
 it('the pause of reads does not stand for a stage whose pause of writes is unknown', () => {
   const ofReads = { name: 'pause', op: 'read', value: 0, unit: 's', better: 'lower' } as const
