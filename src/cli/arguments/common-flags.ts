@@ -1,6 +1,7 @@
 /** How a command is declared, and the flags, rules and notes that several commands have. */
 
 import { z } from 'zod'
+import { settingText } from '../../plan/language/set-flag.ts'
 import { sizeText } from '../../shared/quantities.ts'
 import {
   address,
@@ -12,6 +13,7 @@ import {
   optional,
   path,
   peerName,
+  printedAs,
   repeatable,
   seconds,
   size,
@@ -122,7 +124,11 @@ export const skips = {
   skipPrepare: toggle('use objects that an earlier run has created'),
   noCleanup: toggle('keep the objects'),
 }
-export const settings = (help: string) => repeatable('KEY=VALUE', z.string(), help)
+/** A KEY=VALUE. Its printed form hides a value that looks like a secret. */
+const setting = printedAs(z.string(), (word) =>
+  word.replace(/^([^=]*)=(.*)$/s, (_, key, value) => settingText(key, value)),
+)
+export const settings = (help: string) => repeatable('KEY=VALUE', setting, help)
 export const set = settings(
   'override a key of the plan, such as duration=10s or stages.mixed.concurrency=64; may be repeated. stages.*.duration=10s changes every stage that has a duration',
 )
@@ -163,10 +169,13 @@ export const skipsPrepare = {
 const kubernetesName = z
   .string()
   .regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'must be lower-case letters, digits, dots and dashes')
-const userAndGroup = z
-  .string()
-  .regex(/^[1-9][0-9]{0,9}(:[0-9]{1,10})?$/, 'must be a number above 0, or two numbers such as 1000:1000')
-  .transform((text) => ({ uid: Number.parseInt(text, 10), gid: Number(text.replace(/^.*:/, '')) }))
+const userAndGroup = printedAs(
+  z
+    .string()
+    .regex(/^[1-9][0-9]{0,9}(:[0-9]{1,10})?$/, 'must be a number above 0, or two numbers such as 1000:1000')
+    .transform((text) => ({ uid: Number.parseInt(text, 10), gid: Number(text.replace(/^.*:/, '')) })),
+  ({ uid, gid }) => `${uid}:${gid}`,
+)
 export const hostList = z.string().max(100_000, 'is too long')
 export const label = optional(
   'TEXT',

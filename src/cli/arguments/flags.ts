@@ -4,7 +4,15 @@ import { z } from 'zod'
 import { kindOf, localPath, SCHEMES, shortUri } from '../../io/mod.ts'
 import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
 import { plainName } from '../../shared/names.ts'
-import { parseCount, parseDuration, parseNumber, parsePercentage, parseSizeOfFlag } from '../../shared/quantities.ts'
+import {
+  durationText,
+  parseCount,
+  parseDuration,
+  parseNumber,
+  parsePercentage,
+  parseSizeOfFlag,
+  shortSizeText,
+} from '../../shared/quantities.ts'
 
 export interface About {
   /** Placeholder of the value, which also says what shells complete; null for a switch. */
@@ -19,27 +27,46 @@ export interface About {
   readonly words?: readonly string[]
   /** An optional operand only takes words with this character, and only before those of later operands. */
   readonly mark?: string
+  /** Turns a parsed value back into text that the flag accepts. It comes from the type of the value; the default is `String`. */
+  readonly print?: Printer
 }
 
+type Printer = (value: unknown) => string
+
 const table = z.registry<About>()
+const printers = z.registry<{ readonly print: Printer }>()
+
+/** Gives a type of value its printed form. `refine` keeps that form, and `transform` drops it. */
+export function printedAs<T extends z.ZodType>(type: T, print: (value: z.output<T>) => string): T {
+  const own = type.clone()
+  printers.add<z.ZodType>(own, { print: (value) => print(value as z.output<T>) })
+  return own
+}
+
+function printerOf(type: z.core.$ZodType): Printer {
+  const hasDefault = type instanceof z.ZodDefault || type instanceof z.ZodPrefault
+  return hasDefault ? printerOf(type.unwrap()) : (printers.get(type)?.print ?? String)
+}
 
 export function flag<T extends z.ZodType>(value: string | null, type: T, help = '', env?: string): T {
   const own = type.clone()
-  table.add(own, env === undefined ? { value, help } : { value, help, env })
+  table.add(own, { value, help, print: printerOf(type), ...(env !== undefined && { env }) })
   return own
 }
 
 /** Null if it isn't given. */
 export function optional<T extends z.ZodType>(value: string, type: T, help?: string, env?: string) {
   const orNull = type.optional().transform((given) => given ?? null)
-  return flag(value, orNull, help, env)
+  return flag(value, printedAs(orNull, printerOf(type)), help, env)
 }
 
 /** How often most flags may be repeated. */
 export const REPEATS_MAX = 64
 
 export function repeatable<T extends z.ZodType>(value: string, type: T, help: string, most = REPEATS_MAX) {
-  return flag(value, z.array(type).max(most, `was given more than ${most} times`).readonly().default([]), help)
+  const values = z.array(type).max(most, `was given more than ${most} times`).readonly()
+  // Each value is printed after a flag of its own.
+  return flag(value, printedAs(values, printerOf(type)).default([]), help)
 }
 
 /** More operands of the kind before it. `mark` tells them from those that follow. */
@@ -78,11 +105,15 @@ export function flagName(option: string): string {
 
 /** An entry of the table as the parser, the help and the completion need it. */
 export function describeFlag([key, type]: [string, z.ZodType]) {
+  const about: About = table.get(type) ?? { value: null, help: '' }
+  const missing = type.safeParse(undefined)
   return {
     key,
     name: flagName(key),
-    ...(table.get(type) ?? { value: null, help: '' }),
-    required: !type.safeParse(undefined).success,
+    ...about,
+    required: !missing.success,
+    /** The value of the flag if it isn't given. */
+    usual: missing.data,
     repeatable: type.safeParse([]).success,
     takes: (text: string): boolean => type.safeParse(text).success,
   }
@@ -109,16 +140,20 @@ export const hostPort = z.string().refine((text) => splitHostPort(text) !== null
   error: ({ input }) => `must be HOST:PORT or PORT: got "${input}"`,
 })
 /** In milliseconds. */
-export const duration = quantity(parseDuration, 'must be a time such as 60s or 5m')
-/** In milliseconds. For waits, which people usually give as a plain number. */
-export const seconds = quantity(parseDuration, 'must be a number of seconds, or a time such as 5m').refine(
-  (ms) => ms < 100_000_000,
-  'must be less than 100000 seconds',
+export const duration = printedAs(quantity(parseDuration, 'must be a time such as 60s or 5m'), (ms) =>
+  ms === 0 ? '0' : durationText(ms),
 )
+/** In milliseconds. For waits, which people usually give as a plain number. */
+export const seconds = printedAs(quantity(parseDuration, 'must be a number of seconds, or a time such as 5m'), (ms) =>
+  String(ms / 1000),
+).refine((ms) => ms < 100_000_000, 'must be less than 100000 seconds')
 /** In bytes. */
-export const size = quantity(parseSizeOfFlag, 'must be a size such as 10GiB')
+export const size = printedAs(quantity(parseSizeOfFlag, 'must be a size such as 10GiB'), shortSizeText)
 /** 0.1 for 10%. */
-export const share = quantity(parsePercentage, 'must be a percentage such as 10%')
+export const share = printedAs(
+  quantity(parsePercentage, 'must be a percentage such as 10%'),
+  (part) => `${Number((100 * part).toPrecision(12))}%`,
+)
 /** 0 for `max`. */
 export const speed = quantity(
   (text) => (text.toLowerCase() === 'max' ? 0 : parseNumber(text)),

@@ -10,11 +10,12 @@ import {
   parseByteRate,
   parseCount,
   parseSizeOfFlag,
+  shortSizeText,
   within,
   withoutPerSecond,
 } from '../../shared/quantities.ts'
 import { AGENTS_MAX } from './common-flags.ts'
-import { count, path, url } from './flags.ts'
+import { count, path, printedAs, url } from './flags.ts'
 
 export type LoadOp = OpName | 'randread' | 'randwrite' | 'multi_delete'
 /** One operation, or a mix. */
@@ -75,8 +76,8 @@ function adviceOnOp(word: string): string {
 }
 
 /** Values with commas between them. `read` returns undefined for a wrong one. */
-function listOf<T>(expected: string, read: (text: string) => T | undefined) {
-  return path.transform((text, context): readonly T[] => {
+function listOf<T>(expected: string, read: (text: string) => T | undefined, print: (value: T) => string = String) {
+  const list = path.transform((text, context): readonly T[] => {
     const values: T[] = []
     for (const part of text.split(',').map((one) => one.trim())) {
       if (/^0\d/.test(part))
@@ -89,11 +90,18 @@ function listOf<T>(expected: string, read: (text: string) => T | undefined) {
     }
     return values.length > LIST_LENGTH_MAX ? refuse(context, `has more than ${LIST_LENGTH_MAX} values`) : values
   })
+  return printedAs(list, (values) => values.map(print).join(','))
 }
 
-export const sizes = listOf('a size such as 4k or 1g', (text) => within(parseSizeOfFlag(text), 0, 2 ** 50))
-export const blockSizes = listOf('a size from 1 byte to 1g, such as 4k', (text) =>
-  within(parseSizeOfFlag(text), 1, 2 ** 30),
+export const sizes = listOf(
+  'a size such as 4k or 1g',
+  (text) => within(parseSizeOfFlag(text), 0, 2 ** 50),
+  shortSizeText,
+)
+export const blockSizes = listOf(
+  'a size from 1 byte to 1g, such as 4k',
+  (text) => within(parseSizeOfFlag(text), 1, 2 ** 30),
+  shortSizeText,
 )
 const countsUpTo = (most: number) => listOf(`a number from 1 to ${most}`, (text) => within(parseCount(text), 1, most))
 export const concurrencies = countsUpTo(65_536)

@@ -1,12 +1,11 @@
 /** A line of `paceline load`: what its phases do, its combinations, and how it is typed. Pure. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { OPERATIONS, type OpName, type SizeSpec } from '../../../io/mod.ts'
 import { valueAt } from '../../../plan/language/plain-values.ts'
 import { objectSize } from '../../../plan/language/schema-sizes.ts'
-import { settingText } from '../../../plan/language/set-flag.ts'
 import { YamlText } from '../../../plan/language/yaml.ts'
-import { durationText, shortSizeText } from '../../../shared/quantities.ts'
-import type { Options } from '../../arguments/command-table.ts'
+import type { FlagSpec, Options } from '../../arguments/command-table.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
@@ -50,6 +49,18 @@ export function withTargets([target = '', ...otherTargets]: readonly string[]): 
 /** A line without phases and flags. */
 export function usualLine(target: string): Line {
   return load.schema.parse({ target }).options
+}
+
+/** Reads the value of a flag, for code that treats all flags alike. */
+export function valueIn(line: Line, { key }: FlagSpec): unknown {
+  const values: Readonly<Record<string, unknown>> = line
+  return values[key]
+}
+
+/** Whether the flag has another value than its default. */
+export function isGiven(flag: FlagSpec, line: Line): boolean {
+  const value = valueIn(line, flag)
+  return value != null && !isDeepStrictEqual(value, flag.usual)
 }
 
 /** The flags that take lists. The first one changes slowest. */
@@ -145,25 +156,17 @@ export function sizeSet(line: Line): SizeSpec | undefined {
 
 /** The whole command, to be copied. */
 export function lineText(line: Line): string {
-  const { target, phases, size, blockSize, duration, warmup, backAfter, linger, runAs } = line
-  const usual: Readonly<Record<string, unknown>> = usualLine(target)
-  const values: Readonly<Record<string, unknown>> = {
-    ...line,
-    size: size?.map(shortSizeText),
-    blockSize: blockSize?.map(shortSizeText),
-    duration: duration && durationText(duration),
-    warmup: warmup && durationText(warmup),
-    backAfter: backAfter && durationText(backAfter),
-    linger: linger && linger / 1000,
-    runAs: runAs && `${runAs.uid}:${runAs.gid}`,
-    set: line.set.map((word) => word.replace(/^([^=]*)=(.*)$/s, (_, key, value) => settingText(key, value))),
-  }
+  const flags = load.flags.filter((flag) => isGiven(flag, line)).flatMap((flag) => wordsOf(flag, line))
+  const phases = line.phases.map(phaseText)
+  return commandLine([...srunWords(line), 'paceline', 'load', ...targetsOf(line), ...phases, ...flags])
+}
 
-  const flags = load.flags.flatMap(({ key, repeatable }) => {
-    const value = values[key]
-    if (value == null || value === usual[key]) return []
+/** The words that give a flag the value that it has in the line. */
+function wordsOf(flag: FlagSpec, line: Line): string[] {
+  const { key, repeatable, print = String } = flag
+  const value = valueIn(line, flag)
+  if (value === true) return flagWords({ [key]: true })
 
-    return flagWords({ [key]: value === true || (repeatable && Array.isArray(value)) ? value : String(value) })
-  })
-  return commandLine([...srunWords(line), 'paceline', 'load', ...targetsOf(line), ...phases.map(phaseText), ...flags])
+  const values: readonly unknown[] = repeatable && Array.isArray(value) ? value : [value]
+  return flagWords({ [key]: values.map((one) => print(one)) })
 }
