@@ -17,6 +17,7 @@ import {
   repeatable,
   seconds,
   size,
+  type Traits,
   toggle,
   uriPrefix,
   url,
@@ -65,8 +66,10 @@ export const runId = flag('ID', peerName, 'name of the run')
 export const json = toggle('print one JSON document to standard output at the end')
 export const OUT_DEFAULT = 'results'
 export const out = flag('DIR', path.default(OUT_DEFAULT), 'folder for the results (default: ./results)')
-export const file = (help?: string, env?: string) => optional('FILE', path, help, env)
-export const secretFile = file('secret key that the agents share, made by "paceline keygen"', 'PACELINE_SECRET_FILE')
+export const file = (help?: string, traits?: Traits) => optional('FILE', path, help, traits)
+export const secretFile = file('secret key that the agents share, made by "paceline keygen"', {
+  env: 'PACELINE_SECRET_FILE',
+})
 export const noMdns = toggle('do not look for agents by multicast DNS')
 export const envFile = file(
   "give the agents this file's variables, such as credentials for S3; their fio jobs and commands don't get them",
@@ -104,7 +107,7 @@ export const pages = {
     hostPort,
     'serve the read-only live view and Prometheus metrics at this address; port 0 picks a free port. Addresses other than loopback need a token, which Paceline generates and prints by default',
   ),
-  httpTokenFile: file('file with your own token for --http', 'PACELINE_HTTP_TOKEN_FILE'),
+  httpTokenFile: file('file with your own token for --http', { env: 'PACELINE_HTTP_TOKEN_FILE' }),
   linger: optional('SECONDS', seconds, lingering),
 }
 /** The last flags of each command that starts agents. */
@@ -189,8 +192,13 @@ export const hosts = {
     'LIST',
     hostList,
     'run on these hosts over SSH: names, addresses or aliases, such as a,b or node[01-16] or user@host:port (default: this machine)',
+    {
+      otherNames: ['--warp-client', '--client'],
+    },
   ),
-  hostsFile: file('a hostfile with one host per line; MPI and PBS formats also work'),
+  hostsFile: file('a hostfile with one host per line; MPI and PBS formats also work', {
+    otherNames: ['--hostsfile', '--hostfile'],
+  }),
   slurm: toggle('run one agent on each node of the current Slurm job, or of a new one'),
   nodes: optional(
     'N',

@@ -1,6 +1,7 @@
 /** Sorts the flags of a command into groups, for the help and the manual. Pure. */
 
 import type { Command, CommandSpec, FlagSpec, Options } from './command-table.ts'
+import { GROUP_TITLES, type GroupTitle } from './flags.ts'
 import { GUIDES } from './guides.ts'
 
 type Key = { [Name in Command['name']]: keyof Options<Name> }[Command['name']]
@@ -10,18 +11,11 @@ export interface FlagGroup {
   readonly flags: readonly FlagSpec[]
 }
 
-/** A flag is in the first group that names it. `command.key` is for a flag that means something else in one command. */
-const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}`)[]>> = {
-  'More about the load': [
-    'warmup',
-    'ioRate',
-    'load.repeat',
-    'sync',
-    'verify',
-    'existing',
-    'load.noCleanup',
-    'printPlan',
-  ],
+/**
+ * The order of the flags whose rows name no group. Commands share most of them, and declare them in different orders.
+ * `command.key` is for a flag that means something else in one command.
+ */
+const GROUPS: { readonly [Title in GroupTitle]?: readonly (Key | `${Command['name']}.${Key}`)[] } = {
   'Parts of the plan': ['prepareOnly', 'skipPrepare', 'noCleanup', 'cleanupRun', 'resume'],
   Traces: ['cacheBlocks', 'replay.blockSize'],
   'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],
@@ -29,7 +23,7 @@ const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}
   Storage: ['endpoint', 'envFile', 'vmIdentity', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],
   Results: ['label', 'out', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
   'Live view': ['http', 'httpTokenFile', 'linger', 'metrics'],
-  'Other hosts': ['load.agents', 'hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],
+  'Other hosts': ['hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],
   Slurm: ['slurm', 'nodes'],
   Kubernetes: [
     'kubernetes',
@@ -45,9 +39,9 @@ const GROUPS: Readonly<Record<string, readonly (Key | `${Command['name']}.${Key}
   'Losing an agent on purpose': ['kill', 'backAfter'],
 }
 
-/** Has each flag once, the usual ones first. */
+/** Has each flag once, in the first group that its row or a list names. */
 export function flagGroupsOf({ name, flags }: CommandSpec): FlagGroup[] {
-  const all: Readonly<Record<string, readonly string[]>> = {
+  const listed: { readonly [Title in GroupTitle]?: readonly string[] } = {
     'Usual flags': GUIDES[name].usual,
     ...GROUPS,
     'Other flags': flags.map(({ key }) => key),
@@ -55,8 +49,10 @@ export function flagGroupsOf({ name, flags }: CommandSpec): FlagGroup[] {
 
   let rest = flags
   const groups: FlagGroup[] = []
-  for (const [title, keys] of Object.entries(all)) {
-    const own = keys.flatMap((wanted) => rest.filter(({ key }) => wanted === key || wanted === `${name}.${key}`))
+  for (const title of GROUP_TITLES) {
+    const ofRows = rest.filter(({ group }) => group === title).map(({ key }) => key)
+    const keys = new Set([...ofRows, ...(listed[title] ?? [])])
+    const own = [...keys].flatMap((wanted) => rest.filter(({ key }) => wanted === key || wanted === `${name}.${key}`))
     rest = rest.filter((flag) => !own.includes(flag))
     if (own.length > 0) groups.push({ title, flags: own })
   }

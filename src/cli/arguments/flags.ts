@@ -14,13 +14,40 @@ import {
   shortSizeText,
 } from '../../shared/quantities.ts'
 
-export interface About {
+/** The titles of the groups in the help, in their order. */
+export const GROUP_TITLES = [
+  'Usual flags',
+  'More about the load',
+  'Parts of the plan',
+  'Traces',
+  'What plans may do',
+  'Finding peers',
+  'Storage',
+  'Results',
+  'Live view',
+  'Other hosts',
+  'Slurm',
+  'Kubernetes',
+  'Losing an agent on purpose',
+  'Other flags',
+] as const
+export type GroupTitle = (typeof GROUP_TITLES)[number]
+
+/** The optional part of a flag's row. It names other flags by their keys, such as `noCleanup`. */
+export interface Traits {
+  /** Environment variable used if the flag is missing. */
+  readonly env?: string
+  /** Its group in the help. Rows that name a group come first in it, in the order of the command's options. */
+  readonly group?: GroupTitle
+  /** The flags of fio, warp, elbencho and IOR that mean the same. `load` refuses them, and names this flag. */
+  readonly otherNames?: readonly string[]
+}
+
+export interface About extends Traits {
   /** Placeholder of the value, which also says what shells complete; null for a switch. */
   readonly value: string | null
   /** Empty for the operand. */
   readonly help: string
-  /** Environment variable used if the flag is missing. */
-  readonly env?: string
   /** With this flag, the command takes any number of operands: all but the last become values of the flag. Its own value is enough. */
   readonly takesOperands?: true
   /** One of these words may follow a switch, and is then its value. */
@@ -48,25 +75,31 @@ function printerOf(type: z.core.$ZodType): Printer {
   return hasDefault ? printerOf(type.unwrap()) : (printers.get(type)?.print ?? String)
 }
 
-export function flag<T extends z.ZodType>(value: string | null, type: T, help = '', env?: string): T {
+export function flag<T extends z.ZodType>(value: string | null, type: T, help = '', traits: Traits = {}): T {
   const own = type.clone()
-  table.add(own, { value, help, print: printerOf(type), ...(env !== undefined && { env }) })
+  table.add(own, { ...traits, value, help, print: printerOf(type) })
   return own
 }
 
 /** Null if it isn't given. */
-export function optional<T extends z.ZodType>(value: string, type: T, help?: string, env?: string) {
+export function optional<T extends z.ZodType>(value: string, type: T, help?: string, traits?: Traits) {
   const orNull = type.optional().transform((given) => given ?? null)
-  return flag(value, printedAs(orNull, printerOf(type)), help, env)
+  return flag(value, printedAs(orNull, printerOf(type)), help, traits)
 }
 
 /** How often most flags may be repeated. */
 export const REPEATS_MAX = 64
 
-export function repeatable<T extends z.ZodType>(value: string, type: T, help: string, most = REPEATS_MAX) {
+export function repeatable<T extends z.ZodType>(
+  value: string,
+  type: T,
+  help: string,
+  most = REPEATS_MAX,
+  traits?: Traits,
+) {
   const values = z.array(type).max(most, `was given more than ${most} times`).readonly()
   // Each value is printed after a flag of its own.
-  return flag(value, printedAs(values, printerOf(type)).default([]), help)
+  return flag(value, printedAs(values, printerOf(type)).default([]), help, traits)
 }
 
 /** More operands of the kind before it. `mark` tells them from those that follow. */
@@ -87,14 +120,14 @@ export function several<T extends z.ZodType>(value: string, type: T, help: strin
   return own
 }
 
-export function toggle(help: string) {
-  return flag(null, z.boolean().default(false), help)
+export function toggle(help: string, traits?: Traits) {
+  return flag(null, z.boolean().default(false), help, traits)
 }
 
 /** A switch with a third state, as in `--sync end`. It also takes true and false, as its key in plans does. */
-export function toggleOr<const Word extends string>(word: Word, help: string) {
+export function toggleOr<const Word extends string>(word: Word, help: string, traits?: Traits) {
   const own = z.union([z.boolean(), z.literal(word), z.stringbool()]).default(false)
-  table.add(own, { value: null, help, words: [word, 'true', 'false'] })
+  table.add(own, { ...traits, value: null, help, words: [word, 'true', 'false'] })
   return own
 }
 

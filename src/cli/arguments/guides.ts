@@ -7,7 +7,7 @@ export type Example = readonly [purpose: string, words: string]
 
 interface Guide<Name extends Command['name']> {
   readonly examples: readonly Example[]
-  /** In the order of the help. */
+  /** The usual flags, in the order of the help. They follow the flags whose rows name that group. */
   readonly usual: readonly (keyof Options<Name>)[]
 }
 
@@ -71,7 +71,7 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
         's3://bench/data get --existing --once --duration 1m',
       ],
     ],
-    usual: ['size', 'count', 'blockSize', 'concurrency', 'jobs', 'depth', 'duration', 'once', 'hosts', 'notShared'],
+    usual: ['hosts', 'notShared'],
   },
   profile: {
     examples: [

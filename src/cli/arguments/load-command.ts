@@ -42,56 +42,104 @@ export const load = command({
       'SIZE,...',
       sizes,
       'size of each object or file (default: 1MiB, with the exceptions below), or of the region to use on a device',
+      {
+        group: 'Usual flags',
+        otherNames: ['--obj.size', '--obj-size', '--object-size', '--filesize', '--file-size', '-s'],
+      },
     ),
     count: optional(
       'N',
       objectCount,
       'total number of objects or files (default: 1000 times the number of agents, with the exceptions below). A put phase keeps creating objects until --duration ends; with --once, it stops after N',
+      {
+        group: 'Usual flags',
+        otherNames: ['--objects', '--nrfiles', '--files', '-n', '-N'],
+      },
     ),
     blockSize: optional(
       'SIZE,...',
       blockSizes,
       'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call',
+      {
+        group: 'Usual flags',
+        otherNames: ['--bs', '--blocksize', '--block', '--block_size', '-b'],
+      },
     ),
     concurrency: optional(
       'N,...',
       concurrencies,
       'total queue depth of each agent, equal to --jobs times --depth (default: 16)',
+      {
+        group: 'Usual flags',
+        otherNames: ['--concurrent', '--queue-depth'],
+      },
     ),
     jobs: optional(
       'N,...',
       depths,
       "jobs per agent for block I/O, like fio's numjobs (default: one per file with direct I/O; buffered I/O isn't divided into jobs). With --jobs but no --count, each job gets its own file, of 1GiB by default",
+      {
+        group: 'Usual flags',
+      },
     ),
     depth: optional(
       'N,...',
       depths,
       "queue depth of each job for block I/O, like fio's iodepth (default with --jobs: 1)",
+      {
+        group: 'Usual flags',
+      },
     ),
     duration: optional(
       'TIME',
       duration.refine((ms) => ms >= 1 && ms <= WEEK_MS, 'must be between 1ms and 7d'),
       'how long each phase runs (default: 10s); with --once, its time limit',
+      {
+        group: 'Usual flags',
+        otherNames: ['--runtime', '--time', '--timelimit', '--time_based', '--infloop', '--max-duration'],
+      },
     ),
     once: toggle(
       'end each phase after one pass over the objects or blocks; puts create --count objects. Deletes always run this way',
+      {
+        group: 'Usual flags',
+        otherNames: ['--epochs'],
+      },
     ),
     warmup: optional(
       'TIME',
       duration.refine((ms) => ms <= WEEK_MS, 'must be at most 7d'),
       'unmeasured warm-up time before each phase',
+      {
+        group: 'More about the load',
+        otherNames: ['--ramp_time', '--warmup-period'],
+      },
     ),
     ioRate: optional(
       'RATE,...',
       rates,
       'rate limit per agent, such as 500 (operations per second) or 200MiB/s; operations are evenly spaced (default: no limit)',
+      {
+        group: 'More about the load',
+        otherNames: ['--rate', '--rate_iops', '--rps-limit', '--limitread', '--limitwrite', '--io_rate'],
+      },
     ),
-    repeat: optional('N', count(100), 'measure this many times'),
+    repeat: optional('N', count(100), 'measure this many times', {
+      group: 'More about the load',
+      otherNames: ['--loops', '--iterations', '-i'],
+    }),
     sync: toggleOr(
       'end',
       'sync after each file put and each block write; "--sync end" syncs only after the last write, within the measured time',
+      {
+        group: 'More about the load',
+        otherNames: ['--fsync', '--fdatasync'],
+      },
     ),
-    verify: toggle('check that reads return the data that was written'),
+    verify: toggle('check that reads return the data that was written', {
+      group: 'More about the load',
+      otherNames: ['--do_verify'],
+    }),
     data: optional(
       'NAME',
       peerName,
@@ -100,10 +148,21 @@ export const load = command({
     deleteData: toggle('delete the data set that --data specifies, and measure nothing'),
     existing: toggle(
       'use the existing objects of the target and its subfolders. Block writes need --allow, and can only overwrite a device or files that Paceline created earlier',
+      {
+        group: 'More about the load',
+        otherNames: ['--list-existing', '--skip-prepare'],
+      },
     ),
-    noCleanup: toggle('keep the data, and print the commands that reread it and delete it'),
-    notShared: toggle('the target is separate storage on each host, such as a local disk'),
-    printPlan: toggle('print the equivalent plan, and run nothing'),
+    noCleanup: toggle('keep the data, and print the commands that reread it and delete it', {
+      group: 'More about the load',
+    }),
+    notShared: toggle('the target is separate storage on each host, such as a local disk', {
+      otherNames: ['--nosvcshare'],
+    }),
+    printPlan: toggle('print the equivalent plan, and run nothing', {
+      group: 'More about the load',
+      otherNames: ['--dry-run', '--dryrun'],
+    }),
     set: settings(
       'set any other key of a plan, such as create_bucket=true, part_size=8MiB, checksum=md5, folder=per_lane or expect.p99_below=5ms; may be repeated',
     ),
@@ -116,6 +175,9 @@ export const load = command({
       'N,...',
       agentCounts,
       'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes). With --hosts, the first N hosts run the load (default: all). With --slurm, it takes the place of --nodes',
+      {
+        group: 'Other hosts',
+      },
     ),
     secretFile,
     envFile,
@@ -149,31 +211,15 @@ export const load = command({
   ],
 })
 
-/** Our way to say it, and the flags of fio, warp, elbencho and IOR. */
+/** Advice on the flags of fio, warp, elbencho and IOR that don't equal one flag of ours. The rest are `otherNames` in the rows. */
 const OTHER_FLAGS: Readonly<Record<string, string>> = {
-  '--size': '--obj.size --obj-size --object-size --filesize --file-size -s',
-  '--count': '--objects --nrfiles --files -n -N',
-  '--block-size': '--bs --blocksize --block --block_size -b',
   'the phase randread, with --block-size': '--range --range-size',
-  '--concurrency': '--concurrent --queue-depth',
   '--jobs for blocks, or else --concurrency': '--numjobs --threads -t',
   '--depth for blocks, or else --concurrency': '--iodepth',
-  '--duration': '--runtime --time --timelimit --time_based --infloop --max-duration',
-  '--warmup': '--ramp_time --warmup-period',
-  '--io-rate': '--rate --rate_iops --rps-limit --limitread --limitwrite --io_rate',
-  '--repeat': '--loops --iterations -i',
-  '--once': '--epochs',
-  '--sync': '--fsync --fdatasync',
   '--sync end': '--end_fsync -e',
-  '--verify': '--do_verify',
   '--data NAME, or --no-cleanup': '--keep-data --noclear --keep -k',
-  '--existing': '--list-existing --skip-prepare',
-  '--not-shared': '--nosvcshare',
-  '--print-plan': '--dry-run --dryrun',
   '--endpoint for servers of object storage, and --hosts for clients': '--host',
   '--endpoint, with http:// or https://': '--s3endpoints --endpoints --endpoint-url --tls',
-  '--hosts': '--warp-client --client',
-  '--hosts-file': '--hostsfile --hostfile',
   '--set part_size=SIZE': '--part.size',
   '--set page_size=NAMES': '--max-keys',
   '--set checksum=md5': '--md5',
@@ -190,6 +236,9 @@ const OTHER_FLAGS: Readonly<Record<string, string>> = {
 
 /** Undefined for a flag that no other tool is known to have. */
 export function adviceOnOtherFlag(flag: string): string | undefined {
+  const same = load.flags.find(({ otherNames }) => otherNames?.includes(flag))
+  if (same !== undefined) return `use --${same.name}`
+
   const [ours] = Object.entries(OTHER_FLAGS).find(([, theirs]) => theirs.split(' ').includes(flag)) ?? []
   return ours && `use ${ours}`
 }
