@@ -38,6 +38,8 @@ export function command<const N extends string, S extends Readonly<Record<string
   /** By name, in camel case. The operands are those without help. */
   readonly options: S
   readonly rules?: readonly Rule<NoInfer<keyof S & string>>[]
+  /** The rules that are checked last: after `rules`, and after `needs` and `excludes` of the rows. */
+  readonly lastRules?: readonly Rule<NoInfer<keyof S & string>>[]
   /** Paragraphs before the examples. */
   readonly intro?: readonly string[]
   /** Paragraphs after the flags. */
@@ -45,7 +47,11 @@ export function command<const N extends string, S extends Readonly<Record<string
 }) {
   const { name, summary, intro = [], notes } = spec
   const all = Object.entries(spec.options).map(describeFlag)
-  const rules: readonly Rule[] = spec.rules ?? []
+  const rules: readonly Rule[] = [
+    ...(spec.rules ?? []),
+    ...all.flatMap((row) => rulesOfRow(row, all)),
+    ...(spec.lastRules ?? []),
+  ]
   return {
     name,
     summary,
@@ -57,6 +63,29 @@ export function command<const N extends string, S extends Readonly<Record<string
     flags: all.filter(({ help }) => help !== ''),
     schema: z.object(spec.options).transform((options) => ({ name, options })),
   }
+}
+
+type Row = ReturnType<typeof describeFlag>
+
+/** Turns a row's `needs` and `excludes` into rules. Throws if they name a flag that the command lacks. */
+function rulesOfRow({ key, name, needs, excludes = [] }: Row, all: readonly Row[]): Rule[] {
+  const rowOf = (wanted: string): Row => {
+    const found = all.find((row) => row.key === wanted)
+    if (found === undefined) throw new Error(`The row of --${name} names "${wanted}", but its command has no such flag`)
+    return found
+  }
+
+  const rules: Rule[] = []
+  if (needs !== undefined) {
+    const needed = rowOf(needs)
+    const placeholder = needed.value === null ? '' : ` ${needed.value}`
+    rules.push({ given: [key], without: [needs], error: `--${name} needs --${needed.name}${placeholder}` })
+  }
+  for (const { flag: other, advice } of excludes) {
+    const refusal = `--${name}: cannot be combined with --${rowOf(other).name}`
+    rules.push({ given: [key], with: [other], error: advice === undefined ? refusal : `${refusal}. ${advice}` })
+  }
+  return rules
 }
 
 /** More is a typing error. */

@@ -33,6 +33,15 @@ export const GROUP_TITLES = [
 ] as const
 export type GroupTitle = (typeof GROUP_TITLES)[number]
 
+/** A key of a plan that a flag of `load` stands for. */
+export interface PlanKey {
+  readonly key: string
+  /** A second flag that the key takes, such as `once`. */
+  readonly with?: string
+  /** Lets `--set` change the key if the flag isn't given. */
+  readonly isSettable?: true
+}
+
 /** The optional part of a flag's row. It names other flags by their keys, such as `noCleanup`. */
 export interface Traits {
   /** Environment variable used if the flag is missing. */
@@ -41,6 +50,21 @@ export interface Traits {
   readonly group?: GroupTitle
   /** The flags of fio, warp, elbencho and IOR that mean the same. `load` refuses them, and names this flag. */
   readonly otherNames?: readonly string[]
+  /** The flag that must be given with this one. */
+  readonly needs?: string
+  /** The flags that can't be given with this one. `advice` is a sentence that ends the refusal. */
+  readonly excludes?: readonly { readonly flag: string; readonly advice?: string }[]
+  /** The flags of `load` that this one makes pointless. The refusal says `why`, and offers the line without that flag. */
+  readonly supersedes?: readonly { readonly flag: string; readonly why: string }[]
+  /**
+   * The part of the load that the flag decides. A line of fio's options can't have such a flag, because fio's options decide the load.
+   * `--delete-data` refuses a flag that decides the `measurement`, but a deletion needs `access` to the storage too.
+   */
+  readonly decides?: 'measurement' | 'access'
+  /** Makes `load` refuse the flag if every phase runs only once. */
+  readonly needsTimedPhase?: true
+  /** The keys of the plan that `load` derives from the flag. `--set` refuses them, and names the flag. */
+  readonly planKeys?: readonly PlanKey[]
 }
 
 export interface About extends Traits {

@@ -45,6 +45,8 @@ export const load = command({
       {
         group: 'Usual flags',
         otherNames: ['--obj.size', '--obj-size', '--object-size', '--filesize', '--file-size', '-s'],
+        decides: 'measurement',
+        planKeys: [{ key: 'object_size' }, { key: 'size', isSettable: true }],
       },
     ),
     count: optional(
@@ -54,6 +56,8 @@ export const load = command({
       {
         group: 'Usual flags',
         otherNames: ['--objects', '--nrfiles', '--files', '-n', '-N'],
+        decides: 'measurement',
+        planKeys: [{ key: 'count' }, { key: 'expected_tasks', with: 'once' }, { key: 'files_per_job', with: 'jobs' }],
       },
     ),
     blockSize: optional(
@@ -63,6 +67,8 @@ export const load = command({
       {
         group: 'Usual flags',
         otherNames: ['--bs', '--blocksize', '--block', '--block_size', '-b'],
+        decides: 'measurement',
+        planKeys: [{ key: 'block_size' }],
       },
     ),
     concurrency: optional(
@@ -72,6 +78,8 @@ export const load = command({
       {
         group: 'Usual flags',
         otherNames: ['--concurrent', '--queue-depth'],
+        decides: 'access',
+        planKeys: [{ key: 'concurrency' }],
       },
     ),
     jobs: optional(
@@ -80,6 +88,8 @@ export const load = command({
       "jobs per agent for block I/O, like fio's numjobs (default: one per file with direct I/O; buffered I/O isn't divided into jobs). With --jobs but no --count, each job gets its own file, of 1GiB by default",
       {
         group: 'Usual flags',
+        decides: 'measurement',
+        planKeys: [{ key: 'jobs' }],
       },
     ),
     depth: optional(
@@ -88,6 +98,8 @@ export const load = command({
       "queue depth of each job for block I/O, like fio's iodepth (default with --jobs: 1)",
       {
         group: 'Usual flags',
+        decides: 'measurement',
+        planKeys: [{ key: 'depth' }],
       },
     ),
     duration: optional(
@@ -97,6 +109,8 @@ export const load = command({
       {
         group: 'Usual flags',
         otherNames: ['--runtime', '--time', '--timelimit', '--time_based', '--infloop', '--max-duration'],
+        decides: 'measurement',
+        planKeys: [{ key: 'duration' }, { key: 'max_duration', with: 'once' }],
       },
     ),
     once: toggle(
@@ -104,6 +118,8 @@ export const load = command({
       {
         group: 'Usual flags',
         otherNames: ['--epochs'],
+        decides: 'measurement',
+        planKeys: [{ key: 'epochs' }],
       },
     ),
     warmup: optional(
@@ -113,6 +129,9 @@ export const load = command({
       {
         group: 'More about the load',
         otherNames: ['--ramp_time', '--warmup-period'],
+        decides: 'measurement',
+        needsTimedPhase: true,
+        planKeys: [{ key: 'warmup_period' }],
       },
     ),
     ioRate: optional(
@@ -122,11 +141,15 @@ export const load = command({
       {
         group: 'More about the load',
         otherNames: ['--rate', '--rate_iops', '--rps-limit', '--limitread', '--limitwrite', '--io_rate'],
+        decides: 'measurement',
+        planKeys: [{ key: 'io_rate', isSettable: true }],
       },
     ),
     repeat: optional('N', count(100), 'measure this many times', {
       group: 'More about the load',
       otherNames: ['--loops', '--iterations', '-i'],
+      decides: 'measurement',
+      planKeys: [{ key: 'repeat' }],
     }),
     sync: toggleOr(
       'end',
@@ -134,23 +157,37 @@ export const load = command({
       {
         group: 'More about the load',
         otherNames: ['--fsync', '--fdatasync'],
+        decides: 'measurement',
       },
     ),
     verify: toggle('check that reads return the data that was written', {
       group: 'More about the load',
       otherNames: ['--do_verify'],
+      decides: 'measurement',
     }),
     data: optional(
       'NAME',
       peerName,
       'keep prepared data in this folder below the target, and reuse data that earlier runs kept there',
+      {
+        supersedes: [
+          { flag: 'existing', why: '--data uses the objects that exist in its set, so it needs no --existing' },
+          {
+            flag: 'noCleanup',
+            why: '--data keeps the prepared objects, and always deletes puts. Leave out --no-cleanup',
+          },
+        ],
+      },
     ),
-    deleteData: toggle('delete the data set that --data specifies, and measure nothing'),
+    deleteData: toggle('delete the data set that --data specifies, and measure nothing', {
+      needs: 'data',
+    }),
     existing: toggle(
       'use the existing objects of the target and its subfolders. Block writes need --allow, and can only overwrite a device or files that Paceline created earlier',
       {
         group: 'More about the load',
         otherNames: ['--list-existing', '--skip-prepare'],
+        decides: 'access',
       },
     ),
     noCleanup: toggle('keep the data, and print the commands that reread it and delete it', {
@@ -158,6 +195,7 @@ export const load = command({
     }),
     notShared: toggle('the target is separate storage on each host, such as a local disk', {
       otherNames: ['--nosvcshare'],
+      planKeys: [{ key: 'distributed.shared_filesystem' }],
     }),
     printPlan: toggle('print the equivalent plan, and run nothing', {
       group: 'More about the load',
@@ -189,10 +227,8 @@ export const load = command({
     ...killing,
     ...launching,
   },
-  rules: [
-    lingerAlone,
-    ...killRules,
-    { given: ['deleteData'], without: ['data'], error: '--delete-data needs --data NAME' },
+  rules: [lingerAlone, ...killRules],
+  lastRules: [
     // Here, --agents also chooses among hosts.
     ...hostRules([]).filter((rule: Rule) => !rule.with?.includes('agents')),
     { given: ['nodes'], with: ['agents'], error: '--nodes: --agents also sets the number of nodes. Leave one out' },

@@ -3,8 +3,9 @@
 import { createHash } from 'node:crypto'
 import { type DataSpec, KEPT_START, PER_AGENT_END } from '../../../io/mod.ts'
 import { parseCount, shortSizeText } from '../../../shared/quantities.ts'
+import { load } from '../../arguments/load-command.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
-import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, usualLine, valueSet } from './line.ts'
+import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, valueSet, withoutFlags } from './line.ts'
 
 /** A wrong value counts as the default, because the check of the plan refuses it. */
 export function contentsOf(line: Line): DataSpec {
@@ -35,30 +36,16 @@ function sizeWord(line: Line): string {
 }
 
 /** The flags that only say what is measured. */
-export const LOAD_FLAGS = [
-  'size',
-  'count',
-  'blockSize',
-  'jobs',
-  'depth',
-  'duration',
-  'once',
-  'warmup',
-  'ioRate',
-  'repeat',
-  'sync',
-  'verify',
-] as const
+export const LOAD_FLAGS = load.flags.filter(({ decides }) => decides === 'measurement')
 
 /** The line that deletes the data set of this one. */
 export function deletingData(line: Line): Line {
-  const usual = usualLine(line.target)
   const highest = Math.max(...(concurrenciesOf(line) ?? []))
   const needed = REQUEST_KEYS.filter((key) => key !== 'create_bucket')
 
   return {
     ...line,
-    ...Object.fromEntries(LOAD_FLAGS.map((flag) => [flag, usual[flag]])),
+    ...withoutFlags(LOAD_FLAGS),
     phases: [],
     deleteData: true,
     kill: [],

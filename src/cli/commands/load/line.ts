@@ -63,6 +63,11 @@ export function isGiven(flag: FlagSpec, line: Line): boolean {
   return value != null && !isDeepStrictEqual(value, flag.usual)
 }
 
+/** The part of a line that gives these flags their defaults. */
+export function withoutFlags(flags: readonly FlagSpec[]): Partial<Line> {
+  return Object.fromEntries(flags.map(({ key, usual }) => [key, usual]))
+}
+
 /** The flags that take lists. The first one changes slowest. */
 const LISTS = ['size', 'blockSize', 'agents', 'jobs', 'depth', 'concurrency', 'ioRate'] as const
 export type ListFlag = (typeof LISTS)[number]

@@ -8,6 +8,7 @@ import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
 import { flagName } from '../../arguments/flags.ts'
+import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { deletingData, LOAD_FLAGS } from './data-set.ts'
 import {
@@ -15,6 +16,7 @@ import {
   combinationsOf,
   concurrenciesOf,
   hasOnlyBlocks,
+  isGiven,
   isOnBlocks,
   type Line,
   lineText,
@@ -32,7 +34,8 @@ import {
   sizeSet,
   targetsOf,
   USUAL_DEPTH,
-  usualLine,
+  valueIn,
+  withoutFlags,
   withTargets,
   writesData,
 } from './line.ts'
@@ -67,6 +70,7 @@ const CURES_MAX = 40
 
 const RULES: readonly Rule[] = [
   ofDataSet,
+  ofSuperseded,
   ofOperations,
   ofMount,
   ofExisting,
@@ -109,7 +113,7 @@ export function curedLine(given: Line, site: Site, room: Room): Line | null {
 }
 
 function faultOf(line: Line, site: Site, room: Room): Fault | null {
-  for (const rule of line.deleteData ? [ofDataSet, ofDeletion] : RULES) {
+  for (const rule of line.deleteData ? [ofDataSet, ofSuperseded, ofDeletion] : RULES) {
     const [fault] = rule(line, site, room)
     if (fault !== undefined) return fault
   }
@@ -127,7 +131,7 @@ function replacing({ phases }: Line, op: LoadOp, other?: LoadOp): Partial<Line> 
 }
 
 function* ofDataSet(line: Line, { kind }: Site): Iterable<Fault> {
-  const { data, deleteData, existing, noCleanup, phases, kubernetes, claim } = line
+  const { data, deleteData, phases, kubernetes, claim } = line
   if (data === null) return
 
   if (kind === 'device') {
@@ -138,23 +142,22 @@ function* ofDataSet(line: Line, { kind }: Site): Iterable<Fault> {
     const why = '--data needs a volume that outlives the pods. Name one with --claim'
     yield { why, cure: { data: null, deleteData: false } }
   }
-  if (existing) {
-    yield { why: '--data uses the objects that exist in its set, so it needs no --existing', cure: { existing: false } }
-  }
-  if (noCleanup) {
-    yield {
-      why: '--data keeps the prepared objects, and always deletes puts. Leave out --no-cleanup',
-      cure: { noCleanup: false },
-    }
+}
+
+/** Refuses each flag that another flag of the line `supersedes`. */
+function* ofSuperseded(line: Line): Iterable<Fault> {
+  const given = load.flags.filter((flag) => isGiven(flag, line))
+  for (const { flag, why } of given.flatMap(({ supersedes = [] }) => supersedes)) {
+    const pointless = given.find(({ key }) => key === flag)
+    if (pointless !== undefined) yield { why, cure: withoutFlags([pointless]) }
   }
 }
 
 function* ofDeletion(line: Line): Iterable<Fault> {
-  const usual = usualLine(line.target)
-  const flag = LOAD_FLAGS.find((one) => line[one] !== usual[one])
+  const flag = LOAD_FLAGS.find((one) => isGiven(one, line))
   if (line.phases.length === 0 && flag === undefined) return
 
-  const idle = flag === undefined ? 'phases' : `--${flagName(flag)}`
+  const idle = flag === undefined ? 'phases' : `--${flag.name}`
   yield {
     why: `--delete-data deletes the whole set and measures nothing, so it takes no ${idle}`,
     cure: deletingData(line),
@@ -232,7 +235,7 @@ function* ofExisting(line: Line, { kind, uris }: Site): Iterable<Fault> {
 }
 
 function* ofEnds(line: Line): Iterable<Fault> {
-  const { phases, once, warmup } = line
+  const { phases, once } = line
   for (const mix of phases.filter((phase) => phase.length > 1 && runsOnce(phase, line))) {
     const apart = { phases: phases.flatMap((phase) => (phase === mix ? opsIn(mix).map(phaseOf) : [phase])) }
     if (!once) yield { why: `${phaseText(mix)} only removes, so it runs once, and can't have weights`, cure: apart }
@@ -245,9 +248,17 @@ function* ofEnds(line: Line): Iterable<Fault> {
     }
   }
 
-  if (warmup && phases.every((phase) => runsOnce(phase, line))) {
-    const what = once ? '--once' : 'a phase of deletes'
-    yield { why: `--warmup has no effect: ${what} uses each object or block only once`, cure: { warmup: null } }
+  if (!phases.every((phase) => runsOnce(phase, line))) return
+
+  const what = once ? '--once' : 'a phase of deletes'
+  for (const flag of load.flags.filter(({ needsTimedPhase }) => needsTimedPhase)) {
+    // A time of 0 asks for nothing.
+    if (!isGiven(flag, line) || valueIn(line, flag) === 0) continue
+
+    yield {
+      why: `--${flag.name} has no effect: ${what} uses each object or block only once`,
+      cure: withoutFlags([flag]),
+    }
   }
 }
 

@@ -3,31 +3,19 @@
 import { listsNames } from '../../../io/mod.ts'
 import { opsOfKey } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
+import { flagName } from '../../arguments/flags.ts'
+import { load } from '../../arguments/load-command.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
 import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
 import type { Keys } from '../own-plan.ts'
-import { type Line, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
+import { isGiven, type Line, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
 import type { Stage } from './stages.ts'
 
-/** The line says these in its own words, and the translation depends on them. */
-const OWN_WORDS: ReadonlyMap<string, string> = new Map([
+/** The keys that the operands stand for. The keys of the flags are `planKeys` in their rows. */
+const OPERAND_KEYS: ReadonlyMap<string, string> = new Map([
   ['target', 'the first operand'],
   ['op', 'a phase'],
   ['weight', 'a phase such as get:70,put:30'],
-  ['count', '--count'],
-  ['object_size', '--size'],
-  ['expected_tasks', '--count with --once'],
-  ['epochs', '--once'],
-  ['duration', '--duration'],
-  ['max_duration', '--duration with --once'],
-  ['warmup_period', '--warmup'],
-  ['concurrency', '--concurrency'],
-  ['jobs', '--jobs'],
-  ['depth', '--depth'],
-  ['files_per_job', '--count with --jobs'],
-  ['block_size', '--block-size'],
-  ['repeat', '--repeat'],
-  ['distributed.shared_filesystem', '--not-shared'],
 ])
 
 const STAGE_KEYS = [
@@ -106,19 +94,34 @@ function placesOfParts({ phases }: Line, stages: readonly Stage[]): string[] {
   return opsIn(...phases).includes('put') ? ['', ...gets] : gets
 }
 
-function checkSetting(key: string, word: string, { size, ioRate, existing, data, notShared }: Line): void {
+function checkSetting(key: string, word: string, line: Line): void {
+  const { existing, data, notShared } = line
   const refuse = (why: string): never => {
     throw usageError(`--set ${key}: ${why}`)
   }
 
   // No flag says that hosts share a device which has no ID to prove it.
   const saysShared = key === 'distributed.shared_filesystem' && /=\s*true\s*$/.test(word) && !notShared
-  if (OWN_WORDS.has(key) && !saysShared) refuse(`in paceline load, use ${OWN_WORDS.get(key)}`)
-  if (key === 'size' && size !== null) refuse('it would replace --size. Leave one out')
-  if (key === 'io_rate' && ioRate !== null) refuse('it would replace --io-rate. Leave one out')
+  const conflict = saysShared ? null : conflictOf(key, line)
+  if (conflict !== null) refuse(conflict)
   if (key === 'path' && !existing) refuse('needs --existing, whose objects it chooses')
   if (data !== null && CHANGES_DATA.test(key)) refuse('it could spoil the data set for later lines. Leave out --data')
   if (key === 'fill' && /none/i.test(word)) refuse('reads would meet holes. A write with --once gets empty files')
+}
+
+/** Says why `--set` can't change a key that an operand or a flag stands for. Null if it can. */
+function conflictOf(key: string, line: Line): string | null {
+  if (OPERAND_KEYS.has(key)) return `in paceline load, use ${OPERAND_KEYS.get(key)}`
+
+  for (const flag of load.flags) {
+    const planKey = flag.planKeys?.find((one) => one.key === key)
+    if (planKey === undefined) continue
+    if (planKey.isSettable) return isGiven(flag, line) ? `it would replace --${flag.name}. Leave one out` : null
+
+    const second = planKey.with === undefined ? '' : ` with --${flagName(planKey.with)}`
+    return `in paceline load, use --${flag.name}${second}`
+  }
+  return null
 }
 
 /** The starts of the key's paths within a stage. */

@@ -21,8 +21,6 @@ export interface FioLine {
 
 /** Both tools have these flags, so they don't show whose line it is. */
 const COMMON = ['size', 'sync', 'verify']
-/** These flags of ours would compete with fio's. */
-const OF_LOAD = 'count block-size concurrency jobs depth duration once warmup io-rate repeat existing'.split(' ')
 
 /** `argv`: the words after "load". Null for a line of our own, also if it has a stray flag of fio. */
 export function fioLineIn(argv: readonly string[]): FioLine | null {
@@ -55,7 +53,9 @@ function split(argv: readonly string[]): FioLine {
     const takesNext = joined === undefined && own?.value !== null && isValue(words[0], name)
     const value = takesNext ? words.shift() : joined
 
-    if (own !== undefined && !OF_LOAD.includes(key)) ownWords.push(`--${key}`, ...(value === undefined ? [] : [value]))
+    // A flag of ours that decides the load would compete with fio's.
+    const isKept = own !== undefined && own.decides === undefined
+    if (isKept) ownWords.push(`--${key}`, ...(value === undefined ? [] : [value]))
     else options.push({ name, value: value ?? bareValue(name), typed: value === undefined ? flag : `${flag}=${value}` })
   }
   return { options, ownWords, operands }
