@@ -42,6 +42,14 @@ export interface PlanKey {
   readonly isSettable?: true
 }
 
+/** How `load` measures each value of a flag's list. */
+export interface Sweep {
+  /** Its place among the lists of a line. The list with the lowest rank changes slowest. */
+  readonly rank: number
+  /** The text before a value in the name of a stage, such as `bs` in `read-bs4KiB`. */
+  readonly prefix: string
+}
+
 /** The optional part of a flag's row. It names other flags by their keys, such as `noCleanup`. */
 export interface Traits {
   /** Environment variable used if the flag is missing. */
@@ -65,6 +73,8 @@ export interface Traits {
   readonly needsTimedPhase?: true
   /** The keys of the plan that `load` derives from the flag. `--set` refuses them, and names the flag. */
   readonly planKeys?: readonly PlanKey[]
+  /** Makes a list of values a sweep of `load`. Only `sweepable` sets it. */
+  readonly sweep?: Sweep
 }
 
 export interface About extends Traits {
@@ -109,6 +119,27 @@ export function flag<T extends z.ZodType>(value: string | null, type: T, help = 
 export function optional<T extends z.ZodType>(value: string, type: T, help?: string, traits?: Traits) {
   const orNull = type.optional().transform((given) => given ?? null)
   return flag(value, printedAs(orNull, printerOf(type)), help, traits)
+}
+
+/** Marks the type of a row for `SweepableKey`. The field only exists for the compiler. */
+interface Sweepable {
+  readonly isSweepable?: true
+}
+
+/** The keys of the rows that `sweepable` has made. */
+export type SweepableKey<Rows> = {
+  [Key in keyof Rows]: keyof Sweepable extends keyof Rows[Key] ? Key : never
+}[keyof Rows]
+
+/** Declares an optional flag whose value is a list, of which `load` measures each entry. */
+export function sweepable<T extends z.ZodType<readonly unknown[]>>(
+  value: string,
+  type: T,
+  help: string,
+  traits: Traits & { readonly sweep: Sweep },
+) {
+  const row = optional(value, type, help, traits)
+  return row as typeof row & Sweepable
 }
 
 /** How often most flags may be repeated. */

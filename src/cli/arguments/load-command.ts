@@ -16,7 +16,20 @@ import {
   secretFile,
   settings,
 } from './common-flags.ts'
-import { count, duration, flag, further, optional, peerName, place, repeatable, toggle, toggleOr } from './flags.ts'
+import {
+  count,
+  duration,
+  flag,
+  further,
+  optional,
+  peerName,
+  place,
+  repeatable,
+  type SweepableKey,
+  sweepable,
+  toggle,
+  toggleOr,
+} from './flags.ts'
 import {
   agentCounts,
   blockSizes,
@@ -31,202 +44,215 @@ import {
 
 const WEEK_MS = 7 * 86_400_000
 
+/** One row for each operand and flag, in the order of a printed line. */
+const options = {
+  target: flag('TARGET', place),
+  otherTargets: further('TARGET...', place, '/'),
+  phases: repeatable('PHASE...', phase, ''),
+  size: sweepable(
+    'SIZE,...',
+    sizes,
+    'size of each object or file (default: 1MiB, with the exceptions below), or of the region to use on a device',
+    {
+      group: 'Usual flags',
+      otherNames: ['--obj.size', '--obj-size', '--object-size', '--filesize', '--file-size', '-s'],
+      decides: 'measurement',
+      planKeys: [{ key: 'object_size' }, { key: 'size', isSettable: true }],
+      sweep: { rank: 1, prefix: '' },
+    },
+  ),
+  count: optional(
+    'N',
+    objectCount,
+    'total number of objects or files (default: 1000 times the number of agents, with the exceptions below). A put phase keeps creating objects until --duration ends; with --once, it stops after N',
+    {
+      group: 'Usual flags',
+      otherNames: ['--objects', '--nrfiles', '--files', '-n', '-N'],
+      decides: 'measurement',
+      planKeys: [{ key: 'count' }, { key: 'expected_tasks', with: 'once' }, { key: 'files_per_job', with: 'jobs' }],
+    },
+  ),
+  blockSize: sweepable(
+    'SIZE,...',
+    blockSizes,
+    'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call',
+    {
+      group: 'Usual flags',
+      otherNames: ['--bs', '--blocksize', '--block', '--block_size', '-b'],
+      decides: 'measurement',
+      planKeys: [{ key: 'block_size' }],
+      sweep: { rank: 2, prefix: 'bs' },
+    },
+  ),
+  concurrency: sweepable(
+    'N,...',
+    concurrencies,
+    'total queue depth of each agent, equal to --jobs times --depth (default: 16)',
+    {
+      group: 'Usual flags',
+      otherNames: ['--concurrent', '--queue-depth'],
+      decides: 'access',
+      planKeys: [{ key: 'concurrency' }],
+      sweep: { rank: 6, prefix: 'x' },
+    },
+  ),
+  jobs: sweepable(
+    'N,...',
+    depths,
+    "jobs per agent for block I/O, like fio's numjobs (default: one per file with direct I/O; buffered I/O isn't divided into jobs). With --jobs but no --count, each job gets its own file, of 1GiB by default",
+    {
+      group: 'Usual flags',
+      decides: 'measurement',
+      planKeys: [{ key: 'jobs' }],
+      sweep: { rank: 4, prefix: 'jobs' },
+    },
+  ),
+  depth: sweepable(
+    'N,...',
+    depths,
+    "queue depth of each job for block I/O, like fio's iodepth (default with --jobs: 1)",
+    {
+      group: 'Usual flags',
+      decides: 'measurement',
+      planKeys: [{ key: 'depth' }],
+      sweep: { rank: 5, prefix: 'depth' },
+    },
+  ),
+  duration: optional(
+    'TIME',
+    duration.refine((ms) => ms >= 1 && ms <= WEEK_MS, 'must be between 1ms and 7d'),
+    'how long each phase runs (default: 10s); with --once, its time limit',
+    {
+      group: 'Usual flags',
+      otherNames: ['--runtime', '--time', '--timelimit', '--time_based', '--infloop', '--max-duration'],
+      decides: 'measurement',
+      planKeys: [{ key: 'duration' }, { key: 'max_duration', with: 'once' }],
+    },
+  ),
+  once: toggle(
+    'end each phase after one pass over the objects or blocks; puts create --count objects. Deletes always run this way',
+    {
+      group: 'Usual flags',
+      otherNames: ['--epochs'],
+      decides: 'measurement',
+      planKeys: [{ key: 'epochs' }],
+    },
+  ),
+  warmup: optional(
+    'TIME',
+    duration.refine((ms) => ms <= WEEK_MS, 'must be at most 7d'),
+    'unmeasured warm-up time before each phase',
+    {
+      group: 'More about the load',
+      otherNames: ['--ramp_time', '--warmup-period'],
+      decides: 'measurement',
+      needsTimedPhase: true,
+      planKeys: [{ key: 'warmup_period' }],
+    },
+  ),
+  ioRate: sweepable(
+    'RATE,...',
+    rates,
+    'rate limit per agent, such as 500 (operations per second) or 200MiB/s; operations are evenly spaced (default: no limit)',
+    {
+      group: 'More about the load',
+      otherNames: ['--rate', '--rate_iops', '--rps-limit', '--limitread', '--limitwrite', '--io_rate'],
+      decides: 'measurement',
+      planKeys: [{ key: 'io_rate', isSettable: true }],
+      sweep: { rank: 7, prefix: '@' },
+    },
+  ),
+  repeat: optional('N', count(100), 'measure this many times', {
+    group: 'More about the load',
+    otherNames: ['--loops', '--iterations', '-i'],
+    decides: 'measurement',
+    planKeys: [{ key: 'repeat' }],
+  }),
+  sync: toggleOr(
+    'end',
+    'sync after each file put and each block write; "--sync end" syncs only after the last write, within the measured time',
+    {
+      group: 'More about the load',
+      otherNames: ['--fsync', '--fdatasync'],
+      decides: 'measurement',
+    },
+  ),
+  verify: toggle('check that reads return the data that was written', {
+    group: 'More about the load',
+    otherNames: ['--do_verify'],
+    decides: 'measurement',
+  }),
+  data: optional(
+    'NAME',
+    peerName,
+    'keep prepared data in this folder below the target, and reuse data that earlier runs kept there',
+    {
+      supersedes: [
+        { flag: 'existing', why: '--data uses the objects that exist in its set, so it needs no --existing' },
+        {
+          flag: 'noCleanup',
+          why: '--data keeps the prepared objects, and always deletes puts. Leave out --no-cleanup',
+        },
+      ],
+    },
+  ),
+  deleteData: toggle('delete the data set that --data specifies, and measure nothing', {
+    needs: 'data',
+  }),
+  existing: toggle(
+    'use the existing objects of the target and its subfolders. Block writes need --allow, and can only overwrite a device or files that Paceline created earlier',
+    {
+      group: 'More about the load',
+      otherNames: ['--list-existing', '--skip-prepare'],
+      decides: 'access',
+    },
+  ),
+  noCleanup: toggle('keep the data, and print the commands that reread it and delete it', {
+    group: 'More about the load',
+  }),
+  notShared: toggle('the target is separate storage on each host, such as a local disk', {
+    otherNames: ['--nosvcshare'],
+    planKeys: [{ key: 'distributed.shared_filesystem' }],
+  }),
+  printPlan: toggle('print the equivalent plan, and run nothing', {
+    group: 'More about the load',
+    otherNames: ['--dry-run', '--dryrun'],
+  }),
+  set: settings(
+    'set any other key of a plan, such as create_bucket=true, part_size=8MiB, checksum=md5, folder=per_lane or expect.p99_below=5ms; may be repeated',
+  ),
+  allow: allow(
+    'permit writes to a raw device (destroying its data), or to --existing files; repeat it for each target',
+  ),
+  ...hosts,
+  port,
+  agents: sweepable(
+    'N,...',
+    agentCounts,
+    'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes). With --hosts, the first N hosts run the load (default: all). With --slurm, it takes the place of --nodes',
+    {
+      group: 'Other hosts',
+      sweep: { rank: 3, prefix: 'agents' },
+    },
+  ),
+  secretFile,
+  envFile,
+  endpoint: optional(
+    'URL,...',
+    endpoints,
+    'server of object storage, or several S3 gateways as in http://gw[1-4]:9000 (default: from the environment and ~/.aws)',
+  ),
+  ...killing,
+  ...launching,
+}
+
+/** The key of a flag whose list is a sweep. */
+export type ListFlag = SweepableKey<typeof options>
+
 export const load = command({
   name: 'load',
   summary: 'run a load given on the command line, on a folder, a bucket or a raw device',
-  options: {
-    target: flag('TARGET', place),
-    otherTargets: further('TARGET...', place, '/'),
-    phases: repeatable('PHASE...', phase, ''),
-    size: optional(
-      'SIZE,...',
-      sizes,
-      'size of each object or file (default: 1MiB, with the exceptions below), or of the region to use on a device',
-      {
-        group: 'Usual flags',
-        otherNames: ['--obj.size', '--obj-size', '--object-size', '--filesize', '--file-size', '-s'],
-        decides: 'measurement',
-        planKeys: [{ key: 'object_size' }, { key: 'size', isSettable: true }],
-      },
-    ),
-    count: optional(
-      'N',
-      objectCount,
-      'total number of objects or files (default: 1000 times the number of agents, with the exceptions below). A put phase keeps creating objects until --duration ends; with --once, it stops after N',
-      {
-        group: 'Usual flags',
-        otherNames: ['--objects', '--nrfiles', '--files', '-n', '-N'],
-        decides: 'measurement',
-        planKeys: [{ key: 'count' }, { key: 'expected_tasks', with: 'once' }, { key: 'files_per_job', with: 'jobs' }],
-      },
-    ),
-    blockSize: optional(
-      'SIZE,...',
-      blockSizes,
-      'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call',
-      {
-        group: 'Usual flags',
-        otherNames: ['--bs', '--blocksize', '--block', '--block_size', '-b'],
-        decides: 'measurement',
-        planKeys: [{ key: 'block_size' }],
-      },
-    ),
-    concurrency: optional(
-      'N,...',
-      concurrencies,
-      'total queue depth of each agent, equal to --jobs times --depth (default: 16)',
-      {
-        group: 'Usual flags',
-        otherNames: ['--concurrent', '--queue-depth'],
-        decides: 'access',
-        planKeys: [{ key: 'concurrency' }],
-      },
-    ),
-    jobs: optional(
-      'N,...',
-      depths,
-      "jobs per agent for block I/O, like fio's numjobs (default: one per file with direct I/O; buffered I/O isn't divided into jobs). With --jobs but no --count, each job gets its own file, of 1GiB by default",
-      {
-        group: 'Usual flags',
-        decides: 'measurement',
-        planKeys: [{ key: 'jobs' }],
-      },
-    ),
-    depth: optional(
-      'N,...',
-      depths,
-      "queue depth of each job for block I/O, like fio's iodepth (default with --jobs: 1)",
-      {
-        group: 'Usual flags',
-        decides: 'measurement',
-        planKeys: [{ key: 'depth' }],
-      },
-    ),
-    duration: optional(
-      'TIME',
-      duration.refine((ms) => ms >= 1 && ms <= WEEK_MS, 'must be between 1ms and 7d'),
-      'how long each phase runs (default: 10s); with --once, its time limit',
-      {
-        group: 'Usual flags',
-        otherNames: ['--runtime', '--time', '--timelimit', '--time_based', '--infloop', '--max-duration'],
-        decides: 'measurement',
-        planKeys: [{ key: 'duration' }, { key: 'max_duration', with: 'once' }],
-      },
-    ),
-    once: toggle(
-      'end each phase after one pass over the objects or blocks; puts create --count objects. Deletes always run this way',
-      {
-        group: 'Usual flags',
-        otherNames: ['--epochs'],
-        decides: 'measurement',
-        planKeys: [{ key: 'epochs' }],
-      },
-    ),
-    warmup: optional(
-      'TIME',
-      duration.refine((ms) => ms <= WEEK_MS, 'must be at most 7d'),
-      'unmeasured warm-up time before each phase',
-      {
-        group: 'More about the load',
-        otherNames: ['--ramp_time', '--warmup-period'],
-        decides: 'measurement',
-        needsTimedPhase: true,
-        planKeys: [{ key: 'warmup_period' }],
-      },
-    ),
-    ioRate: optional(
-      'RATE,...',
-      rates,
-      'rate limit per agent, such as 500 (operations per second) or 200MiB/s; operations are evenly spaced (default: no limit)',
-      {
-        group: 'More about the load',
-        otherNames: ['--rate', '--rate_iops', '--rps-limit', '--limitread', '--limitwrite', '--io_rate'],
-        decides: 'measurement',
-        planKeys: [{ key: 'io_rate', isSettable: true }],
-      },
-    ),
-    repeat: optional('N', count(100), 'measure this many times', {
-      group: 'More about the load',
-      otherNames: ['--loops', '--iterations', '-i'],
-      decides: 'measurement',
-      planKeys: [{ key: 'repeat' }],
-    }),
-    sync: toggleOr(
-      'end',
-      'sync after each file put and each block write; "--sync end" syncs only after the last write, within the measured time',
-      {
-        group: 'More about the load',
-        otherNames: ['--fsync', '--fdatasync'],
-        decides: 'measurement',
-      },
-    ),
-    verify: toggle('check that reads return the data that was written', {
-      group: 'More about the load',
-      otherNames: ['--do_verify'],
-      decides: 'measurement',
-    }),
-    data: optional(
-      'NAME',
-      peerName,
-      'keep prepared data in this folder below the target, and reuse data that earlier runs kept there',
-      {
-        supersedes: [
-          { flag: 'existing', why: '--data uses the objects that exist in its set, so it needs no --existing' },
-          {
-            flag: 'noCleanup',
-            why: '--data keeps the prepared objects, and always deletes puts. Leave out --no-cleanup',
-          },
-        ],
-      },
-    ),
-    deleteData: toggle('delete the data set that --data specifies, and measure nothing', {
-      needs: 'data',
-    }),
-    existing: toggle(
-      'use the existing objects of the target and its subfolders. Block writes need --allow, and can only overwrite a device or files that Paceline created earlier',
-      {
-        group: 'More about the load',
-        otherNames: ['--list-existing', '--skip-prepare'],
-        decides: 'access',
-      },
-    ),
-    noCleanup: toggle('keep the data, and print the commands that reread it and delete it', {
-      group: 'More about the load',
-    }),
-    notShared: toggle('the target is separate storage on each host, such as a local disk', {
-      otherNames: ['--nosvcshare'],
-      planKeys: [{ key: 'distributed.shared_filesystem' }],
-    }),
-    printPlan: toggle('print the equivalent plan, and run nothing', {
-      group: 'More about the load',
-      otherNames: ['--dry-run', '--dryrun'],
-    }),
-    set: settings(
-      'set any other key of a plan, such as create_bucket=true, part_size=8MiB, checksum=md5, folder=per_lane or expect.p99_below=5ms; may be repeated',
-    ),
-    allow: allow(
-      'permit writes to a raw device (destroying its data), or to --existing files; repeat it for each target',
-    ),
-    ...hosts,
-    port,
-    agents: optional(
-      'N,...',
-      agentCounts,
-      'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes). With --hosts, the first N hosts run the load (default: all). With --slurm, it takes the place of --nodes',
-      {
-        group: 'Other hosts',
-      },
-    ),
-    secretFile,
-    envFile,
-    endpoint: optional(
-      'URL,...',
-      endpoints,
-      'server of object storage, or several S3 gateways as in http://gw[1-4]:9000 (default: from the environment and ~/.aws)',
-    ),
-    ...killing,
-    ...launching,
-  },
+  options,
   rules: [lingerAlone, ...killRules],
   lastRules: [
     // Here, --agents also chooses among hosts.

@@ -6,7 +6,7 @@ import { valueAt } from '../../../plan/language/plain-values.ts'
 import { objectSize } from '../../../plan/language/schema-sizes.ts'
 import { YamlText } from '../../../plan/language/yaml.ts'
 import type { FlagSpec, Options } from '../../arguments/command-table.ts'
-import { load } from '../../arguments/load-command.ts'
+import { type ListFlag, load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { commandLine, srunWords } from '../../session/leftovers.ts'
@@ -68,12 +68,21 @@ export function withoutFlags(flags: readonly FlagSpec[]): Partial<Line> {
   return Object.fromEntries(flags.map(({ key, usual }) => [key, usual]))
 }
 
+export type { ListFlag }
+
 /** The flags that take lists. The first one changes slowest. */
-const LISTS = ['size', 'blockSize', 'agents', 'jobs', 'depth', 'concurrency', 'ioRate'] as const
-export type ListFlag = (typeof LISTS)[number]
+const LISTS = load.flags
+  .flatMap(({ key, sweep, print = String }) => (sweep === undefined ? [] : { key: key as ListFlag, print, ...sweep }))
+  .sort((a, b) => a.rank - b.rank)
 
 export function listsOf(line: Line): ListFlag[] {
-  return LISTS.filter((flag) => (line[flag]?.length ?? 0) > 1)
+  return LISTS.map(({ key }) => key).filter((flag) => (line[flag]?.length ?? 0) > 1)
+}
+
+/** The words that name one combination of a line's lists, such as `bs4KiB` and `x16`. */
+export function wordsOfCombination(combination: Line, lists: readonly ListFlag[]): string[] {
+  const varied = LISTS.filter(({ key }) => lists.includes(key))
+  return varied.map(({ key, prefix, print }) => prefix + print(combination[key]))
 }
 
 /** A line without lists for each combination. */

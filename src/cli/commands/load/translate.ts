@@ -3,7 +3,7 @@
 import { listsNames } from '../../../io/mod.ts'
 import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
-import { durationText, shortSizeText, sizeText } from '../../../shared/quantities.ts'
+import { durationText, sizeText } from '../../../shared/quantities.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { rejoinFor } from '../../session/kill-flags.ts'
 import { CLEANUP, type Keys, planText } from '../own-plan.ts'
@@ -23,6 +23,7 @@ import {
   type Site,
   sizeSet,
   wantsEmptyFiles,
+  wordsOfCombination,
   writesData,
 } from './line.ts'
 import { SetupLanes } from './setup-lanes.ts'
@@ -176,7 +177,7 @@ function passesOf(line: Line, site: Site, typed: Line): Pass[] {
       : one.count && (countsAgents ? (one.count / site.agents) * working : one.count)
 
     return Array.from({ length: runs }, (_, before): Pass => {
-      const words = ['', ...lists.map((flag) => wordFor(flag, one)), ...(runs > 1 ? [`run${before + 1}`] : [])]
+      const words = ['', ...wordsOfCombination(one, lists), ...(runs > 1 ? [`run${before + 1}`] : [])]
       return {
         line: { ...one, ...(!isRepeatable && { repeat: null }), count },
         suffix: words.join('-').replace('@', 'at').replace('/s', ''),
@@ -225,11 +226,4 @@ function takesStepsOverSize(phase: Phase): boolean {
   const ops = opsIn(phase)
   if (ops.some((op) => isOnBlocks(op) || listsNames(op))) return false
   return ops.includes('get') || ops.includes('copy') || ops.every((op) => op === 'put')
-}
-
-function wordFor(flag: ListFlag, line: Line): string {
-  if (flag === 'concurrency') return `x${line.concurrency}`
-  if (flag === 'agents' || flag === 'jobs' || flag === 'depth') return `${flag}${line[flag]}`
-  if (flag === 'ioRate') return `@${line.ioRate}`
-  return `${flag === 'size' ? '' : 'bs'}${line[flag]?.map(shortSizeText)}`
 }
