@@ -46,11 +46,6 @@ export function withTargets([target = '', ...otherTargets]: readonly string[]): 
   return { target, otherTargets }
 }
 
-/** A line without phases and flags. */
-export function usualLine(target: string): Line {
-  return load.schema.parse({ target }).options
-}
-
 /** Reads the value of a flag, for code that treats all flags alike. */
 export function valueIn(line: Line, { key }: FlagSpec): unknown {
   const values: Readonly<Record<string, unknown>> = line
