@@ -1,0 +1,71 @@
+/** Each flag of `load` is printed as it was typed, and its row only names flags that exist. */
+
+import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { command } from '../../src/cli/arguments/common-flags.ts'
+import { describeFlag, duration, flag, seconds, share, size, toggle } from '../../src/cli/arguments/flags.ts'
+import { load } from '../../src/cli/arguments/load-command.ts'
+import { type Line, lineText } from '../../src/cli/commands/load/line.ts'
+import { pacelineArguments } from '../docs/pages.ts'
+
+/** A value for each placeholder, in its printed form. */
+const SAMPLES: Readonly<Record<string, string>> = {
+  DIR: 'folder',
+  FILE: 'file',
+  'HOST:PORT': '127.0.0.1:8080',
+  IMAGE: 'debian:13',
+  'KEY=VALUE': 'checksum=md5',
+  LIST: 'a,b',
+  N: '7',
+  'N,...': '2,8',
+  NAME: 'name',
+  PATH: '/mnt/a',
+  PORT: '4002',
+  'RATE,...': '200MiB/s,1GiB/s',
+  SECONDS: '90',
+  SIZE: '100Gi',
+  'SIZE,...': '4KiB,1MB',
+  TEXT: 'two words',
+  TIME: '90s',
+  'UID[:GID]': '1000:2000',
+  'URI-PREFIX': '/dev/sdx',
+  'URL,...': 'http://gw1:9000,http://gw2:9000',
+  'WHO@STAGE': 'leader@get',
+}
+
+describe('the printed form', () => {
+  it.each(load.flags)('of --$name is what was typed', ({ key, name, value, repeatable }) => {
+    const sample = value === null ? true : SAMPLES[value]
+    expect(sample, `SAMPLES needs a value for ${value}`).toBeDefined()
+
+    // The schema has no rules, so a flag can stand without those that it needs.
+    const line: Line = load.schema.parse({ target: '/mnt/a', [key]: repeatable ? [sample, sample] : sample }).options
+    const words = sample === true ? [`--${name}`] : [`--${name}`, sample]
+    const typed = ['load', '/mnt/a', ...words, ...(repeatable ? words : [])]
+    expect(pacelineArguments(lineText(line).trim())).toEqual(typed)
+  })
+
+  it.each([
+    ['2m', duration.refine((ms) => ms > 0)],
+    ['0', duration],
+    ['1.5', seconds.prefault('5')],
+    ['64KiB', size.default(1)],
+    ['7%', share],
+  ])('%s comes from the type of the value', (text, type) => {
+    const { print } = describeFlag(['any', flag('VALUE', type, 'help')])
+    expect(print?.(type.parse(text))).toBe(text)
+  })
+})
+
+describe('a row that names another flag', () => {
+  it('must not need one that its command lacks', () => {
+    const options = { fast: toggle('help', { needs: 'typo' }), name: flag('NAME', z.string(), 'help') }
+    expect(() => command({ name: 'any', summary: '', options, notes: [] })).toThrow('--fast names "typo"')
+  })
+
+  it('names a flag of load', () => {
+    const superseded = load.flags.flatMap(({ supersedes = [] }) => supersedes.map((one) => one.flag))
+    const companions = load.flags.flatMap(({ planKeys = [] }) => planKeys.flatMap((one) => one.with ?? []))
+    expect(load.flags.map(({ key }) => key)).toEqual(expect.arrayContaining([...superseded, ...companions]))
+  })
+})
