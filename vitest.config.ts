@@ -66,7 +66,7 @@ const suitesWith = (pattern: RegExp): string[] =>
 
 /** Suites that replace nothing global share their processes: loading the sources would take longer than most of them run. */
 const SHARING_FOLDERS =
-  'agent,barrier,chaos,cli,criteria,docs,generated-plans,io,lines,plan,released,report,results,shared,sim,verdicts'
+  'agent,barrier,chaos,cli,criteria,docs,generated-plans,io,lines,plan,released,report,results,shared,sim,verdicts,work'
 const replacing = suitesWith(/\bvi\.(?!fn|wait)|process\.(env\.\w+ =[^=]|chdir)/)
 const sharing = globSync(`test/{${SHARING_FOLDERS}}/**/*.test.ts`, { cwd: root }).filter(
   (file) => !replacing.includes(file),

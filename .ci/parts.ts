@@ -72,7 +72,7 @@ export const GATE_SUITES = {
     'io/lanes/same-job.long',
     'io/lanes/large-hosts.long',
     // Other people's data stays.
-    'io/shared/containment.long',
+    'io/system/containment.long',
     'plan/kinds/losses.long',
     'e2e/load-data',
     // Short ones that mock a module. `npm test` lacks them, because Vitest has to transform the sources for them.

@@ -99,6 +99,8 @@ async function makeProgram(bundler, project, dir, places) {
     input: path.join(project, 'src/cli/main.ts'),
     platform: 'node',
     preserveEntrySignatures: 'allow-extension',
+    // The sources load some modules on demand that share a file here. `loadLate` still delays what those modules import.
+    checks: { ineffectiveDynamicImport: false },
     plugins: [ownPlaces(places)],
     transform: withPageScript(project),
     output: { dir, format: 'cjs', comments: false, codeSplitting: { groups: groupsOf(project) } },

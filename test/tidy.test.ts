@@ -37,17 +37,21 @@ function importsOf(file: SourceFile): string[] {
 const source = filesBelow('src')
 
 /** From the bottom up. */
-const PARTS = ['barrier', 'io', 'mesh', 'shared', 'criteria', 'plan', 'results', 'report', 'agent', 'cli']
+const PARTS = ['barrier', 'shared', 'work', 'io', 'mesh', 'criteria', 'plan', 'results', 'report', 'agent', 'cli']
 
 /** The parts that users can import by themselves. Other parts enter them through their mod.ts. */
 const LIBRARIES = ['barrier', 'io', 'mesh']
 
-/** Small files that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
-const WITHOUT_LIBP2P = ['src/mesh/host-port.ts', 'src/mesh/version.ts']
+/** A small file that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
+const WITHOUT_LIBP2P = ['src/mesh/host-port.ts']
 
-const BASE = [...LIBRARIES, 'shared', 'criteria']
-const BELOW_SESSION = [...BASE, 'plan/kinds', 'plan', 'results', 'report', 'agent/control', 'agent']
-const BELOW_LAUNCH = [...BELOW_SESSION, 'cli/arguments', 'cli/terminal', 'cli/session', 'agent/live']
+const SHARED = ['shared', 'shared/system']
+const BELOW_IO = [...SHARED, 'work']
+const BASE = ['barrier', ...BELOW_IO, 'criteria']
+/** Only agent and cli import these. */
+const IO_AND_MESH = ['io', 'mesh']
+const BELOW_SESSION = [...BASE, ...IO_AND_MESH, 'plan/kinds', 'plan', 'results', 'report', 'agent/control', 'agent']
+const BELOW_LAUNCH = [...BELOW_SESSION, 'cli/arguments', 'cli/terminal', 'cli/session', 'cli/kinds', 'agent/live']
 const BELOW_COMMANDS = [...BELOW_LAUNCH, 'plan/language', 'cli/launch']
 
 /**
@@ -56,27 +60,30 @@ const BELOW_COMMANDS = [...BELOW_LAUNCH, 'plan/language', 'cli/launch']
  */
 const LAYERS: Record<string, readonly string[]> = {
   barrier: [],
-  'io/shared': [],
-  'io/system': ['io/shared'],
-  'io/stores': ['io/shared', 'io/system'],
-  'io/lanes': ['io/shared', 'io/system', 'io/stores'],
-  'io/engine': ['io/shared', 'io/system', 'io/stores', 'io/lanes'],
-  'io/kinds': ['io/shared', 'io/system', 'io/stores', 'io/lanes', 'io/engine'],
-  io: ['io/shared', 'io/system', 'io/stores', 'io/lanes', 'io/engine', 'io/kinds'],
-  mesh: ['barrier'],
-  shared: LIBRARIES,
-  model: [...LIBRARIES, 'shared'],
+  shared: ['barrier'],
+  'shared/system': ['shared'],
+  work: ['shared'],
+  'io/contents': BELOW_IO,
+  'io/system': [...BELOW_IO, 'io/contents'],
+  'io/stores': [...BELOW_IO, 'io/contents', 'io/system'],
+  'io/lanes': [...BELOW_IO, 'io/contents', 'io/system', 'io/stores'],
+  'io/engine': [...BELOW_IO, 'io/contents', 'io/system', 'io/stores', 'io/lanes'],
+  'io/kinds': [...BELOW_IO, 'io/contents', 'io/system', 'io/stores', 'io/lanes', 'io/engine'],
+  io: [...BELOW_IO, 'io/contents', 'io/system', 'io/stores', 'io/lanes', 'io/engine', 'io/kinds'],
+  mesh: ['barrier', ...SHARED],
+  criteria: ['barrier', 'shared', 'work'],
   'plan/language': BASE,
   'plan/kinds': [...BASE, 'plan/language'],
   plan: [...BASE, 'plan/language', 'plan/kinds'],
   results: [...BASE, 'plan'],
   report: [...BASE, 'results'],
-  'agent/control': [...BASE, 'plan', 'results'],
-  'agent/live': [...BASE, 'results', 'report', 'agent/control'],
-  agent: [...BASE, 'plan', 'results', 'report', 'agent/control'],
-  'cli/arguments': [...LIBRARIES, 'shared', 'plan/language'],
-  'cli/terminal': [...BASE, 'plan', 'report', 'agent/control'],
+  'agent/control': [...BASE, ...IO_AND_MESH, 'plan', 'results'],
+  'agent/live': [...BASE, ...IO_AND_MESH, 'results', 'report', 'agent/control'],
+  agent: [...BASE, ...IO_AND_MESH, 'plan', 'results', 'report', 'agent/control'],
+  'cli/arguments': [...LIBRARIES, ...BELOW_IO, 'plan/language'],
+  'cli/terminal': [...BASE, ...IO_AND_MESH, 'plan', 'report', 'agent/control'],
   'cli/session': [...BELOW_SESSION, 'cli/arguments', 'cli/terminal'],
+  'cli/kinds': [...BASE, 'io'],
   'cli/launch': BELOW_LAUNCH,
   'cli/commands': BELOW_COMMANDS,
   cli: [...BELOW_COMMANDS, 'cli/commands'],
@@ -119,7 +126,6 @@ const ORDERED_FOLDERS = {
     'channel',
     'running',
     'commands',
-    'inventory',
     'listings',
     'targets',
     'same-storage',
@@ -141,6 +147,11 @@ describe('imports go down only', () => {
 
   it('a part imports only parts below it', () => {
     expect(wrongImports((file, target) => PARTS.indexOf(partOf(target)) > PARTS.indexOf(partOf(file)))).toEqual([])
+  })
+
+  it('only agent and cli import io and mesh', () => {
+    const mayImport = (file: string, target: string) => [partOf(target), 'agent', 'cli'].includes(partOf(file))
+    expect(wrongImports((file, target) => IO_AND_MESH.includes(partOf(target)) && !mayImport(file, target))).toEqual([])
   })
 
   it('a layer imports only the layers that are listed for it', () => {
@@ -170,8 +181,8 @@ describe('imports go down only', () => {
     expect(wrong).toEqual([])
   })
 
-  it('a kind of src/io imports only the kinds that it is built on, or checks', () => {
-    const kindOf = (name: string): string | undefined => /^src\/io\/kinds\/([^/]+)\//.exec(name)?.[1]
+  it('a kind of src/io or src/work imports only the kinds that it is built on, or checks', () => {
+    const kindOf = (name: string): string | undefined => /^src\/(?:io|work)\/kinds\/([^/]+)\//.exec(name)?.[1]
     const pairs = source.flatMap((file) => ownImports(file).map((target) => [kindOf(file.name), kindOf(target)]))
     const across = pairs.filter(([from, to]) => from && to && from !== to).map((pair) => pair.join(' -> '))
 
@@ -230,7 +241,8 @@ function pathTo(file: string, cameFrom: ReadonlyMap<string, string>): string[] {
 }
 
 describe('each thing has one mechanism', () => {
-  const ABOVE_LIBRARIES = new RegExp(`^src/(?!(${LIBRARIES.join('|')})/)`)
+  /** The libraries and their `work` only know the result of one agent. */
+  const ABOVE_LIBRARIES = new RegExp(`^src/(?!(${LIBRARIES.join('|')}|work)/)`)
   const filesWith = (pattern: RegExp, below: RegExp): string[] =>
     source
       .filter(({ name, code }) => below.test(name) && pattern.test(code))
@@ -247,9 +259,9 @@ describe('each thing has one mechanism', () => {
     // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
     const parses = /^import (?!type)[^']* from '(yaml|[./]+\/plan\/[^']*)'|\bimport\(/m
     const below = /^src\/(criteria|results|report|agent\/live)\//
-    expect(filesWith(parses, below)).toEqual(['src/results/folder/old-formats.ts'])
+    expect(filesWith(parses, below)).toEqual(['src/results/folder/plan-outline.ts', 'src/results/folder/reader.ts'])
     expect(filesWith(/\boutlineIn\(/, below)).toEqual([
-      'src/results/folder/old-formats.ts',
+      'src/results/folder/plan-outline.ts',
       'src/results/folder/reader.ts',
     ])
   })
@@ -285,7 +297,7 @@ describe('each thing has one mechanism', () => {
 })
 
 describe('a kind of stage lives in its own folders', () => {
-  const tables = /\/kinds\/(table|topics|traces|mod)\.ts$|\/command-table\.ts$/
+  const tables = /\/kinds\/(table|effects|topics|traces|mod)\.ts$|\/command-table\.ts$/
   const released = /\/(public|deprecated)\.ts$|^src\/(cli\/|io\/)?mod\.ts$/
   /** Keys of sai3-bench that mean something else, and that plans ignore. */
   const foreignKeys = /kv_cache_dir|cache_checkpoint_interval_secs/g
@@ -297,7 +309,7 @@ describe('a kind of stage lives in its own folders', () => {
     ['kv-cache', /kv.?cache/i],
   ])('only its folders, the tables and the released exports name %s', (kind, words) => {
     const naming = source.filter(({ text }) => words.test(text.replace(foreignKeys, ''))).map(({ name }) => name)
-    const own = naming.filter((name) => name.includes(`/kinds/${kind}/`) || name.endsWith(`/kinds/${kind}.ts`))
+    const own = naming.filter((name) => name.includes(`/kinds/${kind}/`))
     expect(own.length).toBeGreaterThan(1)
     expect(naming.filter((name) => !own.includes(name) && !tables.test(name) && !released.test(name))).toEqual([])
   })
@@ -322,6 +334,39 @@ it('the barrier core is sans-IO', () => {
     if (match !== null) wrong.push(`${file.name}: ${match[0]}`)
   }
   expect(wrong).toEqual([])
+})
+
+describe('work is pure, also through its imports', () => {
+  /** The layers above make sure that work imports only these. */
+  const files = source.filter(({ name }) => ['work', 'shared'].includes(layerOf(name)))
+
+  it('it imports only packages and functions that compute', () => {
+    const computing: Record<string, readonly string[]> = {
+      zod: ['z'],
+      'node:crypto': ['createHash'],
+      'node:os': ['constants'],
+      'node:util': ['isDeepStrictEqual', 'styleText'],
+      'node:zlib': ['deflateSync', 'inflateSync'],
+    }
+    const fromPackages = /^(?:import|export) (?:\{([^}]*)\}|[^'{]*) from '([^.'][^']*)'/gm
+    const wrong = files.flatMap(({ name: file, code }) =>
+      [...code.matchAll(fromPackages)].flatMap(([, names = 'all', target = '']) =>
+        names
+          .split(',')
+          .filter((name) => !computing[target]?.includes(name.trim()))
+          .map((name) => `${file} imports ${name} of ${target}`),
+      ),
+    )
+    expect(wrong).toEqual([])
+  })
+
+  it('it uses no global that leads to a file, socket, thread or clock', () => {
+    const forbidden =
+      /\bDate\.now\b|\bnew Date\(\)|\bMath\.random\b|\b(performance|console|Deno|Atomics)\.\w|\bprocess\.(?!platform)\w|\b(set(Timeout|Interval|Immediate)|fetch|Worker|import)\(/
+    const wrong = files.flatMap(({ name, code }) => code.match(forbidden)?.[0].concat(` in ${name}`) ?? [])
+    expect(files.length).toBeGreaterThan(100)
+    expect(wrong).toEqual([])
+  })
 })
 
 describe('test mirrors src', () => {

@@ -6,8 +6,8 @@
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isMainThread, Worker, workerData } from 'node:worker_threads'
-import { QUIET_AFTER_START_MS } from '../../src/io/shared/limits.ts'
 import { native } from '../../src/io/system/native.ts'
+import { QUIET_AFTER_START_MS } from '../../src/work/limits.ts'
 import { now } from './clock.ts'
 
 /**

@@ -17,8 +17,8 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { ledgerTopic } from '../../src/io/mod.ts'
 import { readHeard } from '../../src/results/mod.ts'
+import { ledgerTopic } from '../../src/work/kinds/integrity/topic.ts'
 import { median, sum } from '../statistics.ts'
 
 const { values } = parseArgs({

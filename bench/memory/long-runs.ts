@@ -15,12 +15,14 @@ import process from 'node:process'
 import { parseArgs } from 'node:util'
 import type { Decision, Member, StartDecision } from '../../src/barrier/mod.ts'
 import { openResults } from '../../src/cli/mod.ts'
-import { samplesMax } from '../../src/io/engine/meters/samples.ts'
-import { encodeHistogram, type OpStats, type PerfSample, plainResult } from '../../src/io/mod.ts'
-import { Random } from '../../src/io/shared/random.ts'
-import { HISTOGRAM_LENGTH } from '../../src/io/shared/results/histogram.ts'
 import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
 import { encodeReport } from '../../src/results/reports/stage-report.ts'
+import { Random } from '../../src/work/random.ts'
+import { encodeHistogram, HISTOGRAM_LENGTH } from '../../src/work/results/histogram.ts'
+import type { PerfSample } from '../../src/work/results/measuring.ts'
+import { samplesMax } from '../../src/work/results/measuring.ts'
+import { plainResult } from '../../src/work/results/result.ts'
+import type { OpStats } from '../../src/work/results/result-schema.ts'
 
 const { values } = parseArgs({
   options: {

@@ -10,8 +10,9 @@
 
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { createEngine, type Engine, now, resolveContainment, type StageWork } from '../../src/io/mod.ts'
-import { putNames } from '../../src/io/shared/objects/collections.ts'
+import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import { putNames } from '../../src/work/objects/collections.ts'
+import type { Engine, StageWork } from '../../src/work/types.ts'
 import { withListedBucket } from '../listed-bucket.ts'
 
 const { values } = parseArgs({

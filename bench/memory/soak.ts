@@ -16,7 +16,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { orElse } from '../../src/io/shared/errors.ts'
+import { orElse } from '../../src/shared/io-errors.ts'
 
 const { values } = parseArgs({
   options: {

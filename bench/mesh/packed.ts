@@ -8,7 +8,7 @@ import { firstWitnesses } from '../../src/agent/editions/witnesses.ts'
 import type { Member, PlanRef } from '../../src/barrier/mod.ts'
 import { createMesh, type Mesh, type MeshEvent } from '../../src/mesh/mod.ts'
 import type { NodeOptions } from '../../src/mesh/transport/libp2p-node.ts'
-import { ownVersion } from '../../src/mesh/version.ts'
+import { ownVersion } from '../../src/shared/system/version.ts'
 import { keyBetween } from './keys.ts'
 import type { Recording } from './recording.ts'
 

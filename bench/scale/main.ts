@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { putNames } from '../../src/io/shared/objects/collections.ts'
+import { putNames } from '../../src/work/objects/collections.ts'
 import { type Counts, countsAt, type ListedKeys, withListedBucket } from '../listed-bucket.ts'
 import { runPlan, type Usage } from './run.ts'
 

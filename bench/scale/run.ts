@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
-import { orElse } from '../../src/io/shared/errors.ts'
+import { orElse } from '../../src/shared/io-errors.ts'
 
 const PACELINE = path.join(import.meta.dirname, '../../bin/paceline.js')
 const LOOK_MS = 100

@@ -25,7 +25,8 @@ import {
   verdictSchema,
   weightOf,
 } from '../../src/criteria/mod.ts'
-import { type CauseRow, PROMISES } from '../../src/io/mod.ts'
+import { PROMISES } from '../../src/work/kinds/consistency/data.ts'
+import type { CauseRow } from '../../src/work/results/cause-row.ts'
 import { joinedRows, markdownList, titledLists, wrapped } from './table.ts'
 
 const parts: readonly (readonly [title: string, fields: Readonly<Record<string, z.ZodType>>, intro?: string])[] = [

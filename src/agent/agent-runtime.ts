@@ -14,33 +14,35 @@ import {
   type StartDecision,
 } from '../barrier/mod.ts'
 import {
-  type AgentEngine,
-  type ArmedStage,
-  type Attempt,
   allowPlan,
-  type Containment,
   createAgentEngine,
-  type Interruption,
   Lease,
   now,
-  orElse,
-  type PastStage,
-  patienceOf,
   type ReleasedStage,
-  type RestoreStep,
-  type StageContext,
-  type StageResult,
-  type StageWork,
   untilAnswering,
-  uriFault,
-  type ValidationWork,
   withCommands,
 } from '../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
 import type { PlanObjects } from '../plan/types.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
-import { PARENT_OUT_VARIABLE } from '../shared/parent.ts'
+import { orElse } from '../shared/io-errors.ts'
+import { PARENT_OUT_VARIABLE } from '../shared/system/parent.ts'
+import { uriFault } from '../shared/uri.ts'
+import type { Attempt } from '../work/attempts.ts'
+import type { Interruption } from '../work/inventory/interruption.ts'
+import { patienceOf } from '../work/progress.ts'
+import type {
+  AgentEngine,
+  ArmedStage,
+  Containment,
+  PastStage,
+  RestoreStep,
+  StageContext,
+  StageResult,
+  StageWork,
+  ValidationWork,
+} from '../work/types.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { attemptsOf, formerStorageOf, forRest, interruptionOf } from './earlier-attempts.ts'
 import { continuing } from './make-up.ts'

@@ -14,7 +14,7 @@ import {
   type WantedEdition,
 } from '../barrier/mod.ts'
 import { exitOf, NO_OUTLINE } from '../criteria/mod.ts'
-import { type CommandNews, type Containment, now } from '../io/mod.ts'
+import { now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import {
   inWholeRun,
@@ -22,7 +22,6 @@ import {
   markOwner,
   type Observation,
   type Owner,
-  observationOf,
   Recorder,
   readEditions,
   removeEditions,
@@ -31,11 +30,14 @@ import {
   wholeReport,
 } from '../results/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
-import { describeFailure } from '../shared/failure.ts'
 import { jsonIn } from '../shared/json-in.ts'
+import { describeFailure } from '../shared/system/failure.ts'
+import type { CommandNews } from '../work/timed-command.ts'
+import type { Containment } from '../work/types.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
+import { observationOf } from './control/observations.ts'
 import { EditionExchange } from './editions/edition-exchange.ts'
 import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
 import { watchLosses } from './editions/lost-members.ts'

@@ -2,10 +2,12 @@
 
 import { z } from 'zod'
 import { type Decision, isFinal, type Member, type PeerId, type StartDecision } from '../barrier/mod.ts'
-import { Channel, type Post, postSchema, stateKeyOf, topicOf } from '../io/mod.ts'
+import { Channel } from '../io/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
-import { Packer, Unpacker } from '../shared/differences.ts'
 import { jsonIn } from '../shared/json-in.ts'
+import { Packer, Unpacker } from '../shared/system/differences.ts'
+import type { Post } from '../work/channel/topic.ts'
+import { postSchema, stateKeyOf, topicOf } from '../work/kinds/topics.ts'
 
 /** The links to the other agents. */
 export interface Wires {

@@ -11,7 +11,7 @@ import {
   unpackJournal,
   withUnwritten,
 } from '../results/mod.ts'
-import { describeFailure } from '../shared/failure.ts'
+import { describeFailure } from '../shared/system/failure.ts'
 
 export interface Ending {
   readonly end: ResultsEnd

@@ -3,16 +3,12 @@
 import { createHash } from 'node:crypto'
 import type { StartDecision } from '../barrier/mod.ts'
 import type { EndedAttempt } from '../criteria/mod.ts'
-import {
-  type Attempt,
-  effectsOf,
-  type Interruption,
-  isRemote,
-  type Resumption,
-  type StageWork,
-  type ValidationWork,
-} from '../io/mod.ts'
 import { attemptsBefore, type Past } from '../results/mod.ts'
+import { isRemote } from '../shared/uri.ts'
+import type { Attempt } from '../work/attempts.ts'
+import type { Interruption } from '../work/inventory/interruption.ts'
+import { effectsOf } from '../work/kinds/effects.ts'
+import type { Resumption, StageWork, ValidationWork } from '../work/types.ts'
 
 /** A folder may be resumed twice, so counting attempts wouldn't give new names. No run has a million plans. */
 function tagOf(id: string): number {

@@ -2,7 +2,7 @@
 
 import { barrierLimits } from '../barrier/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
-import { atMost } from '../shared/at-most.ts'
+import { atMost } from '../shared/system/at-most.ts'
 import type { KeptPlan } from './control/feed.ts'
 import { isDecided } from './control/follow.ts'
 import type { Observers } from './observer.ts'

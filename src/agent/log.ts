@@ -3,9 +3,9 @@
 import { writeSync } from 'node:fs'
 import { pino } from 'pino'
 import { now } from '../mesh/mod.ts'
-import { describeFailure } from '../shared/failure.ts'
 import { formatBytes, formatCount, formatSeconds } from '../shared/format.ts'
 import { paint } from '../shared/paint.ts'
+import { describeFailure } from '../shared/system/failure.ts'
 import { printable } from '../shared/width.ts'
 import type { LogEvent } from './events.ts'
 

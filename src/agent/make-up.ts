@@ -1,23 +1,14 @@
 /** A helper has one report of its stage. So what it does in a make-up is added to the result of its own share, also in its editions. */
 
 import { someOf } from '../barrier/mod.ts'
-import {
-  type ArmedStage,
-  amending,
-  beforeLoad,
-  causeOf,
-  IoError,
-  now,
-  onStageClock,
-  type RunOptions,
-  type StageResult,
-  withCauses,
-  withEditions,
-} from '../io/mod.ts'
+import { amending, beforeLoad, now, onStageClock, withEditions } from '../io/mod.ts'
 import { joinPasses } from '../results/reports/passes.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
 import { failedStage, sumOf } from '../results/reports/stage-result.ts'
-import { unlessAborted } from '../shared/at-most.ts'
+import { IoError } from '../shared/io-errors.ts'
+import { unlessAborted } from '../shared/system/at-most.ts'
+import { causeOf, withCauses } from '../work/results/causes.ts'
+import type { ArmedStage, RunOptions, StageResult } from '../work/types.ts'
 
 /** `earlier`: all that this process has done in the stage so far. The stage never rejects, because its result must have that work. */
 export function continuing(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {

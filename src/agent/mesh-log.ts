@@ -2,7 +2,7 @@
 
 import { type Decision, type PeerId, policyOf } from '../barrier/mod.ts'
 import type { Mesh, MeshEvent, PeerInfo } from '../mesh/mod.ts'
-import { describeFailure } from '../shared/failure.ts'
+import { describeFailure } from '../shared/system/failure.ts'
 import { describeLeaderless, LEADERLESS_AFTER_MS } from './control/leaderless.ts'
 import type { Log } from './log.ts'
 import type { Observer } from './observer.ts'

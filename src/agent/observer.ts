@@ -2,9 +2,9 @@
 
 import type { PlanRef, StageReport } from '../barrier/mod.ts'
 import type { Outline } from '../criteria/mod.ts'
-import type { Post } from '../io/mod.ts'
 import type { MeshEvent } from '../mesh/mod.ts'
 import type { Editions } from '../results/mod.ts'
+import type { Post } from '../work/channel/topic.ts'
 import type { AgentProgress } from './control/feed.ts'
 import type { LogEvent } from './events.ts'
 

@@ -1,9 +1,9 @@
 /** The program and machine of this process. */
 
 import { availableParallelism, cpus, hostname, release, totalmem } from 'node:os'
-import { orElse } from '../io/mod.ts'
 import type { About } from '../shared/about.ts'
-import { ownVersion, runtimeName } from '../shared/version.ts'
+import { orElse } from '../shared/io-errors.ts'
+import { ownVersion, runtimeName } from '../shared/system/version.ts'
 
 let known: About | undefined
 

@@ -1,22 +1,18 @@
 /** The stages of one plan on this agent. It runs each one, publishes its editions, arms the next one, and reports ready. */
 
 import type { Member, Output, StartDecision } from '../barrier/mod.ts'
-import {
-  type Edition,
-  NOT_BEGUN,
-  now,
-  receiptOf,
-  type StageProgress,
-  type StageResult,
-  type ToldAction,
-  type ToldSample,
-} from '../io/mod.ts'
+import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh, MeshEvent } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
 import { holdsSyncs, type Journal, type Outage, type Recorder, stepLoadOf } from '../results/mod.ts'
 import { type ReportContent, reportShare, type ToldReport, toldReport } from '../results/reports/stage-report.ts'
 import { sumOf } from '../results/reports/stage-result.ts'
-import { atMost } from '../shared/at-most.ts'
+import { atMost } from '../shared/system/at-most.ts'
+import { receiptOf } from '../work/inventory/effects.ts'
+import type { Edition } from '../work/results/editions.ts'
+import type { ToldSample } from '../work/results/so-far.ts'
+import type { ToldAction } from '../work/timed-command.ts'
+import type { StageProgress, StageResult } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { EditionExchange } from './editions/edition-exchange.ts'
 import { continuedReport } from './make-up.ts'

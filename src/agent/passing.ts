@@ -5,7 +5,7 @@ import { now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
 import { encodeReport } from '../results/reports/stage-report.ts'
 import { failedStage } from '../results/reports/stage-result.ts'
-import { unlessAborted } from '../shared/at-most.ts'
+import { unlessAborted } from '../shared/system/at-most.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import { ownAbout } from './own-about.ts'
 

@@ -1,7 +1,9 @@
 /** A folder that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
 
-import { type ArmedStage, type Containment, causeOf, untilAnswering, whyNotDirect, withCauses } from '../io/mod.ts'
+import { untilAnswering, whyNotDirect } from '../io/mod.ts'
 import type { Plan } from '../plan/mod.ts'
+import { causeOf, withCauses } from '../work/results/causes.ts'
+import type { ArmedStage, Containment } from '../work/types.ts'
 
 export type NoDirect = { readonly path: string; readonly reason: string }
 

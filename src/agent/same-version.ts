@@ -1,7 +1,8 @@
 /** Fails the validation if this agent's version differs from the leader's: their results wouldn't be comparable. */
 
-import { type ArmedStage, failResult } from '../io/mod.ts'
 import { PacelineError } from '../shared/errors.ts'
+import { failResult } from '../work/results/result.ts'
+import type { ArmedStage } from '../work/types.ts'
 import { ownAbout } from './own-about.ts'
 
 /** `leader`: the agent that started the plan; its version is undefined if it isn't known any more. */

@@ -1,8 +1,12 @@
 /** Runs one stage from its start, and tells how far it is. */
 
-import { type Edition, IoError, NOT_BEGUN, now, type StageResult, type ToldSample } from '../io/mod.ts'
+import { NOT_BEGUN, now } from '../io/mod.ts'
 import { failedStage } from '../results/reports/stage-result.ts'
-import { unlessAborted } from '../shared/at-most.ts'
+import { IoError } from '../shared/io-errors.ts'
+import { unlessAborted } from '../shared/system/at-most.ts'
+import type { Edition } from '../work/results/editions.ts'
+import type { ToldSample } from '../work/results/so-far.ts'
+import type { StageResult } from '../work/types.ts'
 import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
 import type { ReleasedStage, Start } from './stage-start.ts'
 

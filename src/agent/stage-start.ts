@@ -2,9 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Output } from '../barrier/mod.ts'
-import { NOT_BEGUN, now, type StageProgress, type StageResult } from '../io/mod.ts'
+import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh } from '../mesh/mod.ts'
-import { unlessAborted } from '../shared/at-most.ts'
+import { unlessAborted } from '../shared/system/at-most.ts'
+import type { StageProgress, StageResult } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
 

@@ -5,7 +5,6 @@
 
 import { isFinal, type ReleaseDecision, type StartDecision } from '../barrier/mod.ts'
 import { describeOutside, type IterationOutline, outsideValues, type StageOutline } from '../criteria/mod.ts'
-import { type ArmedStage, plainResult } from '../io/mod.ts'
 import { NEVER, type Plan, type PlanStage } from '../plan/mod.ts'
 import {
   leftOutOf,
@@ -25,6 +24,8 @@ import {
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
+import { plainResult } from '../work/results/result.ts'
+import type { ArmedStage } from '../work/types.ts'
 import { lowestRateOf, searchOn } from './rate-search.ts'
 
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {

@@ -3,8 +3,10 @@
  * reports ready, so the barrier's decision contains them whoever is lost, and a long command makes no member later than the others.
  */
 
-import { type Channel, type CommandNews, commandsTopic, now, type ToldAction } from '../io/mod.ts'
-import { atMost } from '../shared/at-most.ts'
+import { type Channel, now } from '../io/mod.ts'
+import { atMost } from '../shared/system/at-most.ts'
+import { commandsTopic } from '../work/channel/commands.ts'
+import type { CommandNews, ToldAction } from '../work/timed-command.ts'
 import { COMMAND_NEWS_MS } from './control/client-protocol.ts'
 
 /** After this long without news, the submitter counts as gone. It needs up to 7 s to replace a peer whose host lost power. */

@@ -1,6 +1,7 @@
 /** Fails a stage if it takes longer than `timeout_secs` on this agent. Its listing counts, but no drop of caches, and no wait for others or for a lease. */
 
-import { type ArmedStage, Lease, now, sleep } from '../io/mod.ts'
+import { Lease, now, sleep } from '../io/mod.ts'
+import type { ArmedStage } from '../work/types.ts'
 
 export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease: Lease = new Lease()): ArmedStage {
   if (timeoutMs === null) return stage

@@ -2,11 +2,13 @@
 
 import type { StartDecision } from '../barrier/mod.ts'
 import type { Outline } from '../criteria/mod.ts'
-import { type Ledger, ledgerTopic } from '../io/mod.ts'
 import { comparedKeysOf } from '../plan/compared/keys.ts'
 import * as plan from '../plan/mod.ts'
 import * as report from '../report/mod.ts'
+import { outlineIn } from '../results/folder/plan-outline.ts'
 import * as results from '../results/mod.ts'
+import type { Ledger } from '../work/kinds/integrity/data.ts'
+import { ledgerTopic } from '../work/kinds/integrity/topic.ts'
 
 export * from '../report/deprecated.ts'
 
@@ -57,7 +59,7 @@ export function planOfLog(
 /** The released calls take no outline, so it is made from the plan. */
 export type ResultsInit = Omit<results.ResultsInit, 'outline'> & { readonly outline?: Outline | undefined }
 
-const outlineOf = ({ spec, members }: StartDecision): Outline => results.outlineIn(spec.yaml, members)
+const outlineOf = ({ spec, members }: StartDecision): Outline => outlineIn(spec.yaml, members)
 const outlined = (init: ResultsInit) => ({ ...init, outline: init.outline ?? outlineOf(init.start) })
 
 interface FailoverFolder extends results.OpenFolder {

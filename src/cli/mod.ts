@@ -8,6 +8,7 @@
  * ```
  */
 
+export { observationOf } from '../agent/control/observations.ts'
 export {
   type AgentOverride,
   agentsNotice,
@@ -84,7 +85,6 @@ export {
   OBSERVATIONS_MAX,
   type Observation,
   type Outage,
-  observationOf,
   observationSchema,
   type PerfRow,
   type PlanEnd,

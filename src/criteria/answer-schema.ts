@@ -1,7 +1,7 @@
 /** What Paceline concludes from measurements: values of metrics, diagnostics, the answer of each stage, and the verdict. */
 
 import { z } from 'zod'
-import { knownValues } from '../io/mod.ts'
+import { knownValues } from '../work/results/cause-row.ts'
 import { stepsSchema } from './outline.ts'
 
 const text = z.string().max(100_000)

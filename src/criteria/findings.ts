@@ -4,7 +4,8 @@
  */
 
 import type { z } from 'zod'
-import type { CauseRows, StageResult } from '../io/mod.ts'
+import type { CauseRows } from '../work/results/cause-row.ts'
+import type { StageResult } from '../work/types.ts'
 import type { Unit } from './answer-schema.ts'
 import type { Cause } from './causes/cause.ts'
 import type { CheckRule } from './check-schema.ts'
@@ -59,7 +60,7 @@ export interface Findings<Own = object> {
   readonly fields?: z.ZodRawShape
   /**
    * Joins the results of the processes whose work is in the figures: several for an agent that was restarted, and an edition for one
-   * that was lost. The schema of their fields is in src/io/shared/kinds/KIND.ts.
+   * that was lost. The schema of their fields is in src/work/kinds/KIND/data.ts.
    */
   join?(agents: readonly AgentResult[]): Own
   /** Its rows in the table of metrics. Each row says how iterations are joined. */

@@ -1,7 +1,7 @@
 /** Chooses the headline of a stage: the one value that answers what the stage asks. Pure. */
 
-import { countsInTotals } from '../io/mod.ts'
 import { sum } from '../shared/numbers.ts'
+import { countsInTotals } from '../work/operations.ts'
 import type { AnswerPoint, Reading } from './answer-schema.ts'
 import { FINDINGS, type KindValues } from './kinds/table.ts'
 import { metricOf, readingIn } from './metrics.ts'

@@ -1,8 +1,12 @@
 /** The table of metrics. A row here reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. Pure. */
 
-import { countsInTotals, coveredPercent, PAUSE_MS_MIN, timedIn, USUAL_TIMES } from '../io/mod.ts'
 import { formatTenths, formatValue } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
+import { countsInTotals } from '../work/operations.ts'
+import { PAUSE_MS_MIN } from '../work/results/spans.ts'
+import { timedIn } from '../work/results/stats.ts'
+import { coveredPercent } from '../work/results/streaks.ts'
+import { USUAL_TIMES } from '../work/results/usual-time.ts'
 import type { Reading } from './answer-schema.ts'
 import { type Measured, type MetricOf, whole } from './findings.ts'
 import { FINDINGS, KIND_METRICS } from './kinds/table.ts'

@@ -1,6 +1,6 @@
 /** What the headline of a failover test says about pauses and outages. Pure. */
 
-import { PAUSE_MS_MIN } from '../io/mod.ts'
+import { PAUSE_MS_MIN } from '../work/results/spans.ts'
 import { tenths } from './pause-fields.ts'
 import { backInTime, type CommonStage, lacksBeginning } from './stage-schema.ts'
 import { lacksWork } from './timeline-fields.ts'

@@ -1,16 +1,10 @@
 /** The fields that an entry of `stages` in summary.json has for every kind of stage. */
 
 import { z } from 'zod'
-import {
-  cacheEvidenceSchema,
-  classOfOldText,
-  ERROR_CLASSES,
-  networkSchema,
-  nfsSchema,
-  roomSchema,
-  tlsSchema,
-  touchSchema,
-} from '../io/mod.ts'
+import { ERROR_CLASSES } from '../shared/io-errors.ts'
+import { cacheEvidenceSchema, networkSchema, nfsSchema, roomSchema, tlsSchema } from '../work/results/evidence.ts'
+import { classOfOldText } from '../work/results/old-errors.ts'
+import { touchSchema } from '../work/touches.ts'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
 import { iterationCauseSchema } from './check-schema.ts'
 import { commandFields } from './command-fields.ts'

@@ -1,8 +1,8 @@
 /** The fields of summary.json. docs/reference/summary.md lists them from here. */
 
 import { z } from 'zod'
-import { hostSettingsSchema } from '../io/mod.ts'
 import { aboutSchema } from '../shared/about.ts'
+import { hostSettingsSchema } from '../work/results/result-schema.ts'
 import { answerSchema, verdictSchema } from './answer-schema.ts'
 import { attemptSchema } from './attempt-schema.ts'
 import { bottleneckSchema } from './bottlenecks.ts'

@@ -1,7 +1,7 @@
 /** The timeline in summary.json: when something was wrong, and the windows of the faults that the user asked for. */
 
 import { z } from 'zod'
-import { HUNG_MS_MIN } from '../io/mod.ts'
+import { HUNG_MS_MIN } from '../work/results/spans.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()

@@ -5,26 +5,15 @@
  * `#finishArming`, `#run` and `#completeResult`. `recall` and `checkResumed` only serve restarted agents and resumed runs.
  */
 
-import { idle, untilCommonEnd } from './engine/arming/missed-start.ts'
-import { checkServers } from './engine/arming/needed-objects.ts'
-import { withCommonFolders } from './engine/inventory/common-folders.ts'
-import type { Inventory } from './engine/inventory/inventory.ts'
-import { withSameFolders } from './engine/inventory/twins.ts'
-import { watchResultFolders } from './engine/meters/devices.ts'
-import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
-import { crewOf } from './engine/plan/attendance.ts'
-import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
-import { amending, beforeLoad, withEditions, withoutFigures } from './engine/running/editor.ts'
-import { onStageClock } from './engine/running/late-start.ts'
-import { withLease } from './engine/running/leased-stage.ts'
-import { compareTwins, doubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
-import { targetsOfGroups } from './engine/targets/group-targets.ts'
-import { TargetLog } from './engine/targets/target-log.ts'
-import { runnerOf } from './kinds/table.ts'
-import { HANDED_OVER } from './kinds/topics.ts'
-import { Restorer } from './restorer.ts'
-import { IoError, isIoErrorCode } from './shared/errors.ts'
-import { type AgentCause, describeAgentCause, withCauses } from './shared/results/causes.ts'
+import { IoError, isIoErrorCode } from '../shared/io-errors.ts'
+import { isBlockDevice } from '../shared/system/paths.ts'
+import { crewOf } from '../work/crew.ts'
+import { withCommonFolders } from '../work/inventory/common-folders.ts'
+import type { Inventory } from '../work/inventory/inventory.ts'
+import { withSameFolders } from '../work/inventory/twins.ts'
+import { HANDED_OVER } from '../work/kinds/topics.ts'
+import { markDevices } from '../work/objects/raw-devices.ts'
+import { type AgentCause, describeAgentCause, withCauses } from '../work/results/causes.ts'
 import type {
   AgentEngine,
   ArmedStage,
@@ -37,7 +26,20 @@ import type {
   StageContext,
   StageResult,
   StageWork,
-} from './shared/types.ts'
+} from '../work/types.ts'
+import { idle, untilCommonEnd } from './engine/arming/missed-start.ts'
+import { checkServers } from './engine/arming/needed-objects.ts'
+import { watchResultFolders } from './engine/meters/devices.ts'
+import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
+import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
+import { amending, beforeLoad, withEditions, withoutFigures } from './engine/running/editor.ts'
+import { onStageClock } from './engine/running/late-start.ts'
+import { withLease } from './engine/running/leased-stage.ts'
+import { compareTwins, doubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
+import { targetsOfGroups } from './engine/targets/group-targets.ts'
+import { TargetLog } from './engine/targets/target-log.ts'
+import { runnerOf } from './kinds/table.ts'
+import { Restorer } from './restorer.ts'
 import { untilAnswering } from './system/answering.ts'
 import { failedNow, runStage } from './system/begin.ts'
 import { now, sleep, within } from './system/clock.ts'
@@ -72,7 +74,17 @@ interface ReadyStage extends CheckedStage {
 
 /** `containment` applies to every stage. Close the engine, or its threads keep the process alive. */
 export function createEngine(containment: Containment, options: EngineOptions = {}): AgentEngine {
-  return new PlanEngine(containment, options)
+  const { works, stages } = options
+  return new PlanEngine(containment, {
+    ...options,
+    ...(works && { works: works.map(withDevicesOfHost) }),
+    ...(stages && { stages: stages.map(withDevicesOfHost) }),
+  })
+}
+
+/** Marks the ops that lead to a block device outside /dev. A program that makes its own work hasn't looked for those. */
+function withDevicesOfHost(work: StageWork): StageWork {
+  return markDevices(work, isBlockDevice)
 }
 
 class PlanEngine implements AgentEngine {
@@ -173,7 +185,7 @@ class PlanEngine implements AgentEngine {
   }
 
   async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const stage = await this.#enqueue(() => this.#arm(work, context))
+    const stage = await this.#enqueue(() => this.#arm(withDevicesOfHost(work), context))
     return { ...stage, run: (options) => withEditions(options, stage.run) }
   }
 

@@ -1,11 +1,11 @@
 /** Released names and forms of `paceline/io` that Paceline itself no longer uses. */
 
+import type { Ledger } from '../work/kinds/integrity/data.ts'
+import { ledgerTopic } from '../work/kinds/integrity/topic.ts'
+import type { Containment, Engine, ExecuteWork, StageResult } from '../work/types.ts'
 import { createEngine as create } from './create-engine.ts'
 import { Channel } from './engine/channel/channel.ts'
 import type { EngineOptions as Options } from './engine/plan/runtime.ts'
-import { ledgerTopic } from './kinds/integrity/topic.ts'
-import type { Ledger } from './shared/kinds/integrity.ts'
-import type { Containment, Engine, ExecuteWork, StageResult } from './shared/types.ts'
 
 /** @deprecated Use `ExecuteWork`, which has these fields. */
 export interface AiWork extends Pick<ExecuteWork, 'checkpoint' | 'pace' | 'isEpoch' | 'kvCache'> {}

@@ -1,24 +1,23 @@
 /** What `paceline/io` exports: the released names, and those that docs/reference/library.md describes. */
 
-export { type AiResults, type AiWork, createEngine, type EngineOptions } from './deprecated.ts'
-export { describeJobs, jobGroups, jobNames, jobWrites } from './kinds/fio/groups.ts'
-export { isJobFile, jobVariables } from './kinds/fio/job-file.ts'
-export { isKvTrace } from './kinds/kv-cache/trace.ts'
-export { allowPlan, resolveContainment } from './shared/containment.ts'
-export { IO_ERROR_CODES, IoError, type IoErrorCode } from './shared/errors.ts'
-export type { PaceSpec } from './shared/kinds/accelerators.ts'
-export type { CheckpointSpec } from './shared/kinds/checkpoint.ts'
-export type { KvCacheSpec } from './shared/kinds/kv-cache.ts'
-export { QUIET_AFTER_START_MS } from './shared/limits.ts'
-export { cacheNote, meanBytes, treeFiles } from './shared/objects/amounts.ts'
-export { patternsOf } from './shared/objects/glob.ts'
-export { BUCKET_LABELS } from './shared/objects/sizes.ts'
-export type { MeasuredOp, OpName } from './shared/operations.ts'
-export { decodeHistogram, encodeHistogram, highestAt, lowestAt, valueAtPercentile } from './shared/results/histogram.ts'
-export { BIN_BOUNDS_NS, binsByOp } from './shared/results/latency-bins.ts'
-export type { GroupSample, PerfSample } from './shared/results/measuring.ts'
-export { failResult, plainResult } from './shared/results/result.ts'
-export { decodeResult, encodeResult, readResult } from './shared/results/result-codec.ts'
+export { IO_ERROR_CODES, IoError, type IoErrorCode } from '../shared/io-errors.ts'
+export { decoderFor } from '../shared/system/text-files.ts'
+export { isRemote, uriFault } from '../shared/uri.ts'
+export type { PaceSpec } from '../work/kinds/accelerators/data.ts'
+export type { CheckpointSpec } from '../work/kinds/checkpoint/data.ts'
+export { describeJobs, jobGroups, jobNames, jobWrites } from '../work/kinds/fio/groups.ts'
+export { isJobFile, jobVariables } from '../work/kinds/fio/job-file.ts'
+export type { KvCacheSpec } from '../work/kinds/kv-cache/data.ts'
+export { QUIET_AFTER_START_MS } from '../work/limits.ts'
+export { cacheNote, meanBytes, treeFiles } from '../work/objects/amounts.ts'
+export { patternsOf } from '../work/objects/glob.ts'
+export { BUCKET_LABELS } from '../work/objects/sizes.ts'
+export type { MeasuredOp, OpName } from '../work/operations.ts'
+export { decodeHistogram, encodeHistogram, highestAt, lowestAt, valueAtPercentile } from '../work/results/histogram.ts'
+export { BIN_BOUNDS_NS, binsByOp } from '../work/results/latency-bins.ts'
+export type { GroupSample, PerfSample } from '../work/results/measuring.ts'
+export { failResult, plainResult } from '../work/results/result.ts'
+export { decodeResult, encodeResult } from '../work/results/result-codec.ts'
 export type {
   DeviceTraffic,
   EndpointTotals,
@@ -28,7 +27,7 @@ export type {
   OpStats,
   TargetStorage,
   Times,
-} from './shared/results/result-schema.ts'
+} from '../work/results/result-schema.ts'
 export {
   addEndpoints,
   addFirstBytes,
@@ -36,9 +35,9 @@ export {
   type Summary,
   summarize,
   summarizeTimes,
-} from './shared/results/stats.ts'
-export type { OnStores, OpOptions, StoreOptions } from './shared/store-options.ts'
-export { decoderFor } from './shared/text.ts'
+} from '../work/results/stats.ts'
+export { storeNeeds } from '../work/services.ts'
+export type { OnStores, OpOptions, StoreOptions } from '../work/store-options.ts'
 export type {
   ArmedStage,
   CleanupWork,
@@ -66,7 +65,10 @@ export type {
   TreeSpec,
   ValidationWork,
   WorkloadOp,
-} from './shared/types.ts'
-export { isRemote, uriFault } from './shared/uri.ts'
-export { impliedAws, impliedClouds, storeNeeds } from './stores/remote.ts'
+} from '../work/types.ts'
+export { type AiResults, type AiWork, createEngine, type EngineOptions } from './deprecated.ts'
+export { isKvTrace } from './kinds/kv-cache/trace.ts'
+export { readResult } from './read-result.ts'
+export { impliedAws, impliedClouds } from './stores/remote.ts'
 export { now, sleep } from './system/clock.ts'
+export { allowPlan, resolveContainment } from './system/containment.ts'

@@ -2,9 +2,9 @@
 
 import './thread-lanes.ts'
 import { parentPort } from 'node:worker_threads'
+import { causeCodeOf, codeOf, messageOf } from '../shared/io-errors.ts'
 import { TASKS } from './engine/tasks/task-table.ts'
 import type { FromThread, ToThread } from './lanes/jobs.ts'
-import { causeCodeOf, codeOf, messageOf } from './shared/errors.ts'
 
 parentPort?.on('message', async (message: ToThread) => {
   if (message.kind !== 'task') return

@@ -16,6 +16,7 @@ import {
   rosterOf,
   type StartDecision,
 } from '../barrier/mod.ts'
+import { runtimeName } from '../shared/system/version.ts'
 import { clientChannel, requestBudget } from './client.ts'
 import { atMost, now } from './clock.ts'
 import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
@@ -44,7 +45,6 @@ import { Gate } from './transport/connection-gate.ts'
 import { type Node, startNode } from './transport/libp2p-node.ts'
 import { resolveListen } from './transport/listen.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PathTrial, PeerInfo, RefuseReason } from './types.ts'
-import { runtimeName } from './version.ts'
 
 /** Joins the mesh of a run. Throws MeshError if an option is wrong or the node can't listen. */
 export async function createMesh(options: MeshOptions): Promise<Mesh> {

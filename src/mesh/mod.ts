@@ -10,6 +10,7 @@
  * ```
  */
 
+export { runtimeName } from '../shared/system/version.ts'
 export { now } from './clock.ts'
 export { meshLimits } from './deprecated.ts'
 export { MeshError, type MeshErrorCode } from './errors.ts'
@@ -19,4 +20,3 @@ export type { Group } from './group/types.ts'
 export { createMesh } from './mesh.ts'
 export { generateSecret, normalizeSecret } from './transport/secret.ts'
 export type * from './types.ts'
-export { runtimeName } from './version.ts'

@@ -1,6 +1,7 @@
 /** Refuses the buckets that an agent would refuse when it opens them. */
 
-import { bucketFault, isRemote } from '../io/mod.ts'
+import { isRemote } from '../shared/uri.ts'
+import { bucketFault } from '../work/bucket-names.ts'
 import { planSchema } from './keys/schema.ts'
 import { type PlanContext, usedPlaces } from './kinds/mod.ts'
 import { servicesIn } from './language/object-storage.ts'

@@ -1,7 +1,7 @@
 /** Released forms of plans that Paceline itself no longer uses. They are made from the outline. */
 
 import type { IterationOutline, MetricExpectation } from '../criteria/mod.ts'
-import type { MeasuredOp } from '../io/mod.ts'
+import type { MeasuredOp } from '../work/operations.ts'
 import { curveName, type Iteration, NEVER, type Repeats, type StopRule } from './stages/iterations.ts'
 
 /** @deprecated Use `iterations` in the `outline` of a plan. */

@@ -2,17 +2,14 @@
 
 import { type BarrierSpec, limitRules, type Wanted } from '../barrier/mod.ts'
 import { type IterationOutline, joinedLoads, type Load, type Outline, type StageOutline } from '../criteria/mod.ts'
-import {
-  byTenant,
-  cacheNote,
-  effectsOf as effectsOnObjects,
-  type StoreOptions,
-  signedBy,
-  storeNeeds,
-  THREAD_BYTES,
-} from '../io/mod.ts'
 import { formatBytes, formatNanoseconds, formatShare, plural, withoutZeros } from '../shared/format.ts'
 import { printable } from '../shared/width.ts'
+import { effectsOf as effectsOnObjects } from '../work/kinds/effects.ts'
+import { byTenant } from '../work/lanes/lane-plan.ts'
+import { THREAD_BYTES } from '../work/limits.ts'
+import { cacheNote } from '../work/objects/amounts.ts'
+import { storeNeeds } from '../work/services.ts'
+import { type StoreOptions, signedBy } from '../work/store-options.ts'
 import { describeSteps } from './describe-steps.ts'
 import { EarlierPuts } from './kinds/earlier-puts.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from './kinds/mod.ts'

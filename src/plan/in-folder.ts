@@ -1,6 +1,6 @@
 /** Moves a plan into a new folder of the storage under test, and makes sure that it names no other place. */
 
-import { isRemote } from '../io/mod.ts'
+import { isRemote } from '../shared/uri.ts'
 import { printable } from '../shared/width.ts'
 import { withChanges } from './changes.ts'
 import { checkPlan } from './keys/check-keys.ts'

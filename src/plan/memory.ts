@@ -1,6 +1,7 @@
 /** An upper bound for the memory that an agent needs in each iteration of a plan. The constants are measured and rounded up. Pure. */
 
-import { KEPT_LISTINGS_BYTES, memoryOf, PERF_SAMPLES_ALL_MAX, type StageMemory } from '../io/mod.ts'
+import { memoryOf, type StageMemory } from '../work/lanes/memory.ts'
+import { KEPT_LISTINGS_BYTES, PERF_SAMPLES_ALL_MAX } from '../work/limits.ts'
 import { kinds, type Shares } from './kinds/mod.ts'
 import type { Plan } from './types.ts'
 

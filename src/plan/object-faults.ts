@@ -1,18 +1,14 @@
 /** Finds the stages that can't work with the objects that earlier ones leave. That may depend on the number of agents. Pure. */
 
-import {
-  after,
-  crewOf,
-  type ExecuteWork,
-  effectsOf,
-  entryFaults,
-  folderRenameFault,
-  hasOwnEndpoints,
-  idealOutcome,
-  marksOf,
-  prepareFault,
-  treeFiles,
-} from '../io/mod.ts'
+import { isMissingHere } from '../shared/system/paths.ts'
+import { crewOf } from '../work/crew.ts'
+import { after } from '../work/inventory/after.ts'
+import { hasOwnEndpoints, marksOf } from '../work/inventory/common-folders.ts'
+import { entryFaults, idealOutcome, prepareFault } from '../work/inventory/foresight.ts'
+import { effectsOf } from '../work/kinds/effects.ts'
+import { treeFiles } from '../work/objects/amounts.ts'
+import { folderRenameFault } from '../work/objects/folder-paths.ts'
+import type { ExecuteWork } from '../work/types.ts'
 import type { Path } from './language/schema-walk.ts'
 import { type ChangedFrom, PlanSource } from './language/source.ts'
 import type { Stage } from './stages/read-stages.ts'
@@ -95,7 +91,8 @@ function* faultsOf(
 
     // Whether a rule ends the steps in time depends on the storage.
     const isChecked = loads !== undefined && !mayBeLeftOut
-    for (const fault of isChecked ? entryFaults(inventory, loads, crew, { entries, mayHaveAnything }) : []) {
+    const hindsight = { entries, mayHaveAnything, isMissingHere }
+    for (const fault of isChecked ? entryFaults(inventory, loads, crew, hindsight) : []) {
       const { op, pattern } = loads?.ops[fault.position] ?? {}
       const list = placeOfKey('workload', stage, source)
       // Entries that the storage lacks are left out, so positions may differ.

@@ -3,16 +3,11 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PlanSpec, Wanted } from '../barrier/mod.ts'
-import {
-  type ErrorLimitSpec,
-  effectsOf,
-  type LeftBehind,
-  leftBehindSchema,
-  onlySilence,
-  orElse,
-  type RetrySpec,
-  type SharingMode,
-} from '../io/mod.ts'
+import { orElse } from '../shared/io-errors.ts'
+import { effectsOf } from '../work/kinds/effects.ts'
+import { type LeftBehind, leftBehindSchema } from '../work/kinds/table.ts'
+import { onlySilence } from '../work/progress.ts'
+import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'

@@ -1,10 +1,10 @@
 /** Warns about valid plans that probably don't say what their author meant. */
 
 import { metricOf } from '../criteria/mod.ts'
-import { largestOf } from '../io/mod.ts'
 import { formatCount } from '../shared/format.ts'
 import { binarySpelling, parseNumber, parseSize, readingsOf, withoutPerSecond } from '../shared/quantities.ts'
 import { describeCharacter } from '../shared/width.ts'
+import { largestOf } from '../work/objects/sizes.ts'
 import type { Whole } from './kinds/kind.ts'
 import { servicesIn } from './language/object-storage.ts'
 import { duration } from './language/schema-values.ts'

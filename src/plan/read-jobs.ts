@@ -2,8 +2,8 @@
 
 import { createReadStream } from 'node:fs'
 import path from 'node:path'
-import { decoderFor, readWithin } from '../io/mod.ts'
-import { atMost } from '../shared/at-most.ts'
+import { atMost } from '../shared/system/at-most.ts'
+import { decoderFor, readWithin } from '../shared/system/text-files.ts'
 import { checkPlan } from './keys/check-keys.ts'
 import { PlanError } from './language/errors.ts'
 import type { JobFiles } from './language/job-files.ts'

@@ -1,7 +1,8 @@
 /** Reads a plan from a file, a pipe, or standard input. */
 
 import { type FileHandle, open } from 'node:fs/promises'
-import { decoderFor, isJobFile, readWithin } from '../io/mod.ts'
+import { decoderFor, readWithin } from '../shared/system/text-files.ts'
+import { isJobFile } from '../work/kinds/fio/job-file.ts'
 import { withChanges } from './changes.ts'
 import type { StageType } from './kinds/mod.ts'
 import { PlanError } from './language/errors.ts'

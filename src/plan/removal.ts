@@ -2,7 +2,8 @@
 
 import type { Wanted } from '../barrier/mod.ts'
 import type { Outline } from '../criteria/mod.ts'
-import { effectsOf, type LeftBehind } from '../io/mod.ts'
+import { effectsOf } from '../work/kinds/effects.ts'
+import type { LeftBehind } from '../work/kinds/table.ts'
 import type { PlanStage } from './types.ts'
 
 interface Facts {

@@ -1,6 +1,6 @@
 /** Refuses a `skew` that a stage couldn't follow. That depends on the whole plan, such as on the objects that it prepares. */
 
-import { skewFault } from '../io/mod.ts'
+import { skewFault } from '../work/kinds/execute/skew-fault.ts'
 import type { PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
 import type { Stage } from './stages/read-stages.ts'

@@ -1,6 +1,6 @@
 /** How long a plan may take, for launchers that must ask for a time limit. Pure. */
 
-import { OPERATIONS } from '../io/mod.ts'
+import { OPERATIONS } from '../work/operations.ts'
 import { kinds } from './kinds/mod.ts'
 import type { Plan, PlanStage } from './types.ts'
 

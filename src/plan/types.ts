@@ -2,7 +2,11 @@
 
 import type { StageSpec, Wanted } from '../barrier/mod.ts'
 import type { Outline } from '../criteria/mod.ts'
-import type { Claim, CleanupWork, Inventory, StageWork, StoreOptions, TimedCommand, ValidationWork } from '../io/mod.ts'
+import type { Inventory } from '../work/inventory/inventory.ts'
+import type { Claim } from '../work/objects/ownership.ts'
+import type { StoreOptions } from '../work/store-options.ts'
+import type { TimedCommand } from '../work/timed-command.ts'
+import type { CleanupWork, StageWork, ValidationWork } from '../work/types.ts'
 import type { CurveStep, Expectation } from './deprecated.ts'
 import type { StageType } from './kinds/mod.ts'
 import type { Path } from './language/schema-walk.ts'

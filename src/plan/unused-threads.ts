@@ -1,7 +1,8 @@
 /** Warns if `threads` has no effect, or less than it says. Other tools use the word for what a plan calls `concurrency`. */
 
-import { isLaneWork, mayRequest, mostLanes, type StageWork } from '../io/mod.ts'
 import { plural } from '../shared/format.ts'
+import { isLaneWork, mayRequest, mostLanes } from '../work/lanes/lane-plan.ts'
+import type { StageWork } from '../work/types.ts'
 import type { WrittenPlan } from './keys/schema.ts'
 import type { Path } from './language/schema-walk.ts'
 import type { PlanSource } from './language/source.ts'

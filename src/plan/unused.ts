@@ -1,6 +1,6 @@
 /** Warns about parts of a valid plan that have no effect. */
 
-import { supports } from '../io/mod.ts'
+import { supports } from '../shared/schemes.ts'
 import { stageKeys, type WrittenPlan } from './keys/schema.ts'
 import type { PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'

@@ -1,6 +1,9 @@
 /** Warns about a plan with `verify: true` that will verify nothing. Unlike fio, Paceline doesn't read its writes back by itself. */
 
-import { devicePath, type ExecuteWork, isWholeEpoch, transferOf, type WorkloadOp } from '../io/mod.ts'
+import { devicePath } from '../shared/system/paths.ts'
+import { isWholeEpoch } from '../work/objects/epochs.ts'
+import { transferOf } from '../work/operations.ts'
+import type { ExecuteWork, WorkloadOp } from '../work/types.ts'
 import { isStored, type PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
 import type { Stage } from './stages/read-stages.ts'

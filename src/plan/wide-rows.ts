@@ -1,7 +1,7 @@
 /** Says before a run if its rows over time will be wider than the user may expect. Pure. */
 
-import { samplesMax } from '../io/mod.ts'
 import { formatSeconds, plural, withoutZeros } from '../shared/format.ts'
+import { samplesMax } from '../work/results/measuring.ts'
 import type { Shares } from './kinds/mod.ts'
 import type { Plan } from './types.ts'
 import { wantedAgents } from './wanted.ts'

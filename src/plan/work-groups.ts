@@ -1,7 +1,9 @@
 /** Says which agents have the same work in an iteration. Only those are compared with each other. Pure. */
 
 import type { IterationOutline } from '../criteria/mod.ts'
-import { effectsOf, isLaneWork, laneGroups, treeFiles } from '../io/mod.ts'
+import { effectsOf } from '../work/kinds/effects.ts'
+import { isLaneWork, laneGroups } from '../work/lanes/lane-plan.ts'
+import { treeFiles } from '../work/objects/amounts.ts'
 import { kinds, namedAgents, rolesIn, type Shares } from './kinds/mod.ts'
 import type { PlanStage } from './types.ts'
 

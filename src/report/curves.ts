@@ -1,8 +1,8 @@
 /** Latency by percentile for each stage and operation: all agents together, and each agent. Pure. */
 
-import { addHistogram, highestAt, pairsIn, pairsOf, scratchCounts } from '../io/mod.ts'
 import type { Latency } from '../results/mod.ts'
 import { sum } from '../shared/numbers.ts'
+import { addHistogram, highestAt, pairsIn, pairsOf, scratchCounts } from '../work/results/histogram.ts'
 import { CURVE_STEPS, type LatencyCurve } from './types.ts'
 
 /** Above this many, the page shows no curves of single agents, so that it stays small. */

@@ -18,7 +18,6 @@ import {
   VERDICTS,
 } from '../criteria/mod.ts'
 import { isWatchedInFull } from '../criteria/pause-sentence.ts'
-import { countsInTotals, listsNames } from '../io/mod.ts'
 import {
   formatBytes,
   formatMeasured,
@@ -29,6 +28,7 @@ import {
   withoutZeros,
 } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
+import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { Part } from './charts.ts'
 import { fastestAmong, isSize, limitsOfHeadline, shownKnee } from './leading-step.ts'

@@ -1,10 +1,10 @@
 /** Compares the hosts of the stages in which some were slow. Pure. */
 
 import type { RunSummary, StageSummary } from '../criteria/mod.ts'
-import { countsInTotals } from '../io/mod.ts'
 import { isCompared } from '../shared/compared-agents.ts'
 import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
+import { countsInTotals } from '../work/operations.ts'
 import type { Part } from './charts.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns, valueCell } from './tables.ts'

@@ -11,9 +11,9 @@ import {
   VERDICTS,
   verdictWords,
 } from '../criteria/mod.ts'
-import { distinctTls, REACHED_MIN } from '../io/mod.ts'
 import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
+import { distinctTls, REACHED_MIN } from '../work/results/evidence.ts'
 import { absencesTable } from './absences.ts'
 import { interruptedTable, resumedLines } from './attempts.ts'
 import { withAdviceOnce } from './causes/advice-once.ts'

@@ -11,10 +11,10 @@ import {
   type StageSummary,
   type Unit,
 } from '../criteria/mod.ts'
-import { countsInTotals, listsNames } from '../io/mod.ts'
 import { medianOf } from '../results/mod.ts'
 import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
+import { countsInTotals, listsNames } from '../work/operations.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */

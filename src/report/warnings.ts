@@ -2,8 +2,8 @@
 
 import { someOf } from '../barrier/mod.ts'
 import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../criteria/mod.ts'
-import type { CauseValues } from '../io/mod.ts'
 import { listed, plural } from '../shared/format.ts'
+import type { CauseValues } from '../work/results/cause-row.ts'
 import { besideCulprits } from './causes/culprits.ts'
 import { inShort, type Mention, mentionsOfIterations } from './causes/mentions.ts'
 import { followsEnd } from './causes/plan-end.ts'

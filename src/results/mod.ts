@@ -62,8 +62,7 @@ export {
   readAnySummary as readSummary,
   unpackJournal,
 } from './folder/journal.ts'
-export { OBSERVATIONS_MAX, type Observation, observationOf, observationSchema } from './folder/observed.ts'
-export { outlineIn, withLoads } from './folder/old-formats.ts'
+export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export { readInspected, rebuildResults, rebuildWithDisagreement, rewindResults } from './folder/rebuild.ts'

@@ -1,7 +1,5 @@
 /** Reads sizes, durations and counts as people write them; undefined if a text isn't one. Pure. */
 
-import type { ByteRate } from '../io/mod.ts'
-
 /** Units of time in milliseconds, with the words that sai3-bench accepts. */
 const timeUnits: Readonly<Record<string, number>> = Object.fromEntries(
   (
@@ -45,6 +43,14 @@ export function parseThroughput(text: string): number | undefined {
 
 export function withoutPerSecond(text: string): string {
   return text.replace(/\s*\/\s*s$/i, '')
+}
+
+/** A rate in bytes. Messages use the unit that the plan has written. */
+export interface ByteRate {
+  /** 200MB/s has the amount 200, the unit "MB/s", and 1,000,000 `unitBytes`. */
+  readonly amount: number
+  readonly unit: string
+  readonly unitBytes: number
 }
 
 /** `200MiB/s`, `1.5 GB/s`. Not `10Gb/s`, which means bits, and not `5k/s`, which may mean operations. */

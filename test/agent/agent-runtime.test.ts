@@ -8,7 +8,7 @@ import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import type { Member, ReleaseDecision, StartDecision } from '../../src/barrier/mod.ts'
 import { resolveContainment } from '../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
-import { ownVersion } from '../../src/shared/version.ts'
+import { ownVersion } from '../../src/shared/system/version.ts'
 
 const members: readonly Member[] = ['a', 'b'].map((name) => ({ peer: `peer-${name}`, name, incarnation: '1' }))
 const folder = mkdtempSync(path.join(tmpdir(), 'paceline-runtime-'))

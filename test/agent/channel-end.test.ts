@@ -3,18 +3,19 @@ import { z } from 'zod'
 import { ChannelEnd } from '../../src/agent/channel-end.ts'
 import { enqueue, type NodeDocument, parseNodeDocument } from '../../src/agent/control/client-protocol.ts'
 import type { StartDecision } from '../../src/barrier/mod.ts'
-import { ledgerTopic, type Topic } from '../../src/io/mod.ts'
+import type { Topic } from '../../src/work/channel/topic.ts'
+import { ledgerTopic } from '../../src/work/kinds/integrity/topic.ts'
 import { ledgerOf } from '../io/kinds/integrity/sample-ledger.ts'
 
 const rounds: Topic<number> = { name: 'round', schema: z.number(), authorOf: () => 'b' }
 
-vi.mock('../../src/io/mod.ts', async (original) => {
-  const io = await original<typeof import('../../src/io/mod.ts')>()
+vi.mock('../../src/work/kinds/topics.ts', async (original) => {
+  const topics = await original<typeof import('../../src/work/kinds/topics.ts')>()
   const { z } = await import('zod')
   return {
-    ...io,
-    postSchema: io.postSchema.or(z.object({ topic: z.literal('round'), message: z.number() })),
-    topicOf: (post: { topic: string; message: unknown }) => (post.topic === 'round' ? rounds : io.topicOf(post)),
+    ...topics,
+    postSchema: topics.postSchema.or(z.object({ topic: z.literal('round'), message: z.number() })),
+    topicOf: (post: { topic: string; message: unknown }) => (post.topic === 'round' ? rounds : topics.topicOf(post)),
   }
 })
 

@@ -3,10 +3,11 @@
 import { expect, it } from 'vitest'
 import { StepWatch } from '../../src/agent/step-watch.ts'
 import type { ReleaseDecision, StartDecision } from '../../src/barrier/mod.ts'
-import { causeOf, plainResult, withCauses } from '../../src/io/mod.ts'
 import { describePlan, parsePlan, renderPlanDescription } from '../../src/plan/mod.ts'
 import { stepLoadOf } from '../../src/results/mod.ts'
 import { encodeReport } from '../../src/results/reports/stage-report.ts'
+import { causeOf, withCauses } from '../../src/work/results/causes.ts'
+import { plainResult } from '../../src/work/results/result.ts'
 import { statsOf } from '../results/samples.ts'
 
 /** What a server does with this many requests a second in this step. */

@@ -2,8 +2,9 @@
 
 import { expect, it } from 'vitest'
 import { withTimeLimit } from '../../src/agent/time-limit.ts'
-import { type ArmedStage, now, sleep } from '../../src/io/mod.ts'
+import { now, sleep } from '../../src/io/mod.ts'
 import { resultSince, runStage } from '../../src/io/system/begin.ts'
+import type { ArmedStage } from '../../src/work/types.ts'
 
 const { signal } = new AbortController()
 const run: ArmedStage['run'] = (options) => runStage(options, async (startedAt) => resultSince(startedAt))

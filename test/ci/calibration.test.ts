@@ -7,7 +7,7 @@ import { busyShare, equalGaps, highestRate, latencyOf, simulateQueue } from '../
 import { type Behavior, Timetable } from '../../bench/calibration/storage/timetable.ts'
 import { percentile } from '../../bench/calibration/truth.ts'
 import { sum } from '../../bench/statistics.ts'
-import { Random } from '../../src/io/shared/random.ts'
+import { Random } from '../../src/work/random.ts'
 
 describe('the reference storage', () => {
   const pauses = [

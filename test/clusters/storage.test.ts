@@ -1,7 +1,7 @@
 /** Paceline on five real storage systems, one at a time. docs/reference/consistency.md has their known answers. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { PromiseName } from '../../src/io/mod.ts'
+import type { PromiseName } from '../../src/work/kinds/consistency/data.ts'
 import { noLab, UP_MS } from './lab.ts'
 import { answersOf, type Ran, StorageLab } from './storage-lab.ts'
 

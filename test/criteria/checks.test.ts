@@ -10,8 +10,8 @@ import { STORAGE_CAUSES } from '../../src/criteria/causes/storage.ts'
 import { WORK_CAUSES } from '../../src/criteria/causes/work.ts'
 import { KIND_CAUSES } from '../../src/criteria/kinds/table.ts'
 import { CAUSES, CHECKS, causeOf, causesOfCheck, checksFrom, describeCause, verdictOf } from '../../src/criteria/mod.ts'
-import { IO_CAUSES } from '../../src/io/mod.ts'
 import { shownChecks } from '../../src/report/mod.ts'
+import { IO_CAUSES } from '../../src/work/results/causes.ts'
 
 const OF_DATA = {
   held: causeOf('NONE_LOST', {}),

@@ -4,8 +4,8 @@ import { describe, expect, it, vi } from 'vitest'
 import type { LiveOptions } from '../../src/agent/live/live-report.ts'
 import { Metrics } from '../../src/agent/live/prometheus.ts'
 import { ResultsSoFar } from '../../src/cli/mod.ts'
-import type { StageResult } from '../../src/io/mod.ts'
 import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../src/report/mod.ts'
+import type { StageResult } from '../../src/work/types.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'
 
 vi.mock('../../src/criteria/metrics.ts', async (original) => {

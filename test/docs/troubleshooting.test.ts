@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { CAUSES } from '../../src/criteria/mod.ts'
-import { IO_ERROR_CODES } from '../../src/io/shared/errors.ts'
+import { IO_ERROR_CODES } from '../../src/shared/io-errors.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/docs', '../..')
 const page = readFileSync(path.join(root, 'docs/reference/troubleshooting.md'), 'utf8')

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { promisesOn } from '../../src/io/mod.ts'
+import { promisesOn } from '../../src/work/kinds/consistency/data.ts'
 import { Cluster } from './cluster.ts'
 import { expectPassed } from './outputs.ts'
 

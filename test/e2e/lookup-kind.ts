@@ -2,7 +2,7 @@
 
 export const files: Readonly<Record<string, string>> = {
   'src/plan/kinds/lookup/stage.ts': `
-import type { Works } from '../../../io/mod.ts'
+import type { Works } from '../../../work/types.ts'
 import { count, text } from '../../language/schema-values.ts'
 import { expectOf, repeat } from '../keys.ts'
 import { stageKind } from '../kind.ts'
@@ -45,8 +45,8 @@ export const lookup = {
   causesOfIteration: ({ lookup }) => (lookup?.misses ? [causeOf('LOOKUPS_MISSED', { count: lookup.misses })] : []),
 } as const satisfies Findings<ValuesIn<typeof fields>>`,
 
-  'src/io/shared/kinds/lookup.ts': `
-import { count } from '../results/result-values.ts'
+  'src/work/kinds/lookup/data.ts': `
+import { count } from '../../results/result-values.ts'
 
 export interface LookupWork {
   readonly type: 'lookup'
@@ -61,10 +61,10 @@ export const lookupCauses = { LOOKED_UP: { severity: 'note', text: 'Looked up {p
 import { existsSync } from 'node:fs'
 import { statsOfReported } from '../../engine/commands/reported.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
-import type { LookupWork } from '../../shared/kinds/lookup.ts'
+import type { LookupWork } from '../../../work/kinds/lookup/data.ts'
 
 export const lookup: Runner<LookupWork> = {
   losses: () => [],
@@ -101,8 +101,8 @@ export const tables: Readonly<Record<string, TableEdit>> = {
     imports: "import { lookup } from './lookup/findings.ts'",
     rows: [[/^const table = \[/m, 'lookup,']],
   },
-  'src/io/shared/kinds/table.ts': {
-    imports: "import { type LookupWork, lookupCauses, lookupResult } from './lookup.ts'",
+  'src/work/kinds/table.ts': {
+    imports: "import { type LookupWork, lookupCauses, lookupResult } from './lookup/data.ts'",
     rows: [
       [/interface KindWorks \{/, 'lookup: LookupWork;'],
       [/KIND_RESULTS = \{/, '...lookupResult,'],

@@ -7,7 +7,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { BIN_BOUNDS_NS } from '../../src/io/mod.ts'
+import { BIN_BOUNDS_NS } from '../../src/work/results/latency-bins.ts'
 import { Cluster, launcher, Program } from './cluster.ts'
 import { hold, letGo } from './plans.ts'
 

@@ -3,8 +3,8 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { hashHex } from '../../src/io/shared/random.ts'
 import { readSummary } from '../../src/results/mod.ts'
+import { hashHex } from '../../src/work/random.ts'
 import { Cluster, hasDeno, type Runtime } from './cluster.ts'
 
 const A = { base_uri: 'data/', count: 13, size: 4096, use_multi_endpoint: false }

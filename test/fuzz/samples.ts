@@ -3,8 +3,9 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { deflateSync } from 'node:zlib'
-import { encodeResult, type StageResult } from '../../src/io/mod.ts'
 import { generateSecret } from '../../src/mesh/mod.ts'
+import { encodeResult } from '../../src/work/results/result-codec.ts'
+import type { StageResult } from '../../src/work/types.ts'
 import { hello, introduced, messages, notes } from '../mesh/samples.ts'
 import { statsOf } from '../results/samples.ts'
 

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { parseNodeDocument, parseRequest } from '../../src/agent/control/client-protocol.ts'
 import { agentProgressSchema } from '../../src/agent/control/feed.ts'
-import { decodeResult, encodeResult, IoError } from '../../src/io/mod.ts'
 import { parseEntry } from '../../src/mesh/discovery/rendezvous.ts'
 import { decodeBody, encodeFrame, FrameReader, headerBytes } from '../../src/mesh/messages/frames.ts'
 import {
@@ -17,6 +16,8 @@ import {
 import { MeshError } from '../../src/mesh/mod.ts'
 import { normalizeSecret } from '../../src/mesh/transport/secret.ts'
 import { PlanError, parsePlan } from '../../src/plan/mod.ts'
+import { IoError } from '../../src/shared/io-errors.ts'
+import { decodeResult, encodeResult } from '../../src/work/results/result-codec.ts'
 import { cut, parse, randomAnswer } from '../io/stores/http/answers.ts'
 import type { Prng } from '../sim/prng.ts'
 import { mutateBytes, mutateDocument, mutateText } from './mutate.ts'

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { outputOf } from '../../src/cli/launch/remote/host.ts'
 import { sshLauncher, USUAL_SSH } from '../../src/cli/launch/ssh/ssh.ts'
-import { describeFailure } from '../../src/shared/failure.ts'
+import { describeFailure } from '../../src/shared/system/failure.ts'
 
 const targets = process.argv.slice(2).filter((word) => word !== '--last')
 const launcher = sshLauncher(targets, USUAL_SSH)

@@ -66,7 +66,7 @@ async function followReadme(machine: Machine): Promise<void> {
   expect(demo).toContain('Killed the leader')
   expect(demo).not.toContain('Could not')
 
-  const tests = await type(machine, 'npm test -- test/io/shared/results/histogram.test.ts')
+  const tests = await type(machine, 'npm test -- test/work/results/histogram.test.ts')
   expect(tests).not.toMatch(/Installing|npm warn/i)
   expect(await type(machine, 'git status --porcelain')).toBe('')
   // The library is really missing.

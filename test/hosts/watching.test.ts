@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { putNames } from '../../src/io/shared/objects/collections.ts'
+import { putNames } from '../../src/work/objects/collections.ts'
 import { launcher } from '../e2e/cluster.ts'
 import { type Running, SshHosts, watch, whyNoSsh } from './ssh-hosts.ts'
 

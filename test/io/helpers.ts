@@ -4,18 +4,9 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, realpathSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import {
-  type Containment,
-  createEngine,
-  type Edition,
-  type Engine,
-  now,
-  resolveContainment,
-  type StageProgress,
-  type StageResult,
-  type StageWork,
-  type WorkloadOp,
-} from '../../src/io/mod.ts'
+import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import type { Edition } from '../../src/work/results/editions.ts'
+import type { Containment, Engine, StageProgress, StageResult, StageWork, WorkloadOp } from '../../src/work/types.ts'
 import { onCleanup } from '../cleanups.ts'
 import { context } from './works.ts'
 

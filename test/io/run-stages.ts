@@ -2,7 +2,8 @@
 
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
-import { createEngine, now, resolveContainment, type StageResult, type StageWork } from '../../src/io/mod.ts'
+import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import type { StageResult, StageWork } from '../../src/work/types.ts'
 import { agentOf } from './works.ts'
 
 const given: { folder: string; agents: string[]; works: StageWork[] } = JSON.parse(readFileSync(0, 'utf8'))

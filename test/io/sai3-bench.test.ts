@@ -2,8 +2,8 @@
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { decodeResult, encodeResult } from '../../src/io/mod.ts'
-import { sizeOf } from '../../src/io/shared/objects/sizes.ts'
+import { sizeOf } from '../../src/work/objects/sizes.ts'
+import { decodeResult, encodeResult } from '../../src/work/results/result-codec.ts'
 import { listFiles } from './engine/list-files.ts'
 import { countOf, objectSet, onFiles, op, operations, prepare, runStage, tempFolder } from './helpers.ts'
 

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect } from 'vitest'
-import type { StageResult, StageWork } from '../../src/io/mod.ts'
+import type { StageResult, StageWork } from '../../src/work/types.ts'
 import { tempFolder } from './helpers.ts'
 
 export const hasStrace = existsSync('/usr/bin/strace')

@@ -12,7 +12,7 @@ import type {
   TreeSpec,
   ValidationWork,
   WorkloadOp,
-} from '../../src/io/mod.ts'
+} from '../../src/work/types.ts'
 
 /** More lanes than cores. */
 export const MANY_LANES = os.availableParallelism() * 8

@@ -1,12 +1,12 @@
 /** Made-up runs of real lines. Each figure follows from the load, so equal loads have equal figures however they were run. */
 
 import type { Load, RunSummary } from '../../src/criteria/mod.ts'
-import { plainResult } from '../../src/io/mod.ts'
 import { comparedKeysOf } from '../../src/plan/compared/keys.ts'
 import { describedOutline } from '../../src/plan/mod.ts'
 import { type MeasuredRun, measuredRun } from '../../src/report/mod.ts'
 import { ResultsSoFar } from '../../src/results/mod.ts'
 import { parseSize } from '../../src/shared/quantities.ts'
+import { plainResult } from '../../src/work/results/result.ts'
 import { madeUpRun, statsOf, type Work } from '../results/samples.ts'
 import { planOf } from './translate.ts'
 

@@ -1,8 +1,10 @@
 /** Runs the stages of a plan on several engines of this process, without a mesh. */
 
 import { joinFindings } from '../../src/criteria/mod.ts'
-import { decodeResult, encodeResult, now, resolveContainment, type StageContext } from '../../src/io/mod.ts'
+import { now, resolveContainment } from '../../src/io/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
+import { decodeResult, encodeResult } from '../../src/work/results/result-codec.ts'
+import type { StageContext } from '../../src/work/types.ts'
 import { agentOf, startEngine } from '../io/helpers.ts'
 
 /** `stages`: the keys of each. `more`: other keys of the plan. */

@@ -1,8 +1,10 @@
 /** Large plans are checked with little work for each stage, or refused early. These tests count work, and measure no time. */
 
 import { expect, it } from 'vitest'
-import { assuming, EMPTY_INVENTORY, type ExecuteWork, type ObjectSet } from '../../src/io/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
+import { EMPTY_INVENTORY } from '../../src/work/inventory/inventory.ts'
+import { assuming } from '../../src/work/inventory/preparing.ts'
+import type { ExecuteWork, ObjectSet } from '../../src/work/types.ts'
 import { refusal } from './helpers.ts'
 
 const prepare = (at: number): string =>

@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest'
 import { StepWatch } from '../../src/agent/step-watch.ts'
 import type { ReleaseDecision } from '../../src/barrier/mod.ts'
-import { plainResult } from '../../src/io/mod.ts'
 import { describePlan, type Plan, PlanError, parsePlan } from '../../src/plan/mod.ts'
 import { reasonToStop, stepLoadOf, stepRateOf } from '../../src/results/mod.ts'
 import { encodeReport } from '../../src/results/reports/stage-report.ts'
+import { plainResult } from '../../src/work/results/result.ts'
 import { statsOf } from '../results/samples.ts'
 
 function planWith(stage: string, more = ''): Plan {

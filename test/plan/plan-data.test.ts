@@ -6,8 +6,9 @@ import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import type { StartDecision } from '../../src/barrier/mod.ts'
-import { resolveContainment, type StageResult } from '../../src/io/mod.ts'
+import { resolveContainment } from '../../src/io/mod.ts'
 import { describePlan, parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
+import type { StageResult } from '../../src/work/types.ts'
 
 let folder = ''
 

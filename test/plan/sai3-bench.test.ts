@@ -1,8 +1,8 @@
 /** Keys of sai3-bench mean what they mean there. The expected values follow from its source. */
 
 import { describe, expect, it } from 'vitest'
-import type { StageWork } from '../../src/io/mod.ts'
 import { describePlan, parsePlan } from '../../src/plan/mod.ts'
+import type { StageWork } from '../../src/work/types.ts'
 import { notices } from './helpers.ts'
 
 function worksOf(yaml: string, agent = 'a', members: readonly string[] = [agent]): StageWork[] {

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest'
 import { lowestRateOf, searchOn } from '../../src/agent/rate-search.ts'
-import { laneGroups } from '../../src/io/lanes/lane-plan.ts'
-import type { ExecuteWork } from '../../src/io/mod.ts'
 import { describedOutline, describePlan, parsePlan } from '../../src/plan/mod.ts'
 import { reasonToStop } from '../../src/results/mod.ts'
+import { laneGroups } from '../../src/work/lanes/lane-plan.ts'
+import type { ExecuteWork } from '../../src/work/types.ts'
 
 const GET = 'workload: [{ op: get, path: "data/*" }]'
 const PUT = 'workload: [{ op: put, path: new/, size: 1MiB }]'

@@ -1,9 +1,10 @@
 /** `credentials` in an entry: the lanes of tenants, the owners of folders, and bad values. */
 
 import { expect, it } from 'vitest'
-import { laneGroups } from '../../src/io/lanes/lane-plan.ts'
-import { credentialsIn, type ExecuteWork } from '../../src/io/mod.ts'
 import { describePlan, parsePlan } from '../../src/plan/mod.ts'
+import { laneGroups } from '../../src/work/lanes/lane-plan.ts'
+import { credentialsIn } from '../../src/work/store-options.ts'
+import type { ExecuteWork } from '../../src/work/types.ts'
 import { read } from '../docs/pages.ts'
 
 const planOf = (entries: readonly string[], more = '', target = 's3://bucket/'): string =>

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { planOfProfile } from '../../src/cli/commands/profile/plan.ts'
-import { type ExecuteWork, givenTimeoutMs } from '../../src/io/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
+import { givenTimeoutMs } from '../../src/work/progress.ts'
+import type { ExecuteWork } from '../../src/work/types.ts'
 
 function checkpointIn(plan: object, stage: object) {
   const stages = [{ name: 'save', order: 1, type: 'checkpoint', size: '1TiB', ...stage }]

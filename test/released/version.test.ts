@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { statsOf } from '../../src/io/kinds/fio/figures.ts'
-import { summarize } from '../../src/io/mod.ts'
 import { wireVersion } from '../../src/mesh/messages/wire.ts'
-import { ownVersion } from '../../src/shared/version.ts'
+import { ownVersion } from '../../src/shared/system/version.ts'
+import { summarize } from '../../src/work/results/stats.ts'
 
 const FIGURES = { opsPerSecond: 50, mibPerSecond: 50, meanUs: 1990, p50Us: 1000, p99Us: 1000, maxUs: 100_000 }
 

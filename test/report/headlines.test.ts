@@ -1,8 +1,8 @@
 /** A stage leads with what it asks about, in summary.json and in its line. */
 
 import { expect, it } from 'vitest'
-import { plainResult } from '../../src/io/mod.ts'
 import { overviewOf, renderPhases } from '../../src/report/mod.ts'
+import { plainResult } from '../../src/work/results/result.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 import { stagedRun } from './made-up-reports.ts'
 

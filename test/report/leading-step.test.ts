@@ -1,8 +1,8 @@
 /** A sweep leads with its fastest step, and only shows a knee where the rate has levelled off. */
 
 import { expect, it } from 'vitest'
-import { causeOf, diagnosedWith } from '../../src/io/shared/results/causes.ts'
 import { answersOfRun, overviewOf, renderTable, reportOf } from '../../src/report/mod.ts'
+import { causeOf, diagnosedWith } from '../../src/work/results/causes.ts'
 import { type Iteration, stagedRun } from './made-up-reports.ts'
 
 const DEPTHS = 'steps: { concurrency: [1, 8, 64] }'

@@ -1,11 +1,11 @@
 /** One cause gives one warning, however many agents and stages it concerns. */
 
 import { expect, it } from 'vitest'
-import type { StageResult } from '../../src/io/mod.ts'
-import { type AgentCause, causeOf, withCauses } from '../../src/io/shared/results/causes.ts'
 import { overviewOf } from '../../src/report/mod.ts'
 import { warningsOf } from '../../src/report/warnings.ts'
 import { withDamage } from '../../src/results/mod.ts'
+import { type AgentCause, causeOf, withCauses } from '../../src/work/results/causes.ts'
+import type { StageResult } from '../../src/work/types.ts'
 import { gets, planOf, summaryOf } from '../results/runs.ts'
 
 const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)

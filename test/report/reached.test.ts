@@ -1,11 +1,11 @@
 /** What plans and reports say about the page cache: whether the load reached the storage. */
 
 import { describe, expect, it } from 'vitest'
-import type { DeviceTraffic, OpStats } from '../../src/io/mod.ts'
 import { describePlan, parsePlan } from '../../src/plan/mod.ts'
 import { renderTable, reportOf } from '../../src/report/mod.ts'
 import { deviceShares } from '../../src/results/figures/device-shares.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
+import type { DeviceTraffic, OpStats } from '../../src/work/results/result-schema.ts'
 import { notices, refusal } from '../plan/helpers.ts'
 import { cleanRun } from './made-up-reports.ts'
 

@@ -1,8 +1,11 @@
 /** Results of made-up loads: rates and latencies like those of real storage, the same in each test run. */
 
-import { classOfOldText, encodeHistogram, type OpName, type OpStats, type StageResult } from '../../src/io/mod.ts'
-import { BUCKET_LABELS, bucketOf } from '../../src/io/shared/objects/sizes.ts'
-import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/results/histogram.ts'
+import { BUCKET_LABELS, bucketOf } from '../../src/work/objects/sizes.ts'
+import type { OpName } from '../../src/work/operations.ts'
+import { encodeHistogram, HISTOGRAM_LENGTH, histogramIndex } from '../../src/work/results/histogram.ts'
+import { classOfOldText } from '../../src/work/results/old-errors.ts'
+import type { OpStats } from '../../src/work/results/result-schema.ts'
+import type { StageResult } from '../../src/work/types.ts'
 
 export interface Load {
   readonly op: OpName

@@ -2,12 +2,11 @@
 
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { type PerfSample, samplesMax } from '../../src/io/mod.ts'
-import { SampleList } from '../../src/io/shared/results/measuring.ts'
 import { keptSamplesName, SampleFile } from '../../src/results/folder/kept-samples.ts'
 import { outlineOfPlan } from '../../src/results/folder/reader.ts'
 import { openResults } from '../../src/results/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
+import { type PerfSample, SampleList, samplesMax } from '../../src/work/results/measuring.ts'
 import { Prng } from '../sim/prng.ts'
 import { sampleOf } from './operations.ts'
 import { madeUpRun, statsOf, type Work } from './samples.ts'
@@ -84,7 +83,7 @@ distributed:
     stages: [{ name: 'read', leader: 'host-1', term: 1, works }],
   })
 
-  const results = await openResults({ out, runId: 'long', start, outline: outlineOfPlan(yaml, names) })
+  const results = await openResults({ out, runId: 'long', start, outline: await outlineOfPlan(yaml, names) })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
   await results.finish({ status: 'completed', reason: '', unilateral: false })
 

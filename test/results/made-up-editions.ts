@@ -1,10 +1,10 @@
 /** Editions of a made-up stage, in which each agent does 10 gets a second. */
 
 import type { ReleaseDecision, StageReport, StartDecision } from '../../src/barrier/mod.ts'
-import type { ToldSample } from '../../src/io/mod.ts'
-import { editionOf, withSoFar } from '../../src/io/shared/results/editions.ts'
 import type { ToldEdition } from '../../src/results/mod.ts'
 import { decodeReport, encodeReport, type ReportContent } from '../../src/results/reports/stage-report.ts'
+import { editionOf, withSoFar } from '../../src/work/results/editions.ts'
+import type { ToldSample } from '../../src/work/results/so-far.ts'
 import { madeUpRun } from './samples.ts'
 
 const YAML = `target: null:///x/

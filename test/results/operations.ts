@@ -1,8 +1,8 @@
 /** Samples as the engine makes them, from made-up gets of 4 KiB. */
 
-import type { PerfSample } from '../../src/io/mod.ts'
-import { histogramIndex } from '../../src/io/shared/results/histogram.ts'
-import { emptyReading, intervalOf } from '../../src/io/shared/results/measuring.ts'
+import { histogramIndex } from '../../src/work/results/histogram.ts'
+import type { PerfSample } from '../../src/work/results/measuring.ts'
+import { emptyReading, intervalOf } from '../../src/work/results/measuring.ts'
 
 /** It has ended at `second`. */
 export interface Operation {

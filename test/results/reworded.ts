@@ -3,9 +3,9 @@
 import { deepStrictEqual } from 'node:assert'
 import process from 'node:process'
 import { CAUSES, CHECKS, type RunSummary } from '../../src/criteria/mod.ts'
-import { IO_CAUSES } from '../../src/io/mod.ts'
 import { overviewOf } from '../../src/report/mod.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
+import { IO_CAUSES } from '../../src/work/results/causes.ts'
 
 /** Whether every made-up run is checked, and not only the samples. vitest.config.ts turns that off for `npm test`, to save its time. */
 export const IS_REWORDING = process.env.PACELINE_TEST_REWORD !== 'samples'

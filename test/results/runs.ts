@@ -2,9 +2,9 @@
 
 import { ResultsSoFar } from '../../src/cli/mod.ts'
 import type { RunSummary } from '../../src/criteria/mod.ts'
-import type { StageResult } from '../../src/io/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import type { ResultsEnd } from '../../src/results/mod.ts'
+import type { StageResult } from '../../src/work/types.ts'
 import { IS_REWORDING, sameInOtherWords } from './reworded.ts'
 import { madeUpRun, type StageSketch, statsOf, type Work } from './samples.ts'
 

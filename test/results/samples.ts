@@ -2,11 +2,14 @@
 
 import { createHash } from 'node:crypto'
 import type { Decision, Exclusion, Member, Policy, Silence, StartDecision } from '../../src/barrier/mod.ts'
-import { encodeHistogram, type OpStats, plainResult, type SoFar, type StageResult } from '../../src/io/mod.ts'
-import { withSoFar } from '../../src/io/shared/results/editions.ts'
-import { HISTOGRAM_LENGTH, histogramIndex } from '../../src/io/shared/results/histogram.ts'
-import { classOfOldText } from '../../src/io/shared/results/old-errors.ts'
 import { encodeReport, type ReportContent, type ToldKill } from '../../src/results/reports/stage-report.ts'
+import { withSoFar } from '../../src/work/results/editions.ts'
+import { encodeHistogram, HISTOGRAM_LENGTH, histogramIndex } from '../../src/work/results/histogram.ts'
+import { classOfOldText } from '../../src/work/results/old-errors.ts'
+import { plainResult } from '../../src/work/results/result.ts'
+import type { OpStats } from '../../src/work/results/result-schema.ts'
+import type { SoFar } from '../../src/work/results/so-far.ts'
+import type { StageResult } from '../../src/work/types.ts'
 import { barrierSpec } from '../barrier/plans.ts'
 
 /** When the first stage of a made-up run starts, on the clock of its first leader. */

@@ -1,8 +1,8 @@
 /** What a followed peer has sent. */
 
 import type { ClientChannel } from '../../mesh/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
-import { Unpacker } from '../../shared/differences.ts'
+import { atMost } from '../../shared/system/at-most.ts'
+import { Unpacker } from '../../shared/system/differences.ts'
 import { enqueue, type NodeDocument, parseNodeDocument } from './client-protocol.ts'
 
 /** Reads documents as they arrive and keeps them until they are needed, but only the newest progress of each agent. */

@@ -5,9 +5,12 @@
 
 import { z } from 'zod'
 import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
-import { commandNewsSchema, postSchema, type StageProgress, stateKeyOf, waitingSchema } from '../../io/mod.ts'
 import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
 import { observationSchema, toldEditionSchema } from '../../results/mod.ts'
+import { postSchema, stateKeyOf } from '../../work/kinds/topics.ts'
+import { waitingSchema } from '../../work/results/pauses.ts'
+import { commandNewsSchema } from '../../work/timed-command.ts'
+import type { StageProgress } from '../../work/types.ts'
 import { gatheringSchema } from './gathering.ts'
 import { type TurnedAway, turnedAwaySchema } from './turned-away.ts'
 
@@ -182,7 +185,7 @@ const documentSchema = z.discriminatedUnion('type', [
     progress: progressSchema,
     latencies: latenciesSchema.optional(),
   }),
-  /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/differences.ts. */
+  /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */
   z.object({ type: z.literal('post'), post: postSchema }),
   /** Editions that the node holds, each with the samples that this stream hasn't brought yet. */
   z.object({ type: z.literal('editions'), editions: z.array(toldEditionSchema) }),

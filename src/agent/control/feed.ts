@@ -5,14 +5,16 @@
 
 import { z } from 'zod'
 import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision } from '../../barrier/mod.ts'
-import { type Post, stateKeyOf, topicOf } from '../../io/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
-import { EditionCursor, type Editions, OBSERVATIONS_MAX, observationOf } from '../../results/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
-import { type Packed, Packer } from '../../shared/differences.ts'
+import { EditionCursor, type Editions, OBSERVATIONS_MAX } from '../../results/mod.ts'
+import { atMost } from '../../shared/system/at-most.ts'
+import { type Packed, Packer } from '../../shared/system/differences.ts'
+import type { Post } from '../../work/channel/topic.ts'
+import { stateKeyOf, topicOf } from '../../work/kinds/topics.ts'
 import { ALIVE_INTERVAL_MS, enqueue, latenciesSchema, type NodeDocument, progressSchema } from './client-protocol.ts'
 import { isDecided } from './follow.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
+import { observationOf } from './observations.ts'
 
 type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
 type ObservedDocument = Extract<NodeDocument, { type: 'observed' }>

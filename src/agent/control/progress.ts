@@ -10,7 +10,6 @@ import {
   someOf,
 } from '../../barrier/mod.ts'
 import type { IterationOutline, Outline, StageOutline } from '../../criteria/mod.ts'
-import type { StageProgress } from '../../io/mod.ts'
 import { skippedIn } from '../../results/mod.ts'
 import {
   formatBytes,
@@ -23,6 +22,7 @@ import {
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { printable } from '../../shared/width.ts'
+import type { StageProgress } from '../../work/types.ts'
 import { type PlanLeft, type PlannedTime, planLeftOf, type Readings, secondsLeftOf, withReading } from './time-left.ts'
 
 export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'

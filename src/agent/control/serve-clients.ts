@@ -1,13 +1,13 @@
 /** The node's side of the client protocol: reads one request from each stream and answers it. */
 
 import type { SubmitOutcome } from '../../barrier/mod.ts'
-import type { CommandNews } from '../../io/mod.ts'
 import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
 import { parsePlan, toPlanSpec } from '../../plan/mod.ts'
 import { startSpreadErrorOf, startSpreadOf } from '../../results/figures/start-spread.ts'
 import { withNote } from '../../results/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { atMost } from '../../shared/system/at-most.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
+import type { CommandNews } from '../../work/timed-command.ts'
 import {
   ALIVE_INTERVAL_MS,
   type ClientRequest,

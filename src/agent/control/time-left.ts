@@ -1,8 +1,8 @@
 /** Estimates when an agent will have done a fixed amount of work, and when the whole plan will end. Pure. */
 
-import type { StageProgress } from '../../io/mod.ts'
 import { formatSeconds, listed } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import type { StageProgress } from '../../work/types.ts'
 
 interface Reading {
   readonly seconds: number

@@ -3,16 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
 import { SUBMITTER } from '../../criteria/mod.ts'
-import {
-  type CommandNews,
-  LoadStart,
-  now,
-  runAction,
-  type StageProgress,
-  type ToldAction,
-  userEnvironment,
-} from '../../io/mod.ts'
+import { LoadStart, now, runAction, userEnvironment } from '../../io/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
+import type { CommandNews, ToldAction } from '../../work/timed-command.ts'
+import type { StageProgress } from '../../work/types.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
 import type { Contact } from './contact.ts'
 import type { PlanView } from './progress.ts'

@@ -2,10 +2,11 @@
 
 import { z } from 'zod'
 import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { StageResult, ToldSample } from '../../io/mod.ts'
 import { samplesToTell } from '../../results/folder/editions/sample-log.ts'
 import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchema } from '../../results/mod.ts'
 import { encodeReport, type ReportContent, toldReport } from '../../results/reports/stage-report.ts'
+import type { ToldSample } from '../../work/results/so-far.ts'
+import type { StageResult } from '../../work/types.ts'
 import { editionShare, witnessesOf } from './witnesses.ts'
 
 /** Most barriers are released sooner, and their decision brings the final report to everybody, ms. */

@@ -1,8 +1,9 @@
 /** Rates and latencies of the running stage over time, from the counters in its agents' progress reports. No clock. */
 
-import { BIN_BOUNDS_NS, countIn, type StageProgress } from '../../io/mod.ts'
 import { type SeriesRow, type StageSeries, stageSeries } from '../../report/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { BIN_BOUNDS_NS, countIn } from '../../work/results/latency-bins.ts'
+import type { StageProgress } from '../../work/types.ts'
 import { reportSecondsOf } from '../control/progress.ts'
 
 /** When a line has this many rows, each two become one. */

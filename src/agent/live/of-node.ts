@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Mesh, type MeshEvent, now } from '../../mesh/mod.ts'
-import { observationOf } from '../../results/mod.ts'
 import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
 import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
+import { observationOf } from '../control/observations.ts'
 import { Pages, type PagesOptions } from './pages.ts'
 import type { HttpServer } from './server.ts'
 import type { Standpoint } from './standpoint.ts'

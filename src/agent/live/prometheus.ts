@@ -2,9 +2,9 @@
 
 import prom from 'prom-client'
 import { z } from 'zod'
-import { BIN_BOUNDS_NS } from '../../io/mod.ts'
 import { now as clock, runtimeName } from '../../mesh/mod.ts'
 import type { DecisionLine, ResultFolder, RunSummary } from '../../results/mod.ts'
+import { BIN_BOUNDS_NS } from '../../work/results/latency-bins.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import { type AgentState, silentAfterMs } from '../control/progress.ts'

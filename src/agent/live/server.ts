@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { inputError } from '../../shared/errors.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { type Gate, isLoopback, judge } from './access.ts'
 import { newToken, readToken } from './token.ts'
 

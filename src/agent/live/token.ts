@@ -1,9 +1,9 @@
 /** The token of the live view: read from a file, or generated. */
 
 import { randomBytes } from 'node:crypto'
-import { readText } from '../../io/mod.ts'
 import { inputError } from '../../shared/errors.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
+import { readText } from '../../shared/system/text-files.ts'
 
 /** Shorter tokens can be guessed. */
 const CHARS_MIN = 16

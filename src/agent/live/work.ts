@@ -1,11 +1,13 @@
 /** What the agents have done, as counters for metrics: from their progress, and then from their results. No clock. */
 
 import { z } from 'zod'
-import { BIN_BOUNDS_NS, binsByOp, decodeHistogram, type LatencyBins } from '../../io/mod.ts'
 import type { ResultFolder } from '../../results/mod.ts'
 import type { AgentStage } from '../../results/reports/plan-record.ts'
 import { sumOf } from '../../results/reports/stage-result.ts'
 import { sum } from '../../shared/numbers.ts'
+import { decodeHistogram } from '../../work/results/histogram.ts'
+import { BIN_BOUNDS_NS, binsByOp } from '../../work/results/latency-bins.ts'
+import type { LatencyBins } from '../../work/types.ts'
 import { latenciesSchema, OPS_MAX } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import { reportSecondsOf } from '../control/progress.ts'

@@ -1,7 +1,6 @@
 /** What a flag is, and the values that flags take. Pure. */
 
 import { z } from 'zod'
-import { kindOf, localPath, SCHEMES, shortUri } from '../../io/mod.ts'
 import { splitHostPort, toMultiaddr } from '../../mesh/host-port.ts'
 import { plainName } from '../../shared/names.ts'
 import {
@@ -13,6 +12,7 @@ import {
   parseSizeOfFlag,
   shortSizeText,
 } from '../../shared/quantities.ts'
+import { kindOf, localPath, SCHEMES, shortUri } from '../../shared/schemes.ts'
 
 /** The titles of the groups in the help, in their order. */
 export const GROUP_TITLES = [

@@ -1,7 +1,6 @@
 /** The phases and the lists of `paceline load`. Pure. */
 
 import { z } from 'zod'
-import { DEPTH_MAX, OPS, type OpName } from '../../io/mod.ts'
 import { expandEndpoints } from '../../plan/language/endpoints.ts'
 import { wordsOfList } from '../../plan/language/ranges.ts'
 import { nearestWord } from '../../shared/nearest.ts'
@@ -14,6 +13,8 @@ import {
   within,
   withoutPerSecond,
 } from '../../shared/quantities.ts'
+import { DEPTH_MAX } from '../../work/limits.ts'
+import { OPS, type OpName } from '../../work/operations.ts'
 import { AGENTS_MAX } from './common-flags.ts'
 import { count, path, printedAs, url } from './flags.ts'
 

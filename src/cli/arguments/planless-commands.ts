@@ -1,7 +1,7 @@
 /** The commands that make their own plan. */
 
 import { z } from 'zod'
-import { PROMISES } from '../../io/mod.ts'
+import { PROMISES } from '../../work/kinds/table.ts'
 import {
   agents,
   allow,

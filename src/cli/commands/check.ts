@@ -1,8 +1,8 @@
 /** `paceline check`: tests the promises of a folder or a bucket with a generated plan, in a new subfolder that it always removes. */
 
-import { isRemote } from '../../io/mod.ts'
 import { planOfCheck, promiseFault, timeOfCheck } from '../../plan/kinds/mod.ts'
 import { usageError } from '../../shared/errors.ts'
+import { isRemote } from '../../shared/uri.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import { endpointsOf } from './own-target.ts'

@@ -2,8 +2,8 @@
 
 import { stringify } from 'yaml'
 import { DIAGNOSIS, LOADS, type LoadName, type Pass, stageOfPass } from '../../criteria/mod.ts'
-import { isRemote } from '../../io/mod.ts'
 import { durationText, sizeText } from '../../shared/quantities.ts'
+import { isRemote } from '../../shared/uri.ts'
 
 export interface DiagnosisSettings {
   /** The new folder, through each endpoint. */

@@ -1,7 +1,7 @@
 /** `paceline diagnose`: finds what limits a storage with a generated plan, in a new subfolder that it always removes. */
 
-import { isRemote } from '../../io/mod.ts'
 import { formatBytes, formatSeconds, withoutZeros } from '../../shared/format.ts'
+import { isRemote } from '../../shared/uri.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import type { SessionEnd } from '../session/session.ts'

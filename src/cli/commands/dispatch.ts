@@ -2,7 +2,7 @@
 
 import { PlanError, type PlanProblem } from '../../plan/language/errors.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, notesOnValues, parseCommandLine } from '../arguments/parse-arguments.ts'
 import { printJson } from '../terminal/json.ts'
@@ -59,7 +59,7 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
       return 0
     }
     case 'version': {
-      const { describeVersion } = await import('../../shared/version.ts')
+      const { describeVersion } = await import('../../shared/system/version.ts')
       process.stdout.write(`${describeVersion()}\n`)
       return 0
     }

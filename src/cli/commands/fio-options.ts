@@ -1,10 +1,10 @@
 /** Turns fio's options beside a job file into `--set fio.NAME=VALUE`, which the commands that read a plan understand. */
 
 import { stat } from 'node:fs/promises'
-import { isJobFile } from '../../io/mod.ts'
 import { readPlanText } from '../../plan/mod.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { printable } from '../../shared/width.ts'
+import { isJobFile } from '../../work/kinds/fio/job-file.ts'
 import { COMMANDS, type CommandSpec } from '../arguments/command-table.ts'
 import { adviceOnKeyFlag } from '../arguments/set-keys.ts'
 import { whileAnswering } from '../session/mounts.ts'

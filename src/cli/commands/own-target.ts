@@ -2,20 +2,13 @@
 
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
-import {
-  checkUnclaimed,
-  checkWritable,
-  devicePath,
-  IoError,
-  isRemote,
-  lacksBucket,
-  localPath,
-  lookAtDevice,
-  resolveContainment,
-  uriFault,
-} from '../../io/mod.ts'
+import { checkUnclaimed, checkWritable, lacksBucket, lookAtDevice, resolveContainment } from '../../io/mod.ts'
 import { inputError, type PacelineError } from '../../shared/errors.ts'
+import { IoError } from '../../shared/io-errors.ts'
 import { sizeText } from '../../shared/quantities.ts'
+import { localPath } from '../../shared/schemes.ts'
+import { devicePath } from '../../shared/system/paths.ts'
+import { isRemote, uriFault } from '../../shared/uri.ts'
 import { type Options, run } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'

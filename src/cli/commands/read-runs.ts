@@ -14,9 +14,10 @@ import {
   type RunIdentity,
   whyUntried,
 } from '../../report/mod.ts'
-import { damageError, hasResultFiles, readDecisions, readInspected, readPerf, withLoads } from '../../results/mod.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { withLoads } from '../../results/folder/plan-outline.ts'
+import { damageError, hasResultFiles, readDecisions, readInspected, readPerf } from '../../results/mod.ts'
 import { plural } from '../../shared/format.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import { withProgress } from '../terminal/progress.ts'
 

@@ -13,7 +13,7 @@ import {
   shownRecord,
 } from '../../report/mod.ts'
 import { readInspected, writeWhole } from '../../results/mod.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { shortPath } from '../session/ending.ts'
 import { printableJson, printJson } from '../terminal/json.ts'

@@ -6,7 +6,7 @@ import { isDiagnosed, overviewOf, renderPhases, renderTable, writeReport } from 
 import { copyKeptSamples } from '../../results/folder/kept-samples.ts'
 import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { shortPath } from '../session/ending.ts'

@@ -12,7 +12,7 @@ import {
   withAnyAgents,
 } from '../../plan/mod.ts'
 import { usageError } from '../../shared/errors.ts'
-import { ownVersion } from '../../shared/version.ts'
+import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { startLiveView } from '../launch/live-view.ts'
 import { tellEnd } from '../session/ending.ts'

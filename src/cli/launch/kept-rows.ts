@@ -3,8 +3,8 @@
 import { writeReport } from '../../report/mod.ts'
 import { keptSamplesIn } from '../../results/folder/kept-samples.ts'
 import { rebuildResults } from '../../results/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { atMost } from '../../shared/system/at-most.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { say } from '../terminal/say.ts'
 import type { Leaving } from './leave.ts'
 

@@ -13,7 +13,7 @@ import {
 } from '../../plan/mod.ts'
 import type { Origin } from '../../results/mod.ts'
 import { usageError } from '../../shared/errors.ts'
-import { ownVersion } from '../../shared/version.ts'
+import { ownVersion } from '../../shared/system/version.ts'
 import { shellWord } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'

@@ -1,6 +1,6 @@
 /** The end of a run with any launcher: stops its peers, fetches their files, and removes only what has arrived. */
 
-import { atMost } from '../../shared/at-most.ts'
+import { atMost } from '../../shared/system/at-most.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { sayWhile } from '../terminal/spinner.ts'
 import { nameHosts } from './remote/host-list.ts'

@@ -1,8 +1,8 @@
 /** Reads a file of environment variables, with the lines of dotenv, sh, cmd or PowerShell. */
 
 import { parseEnv } from 'node:util'
-import { readText } from '../../io/mod.ts'
 import { inputError } from '../../shared/errors.ts'
+import { readText } from '../../shared/system/text-files.ts'
 import { say } from '../terminal/say.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>

@@ -7,8 +7,8 @@ import { type SubmitOutcome, someOf } from '../../barrier/mod.ts'
 import { shortAddress } from '../../mesh/host-port.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
 import { compareNames } from '../../shared/names.ts'
+import { atMost } from '../../shared/system/at-most.ts'
 
 type Refusal = Extract<SubmitOutcome, { status: 'refused' }>
 type Gathered = NonNullable<Refusal['gathered']>

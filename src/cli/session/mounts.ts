@@ -2,11 +2,11 @@
 
 import { once } from 'node:events'
 import { statfs } from 'node:fs/promises'
-import { localPath } from '../../io/mod.ts'
 import { checkWritable } from '../../results/mod.ts'
-import { atMost } from '../../shared/at-most.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
+import { localPath } from '../../shared/schemes.ts'
+import { atMost } from '../../shared/system/at-most.ts'
 import { printable } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 

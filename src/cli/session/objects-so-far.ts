@@ -1,22 +1,17 @@
 /** Plays the results of a run on the inventory, so that the command can say which objects are there, and whose they are. Pure. */
 
-import {
-  after,
-  assuming,
-  crewOf,
-  EMPTY_INVENTORY,
-  effectsOf,
-  type Inventory,
-  idealOutcome,
-  isGone,
-  type ObjectRange,
-  type Receipt,
-  type StageEffects,
-  setsIn,
-} from '../../io/mod.ts'
 import { isStored } from '../../plan/kinds/mod.ts'
 import type { Plan, PlanStage } from '../../plan/mod.ts'
 import type { StageSummary } from '../../results/mod.ts'
+import { crewOf } from '../../work/crew.ts'
+import { after } from '../../work/inventory/after.ts'
+import type { Receipt } from '../../work/inventory/effects.ts'
+import { idealOutcome } from '../../work/inventory/foresight.ts'
+import type { StageEffects } from '../../work/inventory/interruption.ts'
+import { EMPTY_INVENTORY, type Inventory, isGone, type ObjectRange } from '../../work/inventory/inventory.ts'
+import { assuming } from '../../work/inventory/preparing.ts'
+import { effectsOf } from '../../work/kinds/effects.ts'
+import { setsIn } from '../../work/objects/collections.ts'
 
 /** An agent, whose inventory it is, and all agents of the run. */
 export interface Viewer {

@@ -1,10 +1,10 @@
 /** Says what may be left of the data that kinds name themselves: see `StageKind.leaves`. Pure. */
 
 import { someOf } from '../../barrier/mod.ts'
-import { localPath } from '../../io/mod.ts'
 import { kinds, type StageKind } from '../../plan/kinds/mod.ts'
 import { type Plan, type PlanStage, withLeftBehind } from '../../plan/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
+import { localPath } from '../../shared/schemes.ts'
 import type { SessionEnd } from './session.ts'
 import { hasCleaned, unreachedAgents } from './unreached.ts'
 

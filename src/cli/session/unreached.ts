@@ -1,8 +1,10 @@
 /** Says whose objects a finished cleanup may have missed. What is unknown counts as missed. Pure. */
 
-import { type DescribedAgent, effectsOf, foldersOf, haveStorageOf } from '../../io/mod.ts'
+import { type DescribedAgent, haveStorageOf } from '../../io/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { RunSummary, StageSummary } from '../../results/mod.ts'
+import { effectsOf } from '../../work/kinds/effects.ts'
+import { foldersOf } from '../../work/objects/ownership.ts'
 
 /** `cleanupAt`: the position of that cleanup in the summary's stages. */
 export function unreachedAgents(plan: Plan, summary: RunSummary, cleanupAt: number): string[] {

@@ -3,17 +3,17 @@
 import {
   describeDevice,
   describeFolder,
-  devicePath,
-  deviceTopic,
   impliedClouds,
   lookAtDevice,
-  orElse,
-  type Post,
   resolveContainment,
   workingFolder,
 } from '../../io/mod.ts'
 import { announcePlan, type Plan, tenantsOf } from '../../plan/mod.ts'
+import { orElse } from '../../shared/io-errors.ts'
+import { devicePath } from '../../shared/system/paths.ts'
 import { printable } from '../../shared/width.ts'
+import { deviceTopic } from '../../work/channel/devices.ts'
+import type { Post } from '../../work/channel/topic.ts'
 import { say } from './say.ts'
 
 /** The plans that people were told about, each with the sentences on devices and folders of this host. */

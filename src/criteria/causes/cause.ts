@@ -1,6 +1,13 @@
 /** What a cause is, how code states one, and how it becomes a sentence. It knows no table, so that the kinds can use it. Pure. */
 
-import { type CauseRow, type CauseRows, type CauseValues, fillIn, knownValues, type ValuesOf } from '../../io/mod.ts'
+import {
+  type CauseRow,
+  type CauseRows,
+  type CauseValues,
+  fillIn,
+  knownValues,
+  type ValuesOf,
+} from '../../work/results/cause-row.ts'
 import type { Check, IterationCause } from '../check-schema.ts'
 
 /** A fact with a code and values. `limit`, `value` and `unit` become those of its check. */

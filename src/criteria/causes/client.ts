@@ -1,6 +1,7 @@
 /** Causes about whether the client had CPU time to spare. Pure. */
 
-import { type CauseRows, fillIn, IO_CAUSES } from '../../io/mod.ts'
+import { type CauseRows, fillIn } from '../../work/results/cause-row.ts'
+import { IO_CAUSES } from '../../work/results/causes.ts'
 import { rowsAbout } from './cause.ts'
 
 const client = rowsAbout('client_had_room')

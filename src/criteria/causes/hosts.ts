@@ -1,7 +1,7 @@
 /** Causes that compare the agents, or the endpoints, with each other. Pure. */
 
-import type { CauseRows } from '../../io/mod.ts'
 import { formatMilliseconds } from '../../shared/format.ts'
+import type { CauseRows } from '../../work/results/cause-row.ts'
 import { rowsAbout } from './cause.ts'
 
 const inStep = rowsAbout('in_step')

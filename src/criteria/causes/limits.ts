@@ -1,7 +1,7 @@
 /** The rows of the table of causes for the keys of `expect` and for the limit of a load curve. Pure. */
 
-import { type CauseValues, fillIn } from '../../io/mod.ts'
 import { formatCount, formatMicroseconds, formatShare, formatValue, listed, withoutZeros } from '../../shared/format.ts'
+import { type CauseValues, fillIn } from '../../work/results/cause-row.ts'
 import type { AnswerPoint } from '../answer-schema.ts'
 import { metricOf } from '../metrics.ts'
 import type { MetricExpectation } from '../outline.ts'

@@ -1,8 +1,8 @@
 /** Causes about the course of a load: its errors, pauses, commands and rate, and the data that it read. Pure. */
 
-import type { CauseRows, CauseValues } from '../../io/mod.ts'
 import { formatSeconds, formatShare, formatValue, withoutZeros } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import type { CauseRows, CauseValues } from '../../work/results/cause-row.ts'
 import { failure } from './cause.ts'
 
 function totalOf(all: readonly CauseValues[], name: string): number {

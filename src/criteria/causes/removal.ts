@@ -1,6 +1,6 @@
 /** Causes of a run that only deletes, as with `--cleanup-run` and `--delete-data`. Pure. */
 
-import type { CauseRows } from '../../io/mod.ts'
+import type { CauseRows } from '../../work/results/cause-row.ts'
 import { rowsAbout } from './cause.ts'
 
 const { unchecked } = rowsAbout('cleaned_up')

@@ -1,7 +1,8 @@
 /** Causes about whether the load reached the storage. Pure. */
 
-import { type CauseRows, fillIn, IO_CAUSES } from '../../io/mod.ts'
 import { formatBytes } from '../../shared/format.ts'
+import { type CauseRows, fillIn } from '../../work/results/cause-row.ts'
+import { IO_CAUSES } from '../../work/results/causes.ts'
 import { rowsAbout } from './cause.ts'
 
 const storage = rowsAbout('reached_storage')

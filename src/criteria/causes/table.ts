@@ -1,7 +1,8 @@
-/** The one table of causes. `CauseRow` in src/io/shared/results/cause-row.ts explains the keys of a row. Pure. */
+/** The one table of causes. `CauseRow` in src/work/results/cause-row.ts explains the keys of a row. Pure. */
 
-import { type CauseRow, type CauseRows, IO_CAUSES } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
+import type { CauseRow, CauseRows } from '../../work/results/cause-row.ts'
+import { IO_CAUSES } from '../../work/results/causes.ts'
 import type { Check } from '../check-schema.ts'
 import { KIND_CAUSES } from '../kinds/table.ts'
 import { type Cause, type CauseMaker, causeMakerOf, type Sentence, sentenceFrom, withAdvice } from './cause.ts'

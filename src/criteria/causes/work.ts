@@ -1,7 +1,7 @@
 /** Causes about whose work is in the results, and how the plan ended. Pure. */
 
-import type { CauseRows } from '../../io/mod.ts'
 import { plural } from '../../shared/format.ts'
+import type { CauseRows } from '../../work/results/cause-row.ts'
 import { failure, rowsAbout } from './cause.ts'
 
 const complete = rowsAbout('complete')

@@ -1,9 +1,9 @@
 /** How each type of work runs. The kinds of stages that ask for this work are in src/plan/kinds. */
 
-import type { Effects } from '../engine/inventory/effects.ts'
+import { isCheckpoint } from '../../work/kinds/checkpoint/effects.ts'
+import type { StageWork, Works } from '../../work/types.ts'
 import type { Runner } from '../engine/plan/runtime.ts'
-import type { StageWork, Works } from '../shared/types.ts'
-import { checkpoint, isCheckpoint } from './checkpoint/runner.ts'
+import { checkpoint } from './checkpoint/runner.ts'
 import { cleanupWith } from './cleanup/runner.ts'
 import { consistency } from './consistency/runner.ts'
 import { removeLeftFolders } from './consistency/stage-folder.ts'
@@ -30,11 +30,5 @@ const runners: Runners = {
 }
 
 export function runnerOf(work: StageWork): Runner {
-  // Released programs give a checkpoint the type `execute`.
   return isCheckpoint(work) ? checkpoint : runners[work.type]
-}
-
-/** Throws IoError BAD_WORK. */
-export function effectsOf(work: StageWork): Effects {
-  return runnerOf(work).effects?.(work) ?? {}
 }

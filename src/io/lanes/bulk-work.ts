@@ -1,7 +1,7 @@
 /** What the lanes of prepares and cleanups have in common. */
 
-import type { IoError } from '../shared/errors.ts'
-import { onlyRaised, patienceOf } from '../shared/progress.ts'
+import type { IoError } from '../../shared/io-errors.ts'
+import { onlyRaised, patienceOf } from '../../work/progress.ts'
 import { Persistence } from '../stores/http/persistence.ts'
 import { CONTROL } from './counters/board.ts'
 import type { Job } from './jobs.ts'

@@ -1,12 +1,13 @@
 /** Compares what an operation has read with the contents that its object may have. */
 
-import { type ContentKey, type ContentPool, type ContentPools, contentKey, formOf } from '../shared/contents/content.ts'
-import { LINE_BYTES } from '../shared/contents/variants.ts'
-import { IoError } from '../shared/errors.ts'
-import { PAGE_BYTES } from '../shared/limits.ts'
-import { isWithin, rangesOf } from '../shared/objects/sizes.ts'
-import { kindOf } from '../shared/schemes.ts'
-import type { DataSpec } from '../shared/types.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import { formOf } from '../../work/contents/form.ts'
+import { LINE_BYTES } from '../../work/contents/variants.ts'
+import { PAGE_BYTES } from '../../work/limits.ts'
+import { isWithin, rangesOf } from '../../work/objects/sizes.ts'
+import type { DataSpec } from '../../work/types.ts'
+import { type ContentKey, type ContentPool, type ContentPools, contentKey } from '../contents/content.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { Verifier, Verify } from '../stores/types.ts'
 

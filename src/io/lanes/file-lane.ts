@@ -3,7 +3,7 @@
  * its script, which JavaScript writes some milliseconds ahead. After a failure it waits until JavaScript has decided what to do.
  */
 
-import { codeOf } from '../shared/errors.ts'
+import { codeOf } from '../../shared/io-errors.ts'
 import { FileStore } from '../stores/file.ts'
 import { Operation, type QueueStore } from '../stores/operation.ts'
 import type { RequestQueue } from '../system/queue.ts'

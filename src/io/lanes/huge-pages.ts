@@ -1,10 +1,10 @@
 /** Whether large direct blocks on a local disk had huge pages, which can make them several times faster than those of fio. */
 
-import { movesData } from '../shared/operations.ts'
-import type { OpStats } from '../shared/types.ts'
+import { isOwnOp, isWorkload } from '../../work/lanes/lane-plan.ts'
+import { movesData } from '../../work/operations.ts'
+import type { OpStats } from '../../work/types.ts'
 import { textOf } from '../system/cpu.ts'
 import type { Job } from './jobs.ts'
-import { isOwnOp, isWorkload } from './lane-plan.ts'
 import { isLocalDisk } from './rings.ts'
 
 const LARGE_BYTES = 64 * 1024

@@ -1,95 +1,24 @@
 /** Messages between the engine and its lane threads. */
 
-import type { PreparedSet } from '../shared/objects/collections.ts'
-import type { Selection, SetShare } from '../shared/objects/selection.ts'
-import type { AgentCause } from '../shared/results/causes.ts'
-import type { TlsUse } from '../shared/results/evidence.ts'
-import type { Suspected } from '../shared/results/outages.ts'
-import type { Pause } from '../shared/results/spans.ts'
-import type { SharedSchedule } from '../shared/schedule.ts'
-import type {
-  CleanupWork,
-  Containment,
-  DataSpec,
-  ExecuteWork,
-  Failure,
-  PrepareWork,
-  SizeSpec,
-  StageContext,
-} from '../shared/types.ts'
+import type { Leftovers, Source } from '../../work/inventory/sources.ts'
+import type { JobPosition } from '../../work/lanes/job-positions.ts'
+import type { LaneWork } from '../../work/lanes/lane-plan.ts'
+import type { SetShare } from '../../work/objects/selection.ts'
+import type { AgentCause } from '../../work/results/causes.ts'
+import type { TlsUse } from '../../work/results/evidence.ts'
+import type { Suspected } from '../../work/results/outages.ts'
+import type { Pause } from '../../work/results/spans.ts'
+import type { Containment, Failure, StageContext } from '../../work/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
 import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { LaneSizes, RingPlan } from '../system/queue.ts'
+import type { SharedSchedule } from '../system/schedule.ts'
 import type { Allowance } from './counters/allowances.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
 import type { WriteProgress } from './counters/write-progress.ts'
-import type { JobPosition } from './job-positions.ts'
-import type { WrittenBlocks } from './load/block-runs.ts'
-
-/** Stages that need lanes: all but validation and commands. */
-export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
-
-/** What reads must find in some objects. */
-export interface Expected {
-  /** The contents that they may have. Writes use the first. */
-  readonly forms: readonly DataSpec[]
-  /** See shared/contents/variants.ts. */
-  readonly variant: number
-  /** They are prepared objects, and this run has written all of them. Default: no. */
-  readonly isOwn?: boolean
-  /** For objects whose exact size is unknown: it is within one of these. Default: any. */
-  readonly possibleSizes?: readonly SizeSpec[] | undefined
-  /** With `blocks: written`: the only blocks that this agent reads. */
-  readonly written?: readonly WrittenBlocks[] | undefined
-}
-
-/** The objects of one set that an op may use. */
-export interface PreparedPart extends Expected {
-  readonly set: PreparedSet
-  /** Parts with the same index have the same file for each number, so they may share open files. */
-  readonly index: number
-  /** True if the objects have the sizes of the set, because no put replaces them. */
-  readonly isSized: boolean
-  /** The same on all agents. A delete only has what is left of this agent's share. */
-  readonly numbers: Selection
-  /** The position of an object that the first agent has created: the others follow in turn. */
-  readonly rotation: number
-  /** So many positions in a row are in one folder. 1: they aren't grouped. */
-  readonly run: number
-}
-
-export interface ListedPart extends Expected {
-  /** Its position in `Job.listings`. */
-  readonly listing: number
-  /** The agents that have the same listing. Undefined: all. */
-  readonly sharers: readonly string[] | undefined
-}
-
-/** The objects of one collection that an agent of a cleanup looks after. */
-export interface Leftovers {
-  /** Any agent may delete any of them, so these are the numbers of all agents, and the lanes divide them. */
-  readonly isShared: boolean
-  /** Also those that are gone, whose old versions may be left. */
-  readonly all: Selection
-  readonly there: Selection
-  /** Also what it has made before a later prepare gave those objects to other agents. */
-  readonly unsure: Selection
-}
-
-/** Where an op takes its objects from. The inventory decides this for all lanes. */
-export type Source =
-  | {
-      readonly kind: 'objects'
-      readonly prepared: readonly PreparedPart[]
-      readonly listed: readonly ListedPart[]
-      /** Parts of the files may never have been written, so that reads can't be verified. */
-      readonly isSparse: boolean
-    }
-  | ({ readonly kind: 'fresh' } & Omit<Expected, 'forms'>)
-  | { readonly kind: 'folders' }
 
 /** Names that a listing found, in shared memory: their paths below a base, as UTF-8, one after another. */
 export interface Listing {

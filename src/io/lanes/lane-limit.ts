@@ -1,20 +1,15 @@
 /** How many lanes an agent can have, and how they divide the descriptors that its process may have open. */
 
 import os from 'node:os'
-import { DEPTH_MAX, LANES_MAX } from '../shared/limits.ts'
-import { OPERATIONS } from '../shared/operations.ts'
-import { supports } from '../shared/schemes.ts'
+import { formatCount } from '../../shared/format.ts'
+import { fileLanesLimit, hasOnlyDirectBlocks, type LaneLimit } from '../../work/lanes/file-lanes-limit.ts'
+import type { LaneWork } from '../../work/lanes/lane-plan.ts'
+import { isWorkload, mayRequest, needsQueues, partsOf, transferBytes } from '../../work/lanes/lane-plan.ts'
+import { LANES_MAX } from '../../work/limits.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { native } from '../system/native.ts'
 import { openFilesMax } from '../system/open-files.ts'
-import type { KeptFiles, LaneWork } from './jobs.ts'
-import { isWorkload, mayRequest, needsQueues, partsOf, transferBytes, urisOf } from './lane-plan.ts'
-
-export interface LaneLimit {
-  readonly most: number
-  /** A clause that names the limit. */
-  readonly reason: string
-}
+import type { KeptFiles } from './jobs.ts'
 
 /** The jobs of one agent. */
 export interface AgentJobs {
@@ -47,23 +42,6 @@ const DEEP_QUEUE_LENGTH = 16
 /** Of all lanes together: what one thread can choose in 10 ms. More memory would cause full garbage collections at the start. */
 const REQUESTS_OF_ALL = 32_768
 
-/** As "8,192". `toLocaleString` would load the locale data, which takes each agent 30 ms. */
-const format = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
-
-/** The limit on any host. It counts the lanes of all lane groups together. */
-export function fileLanesLimit(isDirectBlocks: boolean): LaneLimit {
-  if (isDirectBlocks) {
-    return { most: DEPTH_MAX, reason: `an agent keeps at most ${format(DEPTH_MAX)} direct blocks in flight` }
-  }
-  const ofBlocks = `${format(DEPTH_MAX)} if it only reads and writes direct blocks`
-  return { most: LANES_MAX, reason: `an agent has at most ${format(LANES_MAX)} lanes on files, or ${ofBlocks}` }
-}
-
-export function hasOnlyDirectBlocks(work: LaneWork): boolean {
-  if (!isWorkload(work) || work.replay != null || work.pace !== undefined) return false
-  return work.ops.every(({ op }) => OPERATIONS[op].isOnBlocks) && urisOf(work).every((uri) => supports(uri, 'direct'))
-}
-
 /** Any agent may become the leader, which has a connection to each other one. */
 function descriptorsForLanes(openMax: number, agents: number): number {
   return openMax - OTHER_FILES - Math.max(0, agents - AGENTS_IN_RESERVE)
@@ -71,17 +49,20 @@ function descriptorsForLanes(openMax: number, agents: number): number {
 
 /** The lowest limit for this work in this process. `openMax`: how many files the process may have open. `agents`: of the run. */
 export function laneLimit(work: LaneWork, jobs?: AgentJobs, openMax = openFilesMax(), agents = 1): LaneLimit {
-  const links = agents > AGENTS_IN_RESERVE ? `, and it needs one for each of ${format(agents)} agents` : ''
+  const links = agents > AGENTS_IN_RESERVE ? `, and it needs one for each of ${formatCount(agents)} agents` : ''
   const ofDescriptors = {
     most: lanesWithin(descriptorsForLanes(openMax, agents), work, jobs),
-    reason: `ulimit -n lets the agent have only ${format(openMax)} files open${links}`,
+    reason: `ulimit -n lets the agent have only ${formatCount(openMax)} files open${links}`,
   }
   if (!needsQueues(work)) return ofDescriptors
 
   // Without the C module, each lane is a thread of JavaScript.
   const ofEngine =
     native() === null
-      ? { most: LANES_MAX, reason: `an agent without the C module has at most ${format(LANES_MAX)} lanes on files` }
+      ? {
+          most: LANES_MAX,
+          reason: `an agent without the C module has at most ${formatCount(LANES_MAX)} lanes on files`,
+        }
       : fileLanesLimit(hasOnlyDirectBlocks(work))
   return ofDescriptors.most < ofEngine.most ? ofDescriptors : ofEngine
 }

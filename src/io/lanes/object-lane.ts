@@ -1,7 +1,7 @@
 /** Performs the operations of one lane that uses object storage, one at a time. Many lanes share a thread. */
 
-import { contentKey } from '../shared/contents/content.ts'
-import { IoError } from '../shared/errors.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { contentKey } from '../contents/content.ts'
 import { FileStore } from '../stores/file.ts'
 import type { HttpStore } from '../stores/http/store.ts'
 import { Operation, type QueueStore } from '../stores/operation.ts'

@@ -3,8 +3,8 @@
 import { createWriteStream } from 'node:fs'
 import { finished, pipeline } from 'node:stream/promises'
 import { constants, createZstdCompress } from 'node:zlib'
-import { messageOf } from '../shared/errors.ts'
-import { type AgentCause, causeOf } from '../shared/results/causes.ts'
+import { messageOf } from '../../shared/io-errors.ts'
+import { type AgentCause, causeOf } from '../../work/results/causes.ts'
 import { OP_COLUMNS } from './counters/op-rows.ts'
 import type { OpLogLink } from './jobs.ts'
 

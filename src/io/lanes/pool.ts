@@ -3,7 +3,7 @@
 import module from 'node:module'
 import process from 'node:process'
 import { Worker } from 'node:worker_threads'
-import { IoError, messageOf } from '../shared/errors.ts'
+import { IoError, messageOf } from '../../shared/io-errors.ts'
 import { renewAccess } from '../stores/remote.ts'
 import { now } from '../system/clock.ts'
 import type { FromThread, Job, TaskAnswer, ThreadFacts, ToThread } from './jobs.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { MessagePort } from 'node:worker_threads'
-import { IoError } from '../shared/errors.ts'
+import { IoError } from '../../shared/io-errors.ts'
 import type { Access } from '../stores/http/endpoint.ts'
 import type { Identity } from '../stores/remote.ts'
 import type { FromThread, ToThread } from './jobs.ts'

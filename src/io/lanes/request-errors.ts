@@ -1,6 +1,6 @@
 /** Turns the results of requests into errors. */
 
-import { IoError } from '../shared/errors.ts'
+import { IoError } from '../../shared/io-errors.ts'
 import type { Operation } from '../stores/operation.ts'
 import { RESULT } from '../system/queue-layout.ts'
 import { systemError } from '../system/system-error.ts'

@@ -1,17 +1,18 @@
 /** Decides which lanes on files work in a ring: one thread that keeps their requests in the kernel (native/ring.h). */
 
 import os from 'node:os'
-import { CHUNK_BYTES, LANES_MAX } from '../shared/limits.ts'
-import { blockOf } from '../shared/objects/amounts.ts'
-import { supports } from '../shared/schemes.ts'
-import { total } from '../shared/total.ts'
-import type { ExecuteWork } from '../shared/types.ts'
-import { parseUri } from '../shared/uri.ts'
+import { sum } from '../../shared/numbers.ts'
+import { supports } from '../../shared/schemes.ts'
+import { parseUri } from '../../shared/uri.ts'
+import { type JobPosition, jobPositions } from '../../work/lanes/job-positions.ts'
+import type { LaneWork } from '../../work/lanes/lane-plan.ts'
+import { isPaced, isWorkload, transferBytes, urisOf } from '../../work/lanes/lane-plan.ts'
+import { CHUNK_BYTES, LANES_MAX } from '../../work/limits.ts'
+import { blockOf } from '../../work/objects/amounts.ts'
+import type { ExecuteWork } from '../../work/types.ts'
 import { hasOneQueue, isOnDevice } from '../stores/mounts.ts'
 import type { RingPlan } from '../system/queue.ts'
-import { type JobPosition, jobPositions } from './job-positions.ts'
-import type { LaneAssignment, LaneWork } from './jobs.ts'
-import { isPaced, isWorkload, transferBytes, urisOf } from './lane-plan.ts'
+import type { LaneAssignment } from './jobs.ts'
 
 /** From this many lanes per core, a disk with one queue is as fast with a thread on every core. */
 const DEEP_LANES = 32
@@ -51,7 +52,7 @@ export function ringsOf(work: LaneWork, assignments: readonly Pick<LaneAssignmen
 
 /** For lanes that are streams of their own. `groups`: the lanes of each. No ring has two groups, so that a slow drive holds no other back. */
 function sharedRings(work: ExecuteWork, groups: readonly number[]): RingPlan[] {
-  const all = total(groups, (lanes) => lanes)
+  const all = sum(groups, (lanes) => lanes)
   const areSmall = work.ops.every((op) => blockOf(op) <= SMALL_BLOCK_MAX)
   const ofCores = ringsFor(all, urisOf(work).every(isOneQueueDisk))
   const threads = areSmall ? Math.min(ofCores, ringsWorthWaking(all)) : ofCores

@@ -1,10 +1,11 @@
 /** Says which credentials the lanes of a stage use. A tenant is made of the entries that have the same `credentials`. Pure. */
 
-import { placesOf } from '../shared/objects/glob.ts'
-import { credentialsIn, signedBy } from '../shared/store-options.ts'
-import type { StoreOptions } from '../shared/types.ts'
-import type { Job, LaneAssignment, LaneWork } from './jobs.ts'
-import { byTenant, isWorkload, urisOf } from './lane-plan.ts'
+import type { LaneWork } from '../../work/lanes/lane-plan.ts'
+import { byTenant, isWorkload, urisOf } from '../../work/lanes/lane-plan.ts'
+import { placesOf } from '../../work/objects/glob.ts'
+import { credentialsIn, signedBy } from '../../work/store-options.ts'
+import type { StoreOptions } from '../../work/types.ts'
+import type { Job, LaneAssignment } from './jobs.ts'
 
 /** Folders, and the settings with which a stage reaches them. */
 interface StoreUse {

@@ -9,7 +9,7 @@ enum {
   PEEKED_ENTRIES_MAX = 32, // their progress is copied for each look
 };
 
-/** See shared/objects/selection.ts. */
+/** See work/objects/selection.ts. */
 enum {
   PAGE_NUMBERS = 100000,
   PAGE_WORDS = PAGE_NUMBERS / 32,
@@ -20,7 +20,7 @@ enum {
 static Int below(Chooser *c, Int n) { return RARELY(n == 1) ? 0 : random_below(&c->random, n); }
 static double fraction(Chooser *c) { return random_fraction(&c->random); }
 
-/** The same order as Permutation in shared/objects/permutation.ts, because agents with and without this module share an epoch. */
+/** The same order as Permutation in work/objects/permutation.ts, because agents with and without this module share an epoch. */
 static Int shuffled(Int index, Int count, Int seed) {
   if (seed < 0) return index;
   uint64_t side = 0, value = index;
@@ -61,7 +61,7 @@ static Int last_up_to(const double *values, Int count, Int value) {
   return low;
 }
 
-/** The member of a part's table that has `left` members before it. As `numberAt` in shared/objects/selection.ts. */
+/** The member of a part's table that has `left` members before it. As `numberAt` in work/objects/selection.ts. */
 __attribute__((noinline)) static Int number_at(const Load *load, const Part *p, Int left) {
   const double *before = AT(double, load, p->page_before);
   Int page = last_up_to(before, p->pages, left);
@@ -105,7 +105,7 @@ static Int part_of(const Chooser *c, const Entry *e, Int *item) {
 
 typedef struct { double position, block, width, position_step, block_step; } Run;
 
-/** As `blockAt` in lanes/load/block-runs.ts. */
+/** As `blockAt` in work/inventory/blocks/block-runs.ts. */
 __attribute__((noinline)) static bool point_in_run(const Chooser *c, const Entry *e, Request *r, Int part, Int item) {
   const Part *p = part_at(c, part);
   const double *starts = AT(double, c->load, p->starts);
@@ -263,7 +263,7 @@ static bool refills(const Chooser *c, const Entry *e) {
 /** Whether the item has chosen the offset too. */
 static bool has_blocks_as_items(const Part *p) { return p->blocks > 0 || p->starts != 0; }
 
-/** As `distributionFor` in shared/objects/sizes.ts. */
+/** As `distributionFor` in work/objects/sizes.ts. */
 static const SizeChoice *size_choice_for(const Chooser *c, const Entry *e, uint32_t bits) {
   const SizeChoice *choice = AT(SizeChoice, c->load, e->size_choices);
   const SizeChoice *last = choice + e->size_choice_count - 1;
@@ -276,7 +276,7 @@ static const SizeChoice *size_choice_for(const Chooser *c, const Entry *e, uint3
   return choice;
 }
 
-/** As `putSizeOf` in shared/objects/put-sizes.ts. A put that replaces a file draws a new size each time. */
+/** As `putSizeOf` in work/objects/put-sizes.ts. A put that replaces a file draws a new size each time. */
 static Int put_size(Chooser *c, const Entry *e, const Request *r) {
   uint32_t number = e->order == FRESH ? (uint64_t)r->number : random_bits(&c->random);
   uint32_t bits = mix(c->progress[r->entry].size_seed ^ mix(number));

@@ -206,7 +206,7 @@ static bool find_writer(const char *data, size_t length, uint64_t offset, Conten
   return false;
 }
 
-/** As `findWrong` in shared/contents/content.ts does it for files. */
+/** As `findWrong` in io/contents/content.ts does it for files. */
 __attribute__((noinline)) int64_t find_wrong(const char *data, size_t length, uint64_t offset, Contents c, int64_t size) {
   c.halvings = size < 0 ? 0 : halvings_for(size, c.copies);
   // Older releases never halved blocks.

@@ -1,4 +1,4 @@
-// The contents of files, as in shared/contents/content.ts.
+// The contents of files, as in io/contents/content.ts.
 #ifndef CONTENTS_H
 #define CONTENTS_H
 
@@ -6,11 +6,11 @@
 
 /**
  * `copies`: how often each block is written. `filled`: bytes of each page that aren't zero, a multiple of 64. `halvings`: see
- * shared/contents/repeats.ts. `variant`: see shared/contents/variants.ts. `is_exact`: a reader accepts no other variant.
+ * work/contents/repeats.ts. `variant`: see work/contents/variants.ts. `is_exact`: a reader accepts no other variant.
  */
 typedef struct { uint32_t name, place, copies, filled, halvings, variant; bool is_exact; } Contents;
 
-/** As in shared/contents/content-key.ts. */
+/** As in io/contents/content-key.ts. */
 enum { PLACE_BYTES = 8, ANY_PLACE = 0 };
 
 /** A form is `copies` with `filled` in its upper half. */
@@ -18,11 +18,11 @@ static inline Contents contents_of(const Request *r, uint32_t form) {
   bool is_exact = r->flags & EXACT;
   return (Contents){r->name, r->place, form & 0xffff, form >> 16, 0, is_exact ? r->variant : 0, is_exact};
 }
-/** As `halvingsFor` in shared/contents/repeats.ts. */
+/** As `halvingsFor` in work/contents/repeats.ts. */
 uint32_t halvings_for(uint64_t size, uint32_t copies);
 
 uint32_t mix(uint32_t h);
-/** Continues the hash of `hashText` in shared/random.ts, without its final mix. */
+/** Continues the hash of `hashText` in work/random.ts, without its final mix. */
 uint32_t hash_more(uint32_t h, const char *text);
 /** Sets `name` and `place` as `contentKey` does. */
 void name_contents(Request *r, const char *name, uint32_t folder_hash);

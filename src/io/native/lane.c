@@ -351,7 +351,7 @@ __attribute__((noinline, cold)) static bool is_watched(const Load *load, const R
   return GET_NOW(AT(_Atomic uint32_t, load, load->watched)[key % WATCHED]) == key;
 }
 
-/** As `isWithin` in shared/objects/sizes.ts. JavaScript makes the error. */
+/** As `isWithin` in work/objects/sizes.ts. JavaScript makes the error. */
 __attribute__((noinline)) static bool has_possible_size(const Load *load, const Request *r) {
   const Part *p = &AT(Part, load, load->parts)[r->part];
   const Int *ranges = AT(Int, load, p->size_ranges);

@@ -46,16 +46,16 @@ typedef struct {
   Int low, end, run; double foreign;
   Int shuffle, all, has_piles;
   Int blocks; At starts;
-  /** The number at each position: see Selection in shared/objects/selection.ts. Without a table, `pages` is 0. */
+  /** The number at each position: see Selection in work/objects/selection.ts. Without a table, `pages` is 0. */
   Int number_first, number_step, pages;
   At page_before, page_stored, page_words;
-  /** Only some blocks are items: see lanes/load/block-runs.ts. `starts` then belongs to the runs. */
+  /** Only some blocks are items: see work/inventory/blocks/block-runs.ts. `starts` then belongs to the runs. */
   At runs; Int run_count, run_first, run_step;
   /** Objects that a prepare has found with the right size, and hasn't written. */
   _Atomic Int kept;
 } Part;
 
-/** See shared/objects/skew.ts. */
+/** See work/objects/skew.ts. */
 typedef struct {
   Int count, stride;
   Int hot_ranks;
@@ -93,7 +93,7 @@ typedef struct {
 
 /**
  * One entry in one lane. `first`, `step`, `count`: its stretch, or the items that it has taken of a cursor. `seed`, `period`: see
- * lanes/load/rewrites.ts. `size_seed`: see shared/objects/put-sizes.ts. `pile`: which of the entry's `piles` it takes from.
+ * lanes/load/rewrites.ts. `size_seed`: see work/objects/put-sizes.ts. `pile`: which of the entry's `piles` it takes from.
  */
 typedef struct {
   Int weight, first, step, count, made, removed, ran_out, seed, period, written, size_seed, pile, piles;
@@ -104,7 +104,7 @@ typedef struct {
 enum Arrivals { FIXED, UNIFORM, EXPONENTIAL };
 enum { TICKS_PER_GAP = 4096 };
 
-/** See shared/schedule.ts. It fills one cache line. */
+/** See io/system/schedule.ts. It fills one cache line. */
 typedef struct {
   _Atomic Int ticks, drawn;
   double per_second, first_ms;
@@ -134,7 +134,7 @@ typedef struct {
   At allowed; Int allowed_count;
   Int endpoints, tells_all, held_folders;
   double slow_ms;
-  /** The number of objects that have failed, and a table of WATCHED keys: see WatchList in shared/results/outages.ts. */
+  /** The number of objects that have failed, and a table of WATCHED keys: see WatchList in work/results/outages.ts. */
   _Atomic Int watching; At watched;
 } Load;
 

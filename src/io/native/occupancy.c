@@ -2,7 +2,7 @@
 #include "system.h"
 
 enum {
-  QUIET_MS = 20,     // as QUIET_AFTER_START_MS in shared/limits.ts
+  QUIET_MS = 20,     // as QUIET_AFTER_START_MS in work/limits.ts
   GAP_MS_MIN = 200,
   GAPS = 8,          // a reading takes 10 µs, and there may be thousands of threads: the gaps grow to this part of the time so far
 };

@@ -1,4 +1,4 @@
-// Tells JavaScript that a long request still moves. shared/progress.ts has the rules, and system/worker-progress.ts does the same for workers.
+// Tells JavaScript that a long request still moves. work/progress.ts has the rules, and system/worker-progress.ts does the same for workers.
 #ifndef PROGRESS_H
 #define PROGRESS_H
 

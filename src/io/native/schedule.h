@@ -1,4 +1,4 @@
-// The schedule of a fixed rate, which all of its lanes share. shared/schedule.ts explains it, and computes the same times.
+// The schedule of a fixed rate, which all of its lanes share. io/system/schedule.ts explains it, and computes the same times.
 #ifndef SCHEDULE_H
 #define SCHEDULE_H
 

@@ -1,4 +1,4 @@
-// Chooses some items more often than others. shared/objects/skew.ts explains how, and computes the fields of a Skew.
+// Chooses some items more often than others. work/objects/skew.ts explains how, and computes the fields of a Skew.
 #ifndef SKEW_H
 #define SKEW_H
 

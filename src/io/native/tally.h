@@ -5,9 +5,9 @@
 #include "request.h"
 
 enum {
-  SIZE_BUCKETS = 9,  // as in shared/objects/sizes.ts
+  SIZE_BUCKETS = 9,  // as in work/objects/sizes.ts
   WARM_BUCKET = 9,   // for the warm-up
-  COUNTERS = 33421,  // as in shared/results/histogram.ts
+  COUNTERS = 33421,  // as in work/results/histogram.ts
   GROUP = 32,        // counters that are collected together
   GROUPS = COUNTERS / GROUP + 1,
   SUMS = 4,          // numbers that `collect_sums` writes for each key

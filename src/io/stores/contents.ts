@@ -1,6 +1,7 @@
 /** Tells a request what contents its object has. */
 
-import { contentKey, formOf } from '../shared/contents/content.ts'
+import { formOf } from '../../work/contents/form.ts'
+import { contentKey } from '../contents/content.ts'
 import { REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'
 import type { Operation } from './operation.ts'
 

@@ -1,11 +1,11 @@
 /** Finds data sets by their names, for a cleanup that may have got a wrong one. Nothing blocks the thread. */
 
 import { opendir, readdir } from 'node:fs/promises'
-import { checkAllowed } from '../shared/containment.ts'
-import { isFolderGone } from '../shared/errors.ts'
-import { isKeptBase, KEPT } from '../shared/objects/data-sets.ts'
-import type { StoreOptions } from '../shared/types.ts'
-import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
+import { isFolderGone } from '../../shared/io-errors.ts'
+import { asFolder, isRemote, parseUri } from '../../shared/uri.ts'
+import { isKeptBase, KEPT } from '../../work/objects/data-sets.ts'
+import type { StoreOptions } from '../../work/types.ts'
+import { checkAllowed } from '../system/containment.ts'
 import { Persistence } from './http/persistence.ts'
 import type { HttpStore } from './http/store.ts'
 import { openRemote, type StorageAccess, settingsFor } from './remote.ts'

@@ -1,7 +1,7 @@
 /** What a folder contains. */
 
 import { closeSync, constants, type Dirent, lstatSync, opendirSync, openSync } from 'node:fs'
-import { isFolderGone } from '../shared/errors.ts'
+import { isFolderGone } from '../../shared/io-errors.ts'
 import { decodeName, fsPath } from '../system/names.ts'
 import { type Native, native } from '../system/native.ts'
 import { systemError } from '../system/system-error.ts'

@@ -5,7 +5,7 @@
 
 import { closeSync, constants, openSync } from 'node:fs'
 import { parentPort, Worker } from 'node:worker_threads'
-import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../shared/errors.ts'
+import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../../shared/io-errors.ts'
 import { whileMoving } from '../system/answering.ts'
 import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'

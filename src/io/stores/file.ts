@@ -1,12 +1,12 @@
 /** Files. `direct:` bypasses the page cache (O_DIRECT). */
 
 import { closeSync, constants, lstatSync, openSync, readSync, renameSync, rmdirSync, unlinkSync } from 'node:fs'
-import { UNKNOWN_VARIANT } from '../shared/contents/variants.ts'
-import { codeOf, IoError, isFolderGone, orElse } from '../shared/errors.ts'
-import { CHUNK_BYTES, PAGE_BYTES } from '../shared/limits.ts'
-import { OPERATIONS, OPS } from '../shared/operations.ts'
-import { supports } from '../shared/schemes.ts'
-import { asFolder, parseUri } from '../shared/uri.ts'
+import { codeOf, IoError, isFolderGone, orElse } from '../../shared/io-errors.ts'
+import { supports } from '../../shared/schemes.ts'
+import { asFolder, parseUri } from '../../shared/uri.ts'
+import { UNKNOWN_VARIANT } from '../../work/contents/variants.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../../work/limits.ts'
+import { OPERATIONS, OPS } from '../../work/operations.ts'
 import { fsPath, showName } from '../system/names.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { FLAG, KIND, REQUEST, REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'

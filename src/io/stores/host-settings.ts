@@ -1,9 +1,9 @@
 /** Reads how this host has set up its access to a target: the options of its mount, and the queue of its device. It needs no root. */
 
 import { readFileSync } from 'node:fs'
-import { orElse } from '../shared/errors.ts'
-import type { Mount } from '../shared/mount-table.ts'
-import type { TargetStorage } from '../shared/types.ts'
+import { orElse } from '../../shared/io-errors.ts'
+import type { Mount } from '../../shared/mount-table.ts'
+import type { TargetStorage } from '../../work/types.ts'
 
 type HostSettings = NonNullable<TargetStorage['settings']>
 

@@ -1,8 +1,8 @@
 /** Opens stores for the lanes of a thread. */
 
-import { IoError } from '../shared/errors.ts'
-import type { Containment } from '../shared/types.ts'
-import { asFolder, isRemote, parseUri } from '../shared/uri.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { asFolder, isRemote, parseUri } from '../../shared/uri.ts'
+import type { Containment } from '../../work/types.ts'
 import { FileStore } from './file.ts'
 import { Folders } from './folders.ts'
 import { NullStore } from './null.ts'

@@ -1,11 +1,11 @@
 /** Which device and file system a path is on. */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { resolvePath } from '../shared/containment.ts'
-import { orElse } from '../shared/errors.ts'
-import { FILE_SYSTEMS, fileSystemKind, isFuse } from '../shared/file-systems.ts'
-import { findOption, MOUNT_TABLE, type Mount, mountsIn } from '../shared/mount-table.ts'
-import { isBlockDevice } from '../shared/paths.ts'
+import { FILE_SYSTEMS, fileSystemKind, isFuse } from '../../shared/file-systems.ts'
+import { orElse } from '../../shared/io-errors.ts'
+import { findOption, MOUNT_TABLE, type Mount, mountsIn } from '../../shared/mount-table.ts'
+import { isBlockDevice } from '../../shared/system/paths.ts'
+import { resolvePath } from '../system/containment.ts'
 import { deviceNumberAt } from './device/device.ts'
 
 export type { Mount }

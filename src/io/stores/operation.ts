@@ -1,7 +1,7 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
-import { givenTimeoutMs, SILENCE_MS, type TimeLimits } from '../shared/progress.ts'
-import type { DataSpec, OpName, OpOptions, SizeSpec } from '../shared/types.ts'
+import { givenTimeoutMs, SILENCE_MS, type TimeLimits } from '../../work/progress.ts'
+import type { DataSpec, OpName, OpOptions, SizeSpec } from '../../work/types.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
 
@@ -58,7 +58,7 @@ export class Operation {
   region: DeviceFile | null = null
   /** Contents to write, or to compare with. */
   data: DataSpec | null = null
-  /** Of the contents to write, or that a read must find: see shared/contents/variants.ts. */
+  /** Of the contents to write, or that a read must find: see work/contents/variants.ts. */
   variant = 0
   verifies = false
   /** The contents that a verified object may have. The first one is `data`. */

@@ -1,12 +1,13 @@
 /** The access to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
-import { codeOf, IoError, messageOf, orElse } from '../shared/errors.ts'
-import { SILENCE_MS } from '../shared/progress.ts'
-import { type AgentCause, causeOf } from '../shared/results/causes.ts'
-import { type RemoteScheme, SCHEMES, SERVICES, type ServiceTraits } from '../shared/schemes.ts'
-import { credentialsIn } from '../shared/store-options.ts'
-import type { Containment, StoreOptions } from '../shared/types.ts'
-import { isRemote } from '../shared/uri.ts'
+import { codeOf, IoError, messageOf, orElse } from '../../shared/io-errors.ts'
+import { type RemoteScheme, SERVICES, type ServiceTraits } from '../../shared/schemes.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { SILENCE_MS } from '../../work/progress.ts'
+import { type AgentCause, causeOf } from '../../work/results/causes.ts'
+import { hasProfiles, remoteSchemeOf, schemesOf } from '../../work/services.ts'
+import { credentialsIn } from '../../work/store-options.ts'
+import type { Containment, StoreOptions } from '../../work/types.ts'
 import { within } from '../system/clock.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
@@ -33,15 +34,10 @@ export type RemoteSettings = readonly {
   readonly access: Access
 }[]
 
-const schemeOf = (uri: string): RemoteScheme => uri.slice(0, uri.indexOf(':')) as RemoteScheme
-const schemesOf = (uris: readonly string[]): RemoteScheme[] => [...new Set(uris.filter(isRemote).map(schemeOf))]
-
-const hasProfiles = (scheme: RemoteScheme): boolean => SCHEMES[scheme].features.includes('profiles')
-
 /** One for each profile that these URIs of one service need. */
 function choicesFor(uris: readonly string[], endpoint: string | null, options: StoreOptions): Choice[] {
   const profiles = uris.flatMap<string | null>(
-    (uri) => (hasProfiles(schemeOf(uri)) ? credentialsIn(options, uri) : null) ?? [null],
+    (uri) => (hasProfiles(remoteSchemeOf(uri)) ? credentialsIn(options, uri) : null) ?? [null],
   )
   return [...new Set(profiles)].map((profile) => ({ endpoint, profile, options }))
 }
@@ -62,7 +58,7 @@ export async function readSettings(
   for (const scheme of schemesOf(uris)) {
     const { service } = await CLIENTS[scheme]()
     const proxy = readProxySettings(isUsed)
-    const own = uris.filter((uri) => schemeOf(uri) === scheme)
+    const own = uris.filter((uri) => remoteSchemeOf(uri) === scheme)
     for (const choice of choicesFor(own, endpoint, options).map((one) => ({ ...one, proxy, vmIdentity }))) {
       const keeper = reusing(nameOf({ scheme, choice }), signal)
       const withLimit: Keeper = (ask) => keeper(() => within(SILENCE_MS, ask(), signal).catch(explainSilence))
@@ -154,26 +150,14 @@ export async function uncheckedServers(
   })
 }
 
-/** Sentences: what each agent needs to reach these URIs. */
-export function storeNeeds(uris: readonly string[], { credentials, encryption }: StoreOptions = {}): string[] {
-  return schemesOf(uris).map((scheme) => {
-    const { name, credentials: usual } = SERVICES[scheme]
-    const what =
-      credentials === undefined || !hasProfiles(scheme)
-        ? `${usual}; or --vm-identity`
-        : `the profiles ${credentials.join(', ')} in ~/.aws`
-    return `credentials for ${name} on each agent: ${what}${encryption === 'sse-c' ? '; a key in PACELINE_SSE_C_KEY' : ''}`
-  })
-}
-
 /** The servers that a URI leads to: profiles may have their own. Throws IoError BAD_URI. */
 export async function serversOf(
   uri: string,
   endpoint: string | null,
   options: StoreOptions = {},
 ): Promise<(Server & Pick<ServiceTraits, 'name' | 'cloud'>)[]> {
-  const { name, cloud } = SERVICES[schemeOf(uri)]
-  const { service } = await CLIENTS[schemeOf(uri)]()
+  const { name, cloud } = SERVICES[remoteSchemeOf(uri)]
+  const { service } = await CLIENTS[remoteSchemeOf(uri)]()
   return choicesFor([uri], endpoint, options).map((choice) => ({
     ...service.serverOf(uri, choice),
     name,
@@ -196,7 +180,7 @@ export async function impliedClouds(
 export async function impliedAws(uris: readonly string[], endpoint: string | null): Promise<string | null> {
   const servers = await Promise.all(
     uris
-      .filter((uri) => isRemote(uri) && SERVICES[schemeOf(uri)].cloud === 'AWS')
+      .filter((uri) => isRemote(uri) && SERVICES[remoteSchemeOf(uri)].cloud === 'AWS')
       .map((uri) => serversOf(uri, endpoint)),
   )
   return servers.flat().find(({ isImplied }) => isImplied)?.url ?? null
@@ -244,9 +228,9 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
   return {
     isRenewing: () => clients.some(({ isRenewing }) => isRenewing),
     open(base, profile) {
-      const takesAny = profile === undefined || !hasProfiles(schemeOf(base))
+      const takesAny = profile === undefined || !hasProfiles(remoteSchemeOf(base))
       const at = settings.findIndex(
-        ({ scheme, choice }) => scheme === schemeOf(base) && (takesAny || choice.profile === profile),
+        ({ scheme, choice }) => scheme === remoteSchemeOf(base) && (takesAny || choice.profile === profile),
       )
       const client = clients[at]
       if (client === undefined) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
@@ -315,7 +299,7 @@ export class RemoteProbe {
   }
 
   async #visit(folder: string, action: (store: HttpStore) => Promise<void>): Promise<void> {
-    const key = JSON.stringify([schemeOf(folder), credentialsIn(this.#options, folder)])
+    const key = JSON.stringify([remoteSchemeOf(folder), credentialsIn(this.#options, folder)])
     const reading = (): Promise<RemoteSettings> => settingsFor([folder], this.#access, this.#options)
     const settings = this.#settings.get(key) ?? (await within(Number.POSITIVE_INFINITY, reading(), this.#signal))
     this.#settings.set(key, settings)

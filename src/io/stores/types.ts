@@ -1,8 +1,8 @@
 /** What lanes expect from a storage backend. A store is one lane's view of one base URI. */
 
-import type { Collection, ObjectPath } from '../shared/objects/collections.ts'
-import type { Owned } from '../shared/objects/ownership.ts'
-import type { OpOptions } from '../shared/types.ts'
+import type { Collection, ObjectPath } from '../../work/objects/collections.ts'
+import type { Owned } from '../../work/objects/ownership.ts'
+import type { OpOptions } from '../../work/types.ts'
 
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */
 export type Verify = (offset: number, data: Buffer) => void
@@ -140,6 +140,6 @@ export interface Call {
 export interface CallProgress {
   /** Contents were transferred. Negative: they will be sent again. */
   addBytes(bytes: number): void
-  /** The operation has made progress: see shared/progress.ts. */
+  /** The operation has made progress: see work/progress.ts. */
   note(): void
 }

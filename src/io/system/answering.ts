@@ -5,11 +5,11 @@
 
 import { stat, statfs } from 'node:fs/promises'
 import path from 'node:path'
-import { codeOf, IoError } from '../shared/errors.ts'
-import { SILENCE_MS, Stillness } from '../shared/progress.ts'
-import { localPath } from '../shared/schemes.ts'
+import { codeOf, IoError } from '../../shared/io-errors.ts'
+import { localPath } from '../../shared/schemes.ts'
+import { diskCountersOf } from '../../shared/system/disk-counters.ts'
+import { SILENCE_MS, Stillness } from '../../work/progress.ts'
 import { sleep } from './clock.ts'
-import { diskCountersOf } from './disk-counters.ts'
 
 const PLACES_MAX = 32
 const LOOK_MS = 200

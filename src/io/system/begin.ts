@@ -1,9 +1,9 @@
 /** Starts a stage on the main thread at the agreed time. */
 
-import { IoError } from '../shared/errors.ts'
-import { OTHERS_BEGIN_MS } from '../shared/limits.ts'
-import { failResult, plainResult } from '../shared/results/result.ts'
-import type { RunOptions, StageResult } from '../shared/types.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { OTHERS_BEGIN_MS } from '../../work/limits.ts'
+import { failResult, plainResult } from '../../work/results/result.ts'
+import type { RunOptions, StageResult } from '../../work/types.ts'
 import { now, sleep } from '../system/clock.ts'
 import { native } from '../system/native.ts'
 

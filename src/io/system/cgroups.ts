@@ -1,7 +1,7 @@
 /** The CPU quotas of this process's control group and of its parents, in versions 1 and 2. */
 
 import path from 'node:path'
-import { MOUNT_TABLE, mountsIn } from '../shared/mount-table.ts'
+import { MOUNT_TABLE, mountsIn } from '../../shared/mount-table.ts'
 
 /** The text of a file. Empty if it is missing or hidden. */
 export type ReadText = (file: string) => string

@@ -1,6 +1,6 @@
 /** One clock for stage times: monotonic, in milliseconds since the epoch, fractional. */
 
-import { IoError } from '../shared/errors.ts'
+import { IoError } from '../../shared/io-errors.ts'
 
 /** A timer with a longer time fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1

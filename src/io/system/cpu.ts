@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs'
 import os from 'node:os'
 import { performance as eventLoop } from 'node:perf_hooks'
-import { orElse } from '../shared/errors.ts'
-import type { CpuRoom } from '../shared/types.ts'
+import { orElse } from '../../shared/io-errors.ts'
+import type { CpuRoom } from '../../work/types.ts'
 import { cpuGroups, quotaOf, type ReadText, throttledShare } from './cgroups.ts'
 
 /** Empty if the system doesn't have the file, or hides it. */

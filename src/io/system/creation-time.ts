@@ -1,7 +1,7 @@
 /** When a file was created, if the system knows that. */
 
 import { type BigIntStats, type Stats, statSync } from 'node:fs'
-import { orElse } from '../shared/errors.ts'
+import { orElse } from '../../shared/io-errors.ts'
 
 /**
  * Wall clock, ms; 0 if it is unknown. Without statx, as before Linux 4.11 and in some containers, the runtime gives the time of the last

@@ -1,9 +1,9 @@
 /** What direct I/O needs if it goes through `node:fs`. */
 
 import { statfsSync } from 'node:fs'
-import { orElse } from '../shared/errors.ts'
-import { FILE_SYSTEM_KINDS } from '../shared/file-systems.ts'
-import { PAGE_BYTES } from '../shared/limits.ts'
+import { FILE_SYSTEM_KINDS } from '../../shared/file-systems.ts'
+import { orElse } from '../../shared/io-errors.ts'
+import { PAGE_BYTES } from '../../work/limits.ts'
 
 /** The smallest sector of any device, bytes. */
 export const SECTOR_MIN = 512

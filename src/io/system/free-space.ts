@@ -2,9 +2,9 @@
 
 import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
-import { IoError, messageOf, orElse } from '../shared/errors.ts'
-import { readable } from '../shared/objects/sizes.ts'
-import { type AgentCause, causeOf } from '../shared/results/causes.ts'
+import { IoError, messageOf, orElse } from '../../shared/io-errors.ts'
+import { readable } from '../../work/objects/sizes.ts'
+import { type AgentCause, causeOf } from '../../work/results/causes.ts'
 import { native } from './native.ts'
 
 export interface SpaceNeed {

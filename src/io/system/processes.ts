@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import process from 'node:process'
-import { codeOf, orElse } from '../shared/errors.ts'
+import { codeOf, orElse } from '../../shared/io-errors.ts'
 
 /** Environment variable of a command that holds its mark. */
 export const MARK_VARIABLE = 'PACELINE_COMMAND_ID'

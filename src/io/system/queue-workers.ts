@@ -1,9 +1,9 @@
 /** Lanes for systems without the C module: one worker for each, which performs the same requests through `node:fs`. */
 
 import { Worker } from 'node:worker_threads'
-import type { SharedSchedule } from '../shared/schedule.ts'
 import { type LaneSizes, type LaneThreads, RequestQueue } from './queue.ts'
 import { HALT, MARK, NAME_BYTES, queueBytes } from './queue-layout.ts'
+import type { SharedSchedule } from './schedule.ts'
 
 /** What a worker gets. */
 export interface QueueWorkerData {

@@ -1,6 +1,5 @@
 /** The JavaScript side of a lane's queue: see native/request.h. */
 
-import type { SharedSchedule } from '../shared/schedule.ts'
 import { encodeName } from './names.ts'
 import {
   HALT,
@@ -13,6 +12,7 @@ import {
   REQUEST_BYTES,
   REQUEST_WORD,
 } from './queue-layout.ts'
+import type { SharedSchedule } from './schedule.ts'
 import { systemError } from './system-error.ts'
 
 const PLAIN = /^[ -~]*$/

@@ -1,7 +1,7 @@
 /** Errors for system calls that we make ourselves. They look like those of the runtime's own functions. */
 
 import { getSystemErrorMap } from 'node:util'
-import { errnoName } from '../shared/errno.ts'
+import { errnoName } from '../../shared/errno.ts'
 
 export function systemError(errno: number, call: string, path: string): Error {
   const [code, message] = getSystemErrorMap().get(-errno) ?? [errnoName(errno), 'system error']

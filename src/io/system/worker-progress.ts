@@ -1,6 +1,6 @@
 /** How a worker tells that its request still moves, like native/progress.c. */
 
-import { PROGRESS_BYTES } from '../shared/progress.ts'
+import { PROGRESS_BYTES } from '../../work/progress.ts'
 import type { RequestQueue } from './queue.ts'
 import { MARK_TIME } from './queue-layout.ts'
 

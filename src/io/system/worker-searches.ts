@@ -2,9 +2,9 @@
 
 import { isUtf8 } from 'node:buffer'
 import { closeSync, constants, type Dirent, opendirSync, openSync, readdirSync, readSync } from 'node:fs'
-import { codeOf, isFolderGone } from '../shared/errors.ts'
-import { PAGE_BYTES } from '../shared/limits.ts'
-import { isMark } from '../shared/objects/ownership.ts'
+import { codeOf, isFolderGone } from '../../shared/io-errors.ts'
+import { PAGE_BYTES } from '../../work/limits.ts'
+import { isMark } from '../../work/objects/ownership.ts'
 
 const NAMES_AT_ONCE = 256
 const PROBES = 64

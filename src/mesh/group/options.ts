@@ -3,10 +3,10 @@
 import { hostname, tmpdir, userInfo } from 'node:os'
 import path from 'node:path'
 import { barrierLimits, namePattern, type PlanSpec } from '../../barrier/mod.ts'
+import { ownVersion } from '../../shared/system/version.ts'
 import { toMultiaddr } from '../host-port.ts'
 import { normalizeSecret } from '../transport/secret.ts'
 import type { MeshOptions } from '../types.ts'
-import { ownVersion } from '../version.ts'
 import { GroupError } from './errors.ts'
 import type { GroupOptions } from './types.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { orElse } from '../../io/mod.ts'
+import { orElse } from '../../shared/io-errors.ts'
 import { valueAt, withValueAt } from '../language/plain-values.ts'
 import { isRecord, type Path } from '../language/schema-walk.ts'
 import { parsePlan } from '../parse.ts'

@@ -1,8 +1,9 @@
 /** Checks a plan against the table of its keys. */
 
 import type { z } from 'zod'
-import { listSchemes, schemeOf, serviceOf, uriFault } from '../../io/mod.ts'
 import { nearestWord } from '../../shared/nearest.ts'
+import { listSchemes, schemeOf, serviceOf } from '../../shared/schemes.ts'
+import { uriFault } from '../../shared/uri.ts'
 import { execute } from '../kinds/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
 import { withValueAt } from '../language/plain-values.ts'

@@ -1,6 +1,7 @@
 /** A full path may stand for the URI of a folder. This turns each into its URI, so that the rest of the plan's code only sees URIs. */
 
-import { devicePath, parsePattern } from '../../io/mod.ts'
+import { devicePath } from '../../shared/system/paths.ts'
+import { parsePattern } from '../../work/objects/glob.ts'
 import type { KnownKey, Path } from '../language/schema-walk.ts'
 import { asFolder, isRelative } from '../language/storage.ts'
 import type { WrittenAgent } from './schema.ts'

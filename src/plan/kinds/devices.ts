@@ -1,6 +1,8 @@
 /** What a plan may do with a raw device, as far as its text shows that. The agents check the devices themselves. */
 
-import { devicePath, isMissingHere, localPath, OPERATIONS, supports } from '../../io/mod.ts'
+import { localPath, supports } from '../../shared/schemes.ts'
+import { devicePath, isMissingHere } from '../../shared/system/paths.ts'
+import { OPERATIONS } from '../../work/operations.ts'
 import type { Place } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'

@@ -1,6 +1,7 @@
 /** What the puts of earlier stages have written into each folder, which says how large the objects of a later get are. Pure. */
 
-import { type DataSpec, patternsOf, type SizeSpec, type WorkloadOp } from '../../io/mod.ts'
+import { patternsOf } from '../../work/objects/glob.ts'
+import type { DataSpec, SizeSpec, WorkloadOp } from '../../work/types.ts'
 
 interface Written {
   readonly size: SizeSpec

@@ -2,7 +2,9 @@
 
 import { z } from 'zod'
 import { METRICS, type MetricExpectation, type MetricName, metricOf, type Unit } from '../../criteria/mod.ts'
-import { MEASURED_OPS, OPERATIONS, OPS, type RateSpec, THREADS_MAX } from '../../io/mod.ts'
+import { THREADS_MAX } from '../../work/limits.ts'
+import { MEASURED_OPS, OPERATIONS, OPS } from '../../work/operations.ts'
+import type { RateSpec } from '../../work/types.ts'
 import { lanesMax } from '../language/schema-storage.ts'
 import {
   amount,

@@ -2,7 +2,8 @@
 
 import type { z } from 'zod'
 import type { Load, MetricName, StageSummary } from '../../criteria/mod.ts'
-import type { DeviceRegion, ExecuteWork, FioWork, LeftBehind, ObjectSet, StageWork, TreeSpec } from '../../io/mod.ts'
+import type { LeftBehind } from '../../work/kinds/table.ts'
+import type { DeviceRegion, ExecuteWork, FioWork, ObjectSet, StageWork, TreeSpec } from '../../work/types.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'

@@ -1,6 +1,9 @@
 /** In a plan with tenants, decides whose credentials prepare, lock and clean up each folder. Pure. */
 
-import { type FolderOwner, OPERATIONS, oncePer, patternsOf } from '../../io/mod.ts'
+import { oncePer } from '../../shared/once-per.ts'
+import { patternsOf } from '../../work/objects/glob.ts'
+import { OPERATIONS } from '../../work/operations.ts'
+import type { FolderOwner } from '../../work/store-options.ts'
 import type { AgentPlace } from '../language/places.ts'
 import { basesOf, expandOps } from '../language/storage.ts'
 import type { PlanContext, Whole } from './kind.ts'

@@ -1,19 +1,9 @@
 /** How long a fixed amount of work takes on a slow storage. Launchers ask for this time, so too much is better than too little. Pure. */
 
-import {
-  blockOf,
-  bytesOfOp,
-  type ExecuteWork,
-  meanBytes,
-  type ObjectSet,
-  opsPerSecondAt,
-  type PrepareWork,
-  setsOfOp,
-  type TreeSpec,
-  treeFiles,
-  type WorkloadOp,
-} from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { blockOf, bytesOfOp, meanBytes, setsOfOp, treeFiles } from '../../work/objects/amounts.ts'
+import { opsPerSecondAt } from '../../work/rates.ts'
+import type { ExecuteWork, ObjectSet, PrepareWork, TreeSpec, WorkloadOp } from '../../work/types.ts'
 import { mixesOf, namedAgents } from './execute/roles.ts'
 
 /** Per second. */

@@ -1,22 +1,13 @@
 /** Pieces that several kinds build their work and their sentences from. */
 
-import {
-  type DeviceUse,
-  distinctSets,
-  type ExecuteWork,
-  isOnRawDevice,
-  kindOf,
-  type LaneWork,
-  mayRequest,
-  mostLanes,
-  type ObjectSet,
-  oncePer,
-  patternsOf,
-  type SizeSpec,
-  type TreeSpec,
-  type WorkloadOp,
-} from '../../io/mod.ts'
 import { formatBytes, formatCount, plural, withoutZeros } from '../../shared/format.ts'
+import { oncePer } from '../../shared/once-per.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import { distinctSets } from '../../work/inventory/preparing.ts'
+import { type LaneWork, mayRequest, mostLanes } from '../../work/lanes/lane-plan.ts'
+import { patternsOf } from '../../work/objects/glob.ts'
+import { isOnRawDevice } from '../../work/objects/raw-devices.ts'
+import type { DeviceUse, ExecuteWork, ObjectSet, SizeSpec, TreeSpec, WorkloadOp } from '../../work/types.ts'
 import type { AgentPlace, Place } from '../language/places.ts'
 import {
   asFolder,

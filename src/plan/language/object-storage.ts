@@ -1,15 +1,8 @@
 /** The keys about requests to object storage. */
 
 import { z } from 'zod'
-import {
-  type Feature,
-  listSchemes,
-  type OpOptions,
-  type ServiceTraits,
-  type StoreOptions,
-  schemesWith,
-  serviceOf,
-} from '../../io/mod.ts'
+import { type Feature, listSchemes, type ServiceTraits, schemesWith, serviceOf } from '../../shared/schemes.ts'
+import type { OpOptions, StoreOptions } from '../../work/store-options.ts'
 import { count, flag, oneOf, size, text } from './schema-values.ts'
 import type { Path } from './schema-walk.ts'
 import type { PlanSource } from './source.ts'

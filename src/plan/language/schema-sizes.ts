@@ -1,8 +1,9 @@
 /** The ways to write the sizes of objects. */
 
 import { z } from 'zod'
-import { largestOf, type SizeDistribution, type SizeSpec, smallestOf } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { largestOf, smallestOf } from '../../work/objects/sizes.ts'
+import type { SizeDistribution, SizeSpec } from '../../work/types.ts'
 import { notThis, size, typeIn, weight } from './schema-values.ts'
 
 /** On files, each choice of a put may need a table of 512 KiB. */

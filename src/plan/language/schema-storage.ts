@@ -1,7 +1,9 @@
 /** The keys about storage: objects to create, and the workload. */
 
 import { z } from 'zod'
-import { OPERATIONS, OPS, type OpName, type RateSpec, type SkewSpec } from '../../io/mod.ts'
+import type { SkewSpec } from '../../work/objects/skew.ts'
+import { OPERATIONS, OPS, type OpName } from '../../work/operations.ts'
+import type { RateSpec } from '../../work/types.ts'
 import { endpointsMax } from './endpoints.ts'
 import { profiles, requestKeys } from './object-storage.ts'
 import { fileSize, objectSize } from './schema-sizes.ts'

@@ -1,7 +1,6 @@
 /** The types of values in plans, as zod schemas. */
 
 import { z } from 'zod'
-import { type ByteRate, bytesPerSecondOf, shortUri } from '../../io/mod.ts'
 import { plainName } from '../../shared/names.ts'
 import {
   durationText,
@@ -16,6 +15,9 @@ import {
   sizeText,
   within,
 } from '../../shared/quantities.ts'
+import { shortUri } from '../../shared/schemes.ts'
+import { bytesPerSecondOf } from '../../work/rates.ts'
+import type { ByteRate } from '../../work/types.ts'
 
 const DAY_MS = 86_400_000
 

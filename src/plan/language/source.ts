@@ -1,6 +1,6 @@
 /** The text of a plan: its values, their places, and the problems found in them. */
 
-import { devicePath } from '../../io/mod.ts'
+import { devicePath } from '../../shared/system/paths.ts'
 import { printable, sameColumns } from '../../shared/width.ts'
 import { PlanError, type PlanErrorCode, type PlanProblem } from './errors.ts'
 import { startsWith } from './plain-values.ts'

@@ -1,23 +1,13 @@
 /** The objects and workloads of a plan. They become URIs once the place of an agent is known. */
 
-import {
-  type DataSpec,
-  type DeviceRegion,
-  dedupRatio,
-  devicePath,
-  isRemote,
-  listSchemes,
-  meanBytes,
-  type ObjectSet,
-  OPERATIONS,
-  type OpName,
-  type SizeSpec,
-  schemesWith,
-  supports,
-  type TreeSpec,
-  treeFiles,
-  type WorkloadOp,
-} from '../../io/mod.ts'
+import { listSchemes, schemesWith, supports } from '../../shared/schemes.ts'
+import { devicePath, isBlockDevice } from '../../shared/system/paths.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { dedupRatio } from '../../work/contents/repeats.ts'
+import { meanBytes, treeFiles } from '../../work/objects/amounts.ts'
+import { markDevice } from '../../work/objects/raw-devices.ts'
+import { OPERATIONS, type OpName } from '../../work/operations.ts'
+import type { DataSpec, DeviceRegion, ObjectSet, SizeSpec, TreeSpec, WorkloadOp } from '../../work/types.ts'
 import { checkTenant, entryOptionsOf, noteCaveat, servicesIn } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
 import {
@@ -362,7 +352,7 @@ function placed(
 export function expandOps(templates: readonly OpTemplate[], place: Place): WorkloadOp[] {
   return templates.map(({ path, spread, op }) => {
     const { bases, rest } = locate(path, spread, place)
-    return { ...op, uris: bases.map((base) => base + rest), pattern: rest }
+    return markDevice({ ...op, uris: bases.map((base) => base + rest), pattern: rest }, isBlockDevice)
   })
 }
 

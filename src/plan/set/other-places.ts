@@ -1,10 +1,11 @@
 /** Refuses `--set target` if a part of the plan would still work somewhere else, such as in the old bucket. Pure. */
 
-import { jobDevices, jobLeaves, shortUri } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
+import { shortUri } from '../../shared/schemes.ts'
 import { placeIn } from '../in-folder.ts'
 import { fullPathsAmong } from '../keys/full-paths.ts'
 import { planSchema } from '../keys/schema.ts'
+import { jobDevices, jobLeaves } from '../kinds/fio/job-places.ts'
 import { isNamedLikeTrace } from '../kinds/mod.ts'
 import { startsWith, textsIn, valueAt } from '../language/plain-values.ts'
 import { knownKeysOf, type Path } from '../language/schema-walk.ts'

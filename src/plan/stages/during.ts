@@ -1,9 +1,9 @@
 /** `during`: commands that run at given times of a stage. */
 
 import { z } from 'zod'
-import { ACTIONS_MAX } from '../../io/mod.ts'
 import { durationText } from '../../shared/quantities.ts'
 import { shellWord } from '../../shared/width.ts'
+import { ACTIONS_MAX } from '../../work/timed-command.ts'
 import { commandKeys } from '../kinds/mod.ts'
 import { duration, peerName, text } from '../language/schema-values.ts'
 import type { Path } from '../language/schema-walk.ts'

@@ -2,8 +2,8 @@
 
 import type { z } from 'zod'
 import { axisRank, type IterationOutline } from '../../criteria/mod.ts'
-import { THREADS_MAX } from '../../io/mod.ts'
 import { durationText, parseByteRate, shortSizeText, sizeText } from '../../shared/quantities.ts'
+import { THREADS_MAX } from '../../work/limits.ts'
 import {
   acceleratorsMax,
   agentsMax,

@@ -1,8 +1,8 @@
 /** What is left of a plan that is resumed, for its announcement. Pure. */
 
 import type { StageOutline } from '../../criteria/mod.ts'
-import { effectsOf } from '../../io/mod.ts'
 import { plural } from '../../shared/format.ts'
+import { effectsOf } from '../../work/kinds/effects.ts'
 import { kinds, type Shares } from '../kinds/mod.ts'
 import type { Plan } from '../types.ts'
 

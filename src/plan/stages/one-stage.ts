@@ -2,7 +2,10 @@
 
 import path from 'node:path'
 import { stringify } from 'yaml'
-import { IoError, JobLineError, jobGroups, jobWithOptions } from '../../io/mod.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { jobWithOptions } from '../../work/kinds/fio/given-options.ts'
+import { jobGroups } from '../../work/kinds/fio/groups.ts'
+import { JobLineError } from '../../work/kinds/fio/job-file.ts'
 import { nameFrom, variablesOf } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 

@@ -1,18 +1,11 @@
 /** Folds a plan's prepares and cleanups into the inventory, to know which sets each stage will find. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import {
-  afterEarlierLoads,
-  afterEarlierPrepare,
-  EMPTY_INVENTORY,
-  foldersOfRange,
-  foldersOfSet,
-  hasObjectsOf,
-  type Inventory,
-  oncePer,
-  type PreparedSet,
-  setsIn,
-} from '../../io/mod.ts'
+import { oncePer } from '../../shared/once-per.ts'
+import { EMPTY_INVENTORY, type Inventory } from '../../work/inventory/inventory.ts'
+import { foldersOfRange, foldersOfSet } from '../../work/inventory/places.ts'
+import { afterEarlierLoads, afterEarlierPrepare, hasObjectsOf } from '../../work/inventory/preparing.ts'
+import { type PreparedSet, setsIn } from '../../work/objects/collections.ts'
 import { createdIn, type PlanContext, type Whole } from '../kinds/mod.ts'
 import type { AgentPlace } from '../language/places.ts'
 import { expandOps, type PrepareTemplate } from '../language/storage.ts'

@@ -6,8 +6,11 @@
  * The set that the plan has written is only created if another stage may use it.
  */
 
-import { isPathOfFolders, mayMatch, type ObjectSet, OPERATIONS } from '../../io/mod.ts'
 import { parseSize } from '../../shared/quantities.ts'
+import { mayMatch } from '../../work/objects/amounts.ts'
+import { isPathOfFolders } from '../../work/objects/folder-paths.ts'
+import { OPERATIONS } from '../../work/operations.ts'
+import type { ObjectSet } from '../../work/types.ts'
 import { type PlanContext, setsOf } from '../kinds/mod.ts'
 import { type AgentPlace, alikeAmong, Places } from '../language/places.ts'
 import type { PlanSource } from '../language/source.ts'

@@ -1,7 +1,7 @@
 /** Result formats 5 and 6 count some figures differently. That alone is no change of the storage. Pure. */
 
 import { metricOf, readingIn } from '../../criteria/mod.ts'
-import { PAUSE_MS_MIN } from '../../io/mod.ts'
+import { PAUSE_MS_MIN } from '../../work/results/spans.ts'
 import type { MeasuredStep } from './table/steps.ts'
 
 export interface Recounted {

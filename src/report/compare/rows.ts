@@ -1,7 +1,7 @@
 /** Chooses the figures that a comparison shows, and gives each a cell for every column. Pure. */
 
 import { LISTING_METRICS, metricOf } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
+import { countsInTotals } from '../../work/operations.ts'
 import { CHANCE, differenceOf, type Sample, sampleInHistory, sampleOf } from './difference.ts'
 import { type Group, stateOf } from './groups.ts'
 import { historyOf } from './history.ts'

@@ -1,10 +1,10 @@
 /** The figures of each target of a line with several, and which of them are clearly slower. Pure. */
 
 import { metricOf, type StageSummary } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
 import { formatMeasured } from '../../shared/format.ts'
 import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
 import type { Line } from '../shown.ts'
 
 /** A target is clearly slower below this share of the others' rate. Drives of one model differ by about a tenth. */

@@ -1,7 +1,6 @@
 /** What an acceptance record needs besides the checks: what was tested, where, when, and with which versions. Pure. */
 
 import type { StageOutline, StageSummary } from '../../criteria/mod.ts'
-import { transferOf, type WriteMode } from '../../io/mod.ts'
 import type { RunSummary } from '../../results/mod.ts'
 import {
   formatBytes,
@@ -12,6 +11,8 @@ import {
   plural,
   withoutZeros,
 } from '../../shared/format.ts'
+import { transferOf } from '../../work/operations.ts'
+import type { WriteMode } from '../../work/results/evidence.ts'
 import type { ReportData } from '../types.ts'
 import { storageLines } from './storage.ts'
 

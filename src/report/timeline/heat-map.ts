@@ -1,7 +1,7 @@
 /** The latencies of all agents over time, as a page draws them. Pure. */
 
-import { BIN_BOUNDS_NS } from '../../io/mod.ts'
 import type { LatencyRow } from '../../results/tables/latency-rows.ts'
+import { BIN_BOUNDS_NS } from '../../work/results/latency-bins.ts'
 import type { HeatMap, StageSeries } from '../types.ts'
 
 /** The first bin begins at 0, and the last one has no end. On a logarithmic axis, both are as high as their neighbours. */

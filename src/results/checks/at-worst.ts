@@ -1,8 +1,8 @@
 /** Whether a limit holds although every unseen operation failed, or never ended. figures/at-worst.ts has the values. Pure. */
 
 import { type MetricExpectation, mayHaveDoneMore, metricOf, readingIn, type StageSummary } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
 import { medianOf } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
 
 const ANY = Number.POSITIVE_INFINITY
 

@@ -1,7 +1,7 @@
 /** The check `client_had_room`: no agent was held back by its threads, the CPUs that it may use, or its CPU quota. Pure. */
 
 import { type Cause, causeOf, metricOf, resultOf, type StageSummary } from '../../criteria/mod.ts'
-import { CPU_FULL, type CpuRoom, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../io/mod.ts'
+import { CPU_FULL, type CpuRoom, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../work/results/evidence.ts'
 import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'
 

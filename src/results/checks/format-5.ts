@@ -7,8 +7,8 @@ import {
   metricOf,
   type StageSummary,
 } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
 import type { Evidence } from './iteration.ts'
 
 /** The metrics that replaced processes have told, and what each millisecond of a hidden pause adds to them. */

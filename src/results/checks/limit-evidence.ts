@@ -10,9 +10,11 @@ import {
   readingIn,
   type StageSummary,
 } from '../../criteria/mod.ts'
-import { countsInTotals, isCapped, timedIn } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
+import { isCapped } from '../../work/results/histogram.ts'
+import { timedIn } from '../../work/results/stats.ts'
 import { agentsOfStep } from '../figures/curves.ts'
 import { isMedianCapped } from '../figures/step-load.ts'
 import { withReplaced } from './format-5.ts'

@@ -1,18 +1,11 @@
 /** The check `reached_storage`: reads came from the storage, and synced writes went there. On NFS and SMB, so did operations on names. Pure. */
 
 import { type Cause, causeOf, resultOf, type StageSummary, weightOf } from '../../criteria/mod.ts'
-import {
-  CACHEABLE_OPS,
-  type CacheEvidence,
-  fileProtocolOf,
-  fileSystemKind,
-  kindOf,
-  REACHED_MIN,
-  supports,
-  traitsOf,
-  transferOf,
-} from '../../io/mod.ts'
+import { fileProtocolOf, fileSystemKind } from '../../shared/file-systems.ts'
 import { sum } from '../../shared/numbers.ts'
+import { kindOf, supports } from '../../shared/schemes.ts'
+import { traitsOf, transferOf } from '../../work/operations.ts'
+import { CACHEABLE_OPS, type CacheEvidence, REACHED_MIN } from '../../work/results/evidence.ts'
 import { mostToDevice, RESULT_BYTES_PER_SECOND } from '../figures/device-shares.ts'
 import { type Agent, judgeAgents } from './by-agent.ts'
 import type { Checked } from './iteration.ts'

@@ -11,9 +11,9 @@ import {
   tenths,
   type Unseen,
 } from '../../criteria/mod.ts'
-import { timedIn } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { timedIn } from '../../work/results/stats.ts'
 import { holdsAtWorst } from './at-worst.ts'
 import { unreported } from './iteration.ts'
 import { lacksAgents, type Measurements } from './limit-evidence.ts'

@@ -1,6 +1,6 @@
 /** What a host's own counters say about an iteration: its CPUs and its lost packets. Pure. */
 
-import { CPU_FULL, type NetworkUse, THROTTLED_MAX } from '../../io/mod.ts'
+import { CPU_FULL, type NetworkUse, THROTTLED_MAX } from '../../work/results/evidence.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'
 
 /** From this share on, a host loses packets. */

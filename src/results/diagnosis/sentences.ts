@@ -1,8 +1,8 @@
 /** The sentences of a diagnosis: what was found, and what to try next. Pure. */
 
 import type { LoadName } from '../../criteria/mod.ts'
-import { fillIn } from '../../io/mod.ts'
 import { formatRate, formatShare, formatThroughput, listed } from '../../shared/format.ts'
+import { fillIn } from '../../work/results/cause-row.ts'
 import type { Finding, Reason } from './findings.ts'
 import type { Speed } from './trials.ts'
 

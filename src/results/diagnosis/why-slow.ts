@@ -1,6 +1,6 @@
 /** Says why a host is slow: its CPUs, its link, or a reason that the figures don't show. Pure. */
 
-import { isOfOneHost } from '../../io/mod.ts'
+import { isOfOneHost } from '../../shared/file-systems.ts'
 import { iterationsWithLag, LAG, lagIn } from '../checks/hosts/compare.ts'
 import type { FullLink } from '../checks/hosts/full-links.ts'
 import type { HostSample } from '../checks/hosts/load-iterations.ts'

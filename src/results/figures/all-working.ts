@@ -1,8 +1,8 @@
 /** The rate of a stage while all its agents were working, from their samples. Pure. */
 
 import type { StageSummary } from '../../criteria/mod.ts'
-import type { StageResult } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import type { StageResult } from '../../work/types.ts'
 
 /** If all agents worked for this share of the stage, its usual rate says enough. */
 const TOGETHER_SHARE = 0.9

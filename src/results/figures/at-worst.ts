@@ -6,8 +6,11 @@
  */
 
 import { METRICS, type Metric, type StageSummary } from '../../criteria/mod.ts'
-import { countsInTotals, isCapped, type OpStats, type Quota, readPercentiles } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
+import { isCapped, readPercentiles } from '../../work/results/histogram.ts'
+import type { OpStats } from '../../work/results/result-schema.ts'
+import type { Quota } from '../../work/results/so-far.ts'
 import { type AgentStage, figuredAgents, type StageRecord } from '../reports/plan-record.ts'
 import { byOp, jobsIn, mergeIgnoringBucket } from './by-op.ts'
 import { mergedStats } from './merged.ts'

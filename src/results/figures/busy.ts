@@ -1,8 +1,8 @@
 /** How often the storage answered "busy" in an iteration. Pure. */
 
 import { type Cause, causeOf, type StageSummary } from '../../criteria/mod.ts'
-import type { StageResult } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import type { StageResult } from '../../work/types.ts'
 
 /** A cloud refuses a request now and then at any load. */
 const BUSY_SHARE_MIN = 0.01

@@ -1,6 +1,7 @@
 /** Statistics of all size buckets of an operation together. */
 
-import { mergeStats, type OpStats, summarize } from '../../io/mod.ts'
+import type { OpStats } from '../../work/results/result-schema.ts'
+import { mergeStats, summarize } from '../../work/results/stats.ts'
 import { memo } from '../reports/memo.ts'
 
 /** One for each operation. */

@@ -8,8 +8,8 @@ import {
   type StageSummary,
   SUBMITTER,
 } from '../../criteria/mod.ts'
-import type { Action } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import type { Action } from '../../work/timed-command.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
 /** The commands whose outcomes the reports contain, with `atMs` from the start of the first agent's load. */

@@ -1,8 +1,10 @@
 /** How much of the transferred data came from the storage or reached it. Pure. */
 
 import type { StageSummary } from '../../criteria/mod.ts'
-import { CACHEABLE_OPS, REACHED_MIN, type StageResult, transferOf } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { transferOf } from '../../work/operations.ts'
+import { CACHEABLE_OPS, REACHED_MIN } from '../../work/results/evidence.ts'
+import type { StageResult } from '../../work/types.ts'
 
 /** The most that an agent writes to its result folder during a stage. */
 export const RESULT_BYTES_PER_SECOND = 100_000

@@ -1,9 +1,12 @@
 /** What failed in a stage, by operation, with the most frequent reasons. Pure. */
 
 import { type Cause, causeOf, type OpFailures } from '../../criteria/mod.ts'
-import { type Failure, failuresInOldSamples, isFull, isOverload, type StageResult } from '../../io/mod.ts'
 import { formatShare } from '../../shared/format.ts'
+import { isFull, isOverload } from '../../shared/io-errors.ts'
 import { sum } from '../../shared/numbers.ts'
+import { failuresInOldSamples } from '../../work/results/old-errors.ts'
+import type { Failure } from '../../work/results/result-schema.ts'
+import type { StageResult } from '../../work/types.ts'
 
 interface AgentResult {
   readonly agent: string

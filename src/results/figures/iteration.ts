@@ -1,18 +1,13 @@
 /** The figures of one iteration: its results, the agents that they include, and what is missing. Pure. */
 
 import { type Figures, joinFindings, readingsOf, rowOf, type StageSummary } from '../../criteria/mod.ts'
-import {
-  addEndpoints,
-  addFirstBytes,
-  type CauseRow,
-  cacheEvidenceSchema,
-  countsInTotals,
-  type EndpointTotals,
-  type OpStats,
-  type StageResult,
-  summarizeTimes,
-} from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
+import type { CauseRow } from '../../work/results/cause-row.ts'
+import { cacheEvidenceSchema } from '../../work/results/evidence.ts'
+import type { EndpointTotals, OpStats } from '../../work/results/result-schema.ts'
+import { addEndpoints, addFirstBytes, summarizeTimes } from '../../work/results/stats.ts'
+import type { StageResult } from '../../work/types.ts'
 import { heardOfLost } from '../reports/format-5.ts'
 import { memo } from '../reports/memo.ts'
 import {

@@ -1,7 +1,8 @@
 /** The results of a stage, added up over the agents whose work they contain. */
 
-import { mergeStats, type OpStats } from '../../io/mod.ts'
-import type { Yielder } from '../../shared/yielding.ts'
+import type { Yielder } from '../../shared/system/yielding.ts'
+import type { OpStats } from '../../work/results/result-schema.ts'
+import { mergeStats } from '../../work/results/stats.ts'
 import { figuredAgents, type StageRecord } from '../reports/plan-record.ts'
 import { byOp, summaryOfOp } from './by-op.ts'
 

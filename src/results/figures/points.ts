@@ -7,8 +7,8 @@ import {
   type StageOutline,
   type StageSummary,
 } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
 import type { Point } from './curves.ts'
 import { steadinessOf } from './steady.ts'
 

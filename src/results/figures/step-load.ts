@@ -1,19 +1,14 @@
 /** What a step of a load curve reached, whether it is within the limit, and whether the curve should go on. Pure. */
 
 import { checksOf, FINDINGS, type Outside } from '../../criteria/mod.ts'
-import {
-  countsInTotals,
-  decodeHistogram,
-  isCapped,
-  isOverload,
-  type StageResult,
-  timedIn,
-  totalOf,
-  valueAtPercentile,
-} from '../../io/mod.ts'
 import type { StopRule } from '../../plan/mod.ts'
 import { formatNanoseconds, formatShare } from '../../shared/format.ts'
+import { isOverload } from '../../shared/io-errors.ts'
 import { meanOfAll, medianOf, sumOfCounts } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
+import { decodeHistogram, isCapped, totalOf, valueAtPercentile } from '../../work/results/histogram.ts'
+import { timedIn } from '../../work/results/stats.ts'
+import type { StageResult } from '../../work/types.ts'
 import type { StepLoad } from '../reports/step-load-schema.ts'
 import { mergeIgnoringBucket } from './by-op.ts'
 import { steadinessOf } from './steady.ts'

@@ -8,7 +8,7 @@ import {
   type Unseen,
   workGroupOf,
 } from '../../criteria/mod.ts'
-import type { Quota } from '../../io/mod.ts'
+import type { Quota } from '../../work/results/so-far.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf } from '../reports/processes.ts'
 import { atWorstIn, type OpenEnd, unseenOpsOf } from './at-worst.ts'

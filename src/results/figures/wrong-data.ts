@@ -1,8 +1,10 @@
 /** Whether the wrong data that `verify` has read in a stage proves that the storage has changed it. Pure. */
 
 import { type Cause, causeOf } from '../../criteria/mod.ts'
-import { type Failure, isRemote, type StageResult } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { isRemote } from '../../shared/uri.ts'
+import type { Failure } from '../../work/results/result-schema.ts'
+import type { StageResult } from '../../work/types.ts'
 import { heardIn } from '../reports/format-5.ts'
 import { attemptsBefore } from '../reports/plan-note.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'

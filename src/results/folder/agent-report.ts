@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { ResultsError } from './errors.ts'
 import { agentFolder, stagePrefix } from './files/atomic-files.ts'
 import { checkJson, readText } from './reader.ts'

@@ -6,9 +6,10 @@
 
 import { appendFile, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { type Post, postSchema } from '../../io/mod.ts'
-import { Packer, Unpacker } from '../../shared/differences.ts'
 import { jsonIn } from '../../shared/json-in.ts'
+import { Packer, Unpacker } from '../../shared/system/differences.ts'
+import type { Post } from '../../work/channel/topic.ts'
+import { postSchema } from '../../work/kinds/topics.ts'
 import { SyncedFile, syncFolder } from './files/synced-file.ts'
 import { linesIn } from './reader.ts'
 

@@ -6,7 +6,10 @@
 
 import path from 'node:path'
 import { z } from 'zod'
-import { actionSchema, type Post, type StageResult, States, stateKeyOf, TOPICS, type Topic } from '../../io/mod.ts'
+import { type Post, States, type Topic } from '../../work/channel/topic.ts'
+import { stateKeyOf, TOPICS } from '../../work/kinds/topics.ts'
+import { actionSchema } from '../../work/timed-command.ts'
+import type { StageResult } from '../../work/types.ts'
 import { ResultsError } from './errors.ts'
 import { writeWhole } from './files/atomic-files.ts'
 import { ARCHIVE, HeardJournal, readHeardJournal } from './heard-journal.ts'

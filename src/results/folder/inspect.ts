@@ -108,12 +108,13 @@ function hasEnded(summary: RunSummary | null): summary is RunSummary {
 
 /** NO_OUTLINE itself if no file says which stages the plan has. */
 async function outlineOf(files: Files, yaml: string, { summary, lines }: Witnesses): Promise<Outline> {
-  const ofPlan = (): Outline => (files.isWhole(PLAN) ? outlineOfPlan(yaml, lines[0]?.members ?? []) : NO_OUTLINE)
+  const ofPlan = async (): Promise<Outline> =>
+    files.isWhole(PLAN) ? await outlineOfPlan(yaml, lines[0]?.members ?? []) : NO_OUTLINE
   // Formats 1 and 2 have no such file.
   if (summary !== null && summary.format < 3 && !files.has(OUTLINE)) return summary.outline
   const read = async (dir: string) =>
     checkJson(dir, OUTLINE, outlineSchema, await readText(path.join(dir, OUTLINE), null))
-  return (await files.read(OUTLINE, read)) ?? summary?.outline ?? ofPlan()
+  return (await files.read(OUTLINE, read)) ?? summary?.outline ?? (await ofPlan())
 }
 
 async function inspectUnpacked(

@@ -15,7 +15,7 @@ import {
   type StartDecision,
 } from '../../barrier/mod.ts'
 import { type RunSummary, summarySchema } from '../../criteria/mod.ts'
-import type { Post } from '../../io/mod.ts'
+import type { Post } from '../../work/channel/topic.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
 import { readEditions } from './editions/edition-journal.ts'

@@ -4,10 +4,9 @@
  */
 
 import { z } from 'zod'
-import type { MeshEvent } from '../../mesh/mod.ts'
 
 const name = z.string().max(256)
-const REASON_MAX = 1000
+export const REASON_MAX = 1000
 const HEARD_ROWS_MAX = 600
 
 const amount = z.number().min(0)
@@ -32,34 +31,3 @@ export type Observation = z.infer<typeof observationSchema>
 
 /** Enough for almost any plan. Later observations are dropped. */
 export const OBSERVATIONS_MAX = 10_000
-
-/** Null for events that are recorded elsewhere or aren't about a peer. */
-export function observationOf(event: MeshEvent, by: string, at: number): Observation | null {
-  switch (event.type) {
-    case 'leader_elected':
-      return { by, at, event: 'leader.elected', name: event.name, term: event.ballot.term, reason: '' }
-    case 'leader_lost':
-      return { by, at, event: 'leader.lost', name: event.name, term: event.ballot.term, reason: event.reason }
-    case 'peer_joined':
-    case 'peer_left': {
-      if (event.peer.role === 'client') return null
-      const what = event.type === 'peer_left' ? 'peer.left' : 'peer.joined'
-      return { by, at, event: what, name: event.peer.name, term: null, reason: '' }
-    }
-    case 'decided': {
-      const { kind, leader, ballot } = event.decision
-      // Decisions already contain the times of starts and releases.
-      if (kind !== 'abort') return null
-      return {
-        by,
-        at,
-        event: 'barrier.aborted',
-        name: leader,
-        term: ballot.term,
-        reason: event.decision.reason.slice(0, REASON_MAX),
-      }
-    }
-    default:
-      return null
-  }
-}

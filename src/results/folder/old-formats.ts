@@ -1,60 +1,28 @@
 /**
- * Reads summaries of older formats into today's model. A field that they lack is derived from those that they have, because its default
- * would be taken for a result. Formats 1 and 2 have no outline, and formats up to 8 no loads, so this is the one place that
- * parses their plan.
+ * Reads summaries of older formats into today's form. A field that they lack is derived from those that they have, because its default
+ * would be taken for a result.
  */
 
 import { z } from 'zod'
 import {
   causeOf,
   type Figures,
-  NO_OUTLINE,
   type Outline,
   type RunSummary,
   readingsOf,
   type StageSummary,
 } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
-import { describedOutline, readablePlan } from '../../plan/mod.ts'
+import { countsInTotals } from '../../work/operations.ts'
 import { wasReplacedAtBarrier } from '../figures/absences.ts'
 import { failureCause, failuresOf } from '../figures/failures.ts'
 import { diagnosticOf } from '../verdict/views.ts'
 import { concludedAgain } from './old-causes.ts'
 
-export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
-  const plan = readablePlan(yaml)
-  return plan === null ? NO_OUTLINE : describedOutline(plan, members)
-}
-
-/** For comparisons and charts: gives the outline of an older format its loads and sweeps. They stay unknown if its plan can't be read. */
-export function withLoads(summary: RunSummary, yaml: string): RunSummary {
-  const { format, outline, agents } = summary
-  if (format >= 9) return summary
-
-  const isOfLine = yaml.startsWith('# Made by "paceline load"')
-  const members = agents.map((name) => ({ name }))
-  const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
-  const stages = outline.stages.map((stage) => ({
-    ...stage,
-    // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.
-    ...(isOfLine && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
-    iterations: stage.iterations.map((one) => {
-      const { name, load } = today[one.sequence - 1] ?? {}
-      return name === one.name && load !== undefined ? { ...one, load } : one
-    }),
-  }))
-  return { ...summary, outline: { ...outline, stages } }
-}
-
 /** Releases whose stages have no `expectations` took fio's completion latency. */
 const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array(z.unknown()) })) })
 
-/** `written`: summary.json as it was written. */
-export function upgraded(summary: RunSummary, written: unknown, yaml: string): RunSummary {
-  const planned = outlineIn(
-    yaml,
-    summary.agents.map((name) => ({ name })),
-  )
+/** Brings a summary of format 1 or 2 up to date. `written`: summary.json as it was written. `planned`: the outline of its plan. */
+export function upgraded(summary: RunSummary, written: unknown, planned: Outline): RunSummary {
   // In these releases, `stop_when` only ended a curve. It was no limit that a run could miss.
   const outline = { ...planned, stages: planned.stages.map(({ limit: _, ...stage }) => stage) }
   const stages = summary.stages

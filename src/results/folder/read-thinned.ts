@@ -5,8 +5,8 @@
 
 import path from 'node:path'
 import type { RunSummary } from '../../criteria/mod.ts'
-import { addHistogram, encodeHistogram, scratchCounts } from '../../io/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
+import { addHistogram, encodeHistogram, scratchCounts } from '../../work/results/histogram.ts'
 import type { Latency } from '../tables/latency-log.ts'
 import type { PerfGroup, PerfRow } from '../tables/perf-log.ts'
 import {

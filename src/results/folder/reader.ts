@@ -6,7 +6,7 @@ import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
 import { FORMAT, type Outline, outlineSchema, type RunSummary, summarySchema } from '../../criteria/mod.ts'
-import { describeFailure } from '../../shared/failure.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { isLatencyLogNote, type Latency, parseLatencyLine } from '../tables/latency-log.ts'
 import {
@@ -21,7 +21,7 @@ import { PERF_LOG_HEAD, PERF_LOG_HEAD_WITHOUT_MAX, type PerfRow, perfRowReader }
 import { ResultsError } from './errors.ts'
 import { type Observation, observationSchema } from './observed.ts'
 import { concludedAgain, withOldCauses } from './old-causes.ts'
-import { outlineIn, upgraded, withReturns } from './old-formats.ts'
+import { upgraded, withReturns } from './old-formats.ts'
 import { parseSummaryLines } from './summary-text.ts'
 
 /** Of files that are kept in memory. */
@@ -165,7 +165,10 @@ export async function readSummary(dir: string): Promise<RunSummary> {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
   const summary = checkDocument(dir, 'summary.json', summarySchema, document)
-  if (format < 3) return upgraded(summary, document, await readText(path.join(dir, 'plan.yaml'), ''))
+  if (format < 3) {
+    const yaml = await readText(path.join(dir, 'plan.yaml'), '')
+    return upgraded(summary, document, await outlineOfPlan(yaml, summary.agents))
+  }
   if (format > 3 && summary.checks.length === 0) damaged(dir, 'summary.json', 'it has no checks')
   if (format < 5) return concludedAgain(withReturns(summary))
   return HAS_CAUSES.safeParse(document).success ? summary : withOldCauses(summary)
@@ -186,11 +189,12 @@ async function readSummaryDocument(dir: string): Promise<unknown> {
 /** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */
 export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
-  return text === '' ? outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
+  return text === '' ? await outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
 }
 
-/** Only for a folder that has no outline. */
-export function outlineOfPlan(yaml: string, members: readonly string[]): Outline {
+/** Parses a plan, and returns its outline. It is only for a folder that has none, because it has to load the parser. */
+export async function outlineOfPlan(yaml: string, members: readonly string[]): Promise<Outline> {
+  const { outlineIn } = await import('./plan-outline.ts')
   return outlineIn(
     yaml,
     members.map((name) => ({ name })),

@@ -1,7 +1,8 @@
 /** Writes the result folder of a running plan, for an agent or a command. Writes take turns, and no stage waits for them. */
 
 import type { PlanSpec } from '../../barrier/mod.ts'
-import { type Post, stateKeyOf } from '../../io/mod.ts'
+import type { Post } from '../../work/channel/topic.ts'
+import { stateKeyOf } from '../../work/kinds/topics.ts'
 import { EditionJournal } from './editions/edition-journal.ts'
 import type { Editions } from './editions/editions.ts'
 import type { Observation } from './observed.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { PlanSpec } from '../../barrier/mod.ts'
-import type { StageProgress } from '../../io/mod.ts'
+import type { StageProgress } from '../../work/types.ts'
 import { noteOf } from '../reports/plan-note.ts'
 
 /** From the end of the warm-up. */

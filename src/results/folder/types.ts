@@ -2,7 +2,7 @@
 
 import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../../criteria/mod.ts'
-import type { Post } from '../../io/mod.ts'
+import type { Post } from '../../work/channel/topic.ts'
 import type { Observation } from './observed.ts'
 
 export interface ResultsInit {

@@ -1,8 +1,8 @@
 /** Errors within `errors_below` make a run doubtful, but a contract that allows them must not be refused for them. Pure. */
 
 import { type Cause, type Figures, type MetricExpectation, type StageSummary, weightOf } from '../../criteria/mod.ts'
-import { countsInTotals } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { countsInTotals } from '../../work/operations.ts'
 
 /** A slower answer is an outage by itself. It may hide in a longer outage of errors. */
 const HANG_US = 5e6

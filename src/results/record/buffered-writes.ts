@@ -1,7 +1,9 @@
 /** Finds figures of writes that describe the page cache. A run may want those, so `reached_storage` only judges synced writes. Pure. */
 
 import { type Cause, causeOf, type MetricExpectation, metricOf, type StageSummary } from '../../criteria/mod.ts'
-import { type CacheEvidence, fileProtocolOf, REACHED_MIN, transferOf, type WriteMode } from '../../io/mod.ts'
+import { fileProtocolOf } from '../../shared/file-systems.ts'
+import { transferOf } from '../../work/operations.ts'
+import { type CacheEvidence, REACHED_MIN, type WriteMode } from '../../work/results/evidence.ts'
 import { mostToDevice } from '../figures/device-shares.ts'
 
 /** Null if nothing suggests that the page cache has improved the figure of this limit. */

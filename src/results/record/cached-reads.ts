@@ -1,8 +1,10 @@
 /** Finds reads and calls on names that the plan itself lets a cache answer. That needs no counters, but counters can clear it. Pure. */
 
 import { type Cause, causeOf, type MetricExpectation, type StageSummary } from '../../criteria/mod.ts'
-import { CACHEABLE_OPS, REACHED_MIN, type Touch, transferOf } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { transferOf } from '../../work/operations.ts'
+import { CACHEABLE_OPS, REACHED_MIN } from '../../work/results/evidence.ts'
+import type { Touch } from '../../work/touches.ts'
 import { sharesRequests } from '../checks/reached-storage.ts'
 import { type CacheHistory, touchesIn } from './warm-share.ts'
 

@@ -12,7 +12,7 @@ import {
   type StageSummary,
   weightOf,
 } from '../../criteria/mod.ts'
-import type { Direction } from '../../io/mod.ts'
+import type { Direction } from '../../work/results/cause-row.ts'
 import { isAllowedBy } from './allowed-errors.ts'
 
 /** A cause against a condition of a valid measurement. */

@@ -10,8 +10,9 @@ import {
   type StageSummary,
   valuesOfLimit,
 } from '../../criteria/mod.ts'
-import { CACHEABLE_OPS, timedIn } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { CACHEABLE_OPS } from '../../work/results/evidence.ts'
+import { timedIn } from '../../work/results/stats.ts'
 import { isOnFileServer } from '../checks/reached-storage.ts'
 import { checkOfStep, type MeasuredPoint } from './steps.ts'
 

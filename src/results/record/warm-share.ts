@@ -1,8 +1,9 @@
 /** Estimates how much of what an agent has read its host had read or written before. It assumes that a cache forgets nothing. Pure. */
 
 import type { StageSummary } from '../../criteria/mod.ts'
-import { type Touch, transferOf } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { transferOf } from '../../work/operations.ts'
+import type { Touch } from '../../work/touches.ts'
 
 /** The touches of a run, by iteration and cache. */
 export class CacheHistory {

@@ -1,7 +1,11 @@
 /** What a report of format 5 says about the loads of other processes. */
 
 import { z } from 'zod'
-import { type Data, failingSchema, outageSchema, pauseSchema, resultSchema } from '../../io/mod.ts'
+import { failingSchema } from '../../work/results/failing.ts'
+import { outageSchema } from '../../work/results/outages.ts'
+import { resultSchema } from '../../work/results/result-schema.ts'
+import type { Data } from '../../work/results/result-values.ts'
+import { pauseSchema } from '../../work/results/spans.ts'
 
 const number = z.number()
 

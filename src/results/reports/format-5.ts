@@ -4,7 +4,10 @@
  */
 
 import { endOf, lacksBeginning, type StageSummary } from '../../criteria/mod.ts'
-import { PAUSE_MS_MIN, plainResult, type StageResult, USUAL_TIMES } from '../../io/mod.ts'
+import { plainResult } from '../../work/results/result.ts'
+import { PAUSE_MS_MIN } from '../../work/results/spans.ts'
+import { USUAL_TIMES } from '../../work/results/usual-time.ts'
+import type { StageResult } from '../../work/types.ts'
 import type { Witnessed } from './format-5-schema.ts'
 import type { AgentStage, StageRecord } from './plan-record.ts'
 

@@ -1,6 +1,10 @@
 /** Joins what one process has done before and in a make-up. The wait between the two is in no figure. Pure. */
 
-import { FAILURES_MAX, halved, PERF_SAMPLES_MAX, type StageResult, withCauses } from '../../io/mod.ts'
+import { PERF_SAMPLES_MAX } from '../../work/limits.ts'
+import { withCauses } from '../../work/results/causes.ts'
+import { halved } from '../../work/results/measuring.ts'
+import { FAILURES_MAX } from '../../work/results/result-schema.ts'
+import type { StageResult } from '../../work/types.ts'
 import { amountsOf, evidenceOf, measuringOf } from './processes.ts'
 
 /** The samples and spans of `later` must count from the start of `earlier`. It may be an edition. */

@@ -13,9 +13,9 @@ import {
   schemas,
 } from '../../barrier/mod.ts'
 import { FORMAT, KIND_FILES, type Outline } from '../../criteria/mod.ts'
-import type { Action } from '../../io/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
+import type { Action } from '../../work/timed-command.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'
 import { type AgentStage, joinProcesses, processesOf } from './processes.ts'
 import { decodeReport, ifReadable, type ReportContent, type ToldKill } from './stage-report.ts'

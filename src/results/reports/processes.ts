@@ -3,17 +3,12 @@
  * is only its last edition. Pure.
  */
 
-import {
-  addEndpoints,
-  addFirstBytes,
-  distinctTls,
-  joinSamples,
-  type Measuring,
-  mergeStats,
-  type PerfSample,
-  type StageResult,
-} from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { distinctTls } from '../../work/results/evidence.ts'
+import { joinSamples, type PerfSample } from '../../work/results/measuring.ts'
+import type { Measuring } from '../../work/results/result-schema.ts'
+import { addEndpoints, addFirstBytes, mergeStats } from '../../work/results/stats.ts'
+import type { StageResult } from '../../work/types.ts'
 import type { ReportContent } from './stage-report.ts'
 
 /** The report of one process, or those of all processes of an agent as one. */

@@ -1,7 +1,10 @@
 /** What a report gives up if it is too large to be sent. Its totals always stay, and a cause says what is lost. Pure. */
 
 import { KIND_FILES } from '../../criteria/mod.ts'
-import { causeOf, coarsened, coarsenedShare, mergeStats, type StageResult, withCauses } from '../../io/mod.ts'
+import { causeOf, withCauses } from '../../work/results/causes.ts'
+import { coarsened, coarsenedShare } from '../../work/results/histogram.ts'
+import { mergeStats } from '../../work/results/stats.ts'
+import type { StageResult } from '../../work/types.ts'
 
 /** A longer output keeps only its end. */
 const OUTPUT_CHARS_MAX = 2000

@@ -3,25 +3,17 @@
 import { z } from 'zod'
 import { barrierLimits, encodedBytes, type PlanSpec } from '../../barrier/mod.ts'
 import { FORMAT } from '../../criteria/mod.ts'
-import {
-  checkResult,
-  commandNewsSchema,
-  decodeResult,
-  encodeResult,
-  failResult,
-  IoError,
-  orElse,
-  plainResult,
-  type Receipt,
-  readResult,
-  receiptSchema,
-  type StageResult,
-  type ToldAction,
-} from '../../io/mod.ts'
 import type { Kill } from '../../plan/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import type { Yielder } from '../../shared/yielding.ts'
+import { IoError, orElse } from '../../shared/io-errors.ts'
+import { readDeflatedJson } from '../../shared/system/deflated-json.ts'
+import type { Yielder } from '../../shared/system/yielding.ts'
+import { type Receipt, receiptSchema } from '../../work/inventory/effects.ts'
+import { failResult, plainResult } from '../../work/results/result.ts'
+import { checkResult, decodeResult, decodeResultWith, encodeResult } from '../../work/results/result-codec.ts'
+import { commandNewsSchema, type ToldAction } from '../../work/timed-command.ts'
+import type { StageResult } from '../../work/types.ts'
 import { type Witnessed, witnessedSchema } from './format-5-schema.ts'
 import { smallerReports } from './smaller-reports.ts'
 import { type StepLoad, stepLoadSchema } from './step-load-schema.ts'
@@ -150,7 +142,7 @@ export async function readAhead(
   for (const { payload } of reports) {
     await yielder.yieldIfDue()
     const opened = ifReadable(openEnvelope, payload)
-    const result = opened && (await readResult(opened.result).catch(() => undefined))
+    const result = opened && (await decodeResultWith(opened.result, readDeflatedJson).catch(() => undefined))
     if (opened && result) read.set(payload, contentOf(opened, result))
   }
   return (payload) => read.get(payload) ?? decodeReport(payload)

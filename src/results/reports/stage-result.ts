@@ -1,8 +1,10 @@
 /** Small helpers for stage results. Pure. */
 
-import { type OpStats, plainResult, type StageResult } from '../../io/mod.ts'
-import { describeFailure } from '../../shared/failure.ts'
 import { sum } from '../../shared/numbers.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
+import { plainResult } from '../../work/results/result.ts'
+import type { OpStats } from '../../work/results/result-schema.ts'
+import type { StageResult } from '../../work/types.ts'
 
 /** The result of a stage that couldn't start, because this node can't read the plan or doesn't allow the work. */
 export function failedStage(error: unknown, now: number): StageResult {

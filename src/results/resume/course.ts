@@ -6,8 +6,8 @@
  */
 
 import type { AbortDecision, Decision, PlanSpec, ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
-import { orElse } from '../../io/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
+import { orElse } from '../../shared/io-errors.ts'
 import { decisionOf } from '../folder/restored.ts'
 import { firstSequenceOf, noteOf } from '../reports/plan-note.ts'
 import { decodeReport, ifReadable } from '../reports/stage-report.ts'

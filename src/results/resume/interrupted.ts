@@ -1,7 +1,8 @@
 /** What the summary of a run says about its interruption. Pure. */
 
 import { isReleased, type RunSummary } from '../../criteria/mod.ts'
-import { type Removals, traitsOf } from '../../io/mod.ts'
+import { traitsOf } from '../../work/operations.ts'
+import type { Removals } from '../../work/types.ts'
 
 /** The sequence of the first iteration without a release. */
 export function firstUnreleased({ stages }: RunSummary): number {

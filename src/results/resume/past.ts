@@ -3,8 +3,11 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { z } from 'zod'
 import { KIND_FILES, summarySchema } from '../../criteria/mod.ts'
-import { causeOf, decodeResult, encodeResult, mountSchema, postSchema, withCauses } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { postSchema } from '../../work/kinds/topics.ts'
+import { causeOf, withCauses } from '../../work/results/causes.ts'
+import { mountSchema } from '../../work/results/evidence.ts'
+import { decodeResult, encodeResult } from '../../work/results/result-codec.ts'
 import { decisionLineSchema } from '../reports/plan-record.ts'
 
 /** Agents unpack the past on their main thread, and keep it in memory. */

@@ -2,7 +2,8 @@
 
 import type { Decision, ReleaseDecision, StageReport } from '../../barrier/mod.ts'
 import type { RunSummary } from '../../criteria/mod.ts'
-import { isRemote, TOPICS } from '../../io/mod.ts'
+import { isRemote } from '../../shared/uri.ts'
+import { TOPICS } from '../../work/kinds/topics.ts'
 import { damageError } from '../folder/damage.ts'
 import { reportsToJoin } from '../folder/editions/join.ts'
 import { readHeard } from '../folder/heard-log.ts'

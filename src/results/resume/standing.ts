@@ -22,8 +22,9 @@ import {
   weightOf,
   worstOf,
 } from '../../criteria/mod.ts'
-import { type IoErrorCode, timedIn } from '../../io/mod.ts'
+import type { IoErrorCode } from '../../shared/io-errors.ts'
 import { sum } from '../../shared/numbers.ts'
+import { timedIn } from '../../work/results/stats.ts'
 import { judgeLimitAtStep } from '../checks/expectations.ts'
 import { excusesLimit, hasOnlyExpired, isOfExpiry } from './expiry.ts'
 

@@ -1,6 +1,7 @@
 /** Replaces the joined samples of a report by those that the agent has kept. Pure. */
 
-import type { PerfSample, ToldSample } from '../../io/mod.ts'
+import type { PerfSample } from '../../work/results/measuring.ts'
+import type { ToldSample } from '../../work/results/so-far.ts'
 
 /**
  * Kept samples only replace reported ones that cover the same time and have the same counts. So the result adds up to the report, also if

@@ -3,7 +3,7 @@
  * which other HDR tools read. Values are nanoseconds; tags are "<sequence>_<stage>/<op>/<agent>". Pure.
  */
 
-import { orElse } from '../../io/mod.ts'
+import { orElse } from '../../shared/io-errors.ts'
 import { byOp, summaryOfOp } from '../figures/by-op.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 import { safeName } from './safe-name.ts'

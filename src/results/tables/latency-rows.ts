@@ -1,6 +1,6 @@
 /** latency_over_time.tsv has a coarse histogram for each row of perf_log_all.tsv. It is what the heat map shows. Pure. */
 
-import { addBins, BIN_BOUNDS_NS, type Bins, countIn, trimmedBins } from '../../io/mod.ts'
+import { addBins, BIN_BOUNDS_NS, type Bins, countIn, trimmedBins } from '../../work/results/latency-bins.ts'
 import { Cells } from './cells.ts'
 import { microseconds, type TimedSample } from './perf-log.ts'
 import { cellText, tsvLine } from './tsv.ts'

@@ -3,7 +3,8 @@
  * same columns, with one row for all agents together. Pure.
  */
 
-import type { GroupSample, PerfSample, ToldSample } from '../../io/mod.ts'
+import type { GroupSample, PerfSample } from '../../work/results/measuring.ts'
+import type { ToldSample } from '../../work/results/so-far.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 import { Cells } from './cells.ts'
 import { totalSamples } from './perf-total.ts'

@@ -3,14 +3,9 @@
  * sample counts for the time that it covers, and is divided if that lies in several rows. The rows always add up to the samples. Pure.
  */
 
-import {
-  BIN_BOUNDS_NS,
-  type GroupSample,
-  joinSamples,
-  type PerfSample,
-  type ToldSample,
-  trimmedBins,
-} from '../../io/mod.ts'
+import { BIN_BOUNDS_NS, trimmedBins } from '../../work/results/latency-bins.ts'
+import { type GroupSample, joinSamples, type PerfSample } from '../../work/results/measuring.ts'
+import type { ToldSample } from '../../work/results/so-far.ts'
 
 /** The samples of one agent. `start`: the second of the total at which its own seconds are 0. */
 export interface Track {

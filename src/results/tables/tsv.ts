@@ -1,6 +1,7 @@
 /** Tables with the columns of sai3-bench, for its users' tools. Pure. */
 
-import { OPERATIONS, OPS, type OpStats } from '../../io/mod.ts'
+import { OPERATIONS, OPS } from '../../work/operations.ts'
+import type { OpStats } from '../../work/results/result-schema.ts'
 import { mergeIgnoringBucket, summaryOfOp, withoutJobs } from '../figures/by-op.ts'
 
 const resultColumns = [

@@ -10,8 +10,9 @@ import {
   type StageSummary,
   tenths,
 } from '../../criteria/mod.ts'
-import { PAUSES_MAX, transferOf } from '../../io/mod.ts'
 import { listed } from '../../shared/format.ts'
+import { transferOf } from '../../work/operations.ts'
+import { PAUSES_MAX } from '../../work/results/spans.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 import { lagOf, longestOf, overlapping, SLACK_MS, startOf } from './seen.ts'
 

@@ -1,7 +1,8 @@
 /** How long a disturbance may have lasted in which a process was lost. Pure. */
 
 import { type Disturbance, endOf, type Unseen } from '../../criteria/mod.ts'
-import { PAUSE_MS_MIN, USUAL_TIMES } from '../../io/mod.ts'
+import { PAUSE_MS_MIN } from '../../work/results/spans.ts'
+import { USUAL_TIMES } from '../../work/results/usual-time.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 import { knownSpanOf } from '../reports/processes.ts'
 import { type Load, lagOf, SLACK_MS, seenBy, startOf } from './seen.ts'

@@ -1,8 +1,8 @@
 /** Finds how long the load took to get back to its level after each command of `during`. Pure. */
 
 import type { Disturbance, StageSummary } from '../../criteria/mod.ts'
-import type { StageResult } from '../../io/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import type { StageResult } from '../../work/types.ts'
 
 export type Recovery = NonNullable<StageSummary['recoveries']>[number]
 type Samples = StageResult['perf']

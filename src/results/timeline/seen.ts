@@ -1,8 +1,10 @@
 /** Joins what the agents of one iteration saw into disturbances on one clock. Pure. */
 
 import { type Disturbance, endOf, tenths } from '../../criteria/mod.ts'
-import { type Burst, type Failing, GAPS_KEPT, PAUSE_MS_MIN, type Span, type StageResult } from '../../io/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { type Burst, type Failing, GAPS_KEPT } from '../../work/results/failing.ts'
+import { PAUSE_MS_MIN, type Span } from '../../work/results/spans.ts'
+import type { StageResult } from '../../work/types.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
 
 /** The times of commands and of disturbances come from different clocks, and agree to about this much, ms. */

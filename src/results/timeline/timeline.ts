@@ -10,7 +10,7 @@ import {
   type StageSummary,
   type Unseen,
 } from '../../criteria/mod.ts'
-import { isRemote } from '../../io/mod.ts'
+import { isRemote } from '../../shared/uri.ts'
 import { heardOfLost, replacedOf } from '../reports/format-5.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { knownSpanOf } from '../reports/processes.ts'

@@ -1,7 +1,7 @@
 /** Rule 1: a fault excuses only its own time. Finds that time for each fault, and the disturbances within it. Pure. */
 
 import { type Disturbance, endOf, type FaultWindow, isSlowAnswer } from '../../criteria/mod.ts'
-import { PAUSE_MS_MIN } from '../../io/mod.ts'
+import { PAUSE_MS_MIN } from '../../work/results/spans.ts'
 import { SLACK_MS } from './seen.ts'
 
 /** Operations succeed again if nothing goes wrong for this long, ms. */

@@ -2,8 +2,9 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { AgentView } from '../../../src/agent/control/progress.ts'
 import { TimedCommands } from '../../../src/agent/control/timed-commands.ts'
-import { type CommandNews, NOT_BEGUN, now } from '../../../src/io/mod.ts'
+import { NOT_BEGUN, now } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import type { CommandNews } from '../../../src/work/timed-command.ts'
 import { planOf, sketchOf } from '../../results/runs.ts'
 
 const AT_MS = 500

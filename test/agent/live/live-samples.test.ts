@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../../../src/agent/control/progress.ts'
 import { StageSamples } from '../../../src/agent/live/live-samples.ts'
-import { BIN_BOUNDS_NS } from '../../../src/io/mod.ts'
+import { BIN_BOUNDS_NS } from '../../../src/work/results/latency-bins.ts'
 
 const OPS = 5000
 const progress = (seconds: number, ops: number) => ({

@@ -4,9 +4,9 @@ import { onTestFinished } from 'vitest'
 import type { NodeDocument } from '../../../src/agent/control/client-protocol.ts'
 import { CommandPages, type CounterStore, startHttp } from '../../../src/agent/live/mod.ts'
 import type { ReadinessDigest } from '../../../src/barrier/mod.ts'
-import type { StageProgress } from '../../../src/io/mod.ts'
 import type { PeerInfo } from '../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import type { StageProgress } from '../../../src/work/types.ts'
 import { madeUpRun } from '../../results/samples.ts'
 
 const YAML = `

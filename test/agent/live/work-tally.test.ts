@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { AgentProgress } from '../../../src/agent/control/feed.ts'
 import { WorkTally } from '../../../src/agent/live/work.ts'
-import { plainResult } from '../../../src/io/mod.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
 
 function report(ops: number, sequence = 1): AgentProgress {
   const progress = { seconds: 1, ops, bytes: 0, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, done: null }

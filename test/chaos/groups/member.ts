@@ -6,8 +6,8 @@
 import { createHash, randomUUID } from 'node:crypto'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hashText } from '../../../src/io/shared/random.ts'
 import { GroupError, type GroupOptions, joinGroup } from '../../../src/mod.ts'
+import { hashText } from '../../../src/work/random.ts'
 import { Prng } from '../../sim/prng.ts'
 import type { Brought, Logged } from './rules.ts'
 

@@ -3,9 +3,9 @@ import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
 import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { integrityFolder } from '../../../src/io/mod.ts'
-import { type AgentCause, causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'
+import { integrityFolder } from '../../../src/work/kinds/integrity/folder.ts'
+import { type AgentCause, causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { summaryOf } from '../../results/runs.ts'
 
 /** The last lines of a run that was aborted in the last of these stages. */

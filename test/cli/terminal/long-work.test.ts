@@ -4,7 +4,8 @@ import { expect, it } from 'vitest'
 import { newPlanView, type PlanView, totalsOf, withProgress } from '../../../src/agent/control/progress.ts'
 import { renderBlock } from '../../../src/cli/terminal/live-lines.ts'
 import { plainStatus } from '../../../src/cli/terminal/plain-lines.ts'
-import { NOT_BEGUN, type StageProgress } from '../../../src/io/mod.ts'
+import { NOT_BEGUN } from '../../../src/io/mod.ts'
+import type { StageProgress } from '../../../src/work/types.ts'
 
 const NOW = 100_000
 

@@ -43,7 +43,7 @@ const VERDICT = /PASSED|DOUBTFUL/
 
 export const USES: readonly Use[] = [
   { script: 'paceline --help', prints: /accept/, loads: ['cli/arguments/help.ts'] },
-  { script: 'paceline --version', prints: /^\d+\.\d+/, loads: ['shared/version.ts'] },
+  { script: 'paceline --version', prints: /^\d+\.\d+/, loads: ['shared/system/version.ts'] },
   { script: 'paceline completion bash', prints: /complete /, loads: ['cli/arguments/completion/mod.ts'] },
   { script: 'paceline validate null.yaml', prints: /hybrid/, loads: commands('validate', 'fio-options') },
   { script: 'paceline meet group hello --size 1', prints: /"hello"/, loads: commands('meet') },
@@ -104,7 +104,7 @@ export const USES: readonly Use[] = [
     script: `echo "{ target: $PWD/data, concurrency: 1, stages: [{ type: integrity, objects: 20, duration: 1s }, { type: consistency, duration: 1s }] }" > files.yaml
       paceline run files.yaml --agents 2; paceline report results/local-* && paceline verify results/local-* && echo verified`,
     prints: /flock.*^verified$/ms,
-    loads: [...commands('report', 'verify'), ...launch('local/run-local')],
+    loads: [...commands('report', 'verify'), ...launch('local/run-local'), 'results/folder/plan-outline.ts'],
   },
   {
     script: onlyOnLoopback(`paceline keygen key; run="--run-id one --secret-file key"

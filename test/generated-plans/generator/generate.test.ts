@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { OPERATIONS } from '../../../src/io/mod.ts'
 import { keysFor, knownKeysOf, schemaAt } from '../../../src/plan/language/schema-walk.ts'
 import { planSchema } from '../../../src/plan/mod.ts'
+import { OPERATIONS } from '../../../src/work/operations.ts'
 import { CLEANUP, caseOf, epochOf, PREPARE, tasksOf } from '../samples.ts'
 import { isSound } from './forecast.ts'
 import { generate } from './generate.ts'

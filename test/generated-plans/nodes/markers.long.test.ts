@@ -1,7 +1,7 @@
 /** Agents find out whether their own mounts, or the same URI, lead to one storage. */
 
 import { beforeAll, expect, it } from 'vitest'
-import { hashHex } from '../../../src/io/shared/random.ts'
+import { hashHex } from '../../../src/work/random.ts'
 import { type Case, ROOT, type SiteKind, type Stage } from '../case.ts'
 import { judge } from '../oracle/judge.ts'
 import { caseOf, epochOf, PREPARE, tasksOf } from '../samples.ts'

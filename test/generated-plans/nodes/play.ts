@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
-import { putNames } from '../../../src/io/shared/objects/collections.ts'
 import type { Plan } from '../../../src/plan/mod.ts'
 import { type RunSummary, readSummary, type StageSummary } from '../../../src/results/mod.ts'
+import { putNames } from '../../../src/work/objects/collections.ts'
 import { World } from '../../mesh/helpers.ts'
 import { agentsOf, type Case, isBucket, yamlOf } from '../case.ts'
 import type { AgentCounts, Evidence, Run } from '../oracle/evidence.ts'

@@ -1,8 +1,9 @@
 /** Prepares of the same names through all endpoints, and through one alone. */
 
 import { expect, it } from 'vitest'
-import { after, type Inventory } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import { after } from '../../../src/work/inventory/after.ts'
+import type { Inventory } from '../../../src/work/inventory/inventory.ts'
 import type { Case } from '../case.ts'
 import { judge } from '../oracle/judge.ts'
 import { playPure } from './play.ts'

@@ -1,7 +1,7 @@
 /** Generated plans must notice an inventory that is wrong. Each fault changes what `after` is told, or what it gives. */
 
 import { expect, it } from 'vitest'
-import { after } from '../../../src/io/mod.ts'
+import { after } from '../../../src/work/inventory/after.ts'
 import { generate } from '../generator/generate.ts'
 import { judge } from '../oracle/judge.ts'
 import { playPure } from './play.ts'

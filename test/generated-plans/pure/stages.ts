@@ -1,11 +1,7 @@
 /** Does the work of one agent with the engine's own choices, on one lane, and without threads, clocks or sockets. */
 
-import { withReached, writeLayouts } from '../../../src/io/engine/inventory/blocks/receipt.ts'
-import { leftoversOf } from '../../../src/io/engine/inventory/leftovers.ts'
-import { mustOverwrite, sharesToCreate } from '../../../src/io/engine/inventory/preparing.ts'
-import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
-import { knownPutsOf } from '../../../src/io/engine/inventory/tallies.ts'
 import { listWith, queryOf } from '../../../src/io/engine/listings/op-listing.ts'
+import { withReached, writeLayouts } from '../../../src/io/engine/meters/reached-blocks.ts'
 import { samplesOfHelpers } from '../../../src/io/engine/same-storage/helpers.ts'
 import { preparedShareOf } from '../../../src/io/kinds/cleanup/prepared-share.ts'
 import { PutShare } from '../../../src/io/kinds/cleanup/put-share.ts'
@@ -13,28 +9,26 @@ import { buildActions } from '../../../src/io/kinds/execute/op-actions.ts'
 import { checkSupply, withCounts } from '../../../src/io/kinds/execute/supply.ts'
 import { addToEntry, newEntryTotals } from '../../../src/io/lanes/counters/entry-totals.ts'
 import { newWriteProgress, noteWritten } from '../../../src/io/lanes/counters/write-progress.ts'
-import type { Leftovers } from '../../../src/io/lanes/jobs.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
 import { Picker } from '../../../src/io/lanes/load/picker.ts'
 import { newCursors } from '../../../src/io/lanes/load/piles.ts'
 import { describeWorkload } from '../../../src/io/lanes/load/workload-load.ts'
-import {
-  type CleanupWork,
-  type ExecuteWork,
-  type Inventory,
-  laneGroups,
-  type PrepareWork,
-  plainResult,
-  type StageContext,
-  type StageResult,
-} from '../../../src/io/mod.ts'
-import { type Collection, collectionsIn } from '../../../src/io/shared/objects/collections.ts'
-import { has, numberAt } from '../../../src/io/shared/objects/selection.ts'
-import type { Share } from '../../../src/io/shared/objects/shares.ts'
-import { isWithin } from '../../../src/io/shared/objects/sizes.ts'
-import { Random } from '../../../src/io/shared/random.ts'
-import { describeAgentCause } from '../../../src/io/shared/results/causes.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
+import type { Inventory } from '../../../src/work/inventory/inventory.ts'
+import { leftoversOf } from '../../../src/work/inventory/leftovers.ts'
+import { mustOverwrite, sharesToCreate } from '../../../src/work/inventory/preparing.ts'
+import { resolve } from '../../../src/work/inventory/resolve.ts'
+import type { Leftovers } from '../../../src/work/inventory/sources.ts'
+import { knownPutsOf } from '../../../src/work/inventory/tallies.ts'
+import { laneGroups } from '../../../src/work/lanes/lane-plan.ts'
+import { type Collection, collectionsIn } from '../../../src/work/objects/collections.ts'
+import { has, numberAt } from '../../../src/work/objects/selection.ts'
+import type { Share } from '../../../src/work/objects/shares.ts'
+import { isWithin } from '../../../src/work/objects/sizes.ts'
+import { Random } from '../../../src/work/random.ts'
+import { describeAgentCause } from '../../../src/work/results/causes.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
+import type { CleanupWork, ExecuteWork, PrepareWork, StageContext, StageResult } from '../../../src/work/types.ts'
 import { MKDIR_FOLDER } from '../case.ts'
 import { belowTarget } from '../names.ts'
 import type { Client } from './client.ts'

@@ -1,7 +1,7 @@
 /** A validation creates the folders that the plan writes to, and fails if one that it only reads is missing then. */
 
-import { IoError } from '../../../src/io/mod.ts'
 import type { PlanStage } from '../../../src/plan/mod.ts'
+import { IoError } from '../../../src/shared/io-errors.ts'
 import { type Case, isBucket } from '../case.ts'
 import { belowTarget } from '../names.ts'
 import type { StoredObject } from '../storage.ts'

@@ -1,7 +1,7 @@
 /** Before buffered reads, an agent drops exactly the files that it will read. */
 
 import { expect, it } from 'vitest'
-import type { ExecuteWork, WorkloadOp } from '../../../src/io/mod.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../src/work/types.ts'
 import { execute, objectSet, op, prepare, tempFolder } from '../helpers.ts'
 import { hasStrace, traceStages } from '../traced-stages.ts'
 

@@ -7,25 +7,16 @@ import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/stor
 import { Service } from '../../../bench/calibration/storage/service.ts'
 import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
 import { integrityOf } from '../../../src/criteria/kinds/integrity/findings.ts'
-import {
-  createAgentEngine,
-  decodeHistogram,
-  decodeResult,
-  type Edition,
-  encodeResult,
-  now,
-  resolveContainment,
-  type StageContext,
-  type StageResult,
-  summarize,
-  type TimedCommand,
-  type ToldSample,
-  totalOf,
-  withCommands,
-  withSamples,
-} from '../../../src/io/mod.ts'
-import { EDITION_MS } from '../../../src/io/shared/limits.ts'
+import { createAgentEngine, now, resolveContainment, withCommands } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import { EDITION_MS } from '../../../src/work/limits.ts'
+import { type Edition, withSamples } from '../../../src/work/results/editions.ts'
+import { decodeHistogram, totalOf } from '../../../src/work/results/histogram.ts'
+import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
+import type { ToldSample } from '../../../src/work/results/so-far.ts'
+import { summarize } from '../../../src/work/results/stats.ts'
+import type { TimedCommand } from '../../../src/work/timed-command.ts'
+import type { StageContext, StageResult } from '../../../src/work/types.ts'
 import { context, countOf, onCleanup, tempFolder } from '../helpers.ts'
 import { hasFio } from '../kinds/fio/fio-program.ts'
 

@@ -1,14 +1,10 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import {
-  type Engine,
-  mergeStats,
-  now,
-  QUIET_AFTER_START_MS,
-  type StageProgress,
-  type StageResult,
-} from '../../../src/io/mod.ts'
+import { now } from '../../../src/io/mod.ts'
+import { QUIET_AFTER_START_MS } from '../../../src/work/limits.ts'
+import { mergeStats } from '../../../src/work/results/stats.ts'
+import type { Engine, StageProgress, StageResult } from '../../../src/work/types.ts'
 import {
   agentOf,
   allowing,

@@ -2,9 +2,9 @@
 
 import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import type { StageResult } from '../../../src/io/mod.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { planOf, startAgents } from '../../plan/agents.ts'
 import { context, countOf, execute, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 

@@ -6,15 +6,9 @@ import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
 import { createEngine } from '../../../src/io/create-engine.ts'
 import { Channel } from '../../../src/io/engine/channel/channel.ts'
-import {
-  now,
-  type ReleasedStage,
-  receiptOf,
-  resolveContainment,
-  type StageContext,
-  type StageResult,
-  type StageWork,
-} from '../../../src/io/mod.ts'
+import { now, type ReleasedStage, resolveContainment } from '../../../src/io/mod.ts'
+import { receiptOf } from '../../../src/work/inventory/effects.ts'
+import type { StageContext, StageResult, StageWork } from '../../../src/work/types.ts'
 import { planOf, startAgents } from '../../plan/agents.ts'
 import {
   agentOf,

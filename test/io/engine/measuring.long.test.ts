@@ -5,10 +5,12 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { cpuLimits, engineLimits, engineWarnings } from '../../../src/io/engine/meters/warnings.ts'
-import { decodeResult, encodeResult, plainResult, type StageResult } from '../../../src/io/mod.ts'
-import { describeAgentCause } from '../../../src/io/shared/results/causes.ts'
-import { StallMeter } from '../../../src/io/shared/results/stalls.ts'
 import { clockReadNs } from '../../../src/io/system/clock-cost.ts'
+import { StallMeter } from '../../../src/io/system/stalls.ts'
+import { describeAgentCause } from '../../../src/work/results/causes.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
+import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import {
   allowing,
   cleanup,

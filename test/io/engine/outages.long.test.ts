@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import type { StageProgress, StageResult } from '../../../src/io/mod.ts'
+import type { StageProgress, StageResult } from '../../../src/work/types.ts'
 import {
   context,
   countOf,

@@ -4,9 +4,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, renameSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { type StageProgress, type StageWork, withCommands } from '../../../src/io/mod.ts'
+import { withCommands } from '../../../src/io/mod.ts'
 import { now } from '../../../src/io/system/clock.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import type { StageProgress, StageWork } from '../../../src/work/types.ts'
 import {
   allowing,
   context,

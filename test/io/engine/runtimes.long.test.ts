@@ -4,7 +4,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import type { StageResult } from '../../../src/io/mod.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { objectSet, prepare, tempFolder } from '../helpers.ts'
 import { keysBelow, startStorage } from '../stores/s3-servers.ts'
 

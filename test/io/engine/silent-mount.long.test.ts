@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import type { StageProgress, WorkloadOp } from '../../../src/io/mod.ts'
-import { onlySilence } from '../../../src/io/shared/progress.ts'
+import { onlySilence } from '../../../src/work/progress.ts'
+import type { StageProgress, WorkloadOp } from '../../../src/work/types.ts'
 import {
   cleanup,
   context,

@@ -5,7 +5,8 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { allowPlan, resolveContainment, type StageProgress } from '../../../src/io/mod.ts'
+import { allowPlan, resolveContainment } from '../../../src/io/mod.ts'
+import type { StageProgress } from '../../../src/work/types.ts'
 import {
   context,
   countOf,

@@ -4,14 +4,9 @@
  */
 
 import process from 'node:process'
-import {
-  createEngine,
-  decodeResult,
-  encodeResult,
-  now,
-  resolveContainment,
-  type StageWork,
-} from '../../../src/io/mod.ts'
+import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
+import type { StageWork } from '../../../src/work/types.ts'
 import { cleanup, context, MANY_LANES, objectSet, op, operations, prepare, validation } from '../works.ts'
 
 const [base, link] = process.argv.slice(2)

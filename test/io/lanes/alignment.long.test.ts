@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
 import { errorOf } from '../../../src/io/lanes/request-errors.ts'
-import { messageOf } from '../../../src/io/shared/errors.ts'
 import { whyNotDirect } from '../../../src/io/stores/direct.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
 import { FLAG, KIND, REQUEST, REQUEST_WORD, RESULT, UPPER_HALF } from '../../../src/io/system/queue-layout.ts'
 import { openWorkers } from '../../../src/io/system/queue-workers.ts'
+import { messageOf } from '../../../src/shared/io-errors.ts'
 import { allowing, isRoot, mountDisk, onCleanup } from '../helpers.ts'
 
 vi.mock('../../../src/io/system/native.ts', async (original) => ({ ...(await original<object>()), native: () => null }))

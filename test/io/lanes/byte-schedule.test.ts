@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { countOf } from '../../../src/io/engine/meters/unsent.ts'
-import { Random } from '../../../src/io/shared/random.ts'
-import { newSchedule, Schedule } from '../../../src/io/shared/schedule.ts'
+import { newSchedule, Schedule } from '../../../src/io/system/schedule.ts'
+import { Random } from '../../../src/work/random.ts'
 
 /** 1,000 bytes take a millisecond. */
 function scheduleOf(meanBytes: number, arrivals: 'fixed' | 'exponential' = 'fixed', phase = 0): Schedule {

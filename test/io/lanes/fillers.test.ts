@@ -1,8 +1,8 @@
 /** Which lanes get a second thread for their contents, and what that means for the bound on memory. */
 
 import { expect, it } from 'vitest'
-import { memoryOf } from '../../../src/io/engine/plan/memory.ts'
-import { getsFillers } from '../../../src/io/lanes/fillers.ts'
+import { getsFillers } from '../../../src/work/lanes/fillers.ts'
+import { memoryOf } from '../../../src/work/lanes/memory.ts'
 import { execute, op } from '../helpers.ts'
 
 const MIB = 2 ** 20

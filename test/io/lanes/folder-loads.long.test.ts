@@ -2,15 +2,9 @@
 
 import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import {
-  type Containment,
-  type ExecuteWork,
-  now,
-  type StageResult,
-  type StageWork,
-  type WorkloadOp,
-} from '../../../src/io/mod.ts'
-import { renameTag } from '../../../src/io/shared/objects/collections.ts'
+import { now } from '../../../src/io/mod.ts'
+import { renameTag } from '../../../src/work/objects/collections.ts'
+import type { Containment, ExecuteWork, StageResult, StageWork, WorkloadOp } from '../../../src/work/types.ts'
 import {
   agentOf,
   allowing,

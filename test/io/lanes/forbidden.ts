@@ -4,7 +4,8 @@
  */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment, type StageWork } from '../../../src/io/mod.ts'
+import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import type { StageWork } from '../../../src/work/types.ts'
 import { cleanup, context, objectSet, op, operations, prepare, validation } from '../works.ts'
 
 const [root] = process.argv.slice(2)

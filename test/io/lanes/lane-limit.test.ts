@@ -2,12 +2,13 @@
 
 import os, { tmpdir } from 'node:os'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { lanesOf } from '../../../src/io/lanes/assignments.ts'
 import { keptFiles, laneLimit } from '../../../src/io/lanes/lane-limit.ts'
-import { laneGroups, lanesOf } from '../../../src/io/lanes/lane-plan.ts'
 import { ringsOf } from '../../../src/io/lanes/rings.ts'
-import type { WorkloadOp } from '../../../src/io/mod.ts'
 import { isOnDevice } from '../../../src/io/stores/mounts.ts'
 import { native } from '../../../src/io/system/native.ts'
+import { laneGroups } from '../../../src/work/lanes/lane-plan.ts'
+import type { WorkloadOp } from '../../../src/work/types.ts'
 import { context, execute, op } from '../helpers.ts'
 
 const read = op('read', `direct://${tmpdir()}/*`)

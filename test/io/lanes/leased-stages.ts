@@ -1,15 +1,8 @@
 /** node leased-stages.ts FOLDER: runs a prepare and two loads whose lease ends in their middle, and prints what they did as JSON. */
 
 import process from 'node:process'
-import {
-  createAgentEngine,
-  Lease,
-  now,
-  resolveContainment,
-  type StageResult,
-  type StageWork,
-  sleep,
-} from '../../../src/io/mod.ts'
+import { createAgentEngine, Lease, now, resolveContainment, sleep } from '../../../src/io/mod.ts'
+import type { StageResult, StageWork } from '../../../src/work/types.ts'
 import { context, objectSet, op, operations, prepare } from '../works.ts'
 
 export interface Held {

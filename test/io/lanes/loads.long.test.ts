@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import type { ExecuteWork, StageResult, StageWork, WorkloadOp } from '../../../src/io/mod.ts'
-import { ContentPool, contentKey } from '../../../src/io/shared/contents/content.ts'
+import { ContentPool, contentKey } from '../../../src/io/contents/content.ts'
+import type { ExecuteWork, StageResult, StageWork, WorkloadOp } from '../../../src/work/types.ts'
 import { cleanup, countOf, execute, objectSet, op, operations, prepare, RANDOM, tempFolder, tree } from '../helpers.ts'
 
 const script = path.join(import.meta.dirname ?? 'test/io/lanes', '../run-stages.ts')

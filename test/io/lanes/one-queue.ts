@@ -1,7 +1,7 @@
 /** What a fixed rate must do: the simulation of one queue, and the cases with which the lanes in TypeScript and C are compared. */
 
 import { expect } from 'vitest'
-import { Schedule, type SharedSchedule } from '../../../src/io/shared/schedule.ts'
+import { Schedule, type SharedSchedule } from '../../../src/io/system/schedule.ts'
 
 /** Ms after the start. */
 export interface Sent {

@@ -1,7 +1,8 @@
 /** A program for paced-loads.long.test.ts: runs loads with fixed rates in a folder, and prints how many operations each has accounted for. */
 
 import process from 'node:process'
-import { createEngine, type ExecuteWork, now, resolveContainment, type StageWork } from '../../../src/io/mod.ts'
+import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import type { ExecuteWork, StageWork } from '../../../src/work/types.ts'
 import { context, execute, objectSet, op, prepare } from '../works.ts'
 
 const base = `file://${process.argv[2]}/`

@@ -2,8 +2,10 @@
 
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { resolveContainment, type SkewSpec } from '../../../src/io/mod.ts'
-import { scatter, skewOf } from '../../../src/io/shared/objects/skew.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
+import type { SkewSpec } from '../../../src/work/objects/skew.ts'
+import { scatter, skewOf } from '../../../src/work/objects/skew.ts'
+import { hot, misfits, zipf } from '../../work/skew-fit.ts'
 import {
   agentOf,
   allowing,
@@ -21,7 +23,6 @@ import {
   tempFolder,
   tree,
 } from '../helpers.ts'
-import { hot, misfits, zipf } from '../shared/skew-fit.ts'
 import { startScript } from '../stores/s3-servers.ts'
 import { CHOOSERS, hasStrace, traceStages } from '../traced-stages.ts'
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { LaneWork } from '../../../src/io/lanes/jobs.ts'
-import { mostLanes } from '../../../src/io/lanes/lane-plan.ts'
-import { mostThreads, threadsFor } from '../../../src/io/lanes/thread-count.ts'
+import type { LaneWork } from '../../../src/work/lanes/lane-plan.ts'
+import { mostLanes } from '../../../src/work/lanes/lane-plan.ts'
+import { mostThreads, threadsFor } from '../../../src/work/lanes/thread-count.ts'
 import { cleanup, execute, objectSet, op, prepare } from '../works.ts'
 
 const [KIB, MIB, GIB] = [2 ** 10, 2 ** 20, 2 ** 30]

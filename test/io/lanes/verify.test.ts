@@ -2,8 +2,8 @@
 
 import { appendFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { ContentPool, contentKey } from '../../../src/io/shared/contents/content.ts'
-import { copySuffix } from '../../../src/io/shared/contents/content-key.ts'
+import { ContentPool, contentKey } from '../../../src/io/contents/content.ts'
+import { copySuffix } from '../../../src/io/contents/content-key.ts'
 import { context, countOf, objectSet, onFiles, op, operations, prepare, RANDOM, runStage } from '../helpers.ts'
 
 const SIZE = { kind: 'fixed', bytes: 10_000 } as const

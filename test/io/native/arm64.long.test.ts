@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import type { ObjectSet, StageResult, StageWork } from '../../../src/io/mod.ts'
+import type { ObjectSet, StageResult, StageWork } from '../../../src/work/types.ts'
 import { read, root } from '../../docs/pages.ts'
 import { countOf, execute, objectSet, op, operations, prepare, RANDOM, tempFolder } from '../helpers.ts'
 

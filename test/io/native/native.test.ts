@@ -6,8 +6,6 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { ARRIVALS, LAYOUT, NAMINGS, ORDERS } from '../../../src/io/lanes/load/load-layout.ts'
-import { BUCKETS } from '../../../src/io/shared/objects/sizes.ts'
-import { HISTOGRAM_LENGTH } from '../../../src/io/shared/results/histogram.ts'
 import { INTERFACES } from '../../../src/io/system/native.ts'
 import {
   FLAG,
@@ -22,6 +20,8 @@ import {
   REQUEST_WORD,
   RESULT,
 } from '../../../src/io/system/queue-layout.ts'
+import { BUCKETS } from '../../../src/work/objects/sizes.ts'
+import { HISTOGRAM_LENGTH } from '../../../src/work/results/histogram.ts'
 import { hasCompiler } from './c-compiler.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/io/native', '../../..')

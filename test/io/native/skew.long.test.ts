@@ -3,9 +3,9 @@
 import { execFileSync } from 'node:child_process'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { scatter, skewOf } from '../../../src/io/shared/objects/skew.ts'
+import { scatter, skewOf } from '../../../src/work/objects/skew.ts'
+import { misfits, SKEW_CASES } from '../../work/skew-fit.ts'
 import { tempFolder } from '../helpers.ts'
-import { misfits, SKEW_CASES } from '../shared/skew-fit.ts'
 import { hasCompiler } from './c-compiler.ts'
 
 const here = import.meta.dirname ?? 'test/io/native'

@@ -2,11 +2,11 @@
 
 import type { ServerResponse } from 'node:http'
 import { beforeEach, expect, it } from 'vitest'
+import { ContentPools, contentKey } from '../../../src/io/contents/content.ts'
 import { Comparison } from '../../../src/io/lanes/compare-contents.ts'
-import { ContentPools, contentKey } from '../../../src/io/shared/contents/content.ts'
-import type { DataSpec } from '../../../src/io/shared/types.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
+import type { DataSpec } from '../../../src/work/types.ts'
 import { onCleanup, RANDOM } from '../helpers.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
 import { hideClouds } from './store-servers.ts'

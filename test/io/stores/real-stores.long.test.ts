@@ -2,10 +2,11 @@
 
 import { createHmac, randomUUID } from 'node:crypto'
 import { expect, it } from 'vitest'
-import type { OpName, StageResult } from '../../../src/io/mod.ts'
-import { ContentPool, contentKey } from '../../../src/io/shared/contents/content.ts'
+import { ContentPool, contentKey } from '../../../src/io/contents/content.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
+import type { OpName } from '../../../src/work/operations.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { countOf, onCleanup, RANDOM } from '../helpers.ts'
 import { setEnvironment } from './s3-servers.ts'
 import {

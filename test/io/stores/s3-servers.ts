@@ -7,7 +7,8 @@ import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { startFauxqs } from 'fauxqs'
 import { afterAll } from 'vitest'
 import { refusalOf } from '../../../bench/calibration/storage/aws-rules.ts'
-import { createEngine, type Engine, resolveContainment } from '../../../src/io/mod.ts'
+import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import type { Engine } from '../../../src/work/types.ts'
 import { onCleanup } from '../helpers.ts'
 
 export const CREDENTIALS = { accessKeyId: 'AKTESTKEY', secretAccessKey: 'a-secret-that-nobody-may-see' } as const

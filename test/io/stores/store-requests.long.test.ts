@@ -10,17 +10,12 @@ import type { TLSSocket } from 'node:tls'
 import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { AddressCounts } from '../../../src/io/lanes/counters/details.ts'
-import {
-  allowPlan,
-  createEngine,
-  resolveContainment,
-  type StoreOptions,
-  summarize,
-  summarizeTimes,
-} from '../../../src/io/mod.ts'
+import { allowPlan, createEngine, resolveContainment } from '../../../src/io/mod.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
 import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
+import { summarize, summarizeTimes } from '../../../src/work/results/stats.ts'
+import type { StoreOptions } from '../../../src/work/store-options.ts'
 import { countOf, objectSet, onCleanup, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 import { SERVICES, startBucket } from './bucket.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'

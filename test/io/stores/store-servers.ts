@@ -3,8 +3,10 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { createServer, request as forward, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createEngine, decodeResult, encodeResult, resolveContainment, type StageResult } from '../../../src/io/mod.ts'
+import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { context, onCleanup, runStage, tempFolder } from '../helpers.ts'
 import { CREDENTIALS, setEnvironment } from './s3-servers.ts'
 

@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { cpuLimits } from '../../../src/io/engine/meters/warnings.ts'
-import { type CpuRoom, plainResult } from '../../../src/io/mod.ts'
 import { measureRoom, measureThread, usableCpus } from '../../../src/io/system/cpu.ts'
+import type { CpuRoom } from '../../../src/work/results/evidence.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
 
 type Files = Readonly<Record<string, string>>
 

@@ -4,8 +4,9 @@
  */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment, type StageWork } from '../../../src/io/mod.ts'
+import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
 import { openFilesMax } from '../../../src/io/system/open-files.ts'
+import type { StageWork } from '../../../src/work/types.ts'
 import { context, objectSet, op, operations, prepare } from '../works.ts'
 
 const [folder = '', ...lanes] = process.argv.slice(2)

@@ -12,9 +12,8 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { ContentPool, contentKey } from '../../../src/io/contents/content.ts'
 import { errorOf } from '../../../src/io/lanes/request-errors.ts'
-import { ContentPool, contentKey } from '../../../src/io/shared/contents/content.ts'
-import { codeOf } from '../../../src/io/shared/errors.ts'
 import { FileStore } from '../../../src/io/stores/file.ts'
 import { Folders } from '../../../src/io/stores/folders.ts'
 import { Operation, type Step } from '../../../src/io/stores/operation.ts'
@@ -22,6 +21,7 @@ import { native, openLanes } from '../../../src/io/system/native.ts'
 import type { LaneThreads } from '../../../src/io/system/queue.ts'
 import { HALT, REQUEST, RESULT } from '../../../src/io/system/queue-layout.ts'
 import { openWorkers } from '../../../src/io/system/queue-workers.ts'
+import { codeOf } from '../../../src/shared/io-errors.ts'
 import { allowing, onCleanup, RANDOM, tempFolder } from '../helpers.ts'
 
 const SIZES = { lanes: 1, queueLength: 16, files: 8, rings: [], hasFillers: false, transferBytes: 1 << 20 } as const

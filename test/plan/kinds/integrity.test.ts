@@ -1,9 +1,9 @@
 /** What an integrity stage claims, from what its audits found. */
 
 import { expect, it } from 'vitest'
-import type { Audited } from '../../../src/io/mod.ts'
-import { causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { overviewOf, renderTable } from '../../../src/report/mod.ts'
+import type { Audited } from '../../../src/work/kinds/integrity/data.ts'
+import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
 import { type Changes, gets, summaryOf } from '../../results/runs.ts'
 import type { Work } from '../../results/samples.ts'

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AgentRuntime } from '../../../src/agent/agent-runtime.ts'
-import { resolveContainment, type StageResult } from '../../../src/io/mod.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../../src/plan/mod.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 
 const member = { peer: 'peer-a', name: 'a', incarnation: '1' }
 

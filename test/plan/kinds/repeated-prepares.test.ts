@@ -1,10 +1,10 @@
 /** Several stages may prepare the same objects. A workload counts each object once. */
 
 import { expect, it } from 'vitest'
-import { EMPTY_INVENTORY } from '../../../src/io/engine/inventory/inventory.ts'
-import { resolve } from '../../../src/io/engine/inventory/resolve.ts'
-import type { ExecuteWork } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
+import { resolve } from '../../../src/work/inventory/resolve.ts'
+import type { ExecuteWork } from '../../../src/work/types.ts'
 import { agentOf } from '../../io/works.ts'
 
 const fill = (count: number, base_uri = 'data/') => ({

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { accelerators as findings } from '../../../src/criteria/kinds/accelerators/findings.ts'
-import { weightedShare } from '../../../src/io/shared/objects/shares.ts'
 import { stepLoadOf, stepRateOf } from '../../../src/results/mod.ts'
+import { weightedShare } from '../../../src/work/objects/shares.ts'
 import { countOf } from '../../io/helpers.ts'
 import { startLoggedBucket } from '../../io/stores/logged-bucket.ts'
 import { planOf, startAgents } from '../agents.ts'

@@ -1,9 +1,9 @@
 /** Plans as people type them: separators, short forms, the words of other tools, and keys of stages in a plan without stages. */
 
 import { expect, it } from 'vitest'
-import { jobGroups } from '../../../src/io/mod.ts'
 import { execute, hybrid } from '../../../src/plan/kinds/mod.ts'
 import { describePlan, parsePlan, planSchema } from '../../../src/plan/mod.ts'
+import { jobGroups } from '../../../src/work/kinds/fio/groups.ts'
 import { notices, refusal } from '../helpers.ts'
 
 const PLAN = 'target: null://x/\nworkload: [{ op: get, path: "*" }]\n'

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { compareRuns, ResultsSoFar } from '../../../src/cli/mod.ts'
-import type { StageResult } from '../../../src/io/mod.ts'
-import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
 import { renderComparison, shownComparison } from '../../../src/report/mod.ts'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { gets, planOf, summaryOf as summaryOfPlan } from '../../results/runs.ts'
 import { madeUpRun } from '../../results/samples.ts'
 

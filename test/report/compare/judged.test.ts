@@ -1,8 +1,8 @@
 /** Rates that the load itself sets aren't judged: those within a mix, and a fixed rate that both sides reached. */
 
 import { expect, it } from 'vitest'
-import { causeOf, diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { type Comparison, compareMany, judge, measuredRun } from '../../../src/report/mod.ts'
+import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
 import { statsOf, type Work } from '../../results/samples.ts'
 

@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
 import { overviewOf } from '../../../src/report/mod.ts'
 import { lossOf } from '../../../src/results/diagnosis/host-evidence.ts'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
 import { diagnose, namedInRun } from '../diagnosis/model.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'

@@ -1,9 +1,10 @@
 /** The checks `reached_storage` and `client_had_room`, from made-up evidence. */
 
 import { describe, expect, it } from 'vitest'
-import type { CacheEvidence, CpuRoom, NameRequests, StageResult } from '../../../src/io/mod.ts'
-import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
-import { plainResult } from '../../../src/io/shared/results/result.ts'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
+import type { CacheEvidence, CpuRoom, NameRequests } from '../../../src/work/results/evidence.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { planOf, summaryOf } from '../runs.ts'
 import { statsOf } from '../samples.ts'
 

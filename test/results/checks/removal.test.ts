@@ -2,8 +2,10 @@
 
 import { expect, it } from 'vitest'
 import { exitOf } from '../../../src/criteria/mod.ts'
-import { causeOf, type LeftBehind, type StageResult, withCauses } from '../../../src/io/mod.ts'
 import { withLeftBehind } from '../../../src/plan/mod.ts'
+import type { LeftBehind } from '../../../src/work/kinds/table.ts'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'
 

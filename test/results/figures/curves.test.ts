@@ -1,7 +1,7 @@
 /** The answer of a load curve: its best step within the limit, its knee, how it scales, and its slow hosts. */
 
 import { describe, expect, it } from 'vitest'
-import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'
 

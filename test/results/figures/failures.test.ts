@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest'
 import { ResultsSoFar, type RunSummary, renderTable } from '../../../src/cli/mod.ts'
 import { exitOf, summarySchema } from '../../../src/criteria/mod.ts'
-import type { OpStats } from '../../../src/io/mod.ts'
 import { failuresOf } from '../../../src/results/figures/failures.ts'
+import type { OpStats } from '../../../src/work/results/result-schema.ts'
 import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
 
 const latenciesNs = (count: number) => Array.from({ length: count }, () => 1000)

@@ -1,9 +1,9 @@
 /** Makes the samples that agents would report for a load on a storage whose speed is known. The same seed gives the same load. */
 
-import { samplesMax } from '../../../src/io/engine/meters/samples.ts'
-import type { PerfSample, StageResult } from '../../../src/io/mod.ts'
-import { Random } from '../../../src/io/shared/random.ts'
-import { halved } from '../../../src/io/shared/results/measuring.ts'
+import { Random } from '../../../src/work/random.ts'
+import type { PerfSample } from '../../../src/work/results/measuring.ts'
+import { halved, samplesMax } from '../../../src/work/results/measuring.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 
 export type Noise = 'even' | 'poisson' | 'bursts' | 'correlated' | 'wandering' | 'dips'
 

@@ -3,9 +3,10 @@
 import { expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { causeOf, exitAfterSignal, exitOf, interruptedName, type RunSummary } from '../../../src/criteria/mod.ts'
-import type { Failure, StageResult } from '../../../src/io/mod.ts'
 import { stageNames } from '../../../src/report/warnings.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
+import type { Failure } from '../../../src/work/results/result-schema.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, type StageSketch, statsOf } from '../samples.ts'
 

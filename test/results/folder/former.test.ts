@@ -1,8 +1,9 @@
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { ledgerTopic, type Post } from '../../../src/io/mod.ts'
 import { markOwner, takeOverFormer, wasTakenOver } from '../../../src/results/folder/former.ts'
+import type { Post } from '../../../src/work/channel/topic.ts'
+import { ledgerTopic } from '../../../src/work/kinds/integrity/topic.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
 

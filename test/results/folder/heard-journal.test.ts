@@ -1,9 +1,9 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { ledgerTopic } from '../../../src/io/mod.ts'
 import { HeardJournal, readHeardJournal } from '../../../src/results/folder/heard-journal.ts'
 import { HeardLog, readHeard } from '../../../src/results/folder/heard-log.ts'
+import { ledgerTopic } from '../../../src/work/kinds/integrity/topic.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
 

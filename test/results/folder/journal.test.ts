@@ -6,7 +6,8 @@ import path from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
 import { openResults } from '../../../src/cli/mod.ts'
-import { Journal, outlineIn, readResults, readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { outlineIn } from '../../../src/results/folder/plan-outline.ts'
+import { Journal, readResults, readSummary, rebuildResults } from '../../../src/results/mod.ts'
 import { gets, planOf, sketchOf } from '../runs.ts'
 
 let out: string

@@ -2,9 +2,10 @@
 
 import { readdirSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { outlineIn } from '../../../src/results/folder/plan-outline.ts'
 import { SyncHold } from '../../../src/results/folder/sync-hold.ts'
 import type { OpenFolder } from '../../../src/results/folder/types.ts'
-import { DeferredFolder, openResults, outlineIn, rebuildResults } from '../../../src/results/mod.ts'
+import { DeferredFolder, openResults, rebuildResults } from '../../../src/results/mod.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { gets, planOf, sketchOf } from '../runs.ts'
 

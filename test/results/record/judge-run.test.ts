@@ -2,8 +2,9 @@
 
 import { describe, expect, it } from 'vitest'
 import { CAUSES, checkRuleOf, isRequirement } from '../../../src/criteria/mod.ts'
-import type { CacheEvidence, StageResult } from '../../../src/io/mod.ts'
 import { recordOf } from '../../../src/report/mod.ts'
+import type { CacheEvidence } from '../../../src/work/results/evidence.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { contractOf } from '../../verdicts/records/contract.ts'
 import { recordOfContract } from '../../verdicts/records/reports.ts'
 import { mistakeIn } from '../../verdicts/records/truth.ts'

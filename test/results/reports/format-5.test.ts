@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest'
 import { ResultsSoFar } from '../../../src/cli/mod.ts'
-import type { Pause } from '../../../src/io/mod.ts'
 import type { Witnessed } from '../../../src/results/reports/format-5-schema.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
+import type { Pause } from '../../../src/work/results/spans.ts'
 import { gets, planOf } from '../runs.ts'
 import { madeUpRun, STARTED_AT } from '../samples.ts'
 

@@ -3,23 +3,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { barrierLimits, encodedBytes } from '../../../src/barrier/mod.ts'
-import { samplesMax } from '../../../src/io/engine/meters/samples.ts'
-import {
-  BUCKET_LABELS,
-  decodeHistogram,
-  encodeHistogram,
-  highestAt,
-  type Ledger,
-  MARKS_MAX,
-  type OpStats,
-  type PerfSample,
-  type StageResult,
-  summarize,
-  totalOf,
-} from '../../../src/io/mod.ts'
-import { timesMax } from '../../../src/io/shared/kinds/integrity.ts'
-import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import { HISTOGRAM_LENGTH } from '../../../src/io/shared/results/histogram.ts'
 import { parsePlan, toPlanSpec } from '../../../src/plan/mod.ts'
 import { byOp } from '../../../src/results/figures/by-op.ts'
 import { stepLoadOf } from '../../../src/results/figures/step-load.ts'
@@ -30,6 +13,21 @@ import {
   reportShare,
   toldReport,
 } from '../../../src/results/reports/stage-report.ts'
+import { type Ledger, MARKS_MAX, timesMax } from '../../../src/work/kinds/integrity/data.ts'
+import { BUCKET_LABELS } from '../../../src/work/objects/sizes.ts'
+import { diagnosedWith } from '../../../src/work/results/causes.ts'
+import {
+  decodeHistogram,
+  encodeHistogram,
+  HISTOGRAM_LENGTH,
+  highestAt,
+  totalOf,
+} from '../../../src/work/results/histogram.ts'
+import type { PerfSample } from '../../../src/work/results/measuring.ts'
+import { samplesMax } from '../../../src/work/results/measuring.ts'
+import type { OpStats } from '../../../src/work/results/result-schema.ts'
+import { summarize } from '../../../src/work/results/stats.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { Prng } from '../../sim/prng.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun } from '../samples.ts'

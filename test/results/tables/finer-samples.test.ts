@@ -3,10 +3,13 @@
 import { expect, it } from 'vitest'
 import { PerfLog } from '../../../src/io/engine/meters/samples.ts'
 import { newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
-import { decodeResult, encodeResult, type PerfSample, plainResult, type ToldSample } from '../../../src/io/mod.ts'
-import { OPS } from '../../../src/io/shared/operations.ts'
 import { finerSamples } from '../../../src/results/tables/finer-samples.ts'
 import { sum } from '../../../src/shared/numbers.ts'
+import { OPS } from '../../../src/work/operations.ts'
+import type { PerfSample } from '../../../src/work/results/measuring.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
+import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
+import type { ToldSample } from '../../../src/work/results/so-far.ts'
 
 const STALL = { second: 23, ns: 5e8 }
 

@@ -1,9 +1,10 @@
 /** One row for all agents, from their own samples. */
 
 import { describe, expect, it } from 'vitest'
-import { halved, type PerfSample, type ToldSample } from '../../../src/io/mod.ts'
 import { type Track, totalSamples } from '../../../src/results/tables/perf-total.ts'
 import { sum } from '../../../src/shared/numbers.ts'
+import { halved, type PerfSample } from '../../../src/work/results/measuring.ts'
+import type { ToldSample } from '../../../src/work/results/so-far.ts'
 import { Prng } from '../../sim/prng.ts'
 import { type Operation, sampleOf, samplesOf } from '../operations.ts'
 

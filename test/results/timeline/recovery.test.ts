@@ -1,9 +1,9 @@
 /** Seeded series of samples: noise is no disturbance, and a disturbance has its length. */
 
 import { describe, expect, it } from 'vitest'
-import type { StageResult } from '../../../src/io/mod.ts'
-import { Random } from '../../../src/io/shared/random.ts'
 import { recoveriesOf } from '../../../src/results/timeline/recovery.ts'
+import { Random } from '../../../src/work/random.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
 
 /** Factors of the rate and the latencies, and the share of errors, in the second that begins at `second`. */

@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest'
 import { describePauses } from '../../../src/criteria/findings.ts'
-import type { StageResult } from '../../../src/io/mod.ts'
-import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
+import { diagnosedWith } from '../../../src/work/results/causes.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 
 const OUTAGE = { op: 'get', fromMs: 2000, ms: 10_000 }

@@ -2,12 +2,12 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import type { StageResult } from '../../../src/io/mod.ts'
-import { classOf } from '../../../src/io/shared/errors.ts'
-import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
-import { FailureLog } from '../../../src/io/shared/results/failing.ts'
-import { PAUSES_MAX } from '../../../src/io/shared/results/spans.ts'
 import { renderTable } from '../../../src/report/mod.ts'
+import { classOf } from '../../../src/shared/io-errors.ts'
+import { diagnosedWith } from '../../../src/work/results/causes.ts'
+import { FailureLog } from '../../../src/work/results/failing.ts'
+import { PAUSES_MAX } from '../../../src/work/results/spans.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf } from '../samples.ts'
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { exitOf, type RunSummary, summarySchema, verdictWords } from '../../../src/criteria/mod.ts'
-import { causeOf, withCauses } from '../../../src/io/shared/results/causes.ts'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
 import { type Changes, gets, MS, planOf, summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'
 

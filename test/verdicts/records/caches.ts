@@ -1,10 +1,12 @@
 /** Contracts about reads and calls on names. The truth comes from caches that are played file by file, not from the product's estimate. */
 
 import { skipsCache } from '../../../src/io/engine/meters/touches/places.ts'
-import type { CacheEvidence, StageResult, Touch } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../../src/report/mod.ts'
 import { ResultsSoFar } from '../../../src/results/mod.ts'
+import type { CacheEvidence } from '../../../src/work/results/evidence.ts'
+import type { Touch } from '../../../src/work/touches.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { madeUpRun, statsOf, type Work } from '../../results/samples.ts'
 import { Prng } from '../../sim/prng.ts'
 

@@ -1,8 +1,8 @@
 /** Claims whose evidence may lack the load, the fault or the range that they name. */
 
 import { statsOfReported } from '../../../src/io/engine/commands/reported.ts'
-import type { Report } from '../../../src/io/shared/kinds/consistency.ts'
-import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
+import type { Report } from '../../../src/work/kinds/consistency/data.ts'
+import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import { perfOf, type Work } from '../../results/samples.ts'
 import type { Prng } from '../../sim/prng.ts'
 import { type Claim, faultAt, heldIf, type Results, verdictOf } from './claim.ts'

@@ -1,10 +1,12 @@
 /** Makes the reports that agents would give about a contract, and lets the product judge them. */
 
-import { type CacheEvidence, type CpuRoom, plainResult, type StageResult } from '../../../src/io/mod.ts'
-import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type AcceptanceRecord, recordOf } from '../../../src/report/mod.ts'
 import { ResultsSoFar } from '../../../src/results/mod.ts'
+import { diagnosedWith } from '../../../src/work/results/causes.ts'
+import type { CacheEvidence, CpuRoom } from '../../../src/work/results/evidence.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
+import type { StageResult } from '../../../src/work/types.ts'
 import { madeUpRun, type StageSketch, statsOf, type Work } from '../../results/samples.ts'
 import { type Contract, type Event, type Pass, planOf, type Step } from './contract.ts'
 

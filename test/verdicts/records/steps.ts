@@ -1,6 +1,6 @@
 /** Claims about turns, searches and lists, by "Turns, searches and lists" in docs/reference/plan.md. */
 
-import { diagnosedWith } from '../../../src/io/shared/results/causes.ts'
+import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import type { Work } from '../../results/samples.ts'
 import type { Prng } from '../../sim/prng.ts'
 import { type Claim, faultAt, heldIf, verdictOf } from './claim.ts'

@@ -1,10 +1,10 @@
 /** Commands start no process. Their arguments are how many ms they take and their exit code, for each run in turn. */
 
 import type * as real from '../../../src/io/engine/commands/run-command.ts'
-import { IoError } from '../../../src/io/shared/errors.ts'
-import { failResult } from '../../../src/io/shared/results/result.ts'
 import { resultSince } from '../../../src/io/system/begin.ts'
 import { now } from '../../../src/io/system/clock.ts'
+import { IoError } from '../../../src/shared/io-errors.ts'
+import { failResult } from '../../../src/work/results/result.ts'
 import { wait } from '../time.ts'
 
 export * from '../../../src/io/engine/commands/run-command.ts'

@@ -1,9 +1,9 @@
 /** Reads the plan of a line, with its `--set`. */
 
-import { localPath } from '../../../io/mod.ts'
 import { isBelow } from '../../../plan/language/storage.ts'
 import { localPeerNames, NO_FILE, type Plan, PlanError, planOfText, withAgents } from '../../../plan/mod.ts'
 import { usageError } from '../../../shared/errors.ts'
+import { localPath } from '../../../shared/schemes.ts'
 import { changesNothing, type Line, opsIn, type Site } from './line.ts'
 import { settingsOf } from './settings.ts'
 import type { Stage } from './stages.ts'

@@ -1,8 +1,9 @@
 /** `--data`: where the objects of a line are in its data set, and how that set is deleted. Pure. */
 
 import { createHash } from 'node:crypto'
-import { type DataSpec, KEPT_START, PER_AGENT_END } from '../../../io/mod.ts'
 import { parseCount, shortSizeText } from '../../../shared/quantities.ts'
+import { KEPT_START, PER_AGENT_END } from '../../../work/objects/data-sets.ts'
+import type { DataSpec } from '../../../work/types.ts'
 import { load } from '../../arguments/load-command.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, valueSet, withoutFlags } from './line.ts'

@@ -1,10 +1,11 @@
 /** A line of `paceline load`: what its phases do, its combinations, and how it is typed. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { OPERATIONS, type OpName, type SizeSpec } from '../../../io/mod.ts'
 import { valueAt } from '../../../plan/language/plain-values.ts'
 import { objectSize } from '../../../plan/language/schema-sizes.ts'
 import { YamlText } from '../../../plan/language/yaml.ts'
+import { OPERATIONS, type OpName } from '../../../work/operations.ts'
+import type { SizeSpec } from '../../../work/types.ts'
 import type { FlagSpec, Options } from '../../arguments/command-table.ts'
 import { type ListFlag, load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'

@@ -1,12 +1,15 @@
 /** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
 
 import { barrierLimits } from '../../../barrier/mod.ts'
-import { fileLanesLimit, isRemote, listsNames, localPath, type OpName, supports } from '../../../io/mod.ts'
 import { storageOfOp } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
 import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
+import { localPath, supports } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { fileLanesLimit } from '../../../work/lanes/file-lanes-limit.ts'
+import { listsNames, type OpName } from '../../../work/operations.ts'
 import { flagName } from '../../arguments/flags.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'

@@ -1,7 +1,8 @@
 /** What `paceline load` says before and after its run. Pure. */
 
-import { CHANGES_OF_FILES, isFull, isUnsupported } from '../../../io/mod.ts'
+import { CHANGES_OF_FILES } from '../../../io/mod.ts'
 import { formatBytes, plural, withoutZeros } from '../../../shared/format.ts'
+import { isFull, isUnsupported } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { printable } from '../../../shared/width.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'

@@ -1,8 +1,8 @@
 /** The `--set` of `paceline load`. Its user hasn't seen the plan, so a key of a stage or an entry goes to all that take it. Pure. */
 
-import { listsNames } from '../../../io/mod.ts'
 import { opsOfKey } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
+import { listsNames } from '../../../work/operations.ts'
 import { flagName } from '../../arguments/flags.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'

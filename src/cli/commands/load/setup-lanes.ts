@@ -1,6 +1,7 @@
 /** The lanes with which a line prepares, fills and cleans up: as many as it measures with, so that it doesn't wait for them. Pure. */
 
-import { LANES_MAX, meanBytes } from '../../../io/mod.ts'
+import { LANES_MAX } from '../../../work/limits.ts'
+import { meanBytes } from '../../../work/objects/amounts.ts'
 import type { Keys } from '../own-plan.ts'
 import { concurrenciesOf, type Line, type Site, sizeSet, USUAL_DEPTH } from './line.ts'
 

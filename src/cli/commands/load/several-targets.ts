@@ -2,8 +2,9 @@
 
 import { realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { numberOf, shortUri } from '../../../io/mod.ts'
+import { numberOf } from '../../../io/mod.ts'
 import { usageError } from '../../../shared/errors.ts'
+import { shortUri } from '../../../shared/schemes.ts'
 import { whileAnswering } from '../../session/mounts.ts'
 import type { Target } from '../own-target.ts'
 import { type Line, lineText, targetsOf, withTargets } from './line.ts'

@@ -1,9 +1,10 @@
 /** Turns the phases of a line into stages, with the prepares that they need. Pure. */
 
-import { listsNames, meanBytes } from '../../../io/mod.ts'
 import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, parseByteRate, shortSizeText } from '../../../shared/quantities.ts'
+import { meanBytes } from '../../../work/objects/amounts.ts'
+import { listsNames } from '../../../work/operations.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import { keptFolderOf } from './data-set.ts'

@@ -1,9 +1,9 @@
 /** Translates a line of `paceline load` into a plan. The same line gives the same load on every storage of its kind. Pure. */
 
-import { listsNames } from '../../../io/mod.ts'
 import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, sizeText } from '../../../shared/quantities.ts'
+import { listsNames } from '../../../work/operations.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { rejoinFor } from '../../session/kill-flags.ts'
 import { CLEANUP, type Keys, planText } from '../own-plan.ts'

@@ -1,8 +1,8 @@
 /** What the user of `paceline profile` can change after a run. That user has flags, but no plan to edit. */
 
 import path from 'node:path'
-import { isFull } from '../../../io/mod.ts'
 import { formatBytes, withoutZeros } from '../../../shared/format.ts'
+import { isFull } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { sizeText } from '../../../shared/quantities.ts'
 import { shellWord } from '../../../shared/width.ts'

@@ -1,11 +1,12 @@
 /** The plan of `paceline profile`. Pure. */
 
-import { isRemote, schemeOf } from '../../../io/mod.ts'
 import { objectsMax } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
 import { listed } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, sizeText } from '../../../shared/quantities.ts'
+import { schemeOf } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
 import { CLEANUP, deviceFill, type Keys, planText } from '../own-plan.ts'
 import {
   chosenStages,

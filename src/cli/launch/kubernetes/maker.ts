@@ -1,9 +1,9 @@
 /** Turns the flags of a command into the launcher for its pods. */
 
 import path from 'node:path'
-import { localPath } from '../../../io/mod.ts'
 import { hasRejoin, localPeerNames, type Plan } from '../../../plan/mod.ts'
 import { usageError } from '../../../shared/errors.ts'
+import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { KubernetesLauncher } from './kubernetes.ts'

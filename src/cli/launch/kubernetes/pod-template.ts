@@ -2,8 +2,8 @@
 
 import { parse } from 'yaml'
 import { z } from 'zod'
-import { readText } from '../../../io/mod.ts'
 import { inputError } from '../../../shared/errors.ts'
+import { readText } from '../../../shared/system/text-files.ts'
 import { printable } from '../../../shared/width.ts'
 
 export const RUN_LABEL = 'paceline/run'

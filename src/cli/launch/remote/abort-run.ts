@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { withLines } from '../../../shared/errors.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
-import { ABORT_MAX_MS, KILLED_SIGNAL, REASON_FILE } from '../../../shared/parent.ts'
+import { ABORT_MAX_MS, KILLED_SIGNAL, REASON_FILE } from '../../../shared/system/parent.ts'
 import { nothingFound } from './collect-results.ts'
 import { abortCommand, type Launcher } from './launcher.ts'
 import { joined, type Listing, listScheduled, unanswered, visit } from './list-runs.ts'

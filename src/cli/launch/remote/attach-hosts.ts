@@ -3,7 +3,7 @@
 import type { Mesh } from '../../../mesh/mod.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { type PacelineError, withLines } from '../../../shared/errors.ts'
-import { describeFailure } from '../../../shared/failure.ts'
+import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { tellEnd } from '../../session/ending.ts'
 import { readEnvironment } from '../../session/env-file.ts'

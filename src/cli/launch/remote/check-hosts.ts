@@ -2,7 +2,7 @@
 
 import { someOf } from '../../../barrier/mod.ts'
 import { PacelineError, withLines } from '../../../shared/errors.ts'
-import { describeFailure } from '../../../shared/failure.ts'
+import { describeFailure } from '../../../shared/system/failure.ts'
 import { runsOn } from '../../session/left-behind.ts'
 import { say } from '../../terminal/say.ts'
 import { chooseHome, type Home } from './home.ts'

@@ -1,6 +1,6 @@
 /** What a command knows about the peer of one agent, whichever command has started it. */
 
-import { atMost } from '../../../shared/at-most.ts'
+import { atMost } from '../../../shared/system/at-most.ts'
 import type { Launcher } from './launcher.ts'
 import type { Watched } from './lookout.ts'
 import { leaveRun, lookAt, type PeerFolder, type PeerState, type RemotePeer } from './remote-peer.ts'

@@ -5,7 +5,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
-import { orElse } from '../../../io/mod.ts'
+import { orElse } from '../../../shared/io-errors.ts'
 
 /**
  * Each line of input has a number, and then with tabs between them: a process group, the seconds that it may stay, and its folders.

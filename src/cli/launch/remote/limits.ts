@@ -2,10 +2,10 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { orElse } from '../../../io/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { formatCount, plural } from '../../../shared/format.ts'
-import { addressNote, addressProblem, ownLimits } from '../../../shared/process-limits.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { addressNote, addressProblem, ownLimits } from '../../../shared/system/process-limits.ts'
 import { say } from '../../terminal/say.ts'
 import { nameHosts } from './host-list.ts'
 import type { Site } from './launcher.ts'

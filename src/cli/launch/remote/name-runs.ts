@@ -1,8 +1,8 @@
 /** Names the runs that hosts have, with commands that follow and stop them from any machine. Pure. */
 
 import { someOf } from '../../../barrier/mod.ts'
-import { orElse } from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
+import { orElse } from '../../../shared/io-errors.ts'
 import { printable } from '../../../shared/width.ts'
 import { agentNameOf, inRanges, readHostList, withUser } from './host-list.ts'
 import { abortCommand, attachCommand, type HostFlags, type Launcher } from './launcher.ts'

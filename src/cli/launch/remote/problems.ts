@@ -1,7 +1,7 @@
 /** Hosts with the same problem share one message. */
 
-import { describeFailure } from '../../../shared/failure.ts'
 import { renderColumns } from '../../../shared/format.ts'
+import { describeFailure } from '../../../shared/system/failure.ts'
 import { say } from '../../terminal/say.ts'
 import type { Problem } from './host.ts'
 import { agentNameOf, destinationOf, nameHosts } from './host-list.ts'

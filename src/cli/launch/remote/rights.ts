@@ -5,7 +5,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { someOf } from '../../../barrier/mod.ts'
-import { atMost } from '../../../shared/at-most.ts'
+import { atMost } from '../../../shared/system/at-most.ts'
 import { type Host, type Problem, printedBy } from './host.ts'
 import type { PlannedHost } from './host-list.ts'
 import { askHost, describeHang, type HostFacts } from './survey.ts'

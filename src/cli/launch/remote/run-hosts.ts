@@ -1,8 +1,8 @@
 /** The peers of a run on the hosts of a launcher: checks the hosts, installs the program, and starts and leaves the peers. */
 
 import { hasRejoin, type Plan, withAgents } from '../../../plan/mod.ts'
-import { describeFailure } from '../../../shared/failure.ts'
 import { plural } from '../../../shared/format.ts'
+import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { checkKills } from '../../session/kill-flags.ts'

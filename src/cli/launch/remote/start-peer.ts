@@ -1,8 +1,8 @@
 /** The command line of a peer on a host, and what that host must have. The same for the first peer and for those that replace it. */
 
-import { localPath } from '../../../io/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
+import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
 import type { Needs, ReadyHost } from './check-hosts.ts'

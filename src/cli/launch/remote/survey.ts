@@ -1,8 +1,8 @@
 /** Examines a host with one script before anything is started there. */
 
-import { atMost } from '../../../shared/at-most.ts'
 import { PacelineError } from '../../../shared/errors.ts'
-import { limitsIn, type ProcessLimits } from '../../../shared/process-limits.ts'
+import { atMost } from '../../../shared/system/at-most.ts'
+import { limitsIn, type ProcessLimits } from '../../../shared/system/process-limits.ts'
 import { sshCommand } from '../ssh/route.ts'
 import { type Host, type Output, outputOf, printedBy, whyFailed } from './host.ts'
 

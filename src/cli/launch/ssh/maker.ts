@@ -1,7 +1,7 @@
 /** Turns the flags of a command into the launcher for its SSH hosts. */
 
-import { readText } from '../../../io/mod.ts'
 import { inputError } from '../../../shared/errors.ts'
+import { readText } from '../../../shared/system/text-files.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { say } from '../../terminal/say.ts'
 import { readHostList, readHostsFile } from '../remote/host-list.ts'

@@ -1,10 +1,10 @@
 /** Says why a run can't be resumed, and what to do instead. Pure. */
 
 import type { RunSummary } from '../../../criteria/mod.ts'
-import type { IoErrorCode } from '../../../io/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import type { Plan } from '../../../plan/mod.ts'
 import { inputError, PacelineError } from '../../../shared/errors.ts'
+import type { IoErrorCode } from '../../../shared/io-errors.ts'
 import { shellWord } from '../../../shared/width.ts'
 import { damagesOf, interruptedIn } from './restoring.ts'
 

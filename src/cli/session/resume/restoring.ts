@@ -1,10 +1,11 @@
 /** Says ahead what the agents of a resumed plan will restore, and what they can't. They know more, and have the last word. Pure. */
 
 import type { EndedAttempt, RunSummary } from '../../../criteria/mod.ts'
-import { type Damage, damageOf, type ObjectRange } from '../../../io/mod.ts'
 import { isStored, placesText } from '../../../plan/kinds/mod.ts'
 import type { Plan } from '../../../plan/mod.ts'
 import { firstUnreleased, hasEndedCleanly, removalsSeen } from '../../../results/mod.ts'
+import { type Damage, damageOf } from '../../../work/inventory/damage.ts'
+import type { ObjectRange } from '../../../work/inventory/inventory.ts'
 import { effectsIn, inventoryAfter, type Viewer } from '../objects-so-far.ts'
 
 /** Agents with other places have inventories of their own. This many of them are played. */

@@ -1,7 +1,7 @@
 /** What summary.json says about the rounds of a consistency stage. */
 
 import { z } from 'zod'
-import { PROMISES, ROUND_KINDS } from '../../../io/mod.ts'
+import { PROMISES, ROUND_KINDS } from '../../../work/kinds/consistency/data.ts'
 import type { ValuesIn } from '../../findings.ts'
 
 const text = z.string().max(100_000)

@@ -1,7 +1,8 @@
 /** Findings of a consistency stage: which promises held, which are broken, and which couldn't be checked. Pure. */
 
-import { type CauseRows, PROMISES, type PromiseName } from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
+import { PROMISES, type PromiseName } from '../../../work/kinds/consistency/data.ts'
+import type { CauseRows } from '../../../work/results/cause-row.ts'
 import { type Cause, type Findings, type StageWith, type Table, whole } from '../../findings.ts'
 import { causeOf, causes } from './causes.ts'
 import { type Consistency, fields, type Own } from './fields.ts'

@@ -1,16 +1,9 @@
 /** Adds up the rounds of all agents, and of several runs. Pure. */
 
-import {
-  addKindCounts,
-  countEndpoints,
-  type Endpoint,
-  endpointsApart,
-  kindOf,
-  PROMISES,
-  type PromiseName,
-  type Tally,
-} from '../../../io/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { type Endpoint, PROMISES, type PromiseName, type Tally } from '../../../work/kinds/consistency/data.ts'
+import { addKindCounts, countEndpoints, endpointsApart } from '../../../work/kinds/consistency/enough-rounds.ts'
 import type { AgentResult } from '../../findings.ts'
 import type { Consistency, Own, Tested } from './fields.ts'
 

@@ -5,7 +5,7 @@
  * fault of each run.
  */
 
-import { countedRounds, countedRoundsAfter, ROUNDS_NEEDED } from '../../../io/mod.ts'
+import { countedRounds, countedRoundsAfter, ROUNDS_NEEDED } from '../../../work/kinds/consistency/enough-rounds.ts'
 import type { Cause, StageFacts, StageWith } from '../../findings.ts'
 import { causeOf } from './causes.ts'
 import type { Consistency, Example, Own, Tested } from './fields.ts'

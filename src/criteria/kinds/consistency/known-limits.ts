@@ -1,6 +1,9 @@
 /** Finds the limit in the table of file systems that breaks a promise on healthy storage. Pure. */
 
-import { FILE_SYSTEM_KINDS, fileSystemKind, fillIn, findOption, type PromiseName } from '../../../io/mod.ts'
+import { FILE_SYSTEM_KINDS, fileSystemKind } from '../../../shared/file-systems.ts'
+import { findOption } from '../../../shared/mount-table.ts'
+import type { PromiseName } from '../../../work/kinds/consistency/data.ts'
+import { fillIn } from '../../../work/results/cause-row.ts'
 
 export interface MountFacts {
   readonly fileSystem: string

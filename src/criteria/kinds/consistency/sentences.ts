@@ -1,7 +1,7 @@
 /** The sentences about promises. Pure. */
 
-import type { PromiseName, RoundKind } from '../../../io/mod.ts'
 import { formatCount, formatMilliseconds, plural } from '../../../shared/format.ts'
+import type { PromiseName, RoundKind } from '../../../work/kinds/consistency/data.ts'
 import type { Consistency, Tested } from './fields.ts'
 import { describeKnownLimit, type LimitValues } from './known-limits.ts'
 

@@ -1,9 +1,11 @@
 /** Findings of an integrity stage: what its audit found lost, corrupt, diverged, stale or unchecked. Pure. */
 
 import { z } from 'zod'
-import { type Audited, agentOfWriter, EXAMPLES_MAX, FINDING_KINDS, judgeLoad, type Ledger } from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { type Audited, EXAMPLES_MAX, FINDING_KINDS, type Ledger } from '../../../work/kinds/integrity/data.ts'
+import { judgeLoad } from '../../../work/kinds/integrity/load-findings.ts'
+import { agentOfWriter } from '../../../work/writers.ts'
 import {
   describeExample,
   describeLostWrites,

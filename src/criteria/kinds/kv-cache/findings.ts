@@ -1,9 +1,9 @@
 /** Findings of a replay whose log is a trace of a KV cache: its hits, and the times to load a prefix. Pure. */
 
 import { z } from 'zod'
-import { decodeHistogram, valueAtPercentile } from '../../../io/mod.ts'
 import { formatGibibytes, formatMicroseconds, formatShare, plural } from '../../../shared/format.ts'
 import { sum, sumOfCounts } from '../../../shared/numbers.ts'
+import { decodeHistogram, valueAtPercentile } from '../../../work/results/histogram.ts'
 import { type AgentResult, type Findings, type StageWith, type ValuesIn, whole } from '../../findings.ts'
 
 const number = z.number()

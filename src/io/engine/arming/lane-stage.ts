@@ -1,33 +1,33 @@
 /** What all stages on lanes do: they check their folders, set up their lanes, and start them together. */
 
-import { boardBytes, CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
-import { getsFillers } from '../../lanes/fillers.ts'
-import type { LaneWork } from '../../lanes/jobs.ts'
-import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { kindOf, localPath } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { getsFillers } from '../../../work/lanes/fillers.ts'
+import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
 import {
   changedFolders,
   laneGroups,
-  lanesOf,
   needsQueues,
   needsRequests,
   slotsFor,
   urisOf,
-} from '../../lanes/lane-plan.ts'
+} from '../../../work/lanes/lane-plan.ts'
+import { threadsFor } from '../../../work/lanes/thread-count.ts'
+import { patienceOf } from '../../../work/progress.ts'
+import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
+import type { ArmingOptions, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import { lanesOf } from '../../lanes/assignments.ts'
+import { boardBytes, CONTROL, newBoard, newCounts, rowsOf } from '../../lanes/counters/board.ts'
+import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
 import { Launched, type LaunchedJob } from '../../lanes/launched.ts'
 import { ringsOf } from '../../lanes/rings.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
-import { threadsFor } from '../../lanes/thread-count.ts'
-import { checkAllowed, checkOutsideDev, resolveUri } from '../../shared/containment.ts'
-import { IoError } from '../../shared/errors.ts'
-import { patienceOf } from '../../shared/progress.ts'
-import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
-import { kindOf, localPath } from '../../shared/schemes.ts'
-import type { ArmingOptions, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
 import { fuseFactsOf } from '../../stores/mounted-buckets.ts'
 import { RemoteProbe, type RemoteSettings, settingsFor, uncheckedServers } from '../../stores/remote.ts'
 import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
+import { checkAllowed, checkOutsideDev, resolveUri } from '../../system/containment.ts'
 import { usableCpus, usableMemory } from '../../system/cpu.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
 import { addressBytesMax, openFilesMax } from '../../system/open-files.ts'

@@ -1,7 +1,7 @@
 /** A load with a duration ends at its common end, also on an agent that learns the start late. */
 
-import { plainResult } from '../../shared/results/result.ts'
-import type { ArmedStage, StageWork } from '../../shared/types.ts'
+import { plainResult } from '../../../work/results/result.ts'
+import type { ArmedStage, StageWork } from '../../../work/types.ts'
 import { now } from '../../system/clock.ts'
 import type { Armed, Runner } from '../plan/runtime.ts'
 import { onStageClock } from '../running/late-start.ts'

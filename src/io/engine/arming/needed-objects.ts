@@ -1,10 +1,10 @@
 /** Before a plan goes on in a new attempt: checks that it has its former servers, and the objects that it still needs. */
 
-import { classOf, IoError } from '../../shared/errors.ts'
-import type { ArmingOptions, Resumption, StageContext } from '../../shared/types.ts'
-import type { Need } from '../inventory/interruption.ts'
-import type { Inventory } from '../inventory/inventory.ts'
-import { knownPutsOf } from '../inventory/tallies.ts'
+import { classOf, IoError } from '../../../shared/io-errors.ts'
+import type { Need } from '../../../work/inventory/interruption.ts'
+import type { Inventory } from '../../../work/inventory/inventory.ts'
+import { knownPutsOf } from '../../../work/inventory/tallies.ts'
+import type { ArmingOptions, Resumption, StageContext } from '../../../work/types.ts'
 import { listingKey } from '../listings/op-listing.ts'
 import { KeptListings } from '../plan/kept-listings.ts'
 import type { PlanRuntime } from '../plan/runtime.ts'

@@ -1,12 +1,12 @@
-/** Notices when the lanes of a stage stand still, by the rules of shared/progress.ts. */
+/** Notices when the lanes of a stage stand still, by the rules of work/progress.ts. */
 
+import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
+import { isWorkload, urisOf } from '../../../work/lanes/lane-plan.ts'
+import { CHUNK_BYTES } from '../../../work/limits.ts'
+import { largestOf } from '../../../work/objects/sizes.ts'
+import { deadServerMs, onlyRaised, patienceOf, Stillness } from '../../../work/progress.ts'
 import { CONTROL, FILE_CALL, HEAD } from '../../lanes/counters/board.ts'
-import type { LaneWork } from '../../lanes/jobs.ts'
-import { isWorkload, urisOf } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
-import { CHUNK_BYTES } from '../../shared/limits.ts'
-import { largestOf } from '../../shared/objects/sizes.ts'
-import { deadServerMs, onlyRaised, patienceOf, Stillness } from '../../shared/progress.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { totalsOf } from '../meters/gauge.ts'

@@ -1,13 +1,13 @@
 /** Adds the touches of a workload to its results. */
 
 import { stat } from 'node:fs/promises'
-import { isOwnOp, urisOf } from '../../lanes/lane-plan.ts'
-import { PAGE_BYTES } from '../../shared/limits.ts'
-import { blockOf } from '../../shared/objects/amounts.ts'
-import { kindOf, localPath } from '../../shared/schemes.ts'
-import { total } from '../../shared/total.ts'
-import type { Touch } from '../../shared/touches.ts'
-import type { ExecuteWork, StageResult, WorkloadOp } from '../../shared/types.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { kindOf, localPath } from '../../../shared/schemes.ts'
+import { isOwnOp, urisOf } from '../../../work/lanes/lane-plan.ts'
+import { PAGE_BYTES } from '../../../work/limits.ts'
+import { blockOf } from '../../../work/objects/amounts.ts'
+import type { Touch } from '../../../work/touches.ts'
+import type { ExecuteWork, StageResult, WorkloadOp } from '../../../work/types.ts'
 import { within } from '../../system/clock.ts'
 import { blocksOfEach, type FileGroup } from '../meters/touches/groups.ts'
 import { fileGroups, type LoadFiles } from '../meters/touches/load-groups.ts'
@@ -47,7 +47,7 @@ export async function watchTouches(
 
   const own = work.ops.filter((spec) => isOwnOp(spec, load.context))
   const weightOf = (spec: WorkloadOp): number =>
-    work.isEpoch === true ? total(groups, (group) => (group.spec === spec ? group.items : 0)) : spec.weight
+    work.isEpoch === true ? sum(groups, (group) => (group.spec === spec ? group.items : 0)) : spec.weight
   const shares = new Map(own.map((spec) => [spec, shareOfRow(spec, own, weightOf)]))
 
   return (result) => {
@@ -58,8 +58,8 @@ export async function watchTouches(
 
 function filesToVisit({ sources, listings, replay }: LoadFiles): number {
   const parts = sources.flatMap((source) => (source.kind === 'objects' ? source.prepared : []))
-  const ofOtherSizes = total(parts, ({ set, numbers }) => (set.size.kind === 'fixed' ? 0 : numbers.count))
-  return ofOtherSizes + total(listings, ({ count }) => count) + (replay?.log.count ?? 0)
+  const ofOtherSizes = sum(parts, ({ set, numbers }) => (set.size.kind === 'fixed' ? 0 : numbers.count))
+  return ofOtherSizes + sum(listings, ({ count }) => count) + (replay?.log.count ?? 0)
 }
 
 /** Of the files that answer. It asks one at a time, because a call that hangs holds one of the runtime's few threads. */
@@ -78,15 +78,15 @@ function shareOfRow(spec: WorkloadOp, all: readonly WorkloadOp[], weightOf: (spe
   const row = all.filter(({ op, name }) => op === spec.op && name === spec.name)
   if (row.some(({ rate, concurrency }) => rate !== undefined || concurrency !== null)) return 1
   if (row.some(({ laneGroup }) => laneGroup !== spec.laneGroup)) return 1
-  return weightOf(spec) / (total(row, weightOf) || 1)
+  return weightOf(spec) / (sum(row, weightOf) || 1)
 }
 
 function touchesOf(group: PlacedGroup, ofRow: number, isDropped: boolean, { stats, warmup }: StageResult): Touch[] {
   const { spec, starts, list, pieces, order, items } = group
   const rows = stats.filter(({ op, job }) => op === spec.op && job === spec.name)
-  const count = ofRow * group.share * total(rows, (row) => row.count)
-  const bytes = ofRow * group.share * total(rows, (row) => row.bytes)
-  const warmCount = (count * warmup.ops) / (total(stats, (row) => row.count) || 1)
+  const count = ofRow * group.share * sum(rows, (row) => row.count)
+  const bytes = ofRow * group.share * sum(rows, (row) => row.bytes)
+  const warmCount = (count * warmup.ops) / (sum(stats, (row) => row.count) || 1)
 
   const files = order === 'new' ? count + warmCount : group.files
   const pass = order === 'new' ? files : items
@@ -109,7 +109,7 @@ function touchesOf(group: PlacedGroup, ofRow: number, isDropped: boolean, { stat
 
 /** With `dynamic_put_pool`, a lane also chooses among the files that it has just written. */
 function withOwnPuts(touches: readonly Touch[], { measuring }: StageResult): Touch[] {
-  const made = total(touches, ({ op, order, files }) => (op === 'put' && order === 'new' ? files : 0))
+  const made = sum(touches, ({ op, order, files }) => (op === 'put' && order === 'new' ? files : 0))
   const ofLane = made / Math.max(1, measuring.lanes)
 
   return touches.flatMap((touch) => {

@@ -3,8 +3,9 @@
  * it, has lost the question, or is silent. Each question arrives at most once.
  */
 
-import { z } from 'zod'
-import type { Channel, Topic } from './channel.ts'
+import type { Note } from '../../../work/channel/asking.ts'
+import type { Topic } from '../../../work/channel/topic.ts'
+import type { Channel } from './channel.ts'
 
 /** An agent that owes an answer for this long gets a ping. */
 export const PING_MS = 250
@@ -15,19 +16,6 @@ const IDS_PER_WRITER = 2 ** 36
 /** `lost`: the question or its answer didn't arrive. `silent`: the agent may be dead. `over`: the asker's time is up. */
 export type NoAnswer = 'lost' | 'silent' | 'over'
 
-/** A question without a body is a ping. Any note answers that, and an answer without a body says that no such question is open. */
-export interface Note<Question, Answer> {
-  readonly scope: string
-  readonly questions: { readonly id: number; readonly body?: Question }[]
-  readonly answers: { readonly id: number; readonly body?: Answer }[]
-}
-
-export function askingTopic<Q, A>(name: string, question: z.ZodType<Q>, answer: z.ZodType<A>): Topic<Note<Q, A>> {
-  const listOf = <Body>(body: z.ZodType<Body>) =>
-    z.array(z.object({ id: z.int(), body: body.exactOptional() })).max(2000)
-  return { name, schema: z.object({ scope: z.string().max(64), questions: listOf(question), answers: listOf(answer) }) }
-}
-
 export interface AskingOptions<Question, Answer> {
   readonly channel: Channel
   readonly topic: Topic<Note<Question, Answer>>
@@ -37,7 +25,7 @@ export interface AskingOptions<Question, Answer> {
   /** This agent's name, if it also asks itself. */
   readonly self?: string
   readonly silentPings?: number
-  /** See shared/writers.ts. It gives this process IDs of its own, so that it takes no answer that was meant for its predecessor. */
+  /** See work/writers.ts. It gives this process IDs of its own, so that it takes no answer that was meant for its predecessor. */
   readonly writerNumber?: number
   /** Calls `flush` soon. All that is asked and answered until then shares one message. */
   readonly soon?: (flush: () => void) => void

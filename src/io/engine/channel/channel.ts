@@ -5,74 +5,8 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import type { z } from 'zod'
-import type { StageResult } from '../../shared/types.ts'
-
-export interface Topic<Message = unknown> {
-  /** Unique among all kinds. */
-  readonly name: string
-  /** Receivers drop a message that doesn't fit it. */
-  readonly schema: z.ZodType<Message>
-  /** The agent for which the message speaks. Receivers drop a message that another agent sent. Default: it names none. */
-  authorOf?(message: Message): string
-  /** Set it if a message describes a state. Without it, each message is an event: only listeners get it, and the submitter doesn't. */
-  readonly state?: StateRule<Message>
-}
-
-/** A newer state replaces an older one, so receivers drop late messages, and a slow submitter may skip some. */
-export interface StateRule<Message = unknown> {
-  /** Messages with the same key describe the same thing. */
-  keyOf(message: Message): string
-  /** Higher is newer. */
-  serialOf(message: Message): number
-  /** States that a result contains. The barrier delivers them even if the channel has lost them. */
-  inResult?(result: StageResult): readonly Message[]
-  /** The state without the details that only its own stage needs. A plan of many hours keeps thousands of states. */
-  thinned?(message: Message): Message
-  /** If set, every result folder keeps the newest states under this name in failover.json, and in its journal. */
-  readonly keptAs?: string
-  /** failover.json only has that name if there is such a state. */
-  readonly isRare?: boolean
-}
-
-/** A message as it travels, with the name of its topic. */
-export interface Post {
-  readonly topic: string
-  readonly message: unknown
-}
-
-/** The newest message for each key of one topic. */
-export class States<Message = unknown> {
-  readonly #rule: StateRule<Message>
-  readonly #newest = new Map<string, Message>()
-
-  constructor(rule: StateRule<Message>) {
-    this.#rule = rule
-  }
-
-  /** False if the message isn't newer than the one that is known. */
-  add(message: Message): boolean {
-    const key = this.#rule.keyOf(message)
-    const known = this.#newest.get(key)
-    if (known !== undefined && this.#rule.serialOf(message) <= this.#rule.serialOf(known)) return false
-    this.#newest.set(key, message)
-    return true
-  }
-
-  all(): Message[] {
-    return [...this.#newest.values()]
-  }
-
-  /** Does nothing if a newer message has replaced this one. */
-  forget(message: Message): void {
-    const key = this.#rule.keyOf(message)
-    if (this.#newest.get(key) === message) this.#newest.delete(key)
-  }
-
-  thin(isOld: (message: Message) => boolean): void {
-    for (const [key, one] of this.#newest) if (isOld(one)) this.#newest.set(key, this.#rule.thinned?.(one) ?? one)
-  }
-}
+import { type Post, States, type Topic } from '../../../work/channel/topic.ts'
+import type { StageResult } from '../../../work/types.ts'
 
 /** How a channel reaches the world outside the engine. */
 export interface ChannelLink {

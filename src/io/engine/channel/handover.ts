@@ -1,10 +1,10 @@
 /** An agent that has come back remembers nothing, so it asks the others for the states that they have heard, one page after another. */
 
-import { z } from 'zod'
-import type { Data } from '../../shared/results/result-values.ts'
-import type { StageContext } from '../../shared/types.ts'
-import { Asking, type AskingOptions, askingTopic, type NoAnswer, PING_MS } from './asking.ts'
-import type { Channel, Post, Topic } from './channel.ts'
+import { handoverTopic, PAGE_CHARS, type Page } from '../../../work/channel/handover.ts'
+import type { Post, Topic } from '../../../work/channel/topic.ts'
+import type { StageContext } from '../../../work/types.ts'
+import { Asking, type AskingOptions, type NoAnswer, PING_MS } from './asking.ts'
+import type { Channel } from './channel.ts'
 
 /** This many of the next agents keep what a process knows, for its successor. */
 export const WITNESSES = 3
@@ -12,18 +12,7 @@ export const WITNESSES = 3
 export const ASKED_MAX = 7
 /** A question that only needs an answer. */
 const NO_PAGE = Number.MAX_SAFE_INTEGER
-/** A page ends with the state that passes this many characters. */
-const PAGE_CHARS = 50_000
-
-const pageSchema = z.object({
-  posts: z.array(z.object({ topic: z.string().max(64), message: z.unknown() })).max(PAGE_CHARS),
-  isLast: z.boolean(),
-})
-type Page = Data<typeof pageSchema>
 type Members = Pick<StageContext, 'agent' | 'agents'>
-
-/** The question is the index of the page's first state. */
-export const handoverTopic = askingTopic<number, Page>('handover', z.number().int().min(0), pageSchema)
 
 /** At most `count` other agents, beginning after this one. */
 export function nextAgents({ agent, agents }: Members, count: number): string[] {

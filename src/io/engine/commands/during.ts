@@ -1,10 +1,10 @@
 /** Runs the commands of `during`, each at its time. */
 
-import { withoutValues } from '../../shared/environment.ts'
-import { withSoFar } from '../../shared/results/editions.ts'
-import type { Action, TimedCommand } from '../../shared/timed-command.ts'
-import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
+import { withSoFar } from '../../../work/results/editions.ts'
+import type { Action, TimedCommand } from '../../../work/timed-command.ts'
+import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { withoutValues } from '../../system/environment.ts'
 import { amending, withEditions } from '../running/editor.ts'
 import { runCommand } from './run-command.ts'
 

@@ -4,14 +4,14 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
-import { IoError, messageOf, orElse } from '../../shared/errors.ts'
-import { meanBucket } from '../../shared/objects/sizes.ts'
-import { MEASURED_OPS, OPERATIONS } from '../../shared/operations.ts'
-import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS } from '../../shared/results/histogram.ts'
-import { failResult } from '../../shared/results/result.ts'
-import { mergeStats } from '../../shared/results/stats.ts'
-import { total } from '../../shared/total.ts'
-import type { OpStats, StageResult } from '../../shared/types.ts'
+import { IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { meanBucket } from '../../../work/objects/sizes.ts'
+import { MEASURED_OPS, OPERATIONS } from '../../../work/operations.ts'
+import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS } from '../../../work/results/histogram.ts'
+import { failResult } from '../../../work/results/result.ts'
+import { mergeStats } from '../../../work/results/stats.ts'
+import type { OpStats, StageResult } from '../../../work/types.ts'
 
 const BYTES_MAX = 16 * 1024 * 1024
 
@@ -26,7 +26,7 @@ const line = z
     /** Number of operations by latency in nanoseconds. */
     latency_ns: z.record(z.string().regex(/^\d{1,15}$/, 'must be whole nanoseconds'), count).default({}),
   })
-  .refine(({ count: ops, latency_ns }) => total(Object.values(latency_ns)) <= ops, 'has more latencies than operations')
+  .refine(({ count: ops, latency_ns }) => sum(Object.values(latency_ns)) <= ops, 'has more latencies than operations')
 
 /** Runs a command with the variable that names the file, and adds what it has written there to its result. */
 export async function withReported(run: (env: Record<string, string>) => Promise<StageResult>): Promise<StageResult> {
@@ -79,7 +79,7 @@ function parseLine(text: string, number: number): OpStats {
 /** `latency_ns`: the number of operations by their latency. */
 export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
   const latencies = Object.entries(latency_ns)
-  const totalNs = total(latencies.map(([ns, times]) => Number(ns) * times))
+  const totalNs = sum(latencies.map(([ns, times]) => Number(ns) * times))
   const maxNs = latencies.reduce((most, [ns, times]) => (times > 0 ? Math.max(most, Number(ns)) : most), 0)
 
   return {

@@ -1,14 +1,14 @@
 /** Runs a command of a plan: without a shell, in a fixed environment, and in a process group that ends with the stage. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { checkExecAllowed } from '../../shared/containment.ts'
-import { commandEnvironment } from '../../shared/environment.ts'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { COMMAND_KILL_MS, OUTPUT_BYTES_MAX } from '../../shared/limits.ts'
-import { failResult } from '../../shared/results/result.ts'
-import type { Containment, CustomWork, RunOptions, StageContext, StageResult } from '../../shared/types.ts'
+import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
+import { COMMAND_KILL_MS, OUTPUT_BYTES_MAX } from '../../../work/limits.ts'
+import { failResult } from '../../../work/results/result.ts'
+import type { Containment, CustomWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { sleep } from '../../system/clock.ts'
+import { checkExecAllowed } from '../../system/containment.ts'
+import { commandEnvironment } from '../../system/environment.ts'
 import { endProcesses, MARK_VARIABLE, newMark, startGuarded } from '../../system/processes.ts'
 import { withReported } from './reported.ts'
 

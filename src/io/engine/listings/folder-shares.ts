@@ -1,13 +1,11 @@
 /** Decides which of the listed folders an op may use, so that no op takes away a folder that another one needs. Pure. */
 
+import { folderPatternsOf, havePlaceInCommon, parentOf } from '../../../work/objects/folder-paths.ts'
+import { changesExisting, OPERATIONS } from '../../../work/operations.ts'
+import { hashText } from '../../../work/random.ts'
+import type { WorkloadOp } from '../../../work/types.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { folderPatternsOf, namesFolders, parentOf } from '../../shared/objects/folder-paths.ts'
-import { placesOf } from '../../shared/objects/glob.ts'
-import { changesExisting, OPERATIONS } from '../../shared/operations.ts'
-import { hashText } from '../../shared/random.ts'
-import { localPath } from '../../shared/schemes.ts'
-import type { WorkloadOp } from '../../shared/types.ts'
 
 /** Whether both ops may work on the same folders, and one of them renames or removes them. */
 export function mayContestFolders(one: WorkloadOp, other: WorkloadOp): boolean {
@@ -15,24 +13,6 @@ export function mayContestFolders(one: WorkloadOp, other: WorkloadOp): boolean {
   if (one === other || both.some(({ weight }) => weight === 0)) return false
   if (!both.every(({ op }) => op === 'rmdir' || OPERATIONS[op].acceptsFolders)) return false
   return both.some(changesExisting) && havePlaceInCommon(one, other)
-}
-
-function havePlaceInCommon(one: WorkloadOp, other: WorkloadOp): boolean {
-  const foldersOf = (op: WorkloadOp): string[] => placesOf(op).flatMap((uri) => localPath(uri) ?? [])
-  return foldersOf(one).some((a) => foldersOf(other).some((b) => a.startsWith(b) || b.startsWith(a)))
-}
-
-/** Null unless an op may work within a folder that another one renames. It would fail on a healthy storage. */
-export function folderRenameFault(ops: readonly WorkloadOp[]): string | null {
-  for (const rename of ops.filter((op) => op.op === 'rename' && namesFolders(op))) {
-    // Entries with the same path divide its folders.
-    const victim = ops.find((other) => other.uris[0] !== rename.uris[0] && havePlaceInCommon(rename, other))
-    if (victim === undefined) continue
-
-    const conflict = `A rename of ${rename.uris[0]} may take away folders that the ${victim.op} of ${victim.uris[0]} needs`
-    return `${conflict}. Give each of them its own folder, or its own stage`
-  }
-  return null
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Looks for objects that a plan doesn't own. These are tasks: they block the thread. */
 
+import { type Claim, type Owners, Ownership } from '../../../work/objects/ownership.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { type Claim, type Owners, Ownership } from '../../shared/objects/ownership.ts'
 import { outerFolders } from './folder-shares.ts'
 import { type ListAccess, openReader, pagesIn } from './listing.ts'
 import { type ListedObjects, type Query, survey } from './survey.ts'

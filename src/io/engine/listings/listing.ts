@@ -1,10 +1,10 @@
 /** Reads the names in a folder of any storage, and packs names for the lanes. */
 
+import { describeOpError, IoError } from '../../../shared/io-errors.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { patienceOf, type TimeLimits } from '../../../work/progress.ts'
+import type { Containment } from '../../../work/types.ts'
 import type { Listing } from '../../lanes/jobs.ts'
-import { describeOpError, IoError } from '../../shared/errors.ts'
-import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
-import type { Containment } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { ListedPage } from '../../stores/http/listing.ts'
 import { Persistence } from '../../stores/http/persistence.ts'

@@ -3,9 +3,9 @@
  * the lowest hashes stay. So all agents keep the same names, in whatever order and in whichever stage they list them. Pure.
  */
 
+import { IoError } from '../../../shared/io-errors.ts'
+import { mix32 } from '../../../work/random.ts'
 import type { Listing } from '../../lanes/jobs.ts'
-import { IoError } from '../../shared/errors.ts'
-import { mix32 } from '../../shared/random.ts'
 import { encodeName } from '../../system/names.ts'
 
 /** The sample grows to this many times its size before the highest hashes are thrown out. */

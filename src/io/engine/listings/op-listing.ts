@@ -1,30 +1,29 @@
 /** Lists what the ops of a workload work on, if the inventory doesn't know it, and takes this agent's share. */
 
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { takesAway } from '../../../work/inventory/choices.ts'
+import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../../../work/inventory/listed-shares.ts'
+import { performersAmong } from '../../../work/inventory/places.ts'
+import type { PathToList, RangeToList, Resolved, ToList } from '../../../work/inventory/resolve.ts'
+import type { KnownPuts } from '../../../work/inventory/tallies.ts'
+import { hasBlocksAsItems, isDivided, isOwnOp } from '../../../work/lanes/lane-plan.ts'
+import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../../work/limits.ts'
+import { blockOf } from '../../../work/objects/amounts.ts'
+import { agentFolder, collectionOf, isInLaneFolder, putNames } from '../../../work/objects/collections.ts'
+import { namesFolders } from '../../../work/objects/folder-paths.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import { commonStart, numbersByPath } from '../../../work/objects/sections.ts'
+import { has, numberAt } from '../../../work/objects/selection.ts'
+import { isWithin } from '../../../work/objects/sizes.ts'
+import { movesData, OPERATIONS } from '../../../work/operations.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import { signedBy } from '../../../work/store-options.ts'
+import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../../work/types.ts'
 import type { Listing } from '../../lanes/jobs.ts'
-import { isOwnOp } from '../../lanes/lane-plan.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { hasBlocksAsItems, hasStretches } from '../../lanes/load/workload-load.ts'
-import { codeOf, IoError } from '../../shared/errors.ts'
-import { EPOCH_OBJECTS_MAX, LISTED_OBJECTS_MAX } from '../../shared/limits.ts'
-import { blockOf } from '../../shared/objects/amounts.ts'
-import { agentFolder, collectionOf, isInLaneFolder, putNames } from '../../shared/objects/collections.ts'
-import { namesFolders } from '../../shared/objects/folder-paths.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
-import { commonStart, numbersByPath } from '../../shared/objects/sections.ts'
-import { has, numberAt } from '../../shared/objects/selection.ts'
-import { isWithin } from '../../shared/objects/sizes.ts'
-import { movesData, OPERATIONS } from '../../shared/operations.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { signedBy } from '../../shared/store-options.ts'
-import type { Containment, ExecuteWork, StageContext, WorkloadOp } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { RemoteSettings } from '../../stores/remote.ts'
-import { takesAway } from '../inventory/choices.ts'
-import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../inventory/listed-shares.ts'
-import { performersAmong } from '../inventory/places.ts'
-import type { PathToList, RangeToList, Resolved, ToList } from '../inventory/resolve.ts'
-import type { KnownPuts } from '../inventory/tallies.ts'
 import { findSizes } from './find-sizes.ts'
 import { outerFolders, sideOf } from './folder-shares.ts'
 import { ListedPuts } from './listed-puts.ts'
@@ -60,11 +59,6 @@ export interface Listed {
 
 interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings'> {
   readonly reader: Reader
-}
-
-/** Whether the agents divide the objects, so that all need the whole listing in one order. */
-export function isDivided(op: WorkloadOp, work: ExecuteWork): boolean {
-  return work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
 }
 
 /** Only reads follow links. If the whole stage only reads, they may also lead to other folders of the plan's target. */

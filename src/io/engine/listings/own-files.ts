@@ -2,13 +2,13 @@
 
 import { closeSync, constants, openSync, readSync } from 'node:fs'
 import path from 'node:path'
+import { describeOpError, IoError } from '../../../shared/io-errors.ts'
+import { parseUri } from '../../../shared/uri.ts'
+import { PAGE_BYTES } from '../../../work/limits.ts'
+import type { DataSpec } from '../../../work/types.ts'
+import { ContentPools, contentKey } from '../../contents/content.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { ContentPools, contentKey } from '../../shared/contents/content.ts'
-import { describeOpError, IoError } from '../../shared/errors.ts'
-import { PAGE_BYTES } from '../../shared/limits.ts'
-import type { DataSpec } from '../../shared/types.ts'
-import { parseUri } from '../../shared/uri.ts'
 import { fsPath, showName } from '../../system/names.ts'
 import { COUNTER, type ListAccess } from './listing.ts'
 

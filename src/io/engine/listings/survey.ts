@@ -2,8 +2,8 @@
 
 import { realpathSync, statSync } from 'node:fs'
 import { relative } from 'node:path'
-import type { Listing } from '../../lanes/jobs.ts'
-import { allowedRoot, resolvePath } from '../../shared/containment.ts'
+import { localPath } from '../../../shared/schemes.ts'
+import { isRemote, parseUri } from '../../../shared/uri.ts'
 import {
   aboveOf,
   collectionOf,
@@ -11,17 +11,17 @@ import {
   type PreparedSet,
   type PutFolders,
   withoutPutFolder,
-} from '../../shared/objects/collections.ts'
-import { type FolderPattern, folderPatternsOf } from '../../shared/objects/folder-paths.ts'
-import { type Pattern, patternsOf } from '../../shared/objects/glob.ts'
-import { isMark } from '../../shared/objects/ownership.ts'
-import { numbersByPath } from '../../shared/objects/sections.ts'
-import { has, type Selection } from '../../shared/objects/selection.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { localPath } from '../../shared/schemes.ts'
-import type { Containment, WorkloadOp } from '../../shared/types.ts'
-import { isRemote, parseUri } from '../../shared/uri.ts'
+} from '../../../work/objects/collections.ts'
+import { type FolderPattern, folderPatternsOf } from '../../../work/objects/folder-paths.ts'
+import { type Pattern, patternsOf } from '../../../work/objects/glob.ts'
+import { isMark } from '../../../work/objects/ownership.ts'
+import { numbersByPath } from '../../../work/objects/sections.ts'
+import { has, type Selection } from '../../../work/objects/selection.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { Containment, WorkloadOp } from '../../../work/types.ts'
+import type { Listing } from '../../lanes/jobs.ts'
 import type { ListedPage } from '../../stores/http/listing.ts'
+import { allowedRoot, resolvePath } from '../../system/containment.ts'
 import { pagesIn, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 
@@ -61,7 +61,7 @@ export interface Matches {
 }
 
 export interface ListedObjects extends Matches {
-  /** Only if the path matches no file, but folders: see shared/objects/folder-paths.ts. */
+  /** Only if the path matches no file, but folders: see work/objects/folder-paths.ts. */
   readonly folders?: Matches
   /** Links have matched, so it also depends on the places that they lead to. */
   readonly hasLinks: boolean

@@ -1,7 +1,7 @@
 /** Whether operations at a fixed rate pile up. With enough lanes they all start on time, so only their ends show it. Pure. */
 
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { type Board, HEAD, SUM } from '../../lanes/counters/board.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 import { headSum, slotSum } from './gauge.ts'
 import type { Unsent } from './unsent.ts'
 

@@ -1,8 +1,8 @@
 /** Adds up the boards of all lanes of a stage, for progress while they work and for the result at the end. */
 
-import { type Board, HEAD, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
-import { BUCKET_LABELS, BUCKETS } from '../../shared/objects/sizes.ts'
-import { listsNames, OPS } from '../../shared/operations.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { BUCKET_LABELS, BUCKETS } from '../../../work/objects/sizes.ts'
+import { listsNames, OPS } from '../../../work/operations.ts'
 import {
   countsOf,
   encodeHistogram,
@@ -10,13 +10,13 @@ import {
   HISTOGRAM_LENGTH,
   pairsOf,
   scratchCounts,
-} from '../../shared/results/histogram.ts'
-import { binsByOp } from '../../shared/results/latency-bins.ts'
-import type { Activity } from '../../shared/results/pauses.ts'
-import type { SoFar } from '../../shared/results/so-far.ts'
-import { addCounts, byOpAndBucket, mergeStats, unansweredIn } from '../../shared/results/stats.ts'
-import { total } from '../../shared/total.ts'
-import type { LatencyBins, Measuring, OpName, OpStats } from '../../shared/types.ts'
+} from '../../../work/results/histogram.ts'
+import { binsByOp } from '../../../work/results/latency-bins.ts'
+import type { Activity } from '../../../work/results/pauses.ts'
+import type { SoFar } from '../../../work/results/so-far.ts'
+import { addCounts, byOpAndBucket, mergeStats, unansweredIn } from '../../../work/results/stats.ts'
+import type { LatencyBins, Measuring, OpName, OpStats } from '../../../work/types.ts'
+import { type Board, HEAD, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
 
 /** Buffers take the first bytes of an operation even while the storage pauses. Only progress after this many ms speaks against a pause. */
 const MOVED_AFTER_MS = 300
@@ -51,7 +51,7 @@ export function unfinishedBytesOf(boards: readonly Board[]): number {
 
 /** The share of `count` objects that a prepare or a cleanup has dealt with, 0..1. */
 export function objectsDone(boards: readonly Board[], count: number): number {
-  const done = total([HEAD.CREATED, HEAD.EXISTED, HEAD.DELETED, HEAD.MISSING], (at) => headSum(boards, at))
+  const done = sum([HEAD.CREATED, HEAD.EXISTED, HEAD.DELETED, HEAD.MISSING], (at) => headSum(boards, at))
   return count === 0 ? 1 : Math.min(1, done / count)
 }
 
@@ -113,7 +113,7 @@ function provenMs(boards: readonly Board[], durationMs: number | null, wholeMs: 
 /** How long a lane had work on average, without the warm-up. Lanes that haven't ended count until `at`. */
 export function workedSeconds(boards: readonly Board[], at: number): number {
   const began = boards.filter(({ head }) => (head[HEAD.MEASURED_AT] ?? 0) > 0)
-  const ms = total(began, ({ head }) => Math.max(0, (head[HEAD.ENDED_AT] || at) - (head[HEAD.MEASURED_AT] ?? 0)))
+  const ms = sum(began, ({ head }) => Math.max(0, (head[HEAD.ENDED_AT] || at) - (head[HEAD.MEASURED_AT] ?? 0)))
   return ms / Math.max(1, began.length) / 1000
 }
 
@@ -158,7 +158,7 @@ export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
       if (slot === 0) return []
       const lanes = threads.get(fine) ?? []
       const at = (slot - 1) * SUM.LENGTH
-      const totalNs = total(lanes, ({ sums }) => (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0))
+      const totalNs = sum(lanes, ({ sums }) => (sums[at + SUM.NS] ?? 0) + (sums[at + SUM.WAITED_NS] ?? 0))
       const counts = fine.subarray((slot - 1) * HISTOGRAM_LENGTH, slot * HISTOGRAM_LENGTH)
       return [{ op: OPS[rows[Math.floor(key / BUCKETS)]?.op ?? 0] ?? '', totalNs, counts }]
     }),

@@ -2,7 +2,7 @@
 
 import { constants } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { PAGE_BYTES } from '../../shared/limits.ts'
+import { PAGE_BYTES } from '../../../work/limits.ts'
 import { ownReadBytes } from './traffic.ts'
 
 declare const WebAssembly: { readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer } }

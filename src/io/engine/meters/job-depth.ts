@@ -1,12 +1,12 @@
 /** Says if the storage didn't get the depth of a workload's jobs. */
 
+import { kindOf, supports } from '../../../shared/schemes.ts'
+import { isPaced, urisOf } from '../../../work/lanes/lane-plan.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import { JUDGED_SECONDS_MIN } from '../../../work/results/evidence.ts'
+import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
-import { isPaced, urisOf } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { JUDGED_SECONDS_MIN } from '../../shared/results/evidence.ts'
-import { kindOf, supports } from '../../shared/schemes.ts'
-import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import { busyShareOf } from './warnings.ts'
 
 /** On a fast disk, a job's thread needs up to a third of the time to replace the requests that have ended. */

@@ -2,9 +2,9 @@
 
 import { readlinkSync } from 'node:fs'
 import os from 'node:os'
-import { orElse } from '../../shared/errors.ts'
-import type { FileProtocol } from '../../shared/file-systems.ts'
-import type { NetworkUse } from '../../shared/results/evidence.ts'
+import type { FileProtocol } from '../../../shared/file-systems.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import type { NetworkUse } from '../../../work/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { textOf } from '../../system/cpu.ts'
 

@@ -1,11 +1,11 @@
 /** File systems on which `cache: drop` or `direct://` doesn't keep reads from coming out of memory. */
 
-import { fileSystemKind, isFuse } from '../../shared/file-systems.ts'
-import { transferOf } from '../../shared/operations.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { supports } from '../../shared/schemes.ts'
-import type { StageResult } from '../../shared/types.ts'
-import { parseUri } from '../../shared/uri.ts'
+import { fileSystemKind, isFuse } from '../../../shared/file-systems.ts'
+import { supports } from '../../../shared/schemes.ts'
+import { parseUri } from '../../../shared/uri.ts'
+import { transferOf } from '../../../work/operations.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { StageResult } from '../../../work/types.ts'
 import { fileSystemOf } from '../../stores/mounts.ts'
 import { textOf } from '../../system/cpu.ts'
 import { ownReadBytes } from './traffic.ts'

@@ -1,10 +1,8 @@
 /** Samples of a running stage, one per second: all operations including the warm-up, by gets, puts and others. */
 
-import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
-import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../../shared/limits.ts'
-import { BUCKETS } from '../../shared/objects/sizes.ts'
-import { GROUPS } from '../../shared/operations.ts'
-import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../shared/results/histogram.ts'
+import { BUCKETS } from '../../../work/objects/sizes.ts'
+import { GROUPS } from '../../../work/operations.ts'
+import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../../work/results/histogram.ts'
 import {
   type CounterReading,
   type GroupCounts,
@@ -12,10 +10,12 @@ import {
   type Interval,
   intervalOf,
   joinSamples,
-} from '../../shared/results/measuring.ts'
-import type { ToldSample } from '../../shared/results/so-far.ts'
-import { addCounts } from '../../shared/results/stats.ts'
-import type { PerfSample, StageProgress } from '../../shared/types.ts'
+  samplesMax,
+} from '../../../work/results/measuring.ts'
+import type { ToldSample } from '../../../work/results/so-far.ts'
+import { addCounts } from '../../../work/results/stats.ts'
+import type { PerfSample, StageProgress } from '../../../work/types.ts'
+import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
 import { cpuMeter } from '../../system/cpu.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
@@ -92,12 +92,6 @@ function increaseOf(now: GroupCounts, before: GroupCounts | undefined): GroupCou
   const counts = new Float64Array(COARSE_LENGTH)
   for (let at = 0; at < COARSE_LENGTH; at++) counts[at] = (now.counts[at] as number) - (before.counts[at] as number)
   return { ops: now.ops - before.ops, bytes: now.bytes - before.bytes, ns: now.ns - before.ns, counts }
-}
-
-/** How many samples each agent may keep: an even number. */
-export function samplesMax(agents: number): number {
-  const pairs = Math.floor(PERF_SAMPLES_ALL_MAX / agents / 2)
-  return Math.min(PERF_SAMPLES_MAX, Math.max(2, 2 * pairs))
 }
 
 /** An interval is too short for a sample of its own below this share of the usual length: single operations would distort its rate. */

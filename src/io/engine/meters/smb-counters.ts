@@ -1,6 +1,6 @@
 /** What Linux's SMB client has exchanged with each share, from the text of /proc/fs/cifs/Stats. Pure. */
 
-import type { NameRequests } from '../../shared/results/evidence.ts'
+import type { NameRequests } from '../../../work/results/evidence.ts'
 
 /** The counters of one connection to a share. A reconnect keeps them. */
 interface Connection {

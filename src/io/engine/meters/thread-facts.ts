@@ -1,10 +1,10 @@
 /** Keeps the newest facts of each thread of a stage, and adds them up. */
 
+import { encodeRounded, scratchCounts } from '../../../work/results/histogram.ts'
+import { addEndpointCounts, byEndpoint } from '../../../work/results/stats.ts'
+import type { EndpointTotals, StageResult, Times } from '../../../work/types.ts'
 import { ADDRESSES_MAX, type CountedEndpoint, type CountedTimes } from '../../lanes/counters/details.ts'
 import type { ErrorCount, ThreadFacts } from '../../lanes/jobs.ts'
-import { encodeRounded, scratchCounts } from '../../shared/results/histogram.ts'
-import { addEndpointCounts, byEndpoint } from '../../shared/results/stats.ts'
-import type { EndpointTotals, StageResult, Times } from '../../shared/types.ts'
 
 const NO_FACTS: ThreadFacts = {
   errors: [],

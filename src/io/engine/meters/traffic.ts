@@ -1,9 +1,9 @@
 /** Counts what devices and the network do during a stage, to tell whether the load reached the storage, and through what. */
 
 import { readFileSync } from 'node:fs'
-import type { NameRequests, NetworkUse, NfsUse } from '../../shared/results/evidence.ts'
-import { unescaped } from '../../shared/text.ts'
-import type { StageResult } from '../../shared/types.ts'
+import { unescaped } from '../../../shared/mount-table.ts'
+import type { NameRequests, NetworkUse, NfsUse } from '../../../work/results/evidence.ts'
+import type { StageResult } from '../../../work/types.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { now } from '../../system/clock.ts'

@@ -3,19 +3,19 @@
  * Otherwise a storage that stands still for the second half of a stage would show one slow operation for each lane, and a good p99.
  */
 
+import { isWorkload } from '../../../work/lanes/lane-plan.ts'
+import { BUCKET_LABELS } from '../../../work/objects/sizes.ts'
+import { OPS } from '../../../work/operations.ts'
+import { mix32 } from '../../../work/random.ts'
+import { countsOf, encodeHistogram } from '../../../work/results/histogram.ts'
+import { mergeStats, timedIn } from '../../../work/results/stats.ts'
+import type { OpStats, WorkloadOp } from '../../../work/types.ts'
 import { takenBy } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import type { LaneAssignment, ReplayPart } from '../../lanes/jobs.ts'
-import { isWorkload } from '../../lanes/lane-plan.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
-import { BUCKET_LABELS } from '../../shared/objects/sizes.ts'
-import { OPS } from '../../shared/operations.ts'
-import { mix32 } from '../../shared/random.ts'
-import { countsOf, encodeHistogram } from '../../shared/results/histogram.ts'
-import { mergeStats, timedIn } from '../../shared/results/stats.ts'
-import { BACKLOG_STEPS, type Due, Schedule } from '../../shared/schedule.ts'
-import type { OpStats, WorkloadOp } from '../../shared/types.ts'
+import { BACKLOG_STEPS, type Due, Schedule } from '../../system/schedule.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
 
 type Lanes = Pick<Launched, 'job' | 'assignments' | 'boards'>

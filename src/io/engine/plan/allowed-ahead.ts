@@ -1,12 +1,12 @@
 /** Finds a missing `--allow` before the start of a plan that has no validation stage. It changes nothing on the storage. */
 
-import { isOwnOp } from '../../lanes/lane-plan.ts'
-import { checkAllowed } from '../../shared/containment.ts'
-import { codeOf } from '../../shared/errors.ts'
-import { devicePath } from '../../shared/schemes.ts'
-import type { Resumption } from '../../shared/types.ts'
+import { codeOf } from '../../../shared/io-errors.ts'
+import { devicePath } from '../../../shared/system/paths.ts'
+import { crewOf } from '../../../work/crew.ts'
+import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
+import type { Resumption } from '../../../work/types.ts'
 import { untilAnswering } from '../../system/answering.ts'
-import { crewOf } from './attendance.ts'
+import { checkAllowed } from '../../system/containment.ts'
 import type { PlanRuntime } from './runtime.ts'
 
 /** A slower mount is left to the stage that uses it, ms. */

@@ -1,6 +1,6 @@
 /** Who has taken part in each stage, and who works in it. */
 
-import type { StageContext } from '../../shared/types.ts'
+import type { StageContext } from '../../../work/types.ts'
 
 export class Attendance {
   /** Members of each stage, by sequence. */
@@ -27,14 +27,4 @@ export class Attendance {
       ?.filter((agent) => (before?.[agent] ?? 0) === (after?.[agent] ?? 0))
     return { began: this.#members.get(sequence) ?? [], finished: finished ?? [] }
   }
-}
-
-/** The agents that work share the work among them. The index of any other agent is beyond their list. */
-export function crewOf<Context extends Pick<StageContext, 'agent' | 'agents' | 'working' | 'turnOf' | 'makeUp'>>(
-  context: Context,
-): Context {
-  const { agent, agents, working, turnOf, makeUp } = context
-  if (makeUp !== undefined) return { ...context, agents: makeUp.helpers, agentIndex: makeUp.helpers.indexOf(agent) }
-  if (turnOf === undefined) return { ...context, agents: agents.slice(0, working) }
-  return { ...context, agents: agents.filter((one) => one === turnOf), agentIndex: turnOf === agent ? 0 : 1 }
 }

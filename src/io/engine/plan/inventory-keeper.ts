@@ -1,20 +1,20 @@
 /** Keeps an agent's inventory from stage to stage. It folds the agreed reports, so a process that comes back gets the same one. */
 
 import { isDeepStrictEqual } from 'node:util'
-import type { LaneWork } from '../../lanes/jobs.ts'
-import { attemptOf } from '../../shared/attempts.ts'
-import { collectionOf, setsIn } from '../../shared/objects/collections.ts'
-import { hashNumbers, hashText } from '../../shared/random.ts'
-import type { StageContext, StageResult, StageWork } from '../../shared/types.ts'
-import { after } from '../inventory/after.ts'
-import type { Break } from '../inventory/damage.ts'
-import { type Effects, type Receipt, receiptOf } from '../inventory/effects.ts'
-import type { Interruption, StageEffects } from '../inventory/interruption.ts'
-import { EMPTY_INVENTORY, type Inventory } from '../inventory/inventory.ts'
-import { mayRewrite, withoutVariants } from '../inventory/rewrites.ts'
-import { ONLY_FINISHED } from '../inventory/twins.ts'
+import { attemptOf } from '../../../work/attempts.ts'
+import { crewOf } from '../../../work/crew.ts'
+import { after } from '../../../work/inventory/after.ts'
+import type { Break } from '../../../work/inventory/damage.ts'
+import { type Effects, type Receipt, receiptOf } from '../../../work/inventory/effects.ts'
+import type { Interruption, StageEffects } from '../../../work/inventory/interruption.ts'
+import { EMPTY_INVENTORY, type Inventory } from '../../../work/inventory/inventory.ts'
+import { mayRewrite, withoutVariants } from '../../../work/inventory/rewrites.ts'
+import { ONLY_FINISHED } from '../../../work/inventory/twins.ts'
+import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
+import { collectionOf, setsIn } from '../../../work/objects/collections.ts'
+import { hashNumbers, hashText } from '../../../work/random.ts'
+import type { StageContext, StageResult, StageWork } from '../../../work/types.ts'
 import { compute, type Threads } from '../tasks/run-task.ts'
-import { crewOf } from './attendance.ts'
 
 /** Up to this many objects are divided on the calling thread, which takes less time than asking another one. The answer is the same. */
 const FEW_OBJECTS = 20_000

@@ -1,20 +1,22 @@
 /** What the stages of one plan share on an agent, and what a kind of stage must provide to run. */
 
+import { orElse } from '../../../shared/io-errors.ts'
+import type { Topic } from '../../../work/channel/topic.ts'
+import type { Changes } from '../../../work/inventory/changes.ts'
+import type { Effects } from '../../../work/inventory/effects.ts'
+import type { Need } from '../../../work/inventory/interruption.ts'
+import type { Inventory } from '../../../work/inventory/inventory.ts'
+import { effectsOf } from '../../../work/kinds/effects.ts'
+import { type Claim, type Owners, Ownership } from '../../../work/objects/ownership.ts'
+import type { Removed } from '../../../work/results/result.ts'
+import type { ArmedStage, CleanupWork, Containment, PastStage, StageContext, StageWork } from '../../../work/types.ts'
 import { OpLog } from '../../lanes/op-log.ts'
-import { checkLoss, type Loss } from '../../shared/containment.ts'
-import { orElse } from '../../shared/errors.ts'
-import { type Claim, type Owners, Ownership } from '../../shared/objects/ownership.ts'
-import type { Removed } from '../../shared/results/result.ts'
-import type { ArmedStage, CleanupWork, Containment, PastStage, StageContext, StageWork } from '../../shared/types.ts'
 import { keepCredentialsUntil } from '../../stores/http/kept-credentials.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { checkLoss, type Loss } from '../../system/containment.ts'
 import { Lease } from '../../system/lease.ts'
-import { Channel, type Topic } from '../channel/channel.ts'
+import { Channel } from '../channel/channel.ts'
 import { Handover } from '../channel/handover.ts'
-import type { Changes } from '../inventory/changes.ts'
-import type { Effects } from '../inventory/effects.ts'
-import type { Need } from '../inventory/interruption.ts'
-import type { Inventory } from '../inventory/inventory.ts'
 import { Markers } from '../same-storage/markers.ts'
 import { KnownMounts } from '../targets/known-mounts.ts'
 import { type LockRules, Locks } from '../targets/locks.ts'
@@ -41,8 +43,6 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
   /** Called by a validation stage. Throws if the work is impossible. */
   check?(work: Work, context: StageContext, runtime: PlanRuntime): void
-  /** What the stage creates, replaces and removes, on any agent. Default: it leaves the plan's objects alone, but may change any listing. */
-  effects?(work: Work): Effects
   /**
    * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
    * then only armed with `--allow` for these places. `isAhead`: a validation stage asks, before the plan has changed anything.
@@ -188,7 +188,7 @@ export class PlanRuntime {
 
   /** A stage with invalid work reports that when it is armed, and does nothing. */
   effectsOf(work: StageWork): Effects {
-    return orElse(() => this.runnerOf(work).effects?.(work), undefined) ?? {}
+    return orElse(() => effectsOf(work), {})
   }
 
   /** What the plan owns: the data of the stages in `EngineOptions.works`, and of all others that were checked for consent so far. */

@@ -1,8 +1,8 @@
 /** Publishes the editions of a running stage: one each second, and one at once if the stage has found something wrong. */
 
-import { EDITION_MS } from '../../shared/limits.ts'
-import { type Draft, type Edition, editionOf, withSoFar } from '../../shared/results/editions.ts'
-import type { RunOptions, StageResult } from '../../shared/types.ts'
+import { EDITION_MS } from '../../../work/limits.ts'
+import { type Draft, type Edition, editionOf, withSoFar } from '../../../work/results/editions.ts'
+import type { RunOptions, StageResult } from '../../../work/types.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 

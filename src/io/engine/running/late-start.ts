@@ -1,9 +1,9 @@
 /** A process that enters a running stage works for the time that is left. Its times are then moved onto the stage's clock. Pure. */
 
-import { PERF_SAMPLES_MAX } from '../../shared/limits.ts'
-import { emptyReading, intervalOf } from '../../shared/results/measuring.ts'
-import type { Span } from '../../shared/results/spans.ts'
-import type { ArmedStage, StageResult } from '../../shared/types.ts'
+import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
+import { emptyReading, intervalOf } from '../../../work/results/measuring.ts'
+import type { Span } from '../../../work/results/spans.ts'
+import type { ArmedStage, StageResult } from '../../../work/types.ts'
 import { amending } from './editor.ts'
 
 /** A shorter load would measure little more than its own start, ms. */

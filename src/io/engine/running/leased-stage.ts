@@ -1,7 +1,7 @@
 /** A stage only begins with a lease, and its result says how long it had none. */
 
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import type { ArmedStage, StageResult } from '../../shared/types.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import type { ArmedStage, StageResult } from '../../../work/types.ts'
 import type { Lease } from '../../system/lease.ts'
 import { amending } from './editor.ts'
 

@@ -1,16 +1,16 @@
 /** Whether the helpers of a make-up reach the storage of the lost agents. */
 
-import { IoError } from '../../shared/errors.ts'
-import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { MakeUpCrew, PrepareWork } from '../../shared/types.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { isCommon, neighboursOf } from '../../../work/inventory/common-folders.ts'
+import type { Crew, Inventory } from '../../../work/inventory/inventory.ts'
+import { sharersIn } from '../../../work/inventory/places.ts'
+import { sharesOfMakers } from '../../../work/inventory/preparing.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../../work/objects/collections.ts'
+import type { MakeUpCrew, PrepareWork } from '../../../work/types.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles } from '../../stores/small-files.ts'
 import { within } from '../../system/clock.ts'
-import { isCommon, neighboursOf } from '../inventory/common-folders.ts'
-import type { Crew, Inventory } from '../inventory/inventory.ts'
-import { sharersIn } from '../inventory/places.ts'
-import { sharesOfMakers } from '../inventory/preparing.ts'
 
 /** If the storage doesn't answer in this time, the lanes find out why, ms. */
 const LOOK_MS = 10_000

@@ -1,12 +1,12 @@
 /** Finds out who has one storage, and which URIs are one folder: a marker that is written in one place shows in the other. */
 
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { rankAmong } from '../../shared/objects/shares.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { StageContext, StoreOptions } from '../../shared/types.ts'
+import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { neighboursOf } from '../../../work/inventory/common-folders.ts'
+import type { Mark } from '../../../work/inventory/effects.ts'
+import { rankAmong } from '../../../work/objects/shares.ts'
+import type { StageContext, StoreOptions } from '../../../work/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
-import { neighboursOf } from '../inventory/common-folders.ts'
-import type { Mark } from '../inventory/effects.ts'
 import { type Folder, forEach, LOCK, LOOK_MS, markerOf, patiently, type SignedFiles } from '../targets/signed-files.ts'
 
 /** Time for another agent to write its marker, and for the storage to show it. */

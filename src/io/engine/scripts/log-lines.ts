@@ -4,8 +4,8 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Transform } from 'node:stream'
 import { constants, createGunzip, createZstdDecompress } from 'node:zlib'
-import { codeOf, IoError } from '../../shared/errors.ts'
-import { decoderFor } from '../../shared/text.ts'
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { decoderFor } from '../../../shared/system/text-files.ts'
 import { isRow } from './delimited.ts'
 
 /** The code of the error for packed data that is cut off, as zlib has it. */

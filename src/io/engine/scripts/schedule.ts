@@ -1,11 +1,11 @@
 /** Prepares the operations of a log for a replay: in order of time, shared among the agents, with the places of their objects. */
 
+import { IoError } from '../../../shared/io-errors.ts'
+import { kindOf, schemeOf } from '../../../shared/schemes.ts'
+import { asFolder, parseUri } from '../../../shared/uri.ts'
+import { isWriting } from '../../../work/operations.ts'
+import type { ReplaySpec } from '../../../work/types.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
-import { IoError } from '../../shared/errors.ts'
-import { isWriting } from '../../shared/operations.ts'
-import { kindOf, schemeOf } from '../../shared/schemes.ts'
-import type { ReplaySpec } from '../../shared/types.ts'
-import { asFolder, parseUri } from '../../shared/uri.ts'
 import { forEachInSlices, packNames } from '../listings/listing.ts'
 import { type ReplayRows, readReplayRows } from './log-rows.ts'
 

@@ -1,8 +1,8 @@
 /** Turns a log, or operations that a kind has chosen before the start, into the work of one agent. */
 
+import { OPS } from '../../../work/operations.ts'
+import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../../work/types.ts'
 import { NOTED_LENGTH, type ReplayLog, type ReplayPart } from '../../lanes/jobs.ts'
-import { OPS } from '../../shared/operations.ts'
-import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../shared/types.ts'
 import type { LaneStage } from '../arming/lane-stage.ts'
 
 /** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded, or ended without an answer. */
@@ -37,8 +37,6 @@ export interface TraceFormat {
   /** Reads only the first lines. */
   matches(file: string): Promise<boolean>
   read(file: string): Promise<Trace>
-  /** Folders into which this stage may put objects with the names of puts. The plan owns these objects. */
-  putFolders(work: ExecuteWork): readonly string[]
 }
 
 /** `agentIndex` of `agents`. */

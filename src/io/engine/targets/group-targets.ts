@@ -1,7 +1,7 @@
 /** A plan without a target may have one place for each lane group, as `paceline load` with several targets has. Pure. */
 
-import { placesOf } from '../../shared/objects/glob.ts'
-import type { StageWork } from '../../shared/types.ts'
+import { placesOf } from '../../../work/objects/glob.ts'
+import type { StageWork } from '../../../work/types.ts'
 
 /** The first place of each group stands for its storage. */
 export function targetsOfGroups(works: readonly StageWork[]): string[] {

@@ -3,38 +3,25 @@
  * process that comes back, and results keep one for `--resume`.
  */
 
-import { z } from 'zod'
-import { resolvePath } from '../../shared/containment.ts'
-import { IoError, orElse } from '../../shared/errors.ts'
-import { mountSchema } from '../../shared/results/evidence.ts'
-import type { Data } from '../../shared/results/result-values.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { StageContext, StageResult } from '../../shared/types.ts'
-import { parseUri } from '../../shared/uri.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { parseUri } from '../../../shared/uri.ts'
+import { mountsTopic, TARGETS_MAX } from '../../../work/channel/mounts.ts'
+import type { mountSchema } from '../../../work/results/evidence.ts'
+import type { Data } from '../../../work/results/result-values.ts'
+import type { StageContext, StageResult } from '../../../work/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { sleep } from '../../system/clock.ts'
-import type { Channel, Topic } from '../channel/channel.ts'
+import { resolvePath } from '../../system/containment.ts'
+import type { Channel } from '../channel/channel.ts'
 import { nextAgents, WITNESSES } from '../channel/handover.ts'
 import { volumeMarks } from './volume-marks.ts'
 
-const TARGETS_MAX = 64
 /** The first stage may start before another agent listens, so news is sent again after this time, ms. */
 const AGAIN_MS = 1000
 const RESUME_ADVICE = 'Mount the former volume, and resume again. To test another one, run the plan from its start'
 
 type Known = Data<typeof mountSchema>
-const stateSchema = z.object({
-  agent: z.string().max(256),
-  sequence: z.int(),
-  all: z.array(mountSchema).max(TARGETS_MAX),
-})
-
-export const mountsTopic: Topic<Data<typeof stateSchema>> = {
-  name: 'mounts',
-  schema: stateSchema,
-  authorOf: ({ agent }) => agent,
-  state: { keyOf: ({ agent }) => agent, serialOf: ({ sequence }) => sequence },
-}
 
 export class KnownMounts {
   readonly #channel: Channel

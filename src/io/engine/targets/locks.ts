@@ -3,15 +3,15 @@
  * them, on file systems and in object storage alike. Other plans that would prepare or delete these objects stop with IN_USE.
  */
 
-import { urisOf } from '../../lanes/lane-plan.ts'
-import { describeOpError, IoError } from '../../shared/errors.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
-import { dataSetOf } from '../../shared/objects/data-sets.ts'
-import { rankAmong } from '../../shared/objects/shares.ts'
-import { patienceOf } from '../../shared/progress.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { CleanupWork, PrepareWork, StageContext, StageWork, ValidationWork } from '../../shared/types.ts'
-import { asFolder, levelsBelow } from '../../shared/uri.ts'
+import { describeOpError, IoError } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { asFolder, levelsBelow } from '../../../shared/uri.ts'
+import { urisOf } from '../../../work/lanes/lane-plan.ts'
+import { collectionsIn } from '../../../work/objects/collections.ts'
+import { dataSetOf } from '../../../work/objects/data-sets.ts'
+import { rankAmong } from '../../../work/objects/shares.ts'
+import { patienceOf } from '../../../work/progress.ts'
+import type { CleanupWork, PrepareWork, StageContext, StageWork, ValidationWork } from '../../../work/types.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import {

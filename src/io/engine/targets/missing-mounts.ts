@@ -3,11 +3,11 @@
 import { existsSync, opendirSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { resolvePath } from '../../shared/containment.ts'
-import { orElse } from '../../shared/errors.ts'
-import { unescaped } from '../../shared/text.ts'
-import type { MissingMount } from '../../shared/types.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { unescaped } from '../../../shared/mount-table.ts'
+import type { MissingMount } from '../../../work/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
+import { resolvePath } from '../../system/containment.ts'
 import { textOf } from '../../system/cpu.ts'
 
 export interface HostView {

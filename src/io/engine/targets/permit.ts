@@ -1,6 +1,6 @@
 /** Holds the removal of a kind's own data while the agent has no lease, on any thread. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import { tellProgress } from '../../stores/file-thread.ts'
 import { sleep } from '../../system/clock.ts'
 import { blockWhile, LEASE_LOOK_MS, type Lease, type SharedLease, watchLease } from '../../system/lease.ts'

@@ -1,11 +1,11 @@
 /** The block devices that a plan uses on this agent: which are held for writing, and what people are told about them. */
 
 import os from 'node:os'
-import { z } from 'zod'
-import { IoError, orElse } from '../../shared/errors.ts'
-import type { SeenDevice } from '../../shared/results/result-schema.ts'
-import { devicePath } from '../../shared/schemes.ts'
-import type { Containment, PastStage, StageContext, StageResult, WorkloadOp } from '../../shared/types.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
+import { devicePath } from '../../../shared/system/paths.ts'
+import { deviceTopic, TEXT_CHARS_MAX } from '../../../work/channel/devices.ts'
+import type { SeenDevice } from '../../../work/results/result-schema.ts'
+import type { Containment, PastStage, StageContext, StageResult, WorkloadOp } from '../../../work/types.ts'
 import {
   type Device,
   describeDevice,
@@ -25,23 +25,9 @@ import {
 } from '../../stores/device/hold.ts'
 import type { Region } from '../../stores/device/partitions.ts'
 import { now } from '../../system/clock.ts'
-import type { Channel, Topic } from '../channel/channel.ts'
+import type { Channel } from '../channel/channel.ts'
 
 const STABLE_NAMES = '/dev/disk/by-id'
-const TEXT_CHARS_MAX = 2000
-const newsSchema = z.object({
-  agent: z.string().max(200),
-  path: z.string().max(4096),
-  text: z.string().max(TEXT_CHARS_MAX),
-})
-
-/** What an agent found on a device before the plan used it. Only that agent's host can see this, so it tells the submitter. */
-export const deviceTopic: Topic<z.output<typeof newsSchema>> = {
-  name: 'device',
-  schema: newsSchema,
-  authorOf: ({ agent }) => agent,
-  state: { keyOf: ({ agent, path }) => `${agent} ${path}`, serialOf: () => 0 },
-}
 
 /** The whole blocks of an op on its device. */
 export interface OpRegion extends Region {

@@ -3,17 +3,17 @@
  * versions. A probe finds that out. A plan that promises a cleanup then stops, and other plans get a warning.
  */
 
-import { isAllowed } from '../../shared/containment.ts'
-import { IoError, messageOf } from '../../shared/errors.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
-import { hashHex } from '../../shared/random.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { schemeOf } from '../../shared/schemes.ts'
-import type { StageContext, StageWork, StoreOptions } from '../../shared/types.ts'
-import { asFolder, isRemote } from '../../shared/uri.ts'
+import { IoError, messageOf } from '../../../shared/io-errors.ts'
+import { schemeOf } from '../../../shared/schemes.ts'
+import { asFolder, isRemote } from '../../../shared/uri.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import { hashHex } from '../../../work/random.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { StageContext, StageWork, StoreOptions } from '../../../work/types.ts'
 import type { ProbedWrites } from '../../stores/http/probe.ts'
 import { RemoteProbe, type StorageAccess } from '../../stores/remote.ts'
+import { isAllowed } from '../../system/containment.ts'
 
 /** A name for each agent, because all check one folder at the same time, and for each `mount`, whose cache may list another's probe. */
 export function probeName({ run, plan, agent }: StageContext, mount = ''): string {

@@ -1,8 +1,8 @@
 /** The small files by which a plan shows itself on its storage: locks and markers. Each has the plan's signature, and goes when it ends. */
 
-import { hashHex } from '../../shared/random.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { StageContext, StoreOptions } from '../../shared/types.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { hashHex } from '../../../work/random.ts'
+import type { StageContext, StoreOptions } from '../../../work/types.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../../stores/small-files.ts'
 import { within } from '../../system/clock.ts'

@@ -1,7 +1,7 @@
 /** Tells file systems of one type apart. Devices may get other names and numbers in a restart, so those don't count. */
 
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
-import { orElse } from '../../shared/errors.ts'
+import { orElse } from '../../../shared/io-errors.ts'
 import type { Mount } from '../../stores/mounts.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 

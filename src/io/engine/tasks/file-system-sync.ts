@@ -1,7 +1,7 @@
 /** Waits until file systems have written their data. It blocks the thread. */
 
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'
-import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
+import { codeOf, describeOpError, IoError } from '../../../shared/io-errors.ts'
 import { fsPath } from '../../system/names.ts'
 import { native } from '../../system/native.ts'
 import { systemError } from '../../system/system-error.ts'

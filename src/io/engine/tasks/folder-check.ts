@@ -1,13 +1,13 @@
 /** Checks that a plan can use a folder on a file system. It blocks the thread. */
 
 import { closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs'
-import { checkAllowed, checkOutsideDev } from '../../shared/containment.ts'
-import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
-import { supports } from '../../shared/schemes.ts'
-import type { Containment, ValidationWork } from '../../shared/types.ts'
-import { asFolder, parseUri } from '../../shared/uri.ts'
+import { codeOf, describeOpError, IoError } from '../../../shared/io-errors.ts'
+import { supports } from '../../../shared/schemes.ts'
+import { asFolder, parseUri } from '../../../shared/uri.ts'
+import type { Containment, ValidationWork } from '../../../work/types.ts'
 import { checkDirect } from '../../stores/direct.ts'
 import { Folders } from '../../stores/folders.ts'
+import { checkAllowed, checkOutsideDev } from '../../system/containment.ts'
 
 type Target = ValidationWork['targets'][number]
 

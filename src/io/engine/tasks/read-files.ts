@@ -1,15 +1,15 @@
 /** Finds the files that one agent of a workload may read through the page cache. Pure. Its time grows with their number. */
 
+import { supports } from '../../../shared/schemes.ts'
+import { blockAt } from '../../../work/inventory/blocks/block-runs.ts'
+import { Permutation } from '../../../work/objects/permutation.ts'
+import { numberAt } from '../../../work/objects/selection.ts'
+import type { Share } from '../../../work/objects/shares.ts'
+import { transferOf } from '../../../work/operations.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import type { Job } from '../../lanes/jobs.ts'
-import { blockAt } from '../../lanes/load/block-runs.ts'
 import { itemsOf, type LoadEntry, type LoadPart, type Naming } from '../../lanes/load/load.ts'
 import { describeWorkload } from '../../lanes/load/workload-load.ts'
-import { Permutation } from '../../shared/objects/permutation.ts'
-import { numberAt } from '../../shared/objects/selection.ts'
-import type { Share } from '../../shared/objects/shares.ts'
-import { transferOf } from '../../shared/operations.ts'
-import { supports } from '../../shared/schemes.ts'
-import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 
 export type ReadLoad = Pick<Job, 'context' | 'sources' | 'listings'>
 

@@ -1,7 +1,7 @@
 /** Runs tasks on files in other threads. If a mount hangs meanwhile, the agent still answers its peers, and can cancel its stage. */
 
+import { IoError, isIoErrorCode } from '../../../shared/io-errors.ts'
 import { LanePool, type LaneThread } from '../../lanes/pool.ts'
-import { IoError, isIoErrorCode } from '../../shared/errors.ts'
 import { type Watched, whileAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
 import type { TASKS } from './task-table.ts'

@@ -1,17 +1,17 @@
 /** What a plan will write to each file system. */
 
-import { mayMatch, meanBytes } from '../../shared/objects/amounts.ts'
-import { type Collection, collectionOf, collectionsOf, type PreparedSet } from '../../shared/objects/collections.ts'
-import { Permutation } from '../../shared/objects/permutation.ts'
-import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
-import { transferOf } from '../../shared/operations.ts'
-import type { AgentCause } from '../../shared/results/causes.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { StageContext, StageWork, ValidationWork, WorkloadOp } from '../../shared/types.ts'
-import { parseUri } from '../../shared/uri.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { parseUri } from '../../../shared/uri.ts'
+import { canUse } from '../../../work/inventory/choices.ts'
+import type { Repair } from '../../../work/inventory/damage.ts'
+import { mayMatch, meanBytes } from '../../../work/objects/amounts.ts'
+import { type Collection, collectionOf, collectionsOf, type PreparedSet } from '../../../work/objects/collections.ts'
+import { Permutation } from '../../../work/objects/permutation.ts'
+import { allBelow, numberAt, type Selection } from '../../../work/objects/selection.ts'
+import { transferOf } from '../../../work/operations.ts'
+import type { AgentCause } from '../../../work/results/causes.ts'
+import type { StageContext, StageWork, ValidationWork, WorkloadOp } from '../../../work/types.ts'
 import { checkFreeSpace, type SpaceNeed, sizeOfFile } from '../../system/free-space.ts'
-import { canUse } from '../inventory/choices.ts'
-import type { Repair } from '../inventory/damage.ts'
 
 /** In larger sets, this many objects stand for all when we look for those that exist. */
 const SAMPLES = 2000

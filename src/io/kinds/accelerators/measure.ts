@@ -1,8 +1,8 @@
 /** Turns the steps that the lanes have noted into the result of a workload with a pace. */
 
+import { isUnderWay } from '../../../work/results/editions.ts'
+import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import type { LaunchedJob } from '../../lanes/launched.ts'
-import { isUnderWay } from '../../shared/results/editions.ts'
-import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { Accelerators } from './pace.ts'
 

@@ -4,7 +4,7 @@
  * Times are ms since the start of the stage.
  */
 
-import type { PaceSpec } from '../../shared/kinds/accelerators.ts'
+import type { PaceSpec } from '../../../work/kinds/accelerators/data.ts'
 
 /** The first position is a lock. */
 const STATE = { TAKEN: 1, BEGUN: 2, FIRST_END: 3, LAST_END: 4, BUSY_MS: 5, LENGTH: 6 } as const

@@ -1,19 +1,19 @@
 /** Decides which parts of a checkpoint an agent writes or reads. Ranks go to the members in turn, and each rank has a lane. */
 
-import type { Need } from '../../engine/inventory/interruption.ts'
+import { kindOf, supports } from '../../../shared/schemes.ts'
+import { parseUri } from '../../../shared/uri.ts'
+import type { Need } from '../../../work/inventory/interruption.ts'
+import type { CheckpointSpec } from '../../../work/kinds/checkpoint/data.ts'
+import { laneTag } from '../../../work/objects/collections.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import { OPS } from '../../../work/operations.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import { isUnderWay, withSoFar } from '../../../work/results/editions.ts'
+import type { ExecuteWork, StageContext } from '../../../work/types.ts'
 import type { Attendance } from '../../engine/plan/attendance.ts'
 import { ReplayRows } from '../../engine/scripts/log-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import type { Scripted } from '../../engine/scripts/scripts.ts'
-import type { CheckpointSpec } from '../../shared/kinds/checkpoint.ts'
-import { laneTag } from '../../shared/objects/collections.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
-import { OPS } from '../../shared/operations.ts'
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import { isUnderWay, withSoFar } from '../../shared/results/editions.ts'
-import { kindOf, supports } from '../../shared/schemes.ts'
-import type { ExecuteWork, StageContext } from '../../shared/types.ts'
-import { parseUri } from '../../shared/uri.ts'
 
 interface Part {
   readonly rank: number

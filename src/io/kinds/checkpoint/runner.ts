@@ -1,19 +1,12 @@
 /** Runs checkpoints. Their work is that of an execute stage with the field `checkpoint`. */
 
+import type { CheckpointStageWork } from '../../../work/kinds/checkpoint/effects.ts'
+import type { StageContext } from '../../../work/types.ts'
 import { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { wantedFolder } from '../../engine/targets/locks.ts'
-import type { CheckpointSpec } from '../../shared/kinds/checkpoint.ts'
-import type { ExecuteWork, StageContext, StageWork } from '../../shared/types.ts'
-import { claimsOfWorkload } from '../execute/effects.ts'
 import { armWorkload, workload } from '../execute/runner.ts'
 import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
-
-type Work = ExecuteWork & { readonly checkpoint: CheckpointSpec }
-
-export function isCheckpoint(work: StageWork): work is Work {
-  return 'checkpoint' in work && work.checkpoint !== undefined
-}
 
 /** The checkpoints whose parts a former process of this agent has written, by sequence. */
 class SavedCheckpoints {
@@ -24,15 +17,13 @@ class SavedCheckpoints {
   }
 }
 
-export const checkpoint: Runner<Work> = {
+export const checkpoint: Runner<CheckpointStageWork> = {
   ...workload,
   // The names of the parts contain the run, so they need no lock.
   locks: (work) => work.ops.map(({ uris }) => wantedFolder(work, uris, null, work.checkpoint.sharers, true)),
   readsShared: () => false,
   takeUp: () => null,
   timeLeft: (work) => work,
-  // Its names are its own, so it changes no other data.
-  effects: (work) => ({ ...claimsOfWorkload(work), scripts: work }),
   recall({ work, context, startAt, ownResult }, runtime) {
     runtime.lastStart = Math.max(startAt, runtime.lastStart + work.checkpoint.everyMs)
 
@@ -53,7 +44,7 @@ export const checkpoint: Runner<Work> = {
 
 /** Each part is written once, with the variant of its stage. Agents without a link have each used another one. */
 function variantOf(
-  { checkpoint: { stagesAgo } }: Work,
+  { checkpoint: { stagesAgo } }: CheckpointStageWork,
   context: StageContext,
   runtime: PlanRuntime,
 ): number | undefined {

@@ -1,8 +1,8 @@
 /** Finds what a cleanup deletes in data sets. Nobody knows their sizes and counts, so it lists them. */
 
+import { KEPT } from '../../../work/objects/data-sets.ts'
 import { countListed } from '../../lanes/bulk-work.ts'
 import { beat, isStopped, type LaneContext } from '../../lanes/lane.ts'
-import { KEPT } from '../../shared/objects/data-sets.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
 import { objectsOf } from './listing.ts'

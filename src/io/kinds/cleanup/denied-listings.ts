@@ -3,8 +3,8 @@
  * something that they would show.
  */
 
+import type { CleanupWork, StageContext } from '../../../work/types.ts'
 import { probeName } from '../../engine/targets/retention.ts'
-import type { CleanupWork, StageContext } from '../../shared/types.ts'
 import { DeniedListing } from '../../stores/http/listing.ts'
 import type { Store } from '../../stores/types.ts'
 

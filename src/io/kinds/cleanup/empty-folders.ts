@@ -1,12 +1,12 @@
 /** Removes the folders that prepares and puts created, after a cleanup has deleted their files. */
 
+import { messageOf } from '../../../shared/io-errors.ts'
+import { isRenamed, shardFolders } from '../../../work/objects/collections.ts'
+import type { Ownership } from '../../../work/objects/ownership.ts'
+import { causeOf } from '../../../work/results/causes.ts'
+import type { CleanupWork } from '../../../work/types.ts'
 import { beat, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import { blockUntilLeased } from '../../lanes/lane-lease.ts'
-import { messageOf } from '../../shared/errors.ts'
-import { isRenamed, shardFolders } from '../../shared/objects/collections.ts'
-import type { Ownership } from '../../shared/objects/ownership.ts'
-import { causeOf } from '../../shared/results/causes.ts'
-import type { CleanupWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
 import { keptFolders } from './data-sets.ts'

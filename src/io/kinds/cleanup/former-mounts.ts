@@ -1,13 +1,13 @@
 /** Keeps `--cleanup-run` from deleting on another volume, where the same names may be somebody else's objects. */
 
 import { hostname } from 'node:os'
+import { orElse } from '../../../shared/io-errors.ts'
+import { localPath } from '../../../shared/schemes.ts'
+import { asFolder } from '../../../shared/uri.ts'
+import { urisOf } from '../../../work/lanes/lane-plan.ts'
+import { patienceOf } from '../../../work/progress.ts'
+import type { CleanupWork, StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
-import { urisOf } from '../../lanes/lane-plan.ts'
-import { orElse } from '../../shared/errors.ts'
-import { patienceOf } from '../../shared/progress.ts'
-import { localPath } from '../../shared/schemes.ts'
-import type { CleanupWork, StageContext } from '../../shared/types.ts'
-import { asFolder } from '../../shared/uri.ts'
 import { untilAnswering } from '../../system/answering.ts'
 
 const ADVICE =

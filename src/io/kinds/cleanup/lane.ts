@@ -3,8 +3,19 @@
  * On S3, a request deletes up to a thousand objects with all their versions. hidden-objects.ts removes what listings don't show.
  */
 
+import { codeOf, describeOpError, messageOf } from '../../../shared/io-errors.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import type { Leftovers } from '../../../work/inventory/sources.ts'
+import { urisOf } from '../../../work/lanes/lane-plan.ts'
+import { collectionsIn } from '../../../work/objects/collections.ts'
+import { allBelow, has, intersection, NO_NUMBERS, union } from '../../../work/objects/selection.ts'
+import { objectsIn, type Share } from '../../../work/objects/shares.ts'
+import type { TreeShare } from '../../../work/objects/subtrees.ts'
+import { OPS } from '../../../work/operations.ts'
+import { causeOf } from '../../../work/results/causes.ts'
+import type { CleanupWork } from '../../../work/types.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
-import type { Job, Leftovers } from '../../lanes/jobs.ts'
+import type { Job } from '../../lanes/jobs.ts'
 import {
   beat,
   endLane,
@@ -18,18 +29,8 @@ import {
   storesOf,
   takeNext,
 } from '../../lanes/lane.ts'
-import { urisOf } from '../../lanes/lane-plan.ts'
 import { type LoadEntry, newEntry, newPart } from '../../lanes/load/load.ts'
 import { type CollectionStores, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
-import { codeOf, describeOpError, messageOf } from '../../shared/errors.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
-import { allBelow, has, intersection, NO_NUMBERS, union } from '../../shared/objects/selection.ts'
-import { objectsIn, type Share } from '../../shared/objects/shares.ts'
-import type { TreeShare } from '../../shared/objects/subtrees.ts'
-import { OPS } from '../../shared/operations.ts'
-import { causeOf } from '../../shared/results/causes.ts'
-import type { CleanupWork } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
 import { isHarmlessRmdirError } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'

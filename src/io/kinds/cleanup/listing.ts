@@ -1,12 +1,12 @@
 /** Lists what an agent of a cleanup has to delete. */
 
 import { closeSync, constants, openSync } from 'node:fs'
+import { codeOf, isFolderGone } from '../../../shared/io-errors.ts'
+import { localPath } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { isInLaneFolder } from '../../../work/objects/collections.ts'
 import { countListed } from '../../lanes/bulk-work.ts'
 import { isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
-import { codeOf, isFolderGone } from '../../shared/errors.ts'
-import { isInLaneFolder } from '../../shared/objects/collections.ts'
-import { localPath } from '../../shared/schemes.ts'
-import { isRemote } from '../../shared/uri.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import type { Store } from '../../stores/types.ts'

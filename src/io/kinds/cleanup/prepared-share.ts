@@ -1,14 +1,14 @@
 /** Shares the prepared objects among the agents of a cleanup. Pure. */
 
+import { isRemote } from '../../../shared/uri.ts'
+import { type Collection, collectionsIn } from '../../../work/objects/collections.ts'
+import { type Owned, ownedPrepared } from '../../../work/objects/ownership.ts'
+import { commonStart, type Section, sectionsOf } from '../../../work/objects/sections.ts'
+import { has, type Selection } from '../../../work/objects/selection.ts'
+import { isIn, objectsIn, type Rank, rankAmong, type Share, stretchOf } from '../../../work/objects/shares.ts'
+import { deletionOf, type TreeShare } from '../../../work/objects/subtrees.ts'
+import type { CleanupWork, StageContext } from '../../../work/types.ts'
 import type { Job } from '../../lanes/jobs.ts'
-import { type Collection, collectionsIn } from '../../shared/objects/collections.ts'
-import { type Owned, ownedPrepared } from '../../shared/objects/ownership.ts'
-import { commonStart, type Section, sectionsOf } from '../../shared/objects/sections.ts'
-import { has, type Selection } from '../../shared/objects/selection.ts'
-import { isIn, objectsIn, type Rank, rankAmong, type Share, stretchOf } from '../../shared/objects/shares.ts'
-import { deletionOf, type TreeShare } from '../../shared/objects/subtrees.ts'
-import type { CleanupWork, StageContext } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
 
 /** What one agent deletes. */
 export interface PreparedShare {

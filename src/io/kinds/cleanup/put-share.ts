@@ -3,12 +3,12 @@
  * that it has stopped putting. On object storage, the listing is divided too: see `PutRange`. Pure.
  */
 
-import { putNames, shardFolders } from '../../shared/objects/collections.ts'
-import { type Owned, type OwnedPuts, Ownership } from '../../shared/objects/ownership.ts'
-import { type Rank, rankAmong } from '../../shared/objects/shares.ts'
-import { hashText } from '../../shared/random.ts'
-import type { CleanupWork, StageContext } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { putNames, shardFolders } from '../../../work/objects/collections.ts'
+import { type Owned, type OwnedPuts, Ownership } from '../../../work/objects/ownership.ts'
+import { type Rank, rankAmong } from '../../../work/objects/shares.ts'
+import { hashText } from '../../../work/random.ts'
+import type { CleanupWork, StageContext } from '../../../work/types.ts'
 
 /** More shards than this aren't worth a listing by each agent. */
 const LISTED_SHARDS_MAX = 256

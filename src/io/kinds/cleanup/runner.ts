@@ -1,20 +1,20 @@
 /** Runs cleanup stages. Their lanes are in kinds/cleanup/lane.ts; other kinds delete the data whose names only they know. */
 
+import type { Inventory } from '../../../work/inventory/inventory.ts'
+import { leftoversOf } from '../../../work/inventory/leftovers.ts'
+import { urisOf } from '../../../work/lanes/lane-plan.ts'
+import { withCauses } from '../../../work/results/causes.ts'
+import { asMadeUp, withRemoved } from '../../../work/results/result.ts'
+import type { CleanupWork, StageResult } from '../../../work/types.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
-import type { Inventory } from '../../engine/inventory/inventory.ts'
-import { leftoversOf } from '../../engine/inventory/leftovers.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import { areFew } from '../../engine/plan/inventory-keeper.ts'
 import type { Armed, RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
 import { amending } from '../../engine/running/editor.ts'
 import { locksOfObjects } from '../../engine/targets/locks.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
-import { urisOf } from '../../lanes/lane-plan.ts'
-import { checkAllowed, narrowed } from '../../shared/containment.ts'
-import { withCauses } from '../../shared/results/causes.ts'
-import { asMadeUp, withRemoved } from '../../shared/results/result.ts'
-import type { CleanupWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
+import { checkAllowed, narrowed } from '../../system/containment.ts'
 import { checkFormerMounts } from './former-mounts.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
@@ -26,7 +26,6 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   inherits: true,
   // The former process has deleted some of the objects.
   takeUp: (work) => (work.mode === 'strict' ? { ...work, mode: 'tolerant' } : work),
-  effects: (work) => ({ cleans: work, owns: work }),
   losses: ({ dataSets = [] }) =>
     dataSets.map((uri) => ({
       uri,

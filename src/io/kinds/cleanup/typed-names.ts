@@ -1,8 +1,8 @@
 /** Evidence of whether anything has the name that the user has given a cleanup: a data set, or a run ID. The results join that of all agents. */
 
-import { aboveOf } from '../../shared/objects/collections.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import type { CleanupWork, StageResult } from '../../shared/types.ts'
+import { aboveOf } from '../../../work/objects/collections.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { CleanupWork, StageResult } from '../../../work/types.ts'
 import { dataSetsIn, isDataSet } from '../../stores/data-sets.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { within } from '../../system/clock.ts'

@@ -1,11 +1,11 @@
 /** Object storage answers the delete of a missing object with a success. So a cleanup lists the prepared objects that may be missing. */
 
+import { codeOf } from '../../../shared/io-errors.ts'
+import type { Section } from '../../../work/objects/sections.ts'
+import { has, type Selection } from '../../../work/objects/selection.ts'
+import { causeOf } from '../../../work/results/causes.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
 import type { CollectionStores } from '../../lanes/load/parts.ts'
-import { codeOf } from '../../shared/errors.ts'
-import type { Section } from '../../shared/objects/sections.ts'
-import { has, type Selection } from '../../shared/objects/selection.ts'
-import { causeOf } from '../../shared/results/causes.ts'
 import type { Store } from '../../stores/types.ts'
 import { objectsOf } from './listing.ts'
 import { rangeOf } from './prepared-share.ts'

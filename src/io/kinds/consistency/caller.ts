@@ -1,8 +1,8 @@
 /** Makes the calls that the leaders of rounds ask of this agent. */
 
-import { TEXT_CHARS_MAX } from '../../shared/kinds/consistency.ts'
+import { TEXT_CHARS_MAX } from '../../../work/kinds/consistency/data.ts'
+import { type Answer, type Ask, CONTENTS_CHARS_MAX, NAMES_MAX } from '../../../work/kinds/consistency/topic.ts'
 import type { Access, Lock, Outcome } from './access/access.ts'
-import { type Answer, type Ask, CONTENTS_CHARS_MAX, NAMES_MAX } from './topic.ts'
 
 export interface Clock {
   now(): number

@@ -1,11 +1,12 @@
 /** Leads this agent's rounds: one after another for each promise, and all promises side by side. */
 
+import type { ConsistencyWork, PromiseName, Report, RoundKind } from '../../../work/kinds/consistency/data.ts'
+import { roundKindsOf, roundsWanted } from '../../../work/kinds/consistency/enough-rounds.ts'
+import { folderOf } from '../../../work/kinds/consistency/folder.ts'
+import { hashText, Random } from '../../../work/random.ts'
 import { PING_MS } from '../../engine/channel/asking.ts'
-import type { ConsistencyWork, PromiseName, Report, RoundKind } from '../../shared/kinds/consistency.ts'
-import { hashText, Random } from '../../shared/random.ts'
 import type { Access } from './access/access.ts'
 import type { Caller, Clock } from './caller.ts'
-import { roundKindsOf, roundsWanted } from './enough-rounds.ts'
 import type { Peers } from './peers.ts'
 import { append } from './promises/append.ts'
 import { atomicReplace } from './promises/atomic-replace.ts'
@@ -50,10 +51,6 @@ const TELL_MS = 1000
 const OPEN_MS = 15_000
 /** The longest time that a leader needs after the duration and its extra time. */
 export const OVERTIME_MS = OPEN_MS + LAST_LOOK_MS + 4 * PING_MS
-
-export function folderOf(run: string): string {
-  return `consistency-${run}/`
-}
 
 export interface LeaderOptions {
   readonly work: Pick<ConsistencyWork, 'promises' | 'durationMs' | 'extraMs' | 'opsPerSecond' | 'areNamed'>

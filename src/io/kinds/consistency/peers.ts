@@ -1,9 +1,9 @@
 /** Asks the agents of a stage for calls, and converts the times of these calls between their clocks and this one. */
 
+import { type Answer, type Ask, roundsTopic } from '../../../work/kinds/consistency/topic.ts'
+import { writerName } from '../../../work/writers.ts'
 import { Asking, type AskingOptions } from '../../engine/channel/asking.ts'
-import { writerName } from '../../shared/writers.ts'
 import { type Caller, LEAD_MS_MAX } from './caller.ts'
-import { type Answer, type Ask, roundsTopic } from './topic.ts'
 
 /** An agent that answers none of this many pings is left out until it answers one. */
 const SILENT_PINGS = 6

@@ -1,9 +1,9 @@
 /** One round of one promise, as its leader plays it: a fresh name, a few participants, and calls in the order that the promise needs. */
 
-import type { RoundKind } from '../../shared/kinds/consistency.ts'
+import type { RoundKind } from '../../../work/kinds/consistency/data.ts'
+import type { Ask } from '../../../work/kinds/consistency/topic.ts'
 import type { Clock } from './caller.ts'
 import type { Peers } from './peers.ts'
-import type { Ask } from './topic.ts'
 import {
   broken,
   held,

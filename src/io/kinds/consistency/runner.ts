@@ -1,28 +1,28 @@
 /** Runs consistency stages. Each agent removes the names of its own rounds; a cleanup removes the evidence, and what lost agents left. */
 
-import { createHash } from 'node:crypto'
+import { IoError } from '../../../shared/io-errors.ts'
+import { attemptOf } from '../../../work/attempts.ts'
+import type { ConsistencyWork, Report } from '../../../work/kinds/consistency/data.ts'
+import { folderOf, runOf } from '../../../work/kinds/consistency/folder.ts'
+import { brokenTopic } from '../../../work/kinds/consistency/topic.ts'
+import { putNames } from '../../../work/objects/collections.ts'
+import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
+import { withSoFar } from '../../../work/results/editions.ts'
+import { failResult, type Removed } from '../../../work/results/result.ts'
+import type { RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import { writerNumber } from '../../../work/writers.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
-import { attemptOf } from '../../shared/attempts.ts'
-import { IoError } from '../../shared/errors.ts'
-import type { ConsistencyWork, Report } from '../../shared/kinds/consistency.ts'
-import { putNames } from '../../shared/objects/collections.ts'
-import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
-import { withSoFar } from '../../shared/results/editions.ts'
-import { failResult, type Removed } from '../../shared/results/result.ts'
-import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
-import { writerNumber } from '../../shared/writers.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { Caller, type CallerOptions } from './caller.ts'
-import { folderOf, Leader, OVERTIME_MS } from './leader.ts'
+import { Leader, OVERTIME_MS } from './leader.ts'
 import { Peers, RETURNED } from './peers.ts'
 import { openEndpoints, removeFolders, removeThrough } from './stage-folder.ts'
-import { brokenTopic } from './topic.ts'
 
 const clock = { now, sleep }
 /** The removal of the rounds' names gets this long. */
@@ -30,21 +30,10 @@ const ENDING_MS = 5000
 /** A cancelled stage must end within a second. */
 const CANCELLED_MS = 600
 
-/** The ID of a run of a stage. `planId`: that of the channel. */
-function runOf(planId: string, sequence: number): string {
-  return createHash('sha256').update(`${planId} ${sequence}`).digest('hex').slice(0, 12)
-}
-
-/** The folder that the stage at this position of a plan makes below each base. */
-export function consistencyFolder(planId: string, sequence: number): string {
-  return folderOf(runOf(planId, sequence))
-}
-
 export const consistency: Runner<ConsistencyWork> = {
   losses: () => [],
   takeUp: forTimeLeft,
   timeLeft: forTimeLeft,
-  effects: ({ bases }) => ({ fills: bases }),
   recall: ({ work, context }, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   noteInterrupted: (work, context, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   arm: (work, context, runtime) => runtime.stateOf(ConsistencyStages).arm(work, context),

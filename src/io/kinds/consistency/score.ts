@@ -8,9 +8,9 @@ import {
   type Tally,
   TEXT_CHARS_MAX,
   type Violation,
-} from '../../shared/kinds/consistency.ts'
-import { HISTOGRAM_LENGTH, highestAt, histogramIndex } from '../../shared/results/histogram.ts'
-import { lastOf } from './enough-rounds.ts'
+} from '../../../work/kinds/consistency/data.ts'
+import { lastOf } from '../../../work/kinds/consistency/enough-rounds.ts'
+import { HISTOGRAM_LENGTH, highestAt, histogramIndex } from '../../../work/results/histogram.ts'
 import type { Pair, Reply, Verdict } from './verdict.ts'
 
 const ANSWERS = {

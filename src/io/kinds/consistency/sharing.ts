@@ -1,6 +1,6 @@
 /** Finds out whether the endpoints of the agents lead to one storage. Different storages would break promises that nobody has made. */
 
-import { type Endpoint, keyOfEndpoint, type Report } from '../../shared/kinds/consistency.ts'
+import { type Endpoint, keyOfEndpoint, type Report } from '../../../work/kinds/consistency/data.ts'
 import { LATE_MS, Round, type Table } from './round.ts'
 import { isDone, type Participant, type Reply } from './verdict.ts'
 

@@ -1,11 +1,11 @@
 /** Opens and removes a folder that a stage has for itself, on files or object storage. */
 
+import { describeReason, IoError } from '../../../shared/io-errors.ts'
+import type { ConsistencyWork } from '../../../work/kinds/consistency/data.ts'
+import { patienceOf } from '../../../work/progress.ts'
+import type { Removed } from '../../../work/results/result.ts'
 import type { PlanRuntime, RemoveLeft } from '../../engine/plan/runtime.ts'
 import { type Permit, permitOf } from '../../engine/targets/permit.ts'
-import { describeReason, IoError } from '../../shared/errors.ts'
-import type { ConsistencyWork } from '../../shared/kinds/consistency.ts'
-import { patienceOf } from '../../shared/progress.ts'
-import type { Removed } from '../../shared/results/result.ts'
 import { now, within } from '../../system/clock.ts'
 import type { Access, Outcome } from './access/access.ts'
 import { openAccess } from './access/open.ts'

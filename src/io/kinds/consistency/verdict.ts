@@ -1,7 +1,7 @@
 /** What the judges of all promises work with. Pure. */
 
+import type { Ask } from '../../../work/kinds/consistency/topic.ts'
 import type { Timed } from './peers.ts'
-import type { Ask } from './topic.ts'
 
 /** Calls that begin within this time count as simultaneous: the clocks of two agents can't be compared more precisely. */
 const PRECISION_MS = 1

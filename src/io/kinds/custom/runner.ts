@@ -1,13 +1,12 @@
 /** Runs the command of a custom stage. */
 
+import type { CustomWork } from '../../../work/types.ts'
 import { runCommand } from '../../engine/commands/run-command.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
-import type { CustomWork } from '../../shared/types.ts'
 
 export const custom: Runner<CustomWork> = {
   // A user who allows commands allows all that they do.
   losses: () => [],
-  effects: () => ({ isUnknown: true }),
   // The command may be the one that mounts the volume.
   mountWaitMs: () => null,
   arm(work, context, { containment, harmless }) {

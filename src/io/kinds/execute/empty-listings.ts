@@ -1,11 +1,11 @@
 /** A listing of nothing is fast, so a mistyped path would look like good storage. Pure. */
 
+import { kindOf } from '../../../shared/schemes.ts'
+import { listsNames } from '../../../work/operations.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job } from '../../lanes/jobs.ts'
-import { listsNames } from '../../shared/operations.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 
 export function emptyListings(
   { stats }: StageResult,

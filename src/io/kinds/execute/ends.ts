@@ -1,8 +1,8 @@
 /** Says if a load with a fixed amount of work wasn't as long, as complete or as deep as its plan suggests. Pure. */
 
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import type { LaunchedJob } from '../../lanes/launched.ts'
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import type { ExecuteWork, StageResult } from '../../shared/types.ts'
 
 /** A load that lasts for this share of its duration needs no note. */
 const WHOLE_SHARE = 0.95

@@ -1,7 +1,7 @@
 /** Counts the errors of all lanes of a stage on this agent, and stops or slows down the workload if there are too many. */
 
+import type { ErrorLimitSpec } from '../../../work/types.ts'
 import { CONTROL } from '../../lanes/counters/board.ts'
-import type { ErrorLimitSpec } from '../../shared/types.ts'
 
 export class ErrorLimits {
   readonly #spec: ErrorLimitSpec

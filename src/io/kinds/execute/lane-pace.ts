@@ -1,14 +1,14 @@
 /** One lane at a fixed rate: when it may take an operation, when that is due, and what it counts if it never sends it. */
 
+import { movesData } from '../../../work/operations.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { LaneWaits } from '../../lanes/counters/lane-waits.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
-import { movesData } from '../../shared/operations.ts'
-import { Schedule } from '../../shared/schedule.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import { native } from '../../system/native.ts'
 import { WHEN_DUE } from '../../system/queue-layout.ts'
+import { Schedule } from '../../system/schedule.ts'
 import type { ReplayScript } from '../replay/lane.ts'
 
 /** By the lane's clock, ms, like all times here. */

@@ -1,5 +1,10 @@
 /** One lane of a workload. It decides what becomes of single operations, and chooses them unless the C module runs the load. */
 
+import { codeOf, describeOpError, IoError } from '../../../shared/io-errors.ts'
+import { listsNames, movesData, OPS } from '../../../work/operations.ts'
+import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../../work/progress.ts'
+import { causeOf } from '../../../work/results/causes.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { wrongSize } from '../../lanes/compare-contents.ts'
 import { takeOne } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
@@ -21,11 +26,6 @@ import {
 import { blockUntilLeased } from '../../lanes/lane-lease.ts'
 import { basesOf } from '../../lanes/load/load.ts'
 import { Picker } from '../../lanes/load/picker.ts'
-import { codeOf, describeOpError, IoError } from '../../shared/errors.ts'
-import { listsNames, movesData, OPS } from '../../shared/operations.ts'
-import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../shared/progress.ts'
-import { causeOf } from '../../shared/results/causes.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
 import { FileStore } from '../../stores/file.ts'
 import { Operation, type Purpose } from '../../stores/operation.ts'
 import { Accelerators } from '../accelerators/pace.ts'

@@ -3,12 +3,12 @@
  * seldom to fail again by itself. The repeats are in no figure.
  */
 
+import { codeOf } from '../../../shared/io-errors.ts'
+import { LAST_LOOK_MS } from '../../../work/limits.ts'
+import { effectOf, OPERATIONS } from '../../../work/operations.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
-import { codeOf } from '../../shared/errors.ts'
-import { LAST_LOOK_MS } from '../../shared/limits.ts'
-import { effectOf, OPERATIONS } from '../../shared/operations.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
 import { Operation, type Purpose } from '../../stores/operation.ts'
 
 /** A lane keeps this many of its latest failures. */

@@ -1,9 +1,9 @@
 /** `least_connections`: each operation goes to the gateway at which this agent has the fewest operations under way. */
 
+import { causeOf } from '../../../work/results/causes.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import type { GatewayLoads } from '../../lanes/jobs.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
-import { causeOf } from '../../shared/results/causes.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
 import type { Balance } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 

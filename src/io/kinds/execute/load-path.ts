@@ -1,15 +1,16 @@
 /** Says how the operations of a workload go to the storage, for `watchCacheEvidence`. */
 
+import { localPath, supports } from '../../../shared/schemes.ts'
+import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
+import { placesOf } from '../../../work/objects/glob.ts'
+import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
+import { numberAt } from '../../../work/objects/selection.ts'
+import { transferOf } from '../../../work/operations.ts'
+import { CACHEABLE_OPS, type WriteMode } from '../../../work/results/evidence.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { isRead } from '../../engine/arming/drop-cache.ts'
 import { type LoadPath, SAMPLES_MAX } from '../../engine/meters/cache-evidence.ts'
 import type { Job, Listing } from '../../lanes/jobs.ts'
-import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
-import { isOnRawDevice, placesOf } from '../../shared/objects/glob.ts'
-import { numberAt } from '../../shared/objects/selection.ts'
-import { transferOf } from '../../shared/operations.ts'
-import { CACHEABLE_OPS, type WriteMode } from '../../shared/results/evidence.ts'
-import { localPath, supports } from '../../shared/schemes.ts'
-import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 
 const isBuffered = (op: WorkloadOp): boolean => placesOf(op).some((uri) => supports(uri, 'pageCache'))
 

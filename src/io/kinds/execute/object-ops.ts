@@ -1,10 +1,10 @@
 /** Chooses objects for the ops that only object storage has. */
 
+import { laneTag } from '../../../work/objects/collections.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import type { WorkloadOp } from '../../../work/types.ts'
+import { contentKey, copySuffix } from '../../contents/content-key.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
-import { contentKey, copySuffix } from '../../shared/contents/content-key.ts'
-import { laneTag } from '../../shared/objects/collections.ts'
-import { patternsOf } from '../../shared/objects/glob.ts'
-import type { WorkloadOp } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import { ObjectRef, type Store } from '../../stores/types.ts'
 

@@ -1,9 +1,9 @@
 /** The ops of a workload, as a lane performs them if JavaScript chooses each operation. */
 
+import type { ExecuteWork, OpName, WorkloadOp } from '../../../work/types.ts'
 import type { LaneAction, LaneContext } from '../../lanes/lane.ts'
 import type { LoadEntry } from '../../lanes/load/load.ts'
 import type { Picker } from '../../lanes/load/picker.ts'
-import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import { LeastConnections } from './least-connections.ts'
 import { type Choose, type Chooser, specialChoice } from './object-ops.ts'

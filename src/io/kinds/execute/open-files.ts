@@ -1,14 +1,14 @@
 /** The files that a workload opens: how many descriptors its jobs need, and a note if it has to open files again and again. Pure. */
 
+import { sum } from '../../../shared/numbers.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { isOwnOp, laneGroups } from '../../../work/lanes/lane-plan.ts'
+import { blockOf } from '../../../work/objects/amounts.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import type { AgentJobs } from '../../lanes/lane-limit.ts'
-import { isOwnOp, laneGroups } from '../../lanes/lane-plan.ts'
 import { countJobs } from '../../lanes/load/workload-load.ts'
-import { blockOf } from '../../shared/objects/amounts.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import { total } from '../../shared/total.ts'
-import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
 import { objectsIn } from './supply.ts'
 
 /** Undefined for a workload without jobs. */
@@ -30,8 +30,8 @@ export function jobsOfAgent(
   const groups = laneGroups(work, load.context).map(({ ops, lanes }) => ({ ops, jobs: Math.min(perGroup, lanes) }))
   return {
     perGroup,
-    all: total(groups, ({ jobs }) => jobs),
-    handles: total(groups, ({ ops, jobs }) => total(ops, (position) => handlesOf(position, jobs))),
+    all: sum(groups, ({ jobs }) => jobs),
+    handles: sum(groups, ({ ops, jobs }) => sum(ops, (position) => handlesOf(position, jobs))),
   }
 }
 

@@ -1,12 +1,13 @@
 /** What Paceline knows about an object in which `verify` has found wrong data. Only some answers prove that the storage has changed it. */
 
+import { classOf } from '../../../shared/io-errors.ts'
+import { isTrustedPut } from '../../../work/attempts.ts'
+import type { Source } from '../../../work/inventory/sources.ts'
+import { isRenamed, putNames } from '../../../work/objects/collections.ts'
+import type { Failure } from '../../../work/types.ts'
+import { contentKey, copySuffix } from '../../contents/content-key.ts'
 import { WrongByte } from '../../lanes/compare-contents.ts'
-import type { Job, Source } from '../../lanes/jobs.ts'
-import { isTrustedPut } from '../../shared/attempts.ts'
-import { contentKey, copySuffix } from '../../shared/contents/content-key.ts'
-import { classOf } from '../../shared/errors.ts'
-import { isRenamed, putNames } from '../../shared/objects/collections.ts'
-import type { Failure } from '../../shared/types.ts'
+import type { Job } from '../../lanes/jobs.ts'
 import type { Operation } from '../../stores/operation.ts'
 
 export function hasWrongData({ verifies, error }: Operation): boolean {

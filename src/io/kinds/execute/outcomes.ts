@@ -1,10 +1,10 @@
 /** Tells the tracker of outages what became of an attempt. */
 
+import { codeOf } from '../../../shared/io-errors.ts'
+import { OPS } from '../../../work/operations.ts'
+import { hashText } from '../../../work/random.ts'
+import { keyOf } from '../../../work/results/outages.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
-import { codeOf } from '../../shared/errors.ts'
-import { OPS } from '../../shared/operations.ts'
-import { hashText } from '../../shared/random.ts'
-import { keyOf } from '../../shared/results/outages.ts'
 import type { Operation, Purpose } from '../../stores/operation.ts'
 
 export function noteOutcome({ outages, timing }: LaneContext, op: Operation, action: Purpose): void {

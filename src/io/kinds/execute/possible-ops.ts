@@ -1,11 +1,11 @@
 /** Refuses ops that their storage can't perform. */
 
-import { folderRenameFault } from '../../engine/listings/folder-shares.ts'
-import { IoError } from '../../shared/errors.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
-import { listSchemes, supports } from '../../shared/schemes.ts'
-import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { listSchemes, supports } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { folderRenameFault } from '../../../work/objects/folder-paths.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 
 /** Whether only object storage can do this. */
 export function isSpecial({ op, batch, versions }: WorkloadOp): boolean {

@@ -1,12 +1,12 @@
 /** The fixed rates and counts of a workload. Pure. */
 
-import { type LaneGroup, laneGroups } from '../../lanes/lane-plan.ts'
+import { type LaneGroup, laneGroups } from '../../../work/lanes/lane-plan.ts'
+import { bytesOfMix, bytesOfOp } from '../../../work/objects/amounts.ts'
+import { movesData } from '../../../work/operations.ts'
+import { bytesPerSecondOf } from '../../../work/rates.ts'
+import type { Quota } from '../../../work/results/so-far.ts'
+import type { ExecuteWork, StageResult, WorkloadOp } from '../../../work/types.ts'
 import type { LaunchedJob } from '../../lanes/launched.ts'
-import { bytesOfMix, bytesOfOp } from '../../shared/objects/amounts.ts'
-import { movesData } from '../../shared/operations.ts'
-import { bytesPerSecondOf } from '../../shared/rates.ts'
-import type { Quota } from '../../shared/results/so-far.ts'
-import type { ExecuteWork, StageResult, WorkloadOp } from '../../shared/types.ts'
 
 /** Nothing if no loss can leave a limit open, or nothing bounds the operations. */
 export function quotaOf(
@@ -37,7 +37,7 @@ function quotaOfGroup(group: LaneGroup, work: ExecuteWork): NonNullable<Quota['g
   }
 }
 
-/** Operations per second. With a rate in bytes, even the smallest operations get half of the mean gap (shared/schedule.ts). */
+/** Operations per second. With a rate in bytes, even the smallest operations get half of the mean gap (io/system/schedule.ts). */
 function highestRate({ rate }: LaneGroup, mix: readonly WorkloadOp[], work: ExecuteWork): number {
   if (rate.throughput === undefined) return rate.opsPerSecond ?? Number.POSITIVE_INFINITY
 

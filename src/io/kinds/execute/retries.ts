@@ -1,7 +1,7 @@
 /** Computes how long a lane waits before it repeats a failed operation. Pure. */
 
-import type { Random } from '../../shared/random.ts'
-import type { RetrySpec } from '../../shared/types.ts'
+import type { Random } from '../../../work/random.ts'
+import type { RetrySpec } from '../../../work/types.ts'
 
 /** Pause after attempt number `attempt` (from 1), ms. Null if there are no more attempts. */
 export function retryPause(spec: RetrySpec, attempt: number, random: Random): number | null {

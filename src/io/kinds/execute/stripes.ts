@@ -1,14 +1,14 @@
 /** A load on a shared file may measure only one target of a parallel file system. */
 
+import { fileSystemKind } from '../../../shared/file-systems.ts'
+import { localPath } from '../../../shared/schemes.ts'
+import { blockOf } from '../../../work/objects/amounts.ts'
+import { placesOf } from '../../../work/objects/glob.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import type { Job } from '../../lanes/jobs.ts'
-import { resolvePath } from '../../shared/containment.ts'
-import { fileSystemKind } from '../../shared/file-systems.ts'
-import { blockOf } from '../../shared/objects/amounts.ts'
-import { placesOf } from '../../shared/objects/glob.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { localPath } from '../../shared/schemes.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
+import { resolvePath } from '../../system/containment.ts'
 import { objectsIn } from './supply.ts'
 
 /** One note if the lanes of one agent share a single file, or if there are fewer files than agents. */

@@ -1,17 +1,18 @@
 /** Whether the entries of a workload have objects, and how many they have made and taken. Pure. */
 
-import { isFed } from '../../engine/inventory/puts.ts'
-import type { Resolved } from '../../engine/inventory/resolve.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { isFed } from '../../../work/inventory/puts.ts'
+import type { Resolved } from '../../../work/inventory/resolve.ts'
+import type { Source } from '../../../work/inventory/sources.ts'
+import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
+import { namesFolders } from '../../../work/objects/folder-paths.ts'
+import { listsNames, OPERATIONS } from '../../../work/operations.ts'
+import { type AgentCause, causeOf, describeAgentCause } from '../../../work/results/causes.ts'
+import type { ExecuteWork, StageContext, StageResult, WorkloadOp } from '../../../work/types.ts'
 import type { Listed } from '../../engine/listings/op-listing.ts'
 import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
-import type { Job, Source } from '../../lanes/jobs.ts'
-import { isOwnOp } from '../../lanes/lane-plan.ts'
-import { IoError } from '../../shared/errors.ts'
-import { namesFolders } from '../../shared/objects/folder-paths.ts'
-import { listsNames, OPERATIONS } from '../../shared/operations.ts'
-import { type AgentCause, causeOf, describeAgentCause } from '../../shared/results/causes.ts'
-import type { ExecuteWork, StageContext, StageResult, WorkloadOp } from '../../shared/types.ts'
-import { isRemote } from '../../shared/uri.ts'
+import type { Job } from '../../lanes/jobs.ts'
 
 /** Warns of entries whose objects the plan has used up. Throws IoError NO_OBJECTS for others without any: they could only measure errors. */
 export function checkSupply(

@@ -1,9 +1,9 @@
 /** Puts that replace objects need no more space, unless the bucket keeps versions. Then `versionedOpsMax` bounds them. */
 
+import { OPERATIONS } from '../../../work/operations.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import type { Retention } from '../../engine/targets/retention.ts'
-import { OPERATIONS } from '../../shared/operations.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
 
 /** The bound leaves no room for a warm-up, whose time is then measured too. */
 export function withVersionsBounded(work: ExecuteWork, retention: Retention): ExecuteWork {

@@ -1,8 +1,8 @@
 /** How many operations a fio job has had in flight. `iodepth` is only a ceiling. Pure. */
 
-import { isOn, isReported, type JobSection, optionOf } from './job-file.ts'
+import { isOn, isReported, type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { numberIn } from '../../../work/kinds/fio/values.ts'
 import type { FioDocument } from './output.ts'
-import { numberIn } from './values.ts'
 import { isDirect } from './watch-job.ts'
 
 /** Of all sections together. 0 if it is unknown. */

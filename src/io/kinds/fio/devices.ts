@@ -2,13 +2,14 @@
 
 import { createReadStream, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { splitPaths, WITHOUT_FILES } from '../../../work/kinds/fio/file-names.ts'
+import { type JobSection, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
+import type { StageContext } from '../../../work/types.ts'
 import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
-import { IoError, orElse } from '../../shared/errors.ts'
-import type { StageContext } from '../../shared/types.ts'
 import { deviceNumberAt } from '../../stores/device/device.ts'
-import { datalessEngine } from './engines.ts'
-import { type JobSection, optionOf, writes } from './job-file.ts'
-import { filesOf, type PlacedJob, pathOf, splitPaths, WITHOUT_FILES } from './paths.ts'
+import { filesOf, type PlacedJob, pathOf } from './paths.ts'
 
 type Section = PlacedJob['sections'][number]
 

@@ -1,15 +1,15 @@
 /** Converts fio's output to the results of a stage. Pure. */
 
-import { errnoName } from '../../shared/errno.ts'
-import { classOf, type ErrorClass } from '../../shared/errors.ts'
-import { meanBucket } from '../../shared/objects/sizes.ts'
-import { GROUPS, type MeasuredOp, OPERATIONS } from '../../shared/operations.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import { countsOf, encodeRounded, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
-import { binsByOp } from '../../shared/results/latency-bins.ts'
-import { addReading, type CounterReading, emptyReading, intervalOf } from '../../shared/results/measuring.ts'
-import type { LatencyBins, OpStats, PerfSample } from '../../shared/types.ts'
-import { datalessEngine } from './engines.ts'
+import { errnoName } from '../../../shared/errno.ts'
+import { classOf, type ErrorClass } from '../../../shared/io-errors.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { meanBucket } from '../../../work/objects/sizes.ts'
+import { GROUPS, type MeasuredOp, OPERATIONS } from '../../../work/operations.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import { countsOf, encodeRounded, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
+import { binsByOp } from '../../../work/results/latency-bins.ts'
+import { addReading, type CounterReading, emptyReading, intervalOf } from '../../../work/results/measuring.ts'
+import type { LatencyBins, OpStats, PerfSample } from '../../../work/types.ts'
 import type { FioDocument, FioJobFigures, FioLatency } from './output.ts'
 
 const TRANSFERS = ['read', 'write', 'trim'] as const

@@ -3,10 +3,10 @@
 import { closeSync, existsSync, mkdtempSync, openSync, rmdirSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { describeReason, IoError } from '../../shared/errors.ts'
-import type { Containment } from '../../shared/types.ts'
-import { datalessEngine } from './engines.ts'
-import { isOn, type JobSection, logsOf, optionOf, writes } from './job-file.ts'
+import { describeReason, IoError } from '../../../shared/io-errors.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { isOn, type JobSection, logsOf, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
+import type { Containment } from '../../../work/types.ts'
 import { namesDevice, type SectionFiles } from './paths.ts'
 
 /** The first allowed place that is a folder, or may become one. */

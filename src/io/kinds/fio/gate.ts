@@ -4,10 +4,10 @@
  * delays count from the common start, and fio would count them from its own.
  */
 
-import { isOn, type JobSection, jobWithLines, optionOf } from './job-file.ts'
+import { isOn, type JobSection, jobWithLines, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { msIn, numbersOf } from '../../../work/kinds/fio/values.ts'
 import { jobsOf, type PlacedJob } from './paths.ts'
 import { delayOf, fixedDelayOf } from './timing.ts'
-import { msIn, numbersOf } from './values.ts'
 
 /**
  * fio looks for this file in its TMPDIR, deletes it, and writes a report. SIGUSR1 would ask for the same, but aborts a fio that is

@@ -3,13 +3,13 @@
  * so its delays are shortened by the time that the groups before it took. A process that enters a running group shortens its times too. Pure.
  */
 
+import type { FioWork } from '../../../work/kinds/fio/data.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { optionsWith, runsByTime } from '../../../work/kinds/fio/groups.ts'
+import { type JobSection, jobWithLines, readJobFile } from '../../../work/kinds/fio/job-file.ts'
+import { msIn } from '../../../work/kinds/fio/values.ts'
 import { LEFT_MS_MIN } from '../../engine/running/late-start.ts'
-import type { FioWork } from '../../shared/kinds/fio.ts'
-import { datalessEngine } from './engines.ts'
-import { optionsWith } from './groups.ts'
-import { isOn, type JobSection, jobWithLines, readJobFile } from './job-file.ts'
 import { delayOf } from './timing.ts'
-import { msIn } from './values.ts'
 
 /**
  * A group lasts from its common start to the common start of the next layout. Both are agreed, so all hosts get the same delays. The
@@ -53,18 +53,6 @@ export function withDelayLeft<Section extends JobSection>(section: Section, spen
   const ends = [delay.ms, delay.ms + delay.spreadMs].map((ms) => `${Math.max(0, Math.round(ms - spentMs))}ms`)
   const left = { name: 'startdelay', value: ends.join('-'), line: section.from }
   return { ...section, options: [...section.options, left] }
-}
-
-/** A section with one of these depends on how far its former process has come, or needs an unknown time to start. */
-const NOT_RESUMED = ['wait_for', 'read_iolog', 'pre_read']
-
-/** Whether the group does the same from its start until a fixed time. */
-export function isTimeBased(job: string): boolean {
-  return readJobFile(job).every(runsByTime)
-}
-
-function runsByTime(section: JobSection): boolean {
-  return isOn(section, 'time_based') && !NOT_RESUMED.some((name) => isOn(section, name))
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Deletes the files that fio has created in an earlier run. */
 
+import type { LeftBehind } from '../../../work/kinds/table.ts'
+import { patienceOf } from '../../../work/progress.ts'
 import type { RemoveLeft } from '../../engine/plan/runtime.ts'
-import type { LeftBehind } from '../../shared/kinds/table.ts'
-import { patienceOf } from '../../shared/progress.ts'
 import { filesIn } from './new-files.ts'
 import { FileRemoval, foldersBetween } from './removal.ts'
 

@@ -3,10 +3,10 @@
 import { createReadStream, createWriteStream, existsSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { describeReason, IoError } from '../../../shared/io-errors.ts'
+import { type JobSection, logsOf, optionOf, overridden } from '../../../work/kinds/fio/job-file.ts'
+import type { FioWork, StageContext } from '../../../work/types.ts'
 import type { LogFile } from '../../engine/plan/runtime.ts'
-import { describeReason, IoError } from '../../shared/errors.ts'
-import type { FioWork, StageContext } from '../../shared/types.ts'
-import { type JobSection, logsOf, optionOf, overridden } from './job-file.ts'
 import type { PlacedJob } from './paths.ts'
 import { type FioWatch, whileWorking } from './silence.ts'
 

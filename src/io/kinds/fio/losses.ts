@@ -2,13 +2,13 @@
 
 import { type Stats, statSync } from 'node:fs'
 import path from 'node:path'
-import type { Loss } from '../../shared/containment.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
+import { numberOf } from '../../../work/kinds/fio/values.ts'
+import type { Loss } from '../../system/containment.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
-import { datalessEngine } from './engines.ts'
 import { deletesFiles, isInside } from './folder.ts'
-import { optionOf, writes } from './job-file.ts'
 import { namesDevice, type PlacedJob } from './paths.ts'
-import { numberOf } from './values.ts'
 
 /**
  * A job owns the files that fio names itself. It also owns a file that is empty, or has exactly the name and size that the job gives it,

@@ -3,42 +3,15 @@
 import { statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import path from 'node:path'
-import { z } from 'zod'
-import type { Topic } from '../../engine/channel/channel.ts'
-import { checkAllowed, checkExecAllowed } from '../../shared/containment.ts'
-import { orElse } from '../../shared/errors.ts'
-import { isOfOneHost } from '../../shared/file-systems.ts'
-import { groupSchema, type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../../shared/kinds/fio.ts'
-import { resolvePath } from '../../shared/paths.ts'
-import { type Data, text } from '../../shared/results/result-values.ts'
-import type { Containment } from '../../shared/types.ts'
+import { isOfOneHost } from '../../../shared/file-systems.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
+import { type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../../../work/kinds/fio/data.ts'
+import type { Containment } from '../../../work/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
+import { checkAllowed, checkExecAllowed } from '../../system/containment.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 import { isInside, nearestExisting } from './folder.ts'
-
-/** The agent sends the note again after a layout, with `newestAt`, and after its cleanup, without groups. */
-const noteSchema = z.object({
-  agent: text(256),
-  id: text(64),
-  serial: z.number().int().exactOptional(),
-  groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
-  /** By the wall clock of the agent's host, ms. */
-  toldAt: z.number().exactOptional(),
-  /** The groups lack some of the files. */
-  isCut: z.boolean().exactOptional(),
-})
-
-export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
-  name: 'fioFiles',
-  schema: noteSchema,
-  authorOf: ({ agent }) => agent,
-  state: {
-    keyOf: ({ agent, id }) => `${agent} ${id}`,
-    serialOf: ({ groups, serial = 1 }) => (groups.length === 0 ? serial + 1 : serial),
-    keptAs: 'fioFiles',
-    isRare: true,
-  },
-}
 
 /** `missing`: absolute paths. */
 export function describeNewFiles(missing: readonly string[]): NewFiles[] {

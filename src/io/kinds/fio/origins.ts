@@ -1,7 +1,7 @@
 /** What is known about data that has failed fio's own `verify`. Pure. */
 
-import type { Failure } from '../../shared/types.ts'
-import { isOn, type JobSection, optionOf } from './job-file.ts'
+import { isOn, type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import type { Failure } from '../../../work/types.ts'
 
 /** fio's words for a block that has its own header, but doesn't match the checksum in it. */
 const WRONG_CHECKSUM = /^(crc|md5|sha|xxhash)[\w-]*: verify failed/

@@ -1,8 +1,8 @@
 /** Parses fio's output: JSON documents from a line `{` to a line `}`, with messages in between. */
 
 import { z } from 'zod'
-import { orElse } from '../../shared/errors.ts'
-import { isOn, isReported, type JobSection, optionOf } from './job-file.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { isOn, isReported, type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
 
 const amount = z.number().min(0)
 

@@ -1,27 +1,19 @@
 /** Agents may share a file system, so the names that fio generates begin with the agent's name, as with `fio --client`. */
 
 import { type Stats, statSync } from 'node:fs'
-import { orElse } from '../../shared/errors.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import type { StageContext } from '../../shared/types.ts'
-import { datalessEngine } from './engines.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { type Option, takesPrefix } from '../../../work/kinds/fio/file-names.ts'
+import { isOn, type JobSection, optionOf, overridden, readJobFile, writes } from '../../../work/kinds/fio/job-file.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { StageContext } from '../../../work/types.ts'
 import { deletesFiles } from './folder.ts'
-import { isOn, type JobSection, optionOf, overridden, readJobFile, writes } from './job-file.ts'
 import { DEFAULT_FORMAT, filesOf, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
 
 type Section = JobSection & SectionFiles
-type Option = (name: string) => string | null
 
 /** About this many files of a section are looked at, because each look blocks the agent. */
 const LOOKS_MAX = 200
-
-/** Whether a section's own `filename_format` is one that gets the prefix. */
-export function takesPrefix(option: Option): boolean {
-  const format = option('filename_format')
-  if (format === null || option('filename') !== null || option('unique_filename') === '0') return false
-
-  return Boolean(option('directory')) && !format.split('/').includes('..')
-}
 
 /** The sections of one group with their files on this agent. `folder`: fio's working folder. */
 export function withFiles(sections: readonly JobSection[], folder: string, context: StageContext): Section[] {

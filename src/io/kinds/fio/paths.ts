@@ -2,11 +2,11 @@
 
 import { lstatSync } from 'node:fs'
 import path from 'node:path'
-import { resolvePath } from '../../shared/paths.ts'
-import { devicePath } from '../../shared/schemes.ts'
+import { devicePath, resolvePath } from '../../../shared/system/paths.ts'
+import { splitPaths, WITHOUT_FILES } from '../../../work/kinds/fio/file-names.ts'
+import { type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { numberIn, numberOf } from '../../../work/kinds/fio/values.ts'
 import { deviceNumberAt } from '../../stores/device/device.ts'
-import { type JobSection, optionOf } from './job-file.ts'
-import { numberIn, numberOf } from './values.ts'
 
 export interface SectionFiles {
   /** Folders that the section names. fio doesn't create them. */
@@ -30,13 +30,6 @@ export interface PlacedJob {
   /** For the logs in the results that get a copy: the path that the job names. */
   readonly namedLogs?: ReadonlyMap<string, string>
 }
-
-/** Engines without files, or whose `filename` isn't a path. */
-export const WITHOUT_FILES: ReadonlySet<string> = new Set(
-  'net netsplice rbd rados http libhdfs libiscsi nbd nfs dfs rdma gfapi gfapi_async null cpp_null cpuio exec'.split(
-    ' ',
-  ),
-)
 
 export const DEFAULT_FORMAT = '$jobname.$jobnum.$filenum'
 
@@ -98,12 +91,6 @@ export function jobsOf(section: JobSection): number {
 
 export function jobsIn(numjobs: string | null): number {
   return Math.max(1, numberIn(numjobs) ?? 1)
-}
-
-/** Paths are separated by colons, except after a backslash. */
-export function splitPaths(value: string | null): string[] {
-  const paths = (value ?? '').split(/(?<!\\):/).map((one) => one.replaceAll('\\:', ':'))
-  return paths.filter((one) => one !== '')
 }
 
 /** A section called like a device, or like anything else that isn't a regular file, uses that. */

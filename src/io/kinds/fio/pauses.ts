@@ -3,9 +3,9 @@
  * operation took very long, and hardly any others ended meanwhile. If others did, that operation has hung. Pure.
  */
 
-import { distinct, type Outage } from '../../shared/results/outages.ts'
-import { longest, overlapMs, PAUSE_MS_MIN, type Pause } from '../../shared/results/spans.ts'
-import { USUAL_SHARE, USUAL_TIMES } from '../../shared/results/usual-time.ts'
+import { distinct, type Outage } from '../../../work/results/outages.ts'
+import { longest, overlapMs, PAUSE_MS_MIN, type Pause } from '../../../work/results/spans.ts'
+import { USUAL_SHARE, USUAL_TIMES } from '../../../work/results/usual-time.ts'
 import { opsOf } from './figures.ts'
 import type { FioDocument } from './output.ts'
 

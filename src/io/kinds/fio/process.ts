@@ -15,7 +15,8 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
+import { isOn, type JobSection, logsOf } from '../../../work/kinds/fio/job-file.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
 import {
@@ -28,7 +29,6 @@ import {
   REPORT_REQUEST,
   WAIT_SCRIPT,
 } from './gate.ts'
-import { isOn, type JobSection, logsOf } from './job-file.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
 import type { PlacedJob } from './paths.ts'
 import { OWN_THREADS } from './silence.ts'

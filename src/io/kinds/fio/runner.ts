@@ -1,19 +1,19 @@
 /** Runs fio stages. */
 
+import { orElse } from '../../../shared/io-errors.ts'
+import { writes } from '../../../work/kinds/fio/job-file.ts'
+import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
+import { failResult } from '../../../work/results/result.ts'
+import type { FioWork, StageResult } from '../../../work/types.ts'
 import { dropCache } from '../../engine/arming/drop-cache.ts'
 import { devicesOf } from '../../engine/meters/devices.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
 import { amending } from '../../engine/running/editor.ts'
-import { orElse } from '../../shared/errors.ts'
-import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
-import { failResult } from '../../shared/results/result.ts'
-import type { FioWork, StageResult } from '../../shared/types.ts'
 import { failedNow } from '../../system/begin.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
 import { forTimeLeft } from './job-clock.ts'
-import { writes } from './job-file.ts'
 import { lossesOfJob } from './losses.ts'
 import { FioStages } from './parts.ts'
 import { namesDevice } from './paths.ts'
@@ -22,7 +22,6 @@ import { watchSections } from './touches.ts'
 import { placesOf, watchJob } from './watch-job.ts'
 
 export const fio: Runner<FioWork> = {
-  effects: () => ({ isUnknown: true, hasOwnContents: true }),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
     for (const file of runtime.stateOf(FioStages).madeBy(context.agent)) runtime.harmless.add(file)

@@ -1,8 +1,8 @@
 /** Notices a fio that stands still. Any of its calls may be a long one, such as a sync, unless the system says otherwise. */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { orElse } from '../../shared/errors.ts'
-import type { Patience } from '../../shared/progress.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import type { Patience } from '../../../work/progress.ts'
 import { whileAnswering, whileMoving } from '../../system/answering.ts'
 import { now } from '../../system/clock.ts'
 

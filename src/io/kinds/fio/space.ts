@@ -1,9 +1,9 @@
 /** How much space the files of a fio job will take. Pure. */
 
-import { datalessEngine } from './engines.ts'
-import { isOn, type JobSection, optionOf } from './job-file.ts'
+import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
+import { isOn, type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { msIn, numbersOf } from '../../../work/kinds/fio/values.ts'
 import { jobsOf, type SectionFiles } from './paths.ts'
-import { msIn, numbersOf } from './values.ts'
 
 /** Bytes for each file of a section. Null if only fio can tell, or if it depends on the speed of the storage. */
 export function spaceOfEach(section: JobSection & SectionFiles): number | null {

@@ -1,11 +1,11 @@
 /** When the sections of a fio job work, and which part of that time their figures cover. Pure. */
 
-import { transferOf } from '../../shared/operations.ts'
-import type { StageResult } from '../../shared/types.ts'
+import { isOn, isReported, type JobSection, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { msIn } from '../../../work/kinds/fio/values.ts'
+import { transferOf } from '../../../work/operations.ts'
+import type { StageResult } from '../../../work/types.ts'
 import { measuredOpsOf } from './figures.ts'
-import { isOn, isReported, type JobSection, optionOf } from './job-file.ts'
 import type { FioDocument, FioJobFigures } from './output.ts'
-import { msIn } from './values.ts'
 
 export interface Delay {
   /** From the common start to the start of a section. */

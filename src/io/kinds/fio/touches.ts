@@ -1,16 +1,16 @@
 /** Which files the sections of a fio job use, and how often. */
 
+import { isOn, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { msIn, numberOf } from '../../../work/kinds/fio/values.ts'
+import { transferOf } from '../../../work/operations.ts'
+import { hashHex } from '../../../work/random.ts'
+import type { Touch } from '../../../work/touches.ts'
+import type { OpStats, StageResult } from '../../../work/types.ts'
 import { sizesOf } from '../../engine/arming/touch-watch.ts'
 import { afterDrop } from '../../engine/meters/own-caches.ts'
 import { commonStart, samplesBelow } from '../../engine/meters/touches/groups.ts'
 import { CachePlaces, withTouches } from '../../engine/meters/touches/places.ts'
-import { transferOf } from '../../shared/operations.ts'
-import { hashHex } from '../../shared/random.ts'
-import type { Touch } from '../../shared/touches.ts'
-import type { OpStats, StageResult } from '../../shared/types.ts'
-import { isOn, optionOf } from './job-file.ts'
 import { jobsOf, type PlacedJob } from './paths.ts'
-import { msIn, numberOf } from './values.ts'
 import { isDirect } from './watch-job.ts'
 
 type Section = PlacedJob['sections'][number]

@@ -2,6 +2,12 @@
 
 import path from 'node:path'
 import { z } from 'zod'
+import { orElse } from '../../../shared/io-errors.ts'
+import { isOn, type JobSection, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
+import { numberOf, numbersOf } from '../../../work/kinds/fio/values.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import type { WriteMode } from '../../../work/results/evidence.ts'
+import type { CacheEvidence, OpStats, StageResult } from '../../../work/types.ts'
 import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
 import {
   type CacheEvidenceWatch,
@@ -11,13 +17,7 @@ import {
 } from '../../engine/meters/cache-evidence.ts'
 import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.ts'
 import type { MissingMounts } from '../../engine/targets/missing-mounts.ts'
-import { orElse } from '../../shared/errors.ts'
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import type { WriteMode } from '../../shared/results/evidence.ts'
-import type { CacheEvidence, OpStats, StageResult } from '../../shared/types.ts'
-import { isOn, type JobSection, optionOf, writes } from './job-file.ts'
 import { jobsOf, namesDevice, type PlacedJob } from './paths.ts'
-import { numberOf, numbersOf } from './values.ts'
 
 /** The devices and folders of a job. Sections without them use no storage, or reach it without the kernel's file systems. */
 export function placesOf({ sections }: PlacedJob): string[] {

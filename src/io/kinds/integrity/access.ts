@@ -1,23 +1,23 @@
 /** How a lane reaches the folders of an integrity stage, on files, object storage or a raw device. It never repeats a write by itself. */
 
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { devicePath } from '../../../shared/system/paths.ts'
+import { isRemote, parseUri } from '../../../shared/uri.ts'
+import type { Disk, Home, IntegrityWork, Region, Witness } from '../../../work/kinds/integrity/data.ts'
+import { folderOf, runIn, writerOf } from '../../../work/kinds/integrity/folder.ts'
+import { SILENCE_MS } from '../../../work/progress.ts'
+import type { Containment, StoreOptions } from '../../../work/types.ts'
 import { type Permit, untilPermitted } from '../../engine/targets/permit.ts'
 import { listObjects, removeObjects } from '../../engine/targets/permitted-objects.ts'
 import { openMeasuredRemote } from '../../engine/tasks/measured-remote.ts'
-import { checkAllowed } from '../../shared/containment.ts'
-import { codeOf, IoError } from '../../shared/errors.ts'
-import type { Disk, Home, IntegrityWork, Region, Witness } from '../../shared/kinds/integrity.ts'
-import { SILENCE_MS } from '../../shared/progress.ts'
-import { devicePath } from '../../shared/schemes.ts'
-import type { Containment, StoreOptions } from '../../shared/types.ts'
-import { isRemote, parseUri } from '../../shared/uri.ts'
 import { FileThread } from '../../stores/file-thread.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { settingsFor } from '../../stores/remote.ts'
 import type { Call, Store } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
+import { checkAllowed } from '../../system/containment.ts'
 import { placeOf } from './device-regions.ts'
 import type { FileCalls, FileSettings } from './file-worker.ts'
-import { folderOf, runIn, writerOf } from './ledger.ts'
 
 /** One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. */
 export interface Access {
@@ -191,11 +191,6 @@ export async function onAnyEndpoint(
   const errors: unknown[] = []
   for (const base of bases) await action(base + folderOf(run)).catch((error) => errors.push(error))
   if (errors.length === bases.length) throw errors[0]
-}
-
-/** Bases end with a slash, but the URI of a raw device doesn't. */
-export function withoutDeviceSlash(base: string): string {
-  return devicePath(base) === null ? base : base.replace(/\/+$/, '')
 }
 
 /** A device has no folders. Their names only say which run an object belongs to. */

@@ -6,13 +6,13 @@
  * audit only draws the conclusion if too many of them are left to be all in the other half.
  */
 
+import { IoError } from '../../../shared/io-errors.ts'
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
+import type { StageContext } from '../../../work/types.ts'
 import { ASKED_MAX, nextAgents } from '../../engine/channel/handover.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
-import { IoError } from '../../shared/errors.ts'
-import type { Ledger } from '../../shared/kinds/integrity.ts'
-import type { StageContext } from '../../shared/types.ts'
 import { PROMPT } from './tell.ts'
-import { ledgerTopic } from './topic.ts'
 
 /** A writer waits this long for its witnesses, as an agent at a barrier does for a majority, ms. */
 const WAIT_MS = 120_000

@@ -1,34 +1,14 @@
 /** Auditors tell the others and the submitter what they find wrong, so that `verify` knows it even if the object is right by then. */
 
-import { z } from 'zod'
-import type { Channel, Topic } from '../../engine/channel/channel.ts'
-import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, ledgerSchema } from '../../shared/kinds/integrity.ts'
-import type { Data } from '../../shared/results/result-values.ts'
-import { agentOfWriter } from '../../shared/writers.ts'
+import { type AuditNote, auditTopic, type wrongSchema } from '../../../work/kinds/integrity/audit-topic.ts'
+import { DAMAGED_MAX, EXAMPLES_MAX, type Finding } from '../../../work/kinds/integrity/data.ts'
+import type { Data } from '../../../work/results/result-values.ts'
+import type { Channel } from '../../engine/channel/channel.ts'
 import type { Clock } from './load.ts'
 
 /** Findings that come within this time travel together, ms. */
 const GATHER_MS = 5
-
-const { run, writer, serial, damaged, examples } = ledgerSchema.shape
-const wrongSchema = z.object({ run, name: damaged.element, kind: z.enum(['lost', 'corrupt', 'diverged']) })
 export type WrongObject = Data<typeof wrongSchema>
-
-/** `agent` is named as a writer. `run` is the one that is audited. Wrong objects may also be of earlier runs. */
-const noteSchema = z.object({ run, agent: writer, serial, wrong: z.array(wrongSchema).max(DAMAGED_MAX), examples })
-export type AuditNote = Data<typeof noteSchema>
-
-export const auditTopic: Topic<AuditNote> = {
-  name: 'audit',
-  schema: noteSchema,
-  authorOf: (note) => agentOfWriter(note.agent),
-  state: {
-    keyOf: (note) => `${note.run} ${note.agent}`,
-    serialOf: (note) => note.serial,
-    keptAs: 'audits',
-    isRare: true,
-  },
-}
 
 /** Sends nothing while all is right. */
 export class AuditNotes {

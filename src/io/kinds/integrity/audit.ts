@@ -1,13 +1,14 @@
 /** Reads every object that a ledger names through every endpoint. audited.ts says what the reads amount to. */
 
-import { describeReason } from '../../shared/errors.ts'
-import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from '../../shared/kinds/integrity.ts'
+import { describeReason } from '../../../shared/io-errors.ts'
+import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from '../../../work/kinds/integrity/data.ts'
+import { folderOf } from '../../../work/kinds/integrity/folder.ts'
+import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledger.ts'
+import { findingOf, type Item, type Path, unread, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
 import type { Access, Place } from './access.ts'
-import { type AuditResult, type Evidence, type Item, type Path, resultOf, unread, verdictOf } from './audited.ts'
+import { type AuditResult, type Evidence, resultOf } from './audited.ts'
 import { judge } from './judge.ts'
-import { type Acknowledged, folderOf, recordsOf } from './ledger.ts'
 import { type Clock, type Measure, RETRY_MS } from './load.ts'
-import { findingOf } from './observed.ts'
 import { isOvertaken } from './overtaken.ts'
 
 export interface AuditOptions extends Evidence {

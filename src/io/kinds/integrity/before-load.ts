@@ -1,9 +1,9 @@
 /** Decides when the load begins: when all agents have written their cold objects, or when the storage stands still before that. */
 
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import { STOOD_STILL_MS } from '../../../work/results/pauses.ts'
+import { PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { CallMeter } from '../../engine/meters/call-meter.ts'
-import type { Ledger } from '../../shared/kinds/integrity.ts'
-import { STOOD_STILL_MS } from '../../shared/results/pauses.ts'
-import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
 import { now, sleep } from '../../system/clock.ts'
 import type { Load } from './load.ts'
 

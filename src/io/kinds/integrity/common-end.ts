@@ -1,10 +1,10 @@
 /** The load begins after the first objects are written, so only the ledgers say when it ends for an agent that is late. */
 
+import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
+import type { RunOptions, StageContext } from '../../../work/types.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
-import type { RunOptions, StageContext } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
-import { ledgerTopic } from './topic.ts'
 
 /** An agent that is less late does its whole load, ms. */
 const MISSED_MS = 2000

@@ -1,9 +1,9 @@
 /** What one lane's thread does on a raw device. The agent holds the device for writing meanwhile: see engine/targets/plan-devices.ts. */
 
 import { closeSync, constants, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs'
-import { IoError } from '../../shared/errors.ts'
-import type { Disk, Home } from '../../shared/kinds/integrity.ts'
-import type { Containment } from '../../shared/types.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import type { Disk, Home } from '../../../work/kinds/integrity/data.ts'
+import type { Containment } from '../../../work/types.ts'
 import { type Device, describeMarks, isSameDevice, numberOf } from '../../stores/device/device.ts'
 import { allowedDevice } from '../../stores/device/hold.ts'
 import { homeOfDevice } from './disk.ts'

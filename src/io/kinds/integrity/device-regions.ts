@@ -1,9 +1,9 @@
 /** Cuts a raw device into objects. Each load of a plan has a slice, each agent a region in it, and each object a fixed place. Pure. */
 
-import { IoError } from '../../shared/errors.ts'
-import type { Finding, IntegrityWork, Region } from '../../shared/kinds/integrity.ts'
-import { PAGE_BYTES } from '../../shared/limits.ts'
-import { hotLanes } from './ledger.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import type { Finding, IntegrityWork, Region } from '../../../work/kinds/integrity/data.ts'
+import { hotLanes } from '../../../work/kinds/integrity/ledger.ts'
+import { PAGE_BYTES } from '../../../work/limits.ts'
 
 /** Which of how many equal parts. */
 interface Portion {

@@ -2,12 +2,12 @@
 
 import { statfsSync, statSync } from 'node:fs'
 import os from 'node:os'
-import { resolvePath } from '../../shared/containment.ts'
-import { orElse } from '../../shared/errors.ts'
-import { isOfOneHost } from '../../shared/file-systems.ts'
-import type { Disk, Home } from '../../shared/kinds/integrity.ts'
+import { isOfOneHost } from '../../../shared/file-systems.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import type { Disk, Home } from '../../../work/kinds/integrity/data.ts'
 import { type Device, marksOf } from '../../stores/device/device.ts'
 import { mountOf } from '../../stores/mounts.ts'
+import { resolvePath } from '../../system/containment.ts'
 import { textOf } from '../../system/cpu.ts'
 
 export function hostName(): string {

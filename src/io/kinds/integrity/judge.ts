@@ -1,6 +1,7 @@
 /** The rules that judge one read. If an honest store can explain what was read, it is right. Pure. */
 
-import { SECTOR_BYTES } from '../../shared/kinds/integrity.ts'
+import type { Wrong } from '../../../work/kinds/integrity/data.ts'
+import { SECTOR_BYTES } from '../../../work/kinds/integrity/data.ts'
 import { claimedVersion, contentsOf, type Identity, type Label, labelOf, wholeVersion } from './sectors.ts'
 
 /** What the reader knew before the read began. */
@@ -19,16 +20,6 @@ export interface Known extends Identity {
   readonly isOnDevice?: boolean
   /** The version of the write that failed, if that is known. */
   readonly attempted?: number
-}
-
-export interface Wrong {
-  /** `old`: missing, incomplete, or older than acknowledged. */
-  readonly kind: 'old' | 'corrupt'
-  readonly offset: number
-  readonly found: number | null
-  readonly detail: string
-  /** Old data lacks all versions after this one. Missing if it lacks all. */
-  readonly behind?: number
 }
 
 /** A torn sector names only its first version. The other one is among this many, because writers skip versions of wrong objects. */

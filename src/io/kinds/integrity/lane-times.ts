@@ -1,7 +1,7 @@
 /** When this agent heard of the steps of one lane, and which steps left their object alone. Pure. */
 
-import type { Ledger } from '../../shared/kinds/integrity.ts'
-import type { Acknowledged } from './ledger.ts'
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import type { Acknowledged } from '../../../work/kinds/integrity/ledger.ts'
 
 /** Entries of each list. With more, times are thinned out, which can only make a stale read look younger. */
 const ENTRIES_MAX = 20_000

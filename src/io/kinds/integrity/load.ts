@@ -8,14 +8,15 @@ import {
   MARKS_MAX,
   type Region,
   TIMES_MAX,
-} from '../../shared/kinds/integrity.ts'
-import { hashText, Random } from '../../shared/random.ts'
-import { PAUSE_MS_MIN } from '../../shared/results/spans.ts'
+} from '../../../work/kinds/integrity/data.ts'
+import { folderOf } from '../../../work/kinds/integrity/folder.ts'
+import { type Acknowledged, hotLanes, LaneRecord, recordsOf, type Write } from '../../../work/kinds/integrity/ledger.ts'
+import { hashText, Random } from '../../../work/random.ts'
+import { PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { Access, Place } from './access.ts'
 import { Endpoints } from './endpoints.ts'
 import { judge, type Known } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
-import { type Acknowledged, folderOf, hotLanes, LaneRecord, recordsOf, type Write } from './ledger.ts'
 import { Observed, type Read } from './observed.ts'
 import { type Clock, Pace } from './pace.ts'
 import { Retries } from './retries.ts'

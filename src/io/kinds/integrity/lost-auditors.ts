@@ -1,10 +1,10 @@
 /** A cleanup also removes what an agent had found right before it was lost. */
 
+import type { IntegrityWork } from '../../../work/kinds/integrity/data.ts'
+import { type CheckedNote, checkedTopic, ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
+import type { StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
-import type { IntegrityWork } from '../../shared/kinds/integrity.ts'
-import type { StageContext } from '../../shared/types.ts'
 import type { Checked } from './audit-stage.ts'
-import { type CheckedNote, checkedTopic, ledgerTopic } from './topic.ts'
 import { canRead } from './visibility.ts'
 
 export interface Removable extends Checked {

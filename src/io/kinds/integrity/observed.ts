@@ -1,8 +1,9 @@
 /** What one agent's reads have shown during the load. Pure. */
 
-import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, type Ledger } from '../../shared/kinds/integrity.ts'
-import type { Wrong } from './judge.ts'
-import type { Acknowledged } from './ledger.ts'
+import type { Wrong } from '../../../work/kinds/integrity/data.ts'
+import { DAMAGED_MAX, EXAMPLES_MAX, type Finding, type Ledger } from '../../../work/kinds/integrity/data.ts'
+import type { Acknowledged } from '../../../work/kinds/integrity/ledger.ts'
+import { findingOf } from '../../../work/kinds/integrity/load-findings.ts'
 
 type Findings = Pick<Ledger, 'stale' | 'staleMsMax' | 'lasting' | 'seen' | 'damaged' | 'vanished' | 'examples'>
 
@@ -29,12 +30,6 @@ interface StillOld {
 interface Missing {
   readonly since: Map<string, number>
   isElsewhere: boolean
-}
-
-export function findingOf(kind: Finding['kind'], folder: string, object: Acknowledged, wrong: Wrong): Finding {
-  const { writer, name, version: expected, at: acknowledgedAt, isTimeExact } = object
-  const { offset, found, detail } = wrong
-  return { kind, object: folder + name, offset, expected, found, detail, writer, acknowledgedAt, isTimeExact }
 }
 
 function addTo(writers: Map<string, StillOld>, { writer, reads, ms }: StillOld): void {

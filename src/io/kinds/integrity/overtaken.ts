@@ -1,8 +1,8 @@
 /** Asks the storage whether a writer went on long after its last known ledger, as it does if only its listener died or was cut off. */
 
-import type { Ledger } from '../../shared/kinds/integrity.ts'
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import { recordsOf } from '../../../work/kinds/integrity/ledger.ts'
 import { judge } from './judge.ts'
-import { recordsOf } from './ledger.ts'
 
 /** A writer is this many ledgers ahead only if it lived for about 0.1 s more. */
 const LEDGERS_AHEAD = 10

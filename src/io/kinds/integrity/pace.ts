@@ -1,12 +1,13 @@
 /** The fixed rate of an integrity load. Its writers and readers share one schedule with equal gaps, which begins with the first operation. */
 
+import type { ByteRate } from '../../../shared/quantities.ts'
+import { bytesPerSecondOf, missedOps, missedThroughput } from '../../../work/rates.ts'
+import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
+import type { StageResult } from '../../../work/types.ts'
 import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../engine/meters/unsent.ts'
 import { isOnlyBehind } from '../../engine/meters/warnings.ts'
-import { type ByteRate, bytesPerSecondOf, missedOps, missedThroughput } from '../../shared/rates.ts'
-import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
-import { newSchedule, Schedule } from '../../shared/schedule.ts'
-import type { StageResult } from '../../shared/types.ts'
+import { newSchedule, Schedule } from '../../system/schedule.ts'
 
 /** Time for the load and the audit. Tests pass a simulated one. */
 export interface Clock {

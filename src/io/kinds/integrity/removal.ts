@@ -1,20 +1,20 @@
 /** Keeps what the audits have found right, and removes that in a cleanup. */
 
+import { codeOf, describeReason } from '../../../shared/io-errors.ts'
+import { isRepeated } from '../../../work/attempts.ts'
+import type { IntegrityWork } from '../../../work/kinds/integrity/data.ts'
+import { folderOf, writerOf } from '../../../work/kinds/integrity/folder.ts'
+import { checkedTopic, EVIDENCE_MAX } from '../../../work/kinds/integrity/topic.ts'
+import { SILENCE_MS } from '../../../work/progress.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { Removed } from '../../../work/results/result.ts'
+import type { StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
 import { type Permit, permitOf, untilPermitted } from '../../engine/targets/permit.ts'
-import { isRepeated } from '../../shared/attempts.ts'
-import { codeOf, describeReason } from '../../shared/errors.ts'
-import type { IntegrityWork } from '../../shared/kinds/integrity.ts'
-import { SILENCE_MS } from '../../shared/progress.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import type { Removed } from '../../shared/results/result.ts'
-import type { StageContext } from '../../shared/types.ts'
 import { now, within } from '../../system/clock.ts'
 import { onAnyEndpoint, type Place } from './access.ts'
 import type { Checked } from './audit-stage.ts'
-import { folderOf, writerOf } from './ledger.ts'
 import { type Removable, removedBefore, withLostAudits } from './lost-auditors.ts'
-import { checkedTopic, EVIDENCE_MAX } from './topic.ts'
 
 type Open = (work: IntegrityWork) => Promise<Place>
 

@@ -1,14 +1,8 @@
 /** Runs the load and the audit of integrity stages. */
 
-import { createHash } from 'node:crypto'
-import type { Channel } from '../../engine/channel/channel.ts'
-import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
-import { CallMeter } from '../../engine/meters/call-meter.ts'
-import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
-import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/running/editor.ts'
-import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
-import { attemptOf } from '../../shared/attempts.ts'
-import { describeReason, IoError } from '../../shared/errors.ts'
+import { describeReason, IoError } from '../../../shared/io-errors.ts'
+import { withoutDeviceSlash } from '../../../shared/system/paths.ts'
+import { attemptOf } from '../../../work/attempts.ts'
 import {
   type Disk,
   EXCEPTIONS_MAX,
@@ -17,30 +11,36 @@ import {
   type Ledger,
   type Region,
   timesMax,
-} from '../../shared/kinds/integrity.ts'
-import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../shared/progress.ts'
-import { type AgentCause, causeOf, withCauses } from '../../shared/results/causes.ts'
-import { withSoFar } from '../../shared/results/editions.ts'
-import { failResult, type Removed } from '../../shared/results/result.ts'
-import type { RunOptions, StageContext, StageResult } from '../../shared/types.ts'
-import { writerName, writerNumber } from '../../shared/writers.ts'
+} from '../../../work/kinds/integrity/data.ts'
+import { folderOf, hashOf, runOf } from '../../../work/kinds/integrity/folder.ts'
+import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
+import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../../work/progress.ts'
+import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
+import { withSoFar } from '../../../work/results/editions.ts'
+import { failResult, type Removed } from '../../../work/results/result.ts'
+import type { RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import { writerName, writerNumber } from '../../../work/writers.ts'
+import type { Channel } from '../../engine/channel/channel.ts'
+import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
+import { CallMeter } from '../../engine/meters/call-meter.ts'
+import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
+import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/running/editor.ts'
+import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { uncheckedServers } from '../../stores/remote.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
-import { onAnyEndpoint, openPlace, type Place, withoutDeviceSlash } from './access.ts'
+import { onAnyEndpoint, openPlace, type Place } from './access.ts'
 import { announce, hasNeverWritten } from './announce.ts'
 import { AuditStage, type PastLoad } from './audit-stage.ts'
 import { untilLoad } from './before-load.ts'
 import { heardLoadAfterMs, missedMsOf } from './common-end.ts'
 import { regionOf, regionOfWriter } from './device-regions.ts'
 import { leasedReads } from './leased-reads.ts'
-import { folderOf } from './ledger.ts'
 import { Load } from './load.ts'
 import { Removal } from './removal.ts'
 import { isSilent, keepTelling } from './tell.ts'
-import { ledgerTopic } from './topic.ts'
 import { isOfAgent } from './visibility.ts'
 
 const clock = { now, sleep }
@@ -65,20 +65,6 @@ interface Held {
   readonly lost: AbortSignal
 }
 
-/** The ID of a run of a stage. `planId`: that of the channel. */
-function runOf(planId: string, loadSequence: number): string {
-  return hashOf(`${planId} ${loadSequence}`)
-}
-
-function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 12)
-}
-
-/** The folder that the load at this position of a plan makes below each base. */
-export function integrityFolder(planId: string, loadSequence: number): string {
-  return folderOf(runOf(planId, loadSequence))
-}
-
 export const integrity: Runner<IntegrityWork> = {
   recall: ({ work, context }, runtime) => runtime.stateOf(IntegrityStages).recall(work, context),
   losses: () => [],
@@ -88,7 +74,6 @@ export const integrity: Runner<IntegrityWork> = {
   mountWaitMs: (work, lateByMs = 0) =>
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
   ahead: async (work, runtime) => runtime.stateOf(IntegrityStages).expect(work),
-  effects: ({ bases, device }) => ({ fills: device === undefined ? bases : [] }),
   arm: (work, context, runtime) => runtime.stateOf(IntegrityStages).arm(work, context),
 }
 

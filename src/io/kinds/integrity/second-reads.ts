@@ -1,27 +1,20 @@
 /** An object that one agent reads wrong is read by the next agent too, because a mount may have a wrong cache. */
 
-import { z } from 'zod'
-import { Asking, askingTopic } from '../../engine/channel/asking.ts'
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import {
+  BITS_CHARS_MAX,
+  type chosenSchema,
+  type questionSchema,
+  secondReadsTopic,
+} from '../../../work/kinds/integrity/second-reads-topic.ts'
+import type { Data } from '../../../work/results/result-values.ts'
+import { Asking } from '../../engine/channel/asking.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
-import { type Ledger, ledgerSchema } from '../../shared/kinds/integrity.ts'
-import type { Data } from '../../shared/results/result-values.ts'
 import { now, sleep } from '../../system/clock.ts'
 import type { Clock } from './load.ts'
 
-/** Characters of all bitmaps in one list: a message must stay small. It is enough for 1.2 million objects. */
-const BITS_CHARS_MAX = 200_000
-
-const { run, writer, serial } = ledgerSchema.shape
-
-/** Some objects of one ledger: `bits` has one bit for each of its objects, in base64. */
-const chosenSchema = z.object({ run, writer, serial, bits: z.string().max(BITS_CHARS_MAX) })
 type Chosen = Data<typeof chosenSchema>
-
-/** `wrong`: what has your own audit read wrong? `right`: which of my wrong objects have you read right? */
-const questionSchema = z.enum(['wrong', 'right'])
 type Question = Data<typeof questionSchema>
-
-export const secondReadsTopic = askingTopic('second_reads', questionSchema, z.array(chosenSchema).max(10_000))
 
 /** Indexes of objects, by their ledger. */
 export type Objects = ReadonlyMap<Ledger, ReadonlySet<number>>

@@ -4,8 +4,8 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { SECTOR_BYTES } from '../../shared/kinds/integrity.ts'
-import { hashNumbers, hashText, Random } from '../../shared/random.ts'
+import { SECTOR_BYTES } from '../../../work/kinds/integrity/data.ts'
+import { hashNumbers, hashText, Random } from '../../../work/random.ts'
 
 export interface Identity {
   readonly run: string

@@ -1,14 +1,13 @@
 /** Tells the others what the storage has acknowledged to this writer and what it has seen as a reader, within milliseconds. */
 
 import { isDeepStrictEqual } from 'node:util'
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import { isPrompt, TELL_MS } from '../../../work/kinds/integrity/ledger.ts'
+import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
+import type { StageContext } from '../../../work/types.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
-import type { Ledger } from '../../shared/kinds/integrity.ts'
-import type { StageContext } from '../../shared/types.ts'
 import { now } from '../../system/clock.ts'
-import { ledgerTopic } from './topic.ts'
 
-/** Time between two ledgers that differ. It leaves 2 of the promised 10 ms for the network. */
-const TELL_MS = 8
 /** Time between two equal ledgers, so that an idle writer isn't taken for dead. */
 const ALIVE_MS = 200
 /** Up to this many agents all tell each other. More tell only their next few at once, and the others now and then. */
@@ -20,11 +19,6 @@ const SPREAD_MS_MAX = 1000
 
 /** For a ledger that is sent just before `keepTelling`. */
 export const PROMPT: NonNullable<Ledger['told']> = { everyMs: TELL_MS, writesMax: 0 }
-
-/** Whether the writer would have followed this ledger with a newer one within milliseconds. */
-export function isPrompt({ told }: Ledger): boolean {
-  return told !== undefined && told.everyMs <= TELL_MS
-}
 
 /** Whether a writer seems to have died, if its last ledger arrived `ageMs` ago. */
 export function isSilent(ledger: Ledger, ageMs: number): boolean {

@@ -1,16 +1,19 @@
 /** Repeats the audit of one run of an integrity stage, from its ledgers alone. It only reads. */
 
-import { resolveContainment } from '../../shared/containment.ts'
-import type { Audited, IntegrityWork, Ledger } from '../../shared/kinds/integrity.ts'
+import { withoutDeviceSlash } from '../../../shared/system/paths.ts'
+import type { AuditNote } from '../../../work/kinds/integrity/audit-topic.ts'
+import type { Audited, IntegrityWork, Ledger } from '../../../work/kinds/integrity/data.ts'
+import { folderOf } from '../../../work/kinds/integrity/folder.ts'
+import { recordsOf } from '../../../work/kinds/integrity/ledger.ts'
+import { unread, withUnlisted } from '../../../work/kinds/integrity/load-findings.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { openPlace, withoutDeviceSlash } from './access.ts'
+import { resolveContainment } from '../../system/containment.ts'
+import { openPlace } from './access.ts'
 import { Audit } from './audit.ts'
-import type { AuditNote } from './audit-notes.ts'
-import { CLEANED, resultOf, unread, unshared, withUnlisted } from './audited.ts'
+import { CLEANED, resultOf, unshared } from './audited.ts'
 import { hostName } from './disk.ts'
 import { timesIn } from './lane-times.ts'
-import { folderOf, recordsOf } from './ledger.ts'
 import { isApart, isOfAgent, whyUnreadable } from './visibility.ts'
 
 export interface VerifyOptions extends Pick<IntegrityWork, 'patienceMs' | 'settleMs' | 'store'> {

@@ -1,7 +1,7 @@
 /** Says which agents can read each other's objects, and so which agent audits which writer. Pure. */
 
-import type { Ledger } from '../../shared/kinds/integrity.ts'
-import { agentOfWriter } from '../../shared/writers.ts'
+import type { Ledger } from '../../../work/kinds/integrity/data.ts'
+import { agentOfWriter } from '../../../work/writers.ts'
 
 type Side = Pick<Ledger, 'writer' | 'home' | 'seen'>
 

@@ -3,18 +3,18 @@
  * Each agent follows the whole cache, so the hits don't depend on the number of agents.
  */
 
+import { IoError } from '../../../shared/io-errors.ts'
+import type { KvCacheSpec } from '../../../work/kinds/kv-cache/data.ts'
+import { laneTag } from '../../../work/objects/collections.ts'
+import { OPS } from '../../../work/operations.ts'
+import { editionBits, isUnderWay } from '../../../work/results/editions.ts'
+import type { ExecuteWork, StageContext } from '../../../work/types.ts'
 import { forEachInSlices } from '../../engine/listings/listing.ts'
 import { ReplayRows } from '../../engine/scripts/log-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import { type Scripted, type TraceFormat, workOfLog } from '../../engine/scripts/scripts.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
-import { checkAllowed } from '../../shared/containment.ts'
-import { IoError } from '../../shared/errors.ts'
-import type { KvCacheSpec } from '../../shared/kinds/kv-cache.ts'
-import { laneTag } from '../../shared/objects/collections.ts'
-import { OPS } from '../../shared/operations.ts'
-import { editionBits, isUnderWay } from '../../shared/results/editions.ts'
-import type { ExecuteWork, StageContext } from '../../shared/types.ts'
+import { checkAllowed } from '../../system/containment.ts'
 import { type Prefix, PrefixLoads } from './loads.ts'
 import { isKvTrace, type KvRequest, type KvTrace, readKvTrace } from './trace.ts'
 
@@ -29,7 +29,6 @@ const COMMON_USES = 100
 
 export const kvCacheTraces: TraceFormat = {
   matches: isKvTrace,
-  putFolders: ({ kvCache }) => kvCache?.folders ?? [],
   async read(file) {
     const trace = await readKvTrace(file)
     const arrivals = Float64Array.from(trace.requests, ({ at }) => at)

@@ -1,12 +1,12 @@
 /** Reads traces of KV caches: requests as Mooncake and Qwen publish them (JSONL with `hash_ids`), and the CSV of MLPerf Storage's generator. */
 
 import { z } from 'zod'
+import { IoError } from '../../../shared/io-errors.ts'
+import { REPLAYED_OPS_MAX } from '../../../work/limits.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { isRow, Table, wordOf } from '../../engine/scripts/delimited.ts'
 import { eachLine, firstRow, sumOfLines } from '../../engine/scripts/log-lines.ts'
 import { unreadable } from '../../engine/scripts/log-rows.ts'
-import { IoError } from '../../shared/errors.ts'
-import { REPLAYED_OPS_MAX } from '../../shared/limits.ts'
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
 
 export interface KvRequest {
   /** Ms after the first request. */

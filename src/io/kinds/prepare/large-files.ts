@@ -4,12 +4,12 @@
  * is written with a sync, so that this also holds after a power cut.
  */
 
+import { sum } from '../../../shared/numbers.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { PAGE_BYTES } from '../../../work/limits.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import type { Next } from '../../lanes/lane.ts'
 import { type OwnPart, pointIn } from '../../lanes/load/parts.ts'
-import { PAGE_BYTES } from '../../shared/limits.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import { total } from '../../shared/total.ts'
 import { Operation } from '../../stores/operation.ts'
 
 const PIECE_BYTES = 8 * 1024 * 1024
@@ -121,7 +121,7 @@ export class LargeFiles {
 
   /** What is written of the files whose put hasn't ended. */
   get writtenBytes(): number {
-    return total(this.#files, ({ state, written }) => (state === 'done' ? 0 : written))
+    return sum(this.#files, ({ state, written }) => (state === 'done' ? 0 : written))
   }
 
   /** Files that were created and not completed. */

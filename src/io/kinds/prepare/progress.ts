@@ -1,12 +1,12 @@
 /** How far a prepare is. It counts bytes, because a few large objects may all end in its last second. */
 
+import { sum } from '../../../shared/numbers.ts'
+import type { Collection } from '../../../work/objects/collections.ts'
+import { numberAt, type SetShare } from '../../../work/objects/selection.ts'
+import { objectsIn } from '../../../work/objects/shares.ts'
 import { objectsDone, totalsOf, unfinishedBytesOf } from '../../engine/meters/gauge.ts'
 import { samplesBelow } from '../../engine/meters/touches/groups.ts'
 import type { Board } from '../../lanes/counters/board.ts'
-import type { Collection } from '../../shared/objects/collections.ts'
-import { numberAt, type SetShare } from '../../shared/objects/selection.ts'
-import { objectsIn } from '../../shared/objects/shares.ts'
-import { total } from '../../shared/total.ts'
 
 /** An empty object takes time too, so each one counts as this many bytes more than it has. */
 const OBJECT_BYTES = 4096
@@ -25,16 +25,16 @@ export function progressOfPrepare(
   if (shares.some(({ index }) => collections[index]?.isSparse)) return () => objectsDone(boards, count)
 
   const sets = [...Map.groupBy(shares, ({ index }) => index)].map(([index, own]) => {
-    const bytes = total(own, (share) => bytesIn(share, collections[index]))
+    const bytes = sum(own, (share) => bytesIn(share, collections[index]))
     return { index, bytes, meanBytes: bytes / Math.max(1, objectsIn(own)) }
   })
-  const allBytes = total(sets, ({ bytes }) => bytes) + count * OBJECT_BYTES
+  const allBytes = sum(sets, ({ bytes }) => bytes) + count * OBJECT_BYTES
 
   return () => {
     const ofObjects = objectsDone(boards, count)
     if (ofObjects === 1) return 1
 
-    const kept = total(sets, ({ index, meanBytes }) => meanBytes * Number(keptCounts[index] ?? 0))
+    const kept = sum(sets, ({ index, meanBytes }) => meanBytes * Number(keptCounts[index] ?? 0))
     const bytes = kept + totalsOf(boards).bytes + unfinishedBytesOf(boards) + ofObjects * count * OBJECT_BYTES
     return Math.min(Math.max(UNFINISHED_SHARE_MAX, ofObjects), bytes / allBytes)
   }
@@ -43,5 +43,5 @@ export function progressOfPrepare(
 /** From a sample, if there are many objects. */
 function bytesIn({ table = null, ...share }: SetShare, collection: Collection | undefined): number {
   const sizes = samplesBelow(share.count).map((at) => collection?.sizeOf(numberAt({ ...share, table }, at)) ?? 0)
-  return (share.count * total(sizes, (size) => size)) / Math.max(1, sizes.length)
+  return (share.count * sum(sizes, (size) => size)) / Math.max(1, sizes.length)
 }

@@ -1,21 +1,20 @@
 /** Runs prepare stages. Their lanes are in kinds/prepare/lane.ts. */
 
+import { IoError } from '../../../shared/io-errors.ts'
+import { mustOverwrite, sharesToCreate } from '../../../work/inventory/preparing.ts'
+import { collectionsIn, setsIn } from '../../../work/objects/collections.ts'
+import type { SetShare } from '../../../work/objects/selection.ts'
+import { objectsIn } from '../../../work/objects/shares.ts'
+import { onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import { asMadeUp, failResult } from '../../../work/results/result.ts'
+import type { PrepareWork, StageResult } from '../../../work/types.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
-import { mustOverwrite, sharesToCreate } from '../../engine/inventory/preparing.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
 import { amending } from '../../engine/running/editor.ts'
 import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts'
 import { locksOfObjects } from '../../engine/targets/locks.ts'
 import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
-import { changedFolders } from '../../lanes/lane-plan.ts'
-import { IoError } from '../../shared/errors.ts'
-import { collectionsIn, setsIn } from '../../shared/objects/collections.ts'
-import type { SetShare } from '../../shared/objects/selection.ts'
-import { objectsIn } from '../../shared/objects/shares.ts'
-import { onlyRaised, patienceOf } from '../../shared/progress.ts'
-import { causeOf, withCauses } from '../../shared/results/causes.ts'
-import { asMadeUp, failResult } from '../../shared/results/result.ts'
-import type { PrepareWork, StageResult } from '../../shared/types.ts'
 import { fuseFoldersOf, needsOrder } from '../../stores/mounted-buckets.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
@@ -27,11 +26,6 @@ import { watchPrepared } from './touches.ts'
 
 export const prepare: Runner<PrepareWork> = {
   ...onLanes,
-  effects(work) {
-    const { objects, trees, sharing } = work
-    const folders = changedFolders(work)
-    return { prepares: work, owns: { objects, trees, sharing, putUris: [] }, fills: folders, changes: folders }
-  },
   locks: locksOfObjects,
   takeUp: (work) => work,
   // The others finish a lost share of common objects. Nobody else reaches an agent's own objects, so it creates them now.

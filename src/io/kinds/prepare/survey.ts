@@ -5,17 +5,17 @@
  * Files need none of this: a folder's listing has no sizes, and creating a file shows whether it exists.
  */
 
+import { causeCodeOf } from '../../../shared/io-errors.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { numbersByPath, type Section, sectionsOf } from '../../../work/objects/sections.ts'
+import { has, positionOf as positionAmong } from '../../../work/objects/selection.ts'
+import { objectsIn } from '../../../work/objects/shares.ts'
+import { OPS } from '../../../work/operations.ts'
 import { atOnce, countListed } from '../../lanes/bulk-work.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { addKept } from '../../lanes/counters/kept-objects.ts'
 import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import type { OwnPart } from '../../lanes/load/parts.ts'
-import { causeCodeOf } from '../../shared/errors.ts'
-import { numbersByPath, type Section, sectionsOf } from '../../shared/objects/sections.ts'
-import { has, positionOf as positionAmong } from '../../shared/objects/selection.ts'
-import { objectsIn } from '../../shared/objects/shares.ts'
-import { OPS } from '../../shared/operations.ts'
-import { isRemote } from '../../shared/uri.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'

@@ -1,13 +1,13 @@
 /** What a prepare leaves in the caches of its host: the files that it writes, and the names of those that it finds. */
 
+import { meanBytes } from '../../../work/objects/amounts.ts'
+import type { Collection } from '../../../work/objects/collections.ts'
+import type { SetShare } from '../../../work/objects/selection.ts'
+import type { Share } from '../../../work/objects/shares.ts'
+import type { Touch } from '../../../work/touches.ts'
+import type { PrepareWork, StageResult } from '../../../work/types.ts'
 import { everyNth, preparedFiles } from '../../engine/meters/touches/groups.ts'
 import { CachePlaces, withTouches } from '../../engine/meters/touches/places.ts'
-import { meanBytes } from '../../shared/objects/amounts.ts'
-import type { Collection } from '../../shared/objects/collections.ts'
-import type { SetShare } from '../../shared/objects/selection.ts'
-import type { Share } from '../../shared/objects/shares.ts'
-import type { Touch } from '../../shared/touches.ts'
-import type { PrepareWork, StageResult } from '../../shared/types.ts'
 
 /** `shares`: this agent's. */
 export function watchPrepared(

@@ -3,12 +3,13 @@
  * earlier ones, so that the storage sees the same objects as before.
  */
 
+import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
+import { isWriting, OPS } from '../../../work/operations.ts'
+import type { DataSpec, ExecuteWork } from '../../../work/types.ts'
+import { anyVariant } from '../../contents/content.ts'
 import { NOTED_LENGTH, type ReplayPart } from '../../lanes/jobs.ts'
 import { isUnanswered, type LaneAction, type LaneContext } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { anyVariant, UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import { isWriting, OPS } from '../../shared/operations.ts'
-import type { DataSpec, ExecuteWork } from '../../shared/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 

@@ -1,16 +1,16 @@
 /** The operation logs and traces that a plan repeats. Each is read once, ahead of its stage if it exists by then. */
 
 import { dirname } from 'node:path'
+import { IoError } from '../../../shared/io-errors.ts'
+import { onlyRaised, patienceOf, type TimeLimits } from '../../../work/progress.ts'
+import type { Containment, ReplaySpec } from '../../../work/types.ts'
 import type { KindState } from '../../engine/plan/runtime.ts'
 import { checkReplayRows } from '../../engine/scripts/log-rows.ts'
 import { readReplayLog } from '../../engine/scripts/schedule.ts'
 import type { Trace, TraceFormat } from '../../engine/scripts/scripts.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
-import { checkAllowed } from '../../shared/containment.ts'
-import { IoError } from '../../shared/errors.ts'
-import { onlyRaised, patienceOf, type TimeLimits } from '../../shared/progress.ts'
-import type { Containment, ReplaySpec } from '../../shared/types.ts'
 import { whileAnswering } from '../../system/answering.ts'
+import { checkAllowed } from '../../system/containment.ts'
 import { TRACE_FORMATS } from '../traces.ts'
 
 const DAY_MS = 24 * 3600_000

@@ -1,14 +1,14 @@
 /** Finds the prepared objects that a log puts or deletes, so that all others stay expected after its replay. */
 
-import { foldersOfSet } from '../../engine/inventory/places.ts'
+import { placeOf } from '../../../shared/uri.ts'
+import { foldersOfSet } from '../../../work/inventory/places.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../../../work/objects/collections.ts'
+import { OPS } from '../../../work/operations.ts'
+import type { LoggedChange } from '../../../work/results/result-schema.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { forEachInSlices } from '../../engine/listings/listing.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import { collectionOf, type PreparedSet, setsIn } from '../../shared/objects/collections.ts'
-import { OPS } from '../../shared/operations.ts'
-import type { LoggedChange } from '../../shared/results/result-schema.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
-import { placeOf } from '../../shared/uri.ts'
 
 /** Each agent's report has them. Beyond this many for one set and op, a range also takes in objects that the log doesn't name. */
 const RANGES_MAX = 16

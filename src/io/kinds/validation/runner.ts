@@ -1,25 +1,26 @@
 /** Checks before the measurement that all targets are allowed, reachable, writable if necessary, and have enough free space. */
 
 import { totalmem } from 'node:os'
+import { codeOf, describeReason, IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { devicePath } from '../../../shared/system/paths.ts'
+import { asFolder, isRemote } from '../../../shared/uri.ts'
+import { byTenant } from '../../../work/lanes/lane-plan.ts'
+import { fitsInMemory } from '../../../work/objects/amounts.ts'
+import { collectionsIn } from '../../../work/objects/collections.ts'
+import { parsePattern } from '../../../work/objects/glob.ts'
+import { givenTimeoutMs, onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
+import { failResult } from '../../../work/results/result.ts'
+import { signedBy } from '../../../work/store-options.ts'
+import type { StageContext, StageResult, ValidationWork } from '../../../work/types.ts'
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { probeName } from '../../engine/targets/retention.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
-import { byTenant } from '../../lanes/lane-plan.ts'
-import { checkAllowed, checkExecAllowed, isOrdinaryFolder } from '../../shared/containment.ts'
-import { codeOf, describeReason, IoError, messageOf, orElse } from '../../shared/errors.ts'
-import { fitsInMemory } from '../../shared/objects/amounts.ts'
-import { collectionsIn } from '../../shared/objects/collections.ts'
-import { parsePattern } from '../../shared/objects/glob.ts'
-import { givenTimeoutMs, onlyRaised, patienceOf } from '../../shared/progress.ts'
-import { type AgentCause, withCauses } from '../../shared/results/causes.ts'
-import { failResult } from '../../shared/results/result.ts'
-import { devicePath, kindOf } from '../../shared/schemes.ts'
-import { signedBy } from '../../shared/store-options.ts'
-import type { StageContext, StageResult, ValidationWork } from '../../shared/types.ts'
-import { asFolder, isRemote } from '../../shared/uri.ts'
 import { RemoteProbe, uncheckedServers } from '../../stores/remote.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
+import { checkAllowed, checkExecAllowed, isOrdinaryFolder } from '../../system/containment.ts'
 import { checkJob, placeJob } from '../fio/check-job.ts'
 import { holdDevicesOf } from '../fio/devices.ts'
 import { checkReplayLog } from '../replay/log-cache.ts'
@@ -33,7 +34,6 @@ const REASONS_MAX = 5
 export const validation: Runner<ValidationWork> = {
   needsAnswer: (work) => ({ uris: work.targets.map(({ uri }) => uri), ms: patienceOf(work).silenceMs }),
   losses: () => [],
-  effects: ({ marked = [], store }) => ({ marks: marked.map((folder) => ({ folder, provesTarget: true, store })) }),
   async recall({ work, context, isFinished, ownResult }, runtime) {
     const { works = [] } = work
     runtime.retention.expect(works)

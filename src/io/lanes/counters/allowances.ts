@@ -3,8 +3,8 @@
  * of a slow one: of 200, two groups with equal weights get 100 each.
  */
 
-import { total } from '../../shared/total.ts'
-import type { WorkloadOp } from '../../shared/types.ts'
+import { sum } from '../../../shared/numbers.ts'
+import type { WorkloadOp } from '../../../work/types.ts'
 
 /** The lanes of one `lane_group` have the same. */
 export interface Allowance {
@@ -15,7 +15,7 @@ export interface Allowance {
 
 /** By `laneGroup`. `entries`: those that this agent performs. */
 export function newAllowances(entries: readonly WorkloadOp[], opsMax: number): Map<string | undefined, Allowance> {
-  const weightOf = (some: readonly WorkloadOp[]): number => total(some, ({ weight }) => weight)
+  const weightOf = (some: readonly WorkloadOp[]): number => sum(some, ({ weight }) => weight)
   const allowances = new Map<string | undefined, Allowance>()
   let [opsLeft, entriesLeft] = [opsMax, entries]
 
@@ -38,5 +38,5 @@ export function takeOne({ taken, most }: Allowance): boolean {
 /** Of all lanes together. */
 export function takenBy(assignments: readonly { readonly allowance?: Allowance | undefined }[]): number {
   const all = new Set(assignments.flatMap(({ allowance }) => allowance ?? []))
-  return total([...all], ({ taken }) => Number(Atomics.load(taken, 0)))
+  return sum([...all], ({ taken }) => Number(Atomics.load(taken, 0)))
 }

@@ -1,8 +1,8 @@
 /** When the thread that looks after lanes on files collects their counters, unless a lane calls it earlier. Pure. */
 
-import { READING_MS } from '../../shared/limits.ts'
-import type { LaneWork } from '../jobs.ts'
-import { isWorkload, UNTIMED } from '../lane-plan.ts'
+import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
+import { isWorkload, UNTIMED } from '../../../work/lanes/lane-plan.ts'
+import { READING_MS } from '../../../work/limits.ts'
 
 const BEAT_MS = 20
 /** A beat comes this many ms before the engine reads the counters, so that all samples cover the same time. */

@@ -3,10 +3,10 @@
  * results of a lane that hangs aren't lost.
  */
 
-import { BUCKETS, bucketOf } from '../../shared/objects/sizes.ts'
-import { GROUPS, OPERATIONS, OPS } from '../../shared/operations.ts'
-import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
-import type { WorkloadOp } from '../../shared/types.ts'
+import { BUCKETS, bucketOf } from '../../../work/objects/sizes.ts'
+import { GROUPS, OPERATIONS, OPS } from '../../../work/operations.ts'
+import { COARSE_LENGTH, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
+import type { WorkloadOp } from '../../../work/types.ts'
 
 /** The position in GROUPS of each of OPS. */
 export const GROUP_OF: readonly number[] = OPS.map((op) => GROUPS.indexOf(OPERATIONS[op].group))

@@ -1,9 +1,9 @@
 /** What a thread measures besides the latencies by operation: results by endpoint and address, and times to the first byte. */
 
-import { distinctTls, type TlsUse } from '../../shared/results/evidence.ts'
-import { HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../shared/results/histogram.ts'
-import type { EndpointTotals, FirstByte } from '../../shared/types.ts'
-import { asFolder } from '../../shared/uri.ts'
+import { asFolder } from '../../../shared/uri.ts'
+import { distinctTls, type TlsUse } from '../../../work/results/evidence.ts'
+import { HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
+import type { EndpointTotals, FirstByte } from '../../../work/types.ts'
 import type { AddressWatch, Attempt, Ends } from '../../stores/http/connections.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'

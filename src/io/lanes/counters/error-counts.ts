@@ -1,9 +1,9 @@
 /** Counts the errors of one lane by kind, and keeps the message of the first one of each kind. */
 
-import { causeCodeOf, classOf, codeOf, describeOpError, describeReason, messageOf } from '../../shared/errors.ts'
-import { ERROR_MESSAGE_CHARS_MAX, ERROR_SAMPLES_MAX } from '../../shared/limits.ts'
-import { FAILURES_MAX } from '../../shared/results/result-schema.ts'
-import type { Failure } from '../../shared/types.ts'
+import { causeCodeOf, classOf, codeOf, describeOpError, describeReason, messageOf } from '../../../shared/io-errors.ts'
+import { ERROR_MESSAGE_CHARS_MAX, ERROR_SAMPLES_MAX } from '../../../work/limits.ts'
+import { FAILURES_MAX } from '../../../work/results/result-schema.ts'
+import type { Failure } from '../../../work/types.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { ErrorCount } from '../jobs.ts'
 

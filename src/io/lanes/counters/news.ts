@@ -1,6 +1,6 @@
 /** A thread sends what only it knows shortly before each edition of its stage. */
 
-import { EDITION_MS } from '../../shared/limits.ts'
+import { EDITION_MS } from '../../../work/limits.ts'
 import type { Timing } from '../jobs.ts'
 
 /** Lanes on files always have a beat within this time before an edition: see beats.ts. */

@@ -1,9 +1,9 @@
 /** Writes the rows of the operation log on a lane's thread, and sends them to the main thread in chunks. */
 
-import { codeOf, describeReason } from '../../shared/errors.ts'
-import { listsNames, logNameOf, movesData, OPS } from '../../shared/operations.ts'
-import { kindOf } from '../../shared/schemes.ts'
-import type { OpName } from '../../shared/types.ts'
+import { codeOf, describeReason } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { listsNames, logNameOf, movesData, OPS } from '../../../work/operations.ts'
+import type { OpName } from '../../../work/types.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { Job, Timing } from '../jobs.ts'
 

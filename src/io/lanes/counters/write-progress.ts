@@ -4,9 +4,10 @@
  * The lanes of a job count together. Their writes end in any order, so each one that fails or isn't sent tells its number.
  */
 
-import type { Share } from '../../shared/objects/shares.ts'
-import type { ExecuteWork, WorkloadOp } from '../../shared/types.ts'
-import type { JobPosition } from '../job-positions.ts'
+import { leavesTrail } from '../../../work/inventory/blocks/trails.ts'
+import type { JobPosition } from '../../../work/lanes/job-positions.ts'
+import type { Share } from '../../../work/objects/shares.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 
 /** In shared memory, so that a lane that hangs keeps nothing back. */
 export interface WriteProgress {
@@ -26,10 +27,6 @@ const LANE_GAPS_MIN = 4
 interface Writer {
   readonly job: { readonly writeProgress?: WriteProgress | undefined }
   readonly assignment: { readonly inJob: Pick<JobPosition, 'index' | 'depth'> }
-}
-
-export function leavesTrail(op: WorkloadOp | null, { tracksWrites }: ExecuteWork): boolean {
-  return tracksWrites === true && op?.op === 'write' && (op.order ?? 'random') !== 'random'
 }
 
 /** Undefined if no entry leaves a trail. With jobs, `lanes` is their number. */

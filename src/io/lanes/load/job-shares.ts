@@ -1,9 +1,9 @@
 /** Divides the files or blocks of an entry among the agents, and then among the jobs of this agent. Pure. */
 
-import { allBelow } from '../../shared/objects/selection.ts'
-import { type Rank, type Share, stretchOf } from '../../shared/objects/shares.ts'
-import { total } from '../../shared/total.ts'
-import type { ExecuteWork } from '../../shared/types.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { allBelow } from '../../../work/objects/selection.ts'
+import { type Rank, type Share, stretchOf } from '../../../work/objects/shares.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { itemsOf, type LoadPart } from './load.ts'
 
 /** The items of one job. One job alone has all items of the agent. */
@@ -36,7 +36,7 @@ function plannedJobs({ jobs }: Jobs): number {
 }
 
 function filesIn(parts: readonly LoadPart[]): number {
-  return total(parts, ({ count }) => count)
+  return sum(parts, ({ count }) => count)
 }
 
 function filesOfAgent(parts: readonly LoadPart[], { agentIndex, agents }: Rank, work: Jobs): Share {

@@ -1,26 +1,26 @@
 /** Writes the description of a load into the memory that the C module reads: see native/load.h. */
 
-import { formOf } from '../../shared/contents/content.ts'
-import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import { flatLayout, laneTag, renameTag, stageTag } from '../../shared/objects/collections.ts'
-import { DRAWN_SIZES, drawnSize, sizeSeedOf } from '../../shared/objects/put-sizes.ts'
-import { choicesOf, rangesOf } from '../../shared/objects/sizes.ts'
-import type { Skew } from '../../shared/objects/skew.ts'
-import { patienceOf } from '../../shared/progress.ts'
-import { WATCHED, type WatchList } from '../../shared/results/outages.ts'
-import { Schedule } from '../../shared/schedule.ts'
-import { supports } from '../../shared/schemes.ts'
-import { total } from '../../shared/total.ts'
-import type { SizeDistribution, SizeSpec } from '../../shared/types.ts'
-import { asFolder, parseUri } from '../../shared/uri.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { supports } from '../../../shared/schemes.ts'
+import { asFolder, parseUri } from '../../../shared/uri.ts'
+import { formOf } from '../../../work/contents/form.ts'
+import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
+import type { WrittenBlocks } from '../../../work/inventory/blocks/block-runs.ts'
+import type { JobPosition } from '../../../work/lanes/job-positions.ts'
+import { hasJobs, isWorkload } from '../../../work/lanes/lane-plan.ts'
+import { flatLayout, laneTag, renameTag, stageTag } from '../../../work/objects/collections.ts'
+import { DRAWN_SIZES, drawnSize, sizeSeedOf } from '../../../work/objects/put-sizes.ts'
+import { choicesOf, rangesOf } from '../../../work/objects/sizes.ts'
+import type { Skew } from '../../../work/objects/skew.ts'
+import { patienceOf } from '../../../work/progress.ts'
+import { WATCHED, type WatchList } from '../../../work/results/outages.ts'
+import type { SizeDistribution, SizeSpec } from '../../../work/types.ts'
 import { flagsOf, kindOf } from '../../stores/file.ts'
 import { encodeName } from '../../system/names.ts'
 import { FLAG } from '../../system/queue-layout.ts'
+import { Schedule } from '../../system/schedule.ts'
 import type { Allowance } from '../counters/allowances.ts'
-import type { JobPosition } from '../job-positions.ts'
 import type { Job, LaneAssignment } from '../jobs.ts'
-import { hasJobs, isWorkload } from '../lane-plan.ts'
-import type { WrittenBlocks } from './block-runs.ts'
 import { basesOf, itemsOf, type LoadEntry, type LoadPart, type Naming, regionOf, sharedCursorOf } from './load.ts'
 import { ARRIVALS, CACHE_LINE, LAYOUT, LoadWriter, NAMINGS, ORDERS, offsetOf, type Values } from './load-layout.ts'
 import { laneSeed } from './parts.ts'
@@ -348,7 +348,7 @@ export class LoadMemory {
   #jobFiles({ depth }: JobPosition): number {
     const { kept, lanes } = this.#job
     const keptMax = Math.ceil((kept.filesOfJobs * depth) / lanes)
-    const files = total(this.parts, ({ count }) => count)
+    const files = sum(this.parts, ({ count }) => count)
     const buckets = 2 ** Math.ceil(Math.log2(Math.min(keptMax, files) + 1))
 
     const at = this.#writer.records('JobFiles', [{ kept_max: keptMax, buckets }])

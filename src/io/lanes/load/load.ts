@@ -9,17 +9,17 @@
  * object from 1, that is position 1 + 2 * 3 = 7. Unless the part shuffles or selects its numbers, the object is `prepared-00000007.dat`.
  */
 
-import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import type { Collection } from '../../shared/objects/collections.ts'
-import type { Pattern } from '../../shared/objects/glob.ts'
-import type { Selection } from '../../shared/objects/selection.ts'
-import type { Partition, Share } from '../../shared/objects/shares.ts'
-import type { Skew } from '../../shared/objects/skew.ts'
-import type { DataSpec, SizeSpec, WorkloadOp } from '../../shared/types.ts'
+import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
+import type { WrittenBlocks } from '../../../work/inventory/blocks/block-runs.ts'
+import type { JobPosition } from '../../../work/lanes/job-positions.ts'
+import type { Collection } from '../../../work/objects/collections.ts'
+import type { Pattern } from '../../../work/objects/glob.ts'
+import type { Selection } from '../../../work/objects/selection.ts'
+import type { Partition, Share } from '../../../work/objects/shares.ts'
+import type { Skew } from '../../../work/objects/skew.ts'
+import type { DataSpec, SizeSpec, WorkloadOp } from '../../../work/types.ts'
 import type { DeviceFile, Purpose, Step } from '../../stores/operation.ts'
-import type { JobPosition } from '../job-positions.ts'
 import type { Listing } from '../jobs.ts'
-import type { WrittenBlocks } from './block-runs.ts'
 
 export type Naming =
   /** `isSized`: the objects have the sizes in the plan. */

@@ -1,9 +1,9 @@
 /** The objects that an agent works on: its shares of collections, and the names of listings. */
 
-import type { Collection, ObjectPath } from '../../shared/objects/collections.ts'
-import { allBelow, numberAt, type Selection, type SetShare } from '../../shared/objects/selection.ts'
-import { hashNumbers } from '../../shared/random.ts'
-import type { StageContext } from '../../shared/types.ts'
+import type { Collection, ObjectPath } from '../../../work/objects/collections.ts'
+import { allBelow, numberAt, type Selection, type SetShare } from '../../../work/objects/selection.ts'
+import { hashNumbers } from '../../../work/random.ts'
+import type { StageContext } from '../../../work/types.ts'
 import type { Names, ObjectRef, Store } from '../../stores/types.ts'
 import { decodeName } from '../../system/names.ts'
 import type { Listing } from '../jobs.ts'

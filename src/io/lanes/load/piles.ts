@@ -8,9 +8,9 @@
  * A lane still takes each item from the entry's cursor, which counts them for the inventory. The piles only say which name it gets.
  */
 
-import { Permutation } from '../../shared/objects/permutation.ts'
-import { allBelow } from '../../shared/objects/selection.ts'
-import { type Share, stretchOf } from '../../shared/objects/shares.ts'
+import { Permutation } from '../../../work/objects/permutation.ts'
+import { allBelow } from '../../../work/objects/selection.ts'
+import { type Share, stretchOf } from '../../../work/objects/shares.ts'
 import type { LaneAssignment } from '../jobs.ts'
 
 /** Each entry has a cursor, and a count of the lanes that perform it. The counts of the piles follow those of all entries. */

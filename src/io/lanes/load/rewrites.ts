@@ -1,9 +1,9 @@
-/** Which variant of its contents each put and write of a lane gets: see shared/contents/variants.ts. */
+/** Which variant of its contents each put and write of a lane gets: see work/contents/variants.ts. */
 
-import { planTagOf } from '../../shared/attempts.ts'
-import { formOf } from '../../shared/contents/content.ts'
-import { anyVariant } from '../../shared/contents/variants.ts'
-import { hashNumbers, hashText, mix32 } from '../../shared/random.ts'
+import { planTagOf } from '../../../work/attempts.ts'
+import { formOf } from '../../../work/contents/form.ts'
+import { hashNumbers, hashText, mix32 } from '../../../work/random.ts'
+import { anyVariant } from '../../contents/content.ts'
 import type { Job, LaneAssignment } from '../jobs.ts'
 import type { LoadEntry, LoadPart } from './load.ts'
 

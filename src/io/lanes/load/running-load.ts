@@ -1,9 +1,9 @@
 /** A load that lanes of the C module run: brings what they have counted (native/tally.h) and done back to JavaScript. */
 
-import { BUCKETS } from '../../shared/objects/sizes.ts'
-import { listsNames } from '../../shared/operations.ts'
-import { HISTOGRAM_LENGTH } from '../../shared/results/histogram.ts'
-import { keyOf } from '../../shared/results/outages.ts'
+import { BUCKETS } from '../../../work/objects/sizes.ts'
+import { listsNames } from '../../../work/operations.ts'
+import { HISTOGRAM_LENGTH } from '../../../work/results/histogram.ts'
+import { keyOf } from '../../../work/results/outages.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Native } from '../../system/native.ts'
 import type { RequestQueue } from '../../system/queue.ts'

@@ -1,10 +1,14 @@
 /** Describes the load of a workload on one agent: see load.ts. Pure. */
 
-import { UNKNOWN_VARIANT } from '../../shared/contents/variants.ts'
-import { blockOf } from '../../shared/objects/amounts.ts'
-import { agentFolder, collectionOf } from '../../shared/objects/collections.ts'
-import { pathsOf, patternsOf } from '../../shared/objects/glob.ts'
-import { allBelow, numberAt, type Selection } from '../../shared/objects/selection.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
+import { leavesTrail } from '../../../work/inventory/blocks/trails.ts'
+import type { Expected, ListedPart, PreparedPart, Source } from '../../../work/inventory/sources.ts'
+import { hasBlocksAsItems, hasStretches, isOwnOp, laneGroups, needsRequests } from '../../../work/lanes/lane-plan.ts'
+import { blockOf } from '../../../work/objects/amounts.ts'
+import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
+import { pathsOf, patternsOf } from '../../../work/objects/glob.ts'
+import { allBelow, numberAt, type Selection } from '../../../work/objects/selection.ts'
 import {
   partitionOf,
   type Rank,
@@ -13,17 +17,14 @@ import {
   shareOf,
   stretchOf,
   weightedShare,
-} from '../../shared/objects/shares.ts'
-import { type SkewSpec, skewOf } from '../../shared/objects/skew.ts'
-import { OPERATIONS, OPS, transferOf } from '../../shared/operations.ts'
-import { hashNumbers } from '../../shared/random.ts'
-import { isFixedRate } from '../../shared/rates.ts'
-import { total } from '../../shared/total.ts'
-import type { ExecuteWork, OpName, WorkloadOp } from '../../shared/types.ts'
+} from '../../../work/objects/shares.ts'
+import { type SkewSpec, skewOf } from '../../../work/objects/skew.ts'
+import { OPERATIONS, OPS, transferOf } from '../../../work/operations.ts'
+import { hashNumbers } from '../../../work/random.ts'
+import { isFixedRate } from '../../../work/rates.ts'
+import type { ExecuteWork, OpName, WorkloadOp } from '../../../work/types.ts'
 import { rowsOf } from '../counters/board.ts'
-import { leavesTrail } from '../counters/write-progress.ts'
-import type { Expected, Job, ListedPart, PreparedPart, Source } from '../jobs.ts'
-import { isOwnOp, laneGroups, needsRequests } from '../lane-plan.ts'
+import type { Job } from '../jobs.ts'
 import { sharedFiles, wholeFiles } from './job-shares.ts'
 import { itemsOf, type LoadEntry, type LoadPart, type Naming, newEntry, newPart, regionOf } from './load.ts'
 
@@ -121,17 +122,6 @@ function bytesLeftOut(job: Given, work: ExecuteWork, position: number): number {
   return bytes
 }
 
-/** Whether each lane works on items of its own, so that all agents need the same list of files, with their sizes. */
-export function hasStretches({ op, order = 'random', blocks }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
-  if (!OPERATIONS[op].isOnBlocks) return op === 'rename'
-  return order !== 'random' || isEpoch === true || shift !== undefined || blocks === 'written'
-}
-
-/** Whether its items are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
-export function hasBlocksAsItems(spec: WorkloadOp, work: ExecuteWork): boolean {
-  return OPERATIONS[spec.op].isOnBlocks === true && (spec.skew !== undefined || hasStretches(spec, work))
-}
-
 type Choice = Pick<LoadEntry, 'order' | 'parts'> & Partial<LoadEntry>
 
 type Objects = Extract<Source, { kind: 'objects' }>
@@ -174,7 +164,7 @@ class Describer {
 
   countOwnFiles(source: Objects): number {
     const { parts, rank } = this.#toDivide(this.#groupsOf(source), (_, part) => [part])
-    return stretchOf(allBelow(total(parts, ({ count }) => count)), rank.agentIndex, rank.agents, false).count
+    return stretchOf(allBelow(sum(parts, ({ count }) => count)), rank.agentIndex, rank.agents, false).count
   }
 
   /** The inventory counts on a delete taking its prepared objects first. */

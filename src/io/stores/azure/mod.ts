@@ -1,6 +1,6 @@
 /** `az://`: Azure Blob Storage. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import type { Service } from '../http/service.ts'
 import { AzureAuthorizer } from './authorizer.ts'
 import { type AzureSettings, accountUrl, parsePlace, readAzureSettings, readConnection } from './settings.ts'

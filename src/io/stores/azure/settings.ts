@@ -2,8 +2,8 @@
 
 import { createRequire } from 'node:module'
 import { isIP } from 'node:net'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
-import { asFolder, parseUri } from '../../shared/uri.ts'
+import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
+import { asFolder, parseUri } from '../../../shared/uri.ts'
 import type { Access } from '../http/endpoint.ts'
 import { askIssuer, type IssuerAccess, type IssuerRequest } from '../http/issuer.ts'
 import type { Keeper } from '../http/kept-credentials.ts'

@@ -1,6 +1,6 @@
 /** The token of an Azure machine, pod or container app, without Azure's library. */
 
-import { readTextSync } from '../../shared/text.ts'
+import { readTextSync } from '../../../shared/system/text-files.ts'
 import type { IssuerAccess, IssuerRequest } from '../http/issuer.ts'
 import { queryOf } from '../http/keys.ts'
 import { PATIENCE_MS } from '../http/passing-errors.ts'

@@ -1,7 +1,7 @@
 /** Finds the signatures on a device, on its partitions, and on the disk that it is a part of. */
 
 import { closeSync, constants, openSync, readSync } from 'node:fs'
-import { describeReason, messageOf } from '../../shared/errors.ts'
+import { describeReason, messageOf } from '../../../shared/io-errors.ts'
 import { pageAligned } from '../../system/direct-io.ts'
 import { otherPartitions, probe } from './blkid.ts'
 import { partitionsOf, type Region } from './partitions.ts'

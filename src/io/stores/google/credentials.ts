@@ -1,7 +1,7 @@
 /** HMAC keys and accounts, from the places that Google's own tools use. */
 
-import { IoError, messageOf, orElse } from '../../shared/errors.ts'
-import { readTextSync } from '../../shared/text.ts'
+import { IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
+import { readTextSync } from '../../../shared/system/text-files.ts'
 import type { IssuerAccess } from '../http/issuer.ts'
 import type { Variables } from '../http/variables.ts'
 import { vmIdentityHint } from '../http/vm-identity.ts'

@@ -1,7 +1,7 @@
 /** `gs://`: Google Cloud Storage. HMAC keys use its XML API through the S3 client, and accounts use its JSON API. */
 
-import { type AgentCause, causeOf } from '../../shared/results/causes.ts'
-import type { OpOptions } from '../../shared/types.ts'
+import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import type { OpOptions } from '../../../work/types.ts'
 import { type Header, withValues } from '../http/checksum.ts'
 import type { Access } from '../http/endpoint.ts'
 import { checkEndpoint } from '../http/keys.ts'

@@ -1,9 +1,9 @@
 /** The requests of Google's JSON API. */
 
 import { z } from 'zod'
-import { IoError } from '../../shared/errors.ts'
-import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
-import type { Owned } from '../../shared/objects/ownership.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { S3_PAGE_ENTRIES } from '../../../work/limits.ts'
+import type { Owned } from '../../../work/objects/ownership.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import type { Header } from '../http/checksum.ts'
 import type { BodyStream } from '../http/connection.ts'

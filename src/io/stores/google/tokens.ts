@@ -2,7 +2,7 @@
 
 import { sign } from 'node:crypto'
 import { z } from 'zod'
-import { readTextSync } from '../../shared/text.ts'
+import { readTextSync } from '../../../shared/system/text-files.ts'
 import { askIssuer, type IssuerAccess } from '../http/issuer.ts'
 import { refusal } from '../http/passing-errors.ts'
 import { parse } from '../http/xml.ts'

@@ -1,6 +1,6 @@
 /** Reads the answers of HTTP/1.1 (RFC 9112) from bytes that arrive in any pieces. It keeps no reference to them. Pure. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 
 /** For the heads of one answer together, for its trailers, and for the line in front of a chunk. */
 export const HEAD_BYTES_MAX = 64 * 1024

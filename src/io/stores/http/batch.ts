@@ -1,7 +1,7 @@
 /** Many deletes in one request of the type multipart/mixed, as Azure and Google take them. */
 
 import { randomUUID } from 'node:crypto'
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import type { Endpoint } from './endpoint.ts'
 import { answerError } from './faults.ts'
 import type { HttpRequest } from './operation.ts'

@@ -1,6 +1,6 @@
 /** Memory for request bodies. It is reused, so there is only as much as operations need at the same time. */
 
-import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../../../work/limits.ts'
 
 export class BodyBuffers {
   readonly #free: Buffer[] = []

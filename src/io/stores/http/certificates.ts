@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import tls from 'node:tls'
-import { codeOf, IoError, messageOf, orElse } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
 import { secureContext } from './ciphers.ts'
 import { Variables } from './variables.ts'
 

@@ -3,8 +3,8 @@
 import { createHash, hash } from 'node:crypto'
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import type { Content } from '../../shared/contents/content.ts'
-import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../../../work/limits.ts'
+import type { Content } from '../../contents/content.ts'
 
 /** `crc32` is what AWS's own clients send. `md5` is for older servers, and takes several times as long. */
 const CHECKSUMS = ['crc32', 'md5', 'none'] as const

@@ -2,8 +2,8 @@
 
 import { constants } from 'node:crypto'
 import tls from 'node:tls'
-import { orElse } from '../../shared/errors.ts'
-import type { TlsUse } from '../../shared/results/evidence.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import type { TlsUse } from '../../../work/results/evidence.ts'
 
 /** Go's clients, such as warp, ask for it first. Node asks for AES-256, which takes a third more CPU time. */
 const PREFERRED = 'TLS_AES_128_GCM_SHA256'

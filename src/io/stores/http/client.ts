@@ -1,6 +1,6 @@
 /** One service with one set of credentials, for one stage on one thread. Its stores share connections. */
 
-import { SILENCE_MS } from '../../shared/progress.ts'
+import { SILENCE_MS } from '../../../work/progress.ts'
 import { within } from '../../system/clock.ts'
 import { BodyBuffers } from './buffers.ts'
 import { type Access, Endpoint, type Watch } from './endpoint.ts'

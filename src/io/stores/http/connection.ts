@@ -1,7 +1,7 @@
 /** One connection, which carries one request at a time. It allocates nothing for the bodies that it sends and receives. */
 
 import type { OnReadOpts, Socket } from 'node:net'
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import { AnswerParser, type AnswerSink } from './answer-parser.ts'
 import { HungUp, NO_ANSWER } from './faults.ts'
 import { SendOrder } from './send-order.ts'

@@ -3,7 +3,7 @@
 import dns from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
 import tls from 'node:tls'
-import type { TlsUse } from '../../shared/results/evidence.ts'
+import type { TlsUse } from '../../../work/results/evidence.ts'
 import { sleep } from '../../system/clock.ts'
 import { Addresses } from './addresses.ts'
 import type { TlsOptions } from './certificates.ts'

@@ -1,8 +1,8 @@
 /** The requests to one endpoint: their credentials, deadlines and repetitions. */
 
 import { randomUUID } from 'node:crypto'
-import { IoError } from '../../shared/errors.ts'
-import { patienceOf, type TimeLimits } from '../../shared/progress.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { patienceOf, type TimeLimits } from '../../../work/progress.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'

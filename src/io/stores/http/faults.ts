@@ -1,6 +1,6 @@
 /** Explains failed requests, with stable codes. Pure. */
 
-import { BUCKET_QUOTA, causeCodeOf, classOf, codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { BUCKET_QUOTA, causeCodeOf, classOf, codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import type { AnswerHeaders } from './answer-parser.ts'
 import { certificateError, type Trust } from './certificates.ts'
 import { Busy } from './persistence.ts'

@@ -1,6 +1,6 @@
 /** Requests to services that issue credentials. They use the proxy and the certificates of the storage, but ignore `--insecure`. */
 
-import { codeOf, IoError } from '../../shared/errors.ts'
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import { headersIn } from './answer-parser.ts'
 import { tlsOptionsAdding, whyRefused } from './certificates.ts'
 import { Connections } from './connections.ts'

@@ -1,6 +1,6 @@
 /** Writes and checks the parts of URLs. Pure. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 
 const PLAIN = /^[A-Za-z0-9_.~/-]*$/
 

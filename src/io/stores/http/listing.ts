@@ -1,6 +1,6 @@
 /** What a listing of object storage asks for, and what its pages contain. Pure. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import type { Call } from '../types.ts'
 
 /** The credentials may not list versions or uploads. Unlike a denied delete, that doesn't show that there are any. */

@@ -1,7 +1,7 @@
 /** One request with its repetitions. It gets the answers from its connection. */
 
-import { causeCodeOf, IoError } from '../../shared/errors.ts'
-import { PROGRESS_BYTES } from '../../shared/progress.ts'
+import { causeCodeOf, IoError } from '../../../shared/io-errors.ts'
+import { PROGRESS_BYTES } from '../../../work/progress.ts'
 import type { Call } from '../types.ts'
 import { type AnswerHeaders, headersIn, MalformedAnswer } from './answer-parser.ts'
 import { BAD_CERTIFICATE, type Trust } from './certificates.ts'

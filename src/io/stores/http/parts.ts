@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto'
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
-import type { Content } from '../../shared/contents/content.ts'
-import { IoError } from '../../shared/errors.ts'
-import { CHUNK_BYTES, PAGE_BYTES } from '../../shared/limits.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../../../work/limits.ts'
+import type { Content } from '../../contents/content.ts'
 import type { Call } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { type Checksum, checksumOfPart, type Header } from './checksum.ts'

@@ -3,7 +3,7 @@
  * long as any other one succeeds. Workloads have none of this, because they measure what the storage refuses.
  */
 
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { sleep } from '../../system/clock.ts'
 
 /** The longest pause after the first refusal, ms. It doubles with each refusal; the actual pause is between its half and all of it. */

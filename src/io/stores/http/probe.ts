@@ -1,8 +1,15 @@
 /** Is a target there, and may this agent do there what the plan wants to do? */
 
-import { causeCodeOf, codeOf, describeOpError, IoError, type IoErrorCode, isRefusal } from '../../shared/errors.ts'
-import type { AgentCause } from '../../shared/results/causes.ts'
-import { serviceOf } from '../../shared/schemes.ts'
+import {
+  causeCodeOf,
+  codeOf,
+  describeOpError,
+  IoError,
+  type IoErrorCode,
+  isRefusal,
+} from '../../../shared/io-errors.ts'
+import { serviceOf } from '../../../shared/schemes.ts'
+import type { AgentCause } from '../../../work/results/causes.ts'
 import { ObjectRef } from '../types.ts'
 import { BAD_CERTIFICATE } from './certificates.ts'
 import { HungUp, NOT_A_BUCKET } from './faults.ts'

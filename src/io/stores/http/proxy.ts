@@ -2,7 +2,7 @@
 
 import net from 'node:net'
 import { unescape as decode } from 'node:querystring'
-import { IoError, orElse } from '../../shared/errors.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
 import { AnswerParser } from './answer-parser.ts'
 import { type Environment, Variables } from './variables.ts'
 

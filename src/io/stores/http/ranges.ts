@@ -1,7 +1,7 @@
 /** Gets one version of an object in ranges, several at a time. Nothing is kept of a range that has ended. */
 
-import { IoError } from '../../shared/errors.ts'
-import { CHUNK_BYTES } from '../../shared/limits.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { CHUNK_BYTES } from '../../../work/limits.ts'
 import type { Verify } from '../types.ts'
 import type { BodyBuffers } from './buffers.ts'
 import { ChunkCheck } from './chunk-check.ts'

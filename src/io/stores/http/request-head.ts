@@ -1,6 +1,6 @@
 /** Writes the head of a request. Pure. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 
 const TARGET = /^\/[!-~\x80-\xff]*$/
 const NAME = /^[\w!#$%&'*+.^`|~-]+$/

@@ -1,6 +1,6 @@
 /** What one kind of object storage adds to the code that all of them share. */
 
-import type { StoreOptions } from '../../shared/types.ts'
+import type { StoreOptions } from '../../../work/types.ts'
 import type { Access, Authorizer } from './endpoint.ts'
 import type { Keeper } from './kept-credentials.ts'
 import type { ProxySettings } from './proxy.ts'

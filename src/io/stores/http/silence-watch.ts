@@ -1,7 +1,7 @@
-/** Ends the requests to one endpoint that make no progress, by the rules of shared/progress.ts. */
+/** Ends the requests to one endpoint that make no progress, by the rules of work/progress.ts. */
 
-import { IoError } from '../../shared/errors.ts'
-import { type Patience, PROGRESS_BYTES } from '../../shared/progress.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { type Patience, PROGRESS_BYTES } from '../../../work/progress.ts'
 import type { Operation } from './operation.ts'
 import { readSendQueues } from './send-queues.ts'
 

@@ -1,6 +1,6 @@
 /** A status of 200 is not a success: a proxy may have sent it. This table says what the answer to each request must contain. Pure. */
 
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import { childOfRoot } from './xml.ts'
 
 /** What the patterns look at. They search the head as it arrived, so that no header has to be parsed. */

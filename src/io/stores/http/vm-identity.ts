@@ -1,7 +1,7 @@
 /** What the clouds share for `--vm-identity`: its messages, and requests for the token of a machine or pod. */
 
 import { z } from 'zod'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { askIssuer, type IssuerAccess, type IssuerRequest } from './issuer.ts'
 import { PATIENCE_MS, PassingError, refusal } from './passing-errors.ts'
 import { parse } from './xml.ts'

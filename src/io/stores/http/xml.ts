@@ -2,7 +2,7 @@
 
 import { XMLParser } from 'fast-xml-parser'
 import { z } from 'zod'
-import { IoError, orElse } from '../../shared/errors.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
 
 const parser = new XMLParser({
   ignoreAttributes: true,

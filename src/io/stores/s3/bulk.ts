@@ -1,7 +1,7 @@
 /** Requests of a cleanup about many objects: deletes, versions, unfinished uploads. */
 
-import { codeOf, type IoError, messageOf } from '../../shared/errors.ts'
-import { S3_PAGE_ENTRIES } from '../../shared/limits.ts'
+import { codeOf, type IoError, messageOf } from '../../../shared/io-errors.ts'
+import { S3_PAGE_ENTRIES } from '../../../work/limits.ts'
 import { type Header, md5Of } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { answerError, isPassing } from '../http/faults.ts'

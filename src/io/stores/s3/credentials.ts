@@ -5,7 +5,7 @@
 
 import { stringify } from 'node:querystring'
 import { z } from 'zod'
-import { codeOf, IoError, messageOf } from '../../shared/errors.ts'
+import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { askIssuer, type IssuerAccess, type IssuerRequest } from '../http/issuer.ts'
 import { PATIENCE_MS, PassingError, refusal } from '../http/passing-errors.ts'
 import { type Environment, Variables } from '../http/variables.ts'

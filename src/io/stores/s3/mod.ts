@@ -1,10 +1,11 @@
 /** `s3://`: Amazon S3, and every server with its interface. */
 
 import { isIP } from 'node:net'
-import { IoError } from '../../shared/errors.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { fitsHostName } from '../../../work/bucket-names.ts'
 import type { Service } from '../http/service.ts'
 import type { StoreParts } from '../http/store.ts'
-import { endpointFor, fitsHostName, parsePlace } from './place.ts'
+import { endpointFor, parsePlace } from './place.ts'
 import { connectionFor, readS3Settings, type S3Connection, type S3Settings } from './settings.ts'
 import { Signer } from './signer.ts'
 import { S3Store } from './store.ts'

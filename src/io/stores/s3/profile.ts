@@ -1,8 +1,8 @@
 /** Reads the `~/.aws` files that AWS's own clients use. */
 
 import os from 'node:os'
-import { codeOf, messageOf } from '../../shared/errors.ts'
-import { readTextSync } from '../../shared/text.ts'
+import { codeOf, messageOf } from '../../../shared/io-errors.ts'
+import { readTextSync } from '../../../shared/system/text-files.ts'
 import type { Variables } from '../http/variables.ts'
 
 /** ECS and EKS Pod Identity set one of these. */

@@ -1,7 +1,7 @@
 /** Endpoint, region and the like, from the same variables and files as AWS's own clients. */
 
-import { IoError } from '../../shared/errors.ts'
-import { S3_ATTEMPTS_DEFAULT, S3_ATTEMPTS_MAX } from '../../shared/limits.ts'
+import { IoError } from '../../../shared/io-errors.ts'
+import { S3_ATTEMPTS_DEFAULT, S3_ATTEMPTS_MAX } from '../../../work/limits.ts'
 import type { Checksum } from '../http/checksum.ts'
 import type { Access } from '../http/endpoint.ts'
 import type { Keeper } from '../http/kept-credentials.ts'

@@ -1,11 +1,11 @@
 /** The requests of S3. */
 
 import { hash } from 'node:crypto'
-import { codeOf } from '../../shared/errors.ts'
-import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } from '../../shared/limits.ts'
-import type { Owned } from '../../shared/objects/ownership.ts'
-import type { AgentCause } from '../../shared/results/causes.ts'
-import type { OpOptions } from '../../shared/types.ts'
+import { codeOf } from '../../../shared/io-errors.ts'
+import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } from '../../../work/limits.ts'
+import type { Owned } from '../../../work/objects/ownership.ts'
+import type { AgentCause } from '../../../work/results/causes.ts'
+import type { OpOptions } from '../../../work/types.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'

@@ -1,6 +1,6 @@
 /** Multipart uploads. */
 
-import { codeOf, IoError } from '../../shared/errors.ts'
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import type { Header } from '../http/checksum.ts'
 import type { Endpoint } from '../http/endpoint.ts'
 import { isMissingObject } from '../http/faults.ts'

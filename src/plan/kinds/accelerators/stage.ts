@@ -2,9 +2,10 @@
 
 import { z } from 'zod'
 import type { MetricName } from '../../../criteria/mod.ts'
-import type { ExecuteWork, PaceSpec } from '../../../io/mod.ts'
 import { formatNanoseconds, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
+import type { PaceSpec } from '../../../work/kinds/accelerators/data.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { count, duration, percentage } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { acceleratorsMax } from '../keys.ts'

@@ -1,9 +1,11 @@
 /** Checkpoint stages write the checkpoints of a model one after another, then read each of them. */
 
 import { loadFrom } from '../../../criteria/mod.ts'
-import { type CheckpointSpec, type ExecuteWork, onlyRaised, onlySilence } from '../../../io/mod.ts'
 import { formatGibibytes, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
+import type { CheckpointSpec } from '../../../work/kinds/checkpoint/data.ts'
+import { onlyRaised, onlySilence } from '../../../work/progress.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'

@@ -1,14 +1,11 @@
 /** Cleanup stages delete the objects that the plan's prepare names, and those that the run has put. */
 
 import { z } from 'zod'
-import {
-  type Claim,
-  type CleanupWork,
-  devicePath,
-  isRemote,
-  S3_SINGLE_PUT_BYTES_MAX,
-  type SizeSpec,
-} from '../../../io/mod.ts'
+import { devicePath } from '../../../shared/system/paths.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { S3_SINGLE_PUT_BYTES_MAX } from '../../../work/limits.ts'
+import type { Claim } from '../../../work/objects/ownership.ts'
+import type { CleanupWork, SizeSpec } from '../../../work/types.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { flag, notThis, path } from '../../language/schema-values.ts'
 import { basesOf, type PrepareTemplate } from '../../language/storage.ts'

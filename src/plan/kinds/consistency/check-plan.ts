@@ -1,9 +1,9 @@
 /** The plan of `paceline check`. */
 
 import { stringify } from 'yaml'
-import type { PromiseName } from '../../../io/mod.ts'
 import { formatSeconds, withoutZeros } from '../../../shared/format.ts'
 import { durationText } from '../../../shared/quantities.ts'
+import type { PromiseName } from '../../../work/kinds/consistency/data.ts'
 
 const USUAL_SECONDS = 25
 const LONGEST_SECONDS = 60

@@ -1,17 +1,12 @@
 /** Consistency stages let agents race for names and locks, and look for each other's changes. */
 
 import { z } from 'zod'
-import {
-  type ConsistencyWork,
-  consistencyFolder,
-  isRemote,
-  PROMISES,
-  type PromiseName,
-  patienceOf,
-  promisesOn,
-} from '../../../io/mod.ts'
 import { formatCount } from '../../../shared/format.ts'
 import { durationText } from '../../../shared/quantities.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { type ConsistencyWork, PROMISES, type PromiseName, promisesOn } from '../../../work/kinds/consistency/data.ts'
+import { consistencyFolder } from '../../../work/kinds/consistency/folder.ts'
+import { patienceOf } from '../../../work/progress.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { oneOf } from '../../language/schema-values.ts'
 import { expectOf, length, repeat } from '../keys.ts'

@@ -1,8 +1,8 @@
 /** Custom stages run a command on every agent. */
 
 import { z } from 'zod'
-import type { CustomWork } from '../../../io/mod.ts'
 import { shellWord } from '../../../shared/width.ts'
+import type { CustomWork } from '../../../work/types.ts'
 import { argument } from '../../language/schema-values.ts'
 import { environment, expectOf, length, programOps, repeat, steppedProgram, workloadOps } from '../keys.ts'
 import { type Scene, stageKind } from '../kind.ts'

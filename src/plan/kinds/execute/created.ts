@@ -1,16 +1,12 @@
 /** How much a workload creates, as far as its rates, its time or its number of operations say. Pure. */
 
-import {
-  bytesOfMix,
-  bytesOfOp,
-  type ExecuteWork,
-  isRemote,
-  OPERATIONS,
-  opsPerSecondAt,
-  type WorkloadOp,
-} from '../../../io/mod.ts'
 import { formatBytes, formatSeconds, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { bytesOfMix, bytesOfOp } from '../../../work/objects/amounts.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import { opsPerSecondAt } from '../../../work/rates.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import type { Amount, StageWorks } from '../kind.ts'
 import { type Mix, type Role, rolesIn, shareAmong } from './roles.ts'
 

@@ -1,8 +1,11 @@
 /** The jobs of a workload. Two of `jobs`, `depth` and `concurrency` give the third. */
 
 import { z } from 'zod'
-import { DEPTH_MAX, type ExecuteWork, jobsFault, supports, type WorkloadOp } from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
+import { supports } from '../../../shared/schemes.ts'
+import { jobsFault } from '../../../work/lanes/job-positions.ts'
+import { DEPTH_MAX } from '../../../work/limits.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { lanesMax, objectsMax } from '../../language/schema-storage.ts'
 import { count, notThis, oneOf } from '../../language/schema-values.ts'
 import { asFolder, isRelative, type OpTemplate } from '../../language/storage.ts'

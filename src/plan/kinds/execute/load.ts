@@ -2,22 +2,14 @@
 
 import { createHash } from 'node:crypto'
 import { joinedLoads, type Load, loadFrom } from '../../../criteria/mod.ts'
-import {
-  type DataSpec,
-  type ExecuteWork,
-  isFixedRate,
-  jobsFault,
-  meanBytes,
-  OPERATIONS,
-  type OpOptions,
-  type RateSpec,
-  type SizeSpec,
-  type StoreOptions,
-  setsOfOp,
-  type WorkloadOp,
-} from '../../../io/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
+import { jobsFault } from '../../../work/lanes/job-positions.ts'
+import { meanBytes, setsOfOp } from '../../../work/objects/amounts.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import { isFixedRate } from '../../../work/rates.ts'
+import type { OpOptions, StoreOptions } from '../../../work/store-options.ts'
+import type { DataSpec, ExecuteWork, RateSpec, SizeSpec, WorkloadOp } from '../../../work/types.ts'
 import type { EarlierPuts } from '../earlier-puts.ts'
 import { skewText } from './workload.ts'
 

@@ -1,18 +1,13 @@
 /** The fixed rates of a workload: which one an iteration has, which have no meaning, and how a run announces them. */
 
-import {
-  bySharedLanes,
-  bytesPerSecondOf,
-  type ExecuteWork,
-  isFixedRate,
-  meanBytes,
-  type RateSpec,
-  transferOf,
-  type WorkloadOp,
-} from '../../../io/mod.ts'
 import { formatCount } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { parseByteRate, parseSize } from '../../../shared/quantities.ts'
+import { bySharedLanes } from '../../../work/lanes/lane-plan.ts'
+import { meanBytes } from '../../../work/objects/amounts.ts'
+import { transferOf } from '../../../work/operations.ts'
+import { bytesPerSecondOf, isFixedRate } from '../../../work/rates.ts'
+import type { ExecuteWork, RateSpec, WorkloadOp } from '../../../work/types.ts'
 import type { Path } from '../../language/schema-walk.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import type { WrittenRepeats } from '../keys.ts'

@@ -1,7 +1,8 @@
 /** What each agent does in a workload. It asks the function by which the engine sets up its lanes, so announcements match the load. Pure. */
 
-import { type ExecuteWork, laneGroups, type RateSpec, type WorkloadOp } from '../../../io/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { laneGroups } from '../../../work/lanes/lane-plan.ts'
+import type { ExecuteWork, RateSpec, WorkloadOp } from '../../../work/types.ts'
 import type { Shares } from '../kind.ts'
 
 /** Entries that share their lanes and a rate. */

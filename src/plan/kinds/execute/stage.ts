@@ -1,6 +1,7 @@
 /** Execute stages run a workload for a given time or in epochs. */
 
-import { type ExecuteWork, isFixedRate } from '../../../io/mod.ts'
+import { isFixedRate } from '../../../work/rates.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import {

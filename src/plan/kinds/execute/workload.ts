@@ -1,22 +1,16 @@
 /** What execute and hybrid stages have in common: a weighted mix of operations. */
 
 import { pathOfLimit } from '../../../criteria/mod.ts'
-import {
-  changesExisting,
-  type ExecuteWork,
-  isFixedRate,
-  isOnRawDevice,
-  isPathOfFolders,
-  isRemote,
-  listSchemes,
-  localPath,
-  namesFolders,
-  OPERATIONS,
-  patternsOf,
-  type SkewSpec,
-  type WorkloadOp,
-} from '../../../io/mod.ts'
 import { formatBytes, formatCount, plural, withoutZeros } from '../../../shared/format.ts'
+import { listSchemes, localPath } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { isPathOfFolders, namesFolders } from '../../../work/objects/folder-paths.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
+import type { SkewSpec } from '../../../work/objects/skew.ts'
+import { changesExisting, OPERATIONS } from '../../../work/operations.ts'
+import { isFixedRate } from '../../../work/rates.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration, flag, oneOf } from '../../language/schema-values.ts'
 import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'

@@ -1,30 +1,27 @@
 /** fio stages run a job on all agents at once. Each group of the job is a part, whose files are laid out first. */
 
 import { joinedLoads, loadFrom } from '../../../criteria/mod.ts'
+import { IoError } from '../../../shared/io-errors.ts'
 import {
   describeJobs,
-  type FioWork,
-  IoError,
   isTimeBased,
   jobAmounts,
-  jobDevices,
-  jobFileWrites,
-  jobGetsPrefix,
   jobGroups,
   jobHasLogs,
-  jobLeaves,
   jobNames,
   jobNumjobs,
   jobOptions,
-  jobVariables,
-  onlyRaised,
-} from '../../../io/mod.ts'
+} from '../../../work/kinds/fio/groups.ts'
+import { jobVariables } from '../../../work/kinds/fio/job-file.ts'
+import { onlyRaised } from '../../../work/progress.ts'
+import type { FioWork } from '../../../work/types.ts'
 import { scalarOf } from '../../language/job-files.ts'
 import { argument, text } from '../../language/schema-values.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, steppedProgram, untilSteady } from '../keys.ts'
 import { type Part, type Reading, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
 import { environmentOf, placesText } from '../work.ts'
+import { jobDevices, jobFileWrites, jobGetsPrefix, jobLeaves } from './job-places.ts'
 
 /** Variables that every command has; see `commandEnvironment` in src/io. */
 const ALWAYS_SET = /^(PATH|HOME|TMPDIR|PACELINE_(RUN_ID|PEER|PLAN|STAGE|SEQUENCE|MEMBERS))$/

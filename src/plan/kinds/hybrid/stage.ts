@@ -1,6 +1,7 @@
 /** Hybrid stages run a workload until a time is over or a number of operations is done. */
 
-import { type ExecuteWork, OPERATIONS } from '../../../io/mod.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'

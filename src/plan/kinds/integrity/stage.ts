@@ -1,19 +1,13 @@
 /** Integrity stages overwrite objects with rising versions, read them between agents, and audit them at the end. */
 
 import { loadFrom } from '../../../criteria/mod.ts'
-import {
-  devicePath,
-  INTEGRITY_LANES_MAX,
-  type IntegrityWork,
-  integrityFolder,
-  isFixedRate,
-  isRemote,
-  opsPerSecondAt,
-  SECTOR_BYTES,
-  withoutDeviceSlash,
-} from '../../../io/mod.ts'
 import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
+import { devicePath, withoutDeviceSlash } from '../../../shared/system/paths.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import { INTEGRITY_LANES_MAX, type IntegrityWork, SECTOR_BYTES } from '../../../work/kinds/integrity/data.ts'
+import { integrityFolder } from '../../../work/kinds/integrity/folder.ts'
+import { isFixedRate, opsPerSecondAt } from '../../../work/rates.ts'
 import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { count, duration, flag, size } from '../../language/schema-values.ts'

@@ -1,6 +1,6 @@
 /** Extends replay stages to traces of KV caches. Only the agents can look into a log, so each replay is ready for a trace. */
 
-import type { ExecuteWork } from '../../../io/mod.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { count, size } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
 import { type Effects, type Part, type StageWorks, stageKind } from '../kind.ts'

@@ -1,7 +1,9 @@
 /** Prepare stages create objects with fixed names, for workloads to use. */
 
-import { dataSetOf, isKeptBase, KEPT_START, meanBytes, type PrepareWork, treeFiles } from '../../../io/mod.ts'
 import { formatBytes } from '../../../shared/format.ts'
+import { meanBytes, treeFiles } from '../../../work/objects/amounts.ts'
+import { dataSetOf, isKeptBase, KEPT_START } from '../../../work/objects/data-sets.ts'
+import type { PrepareWork } from '../../../work/types.ts'
 import { prepareKeys, type WrittenPrepare } from '../../language/schema-storage.ts'
 import { flag } from '../../language/schema-values.ts'
 import { type PrepareTemplate, readPrepare } from '../../language/storage.ts'

@@ -1,7 +1,7 @@
 /** Replay stages repeat the operations of a log. Only the agents can look into it. */
 
-import type { ExecuteWork } from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { target as place, speed, text } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
 import { expectOf, lanes, threads, workloadOps } from '../keys.ts'

@@ -1,23 +1,16 @@
 /** Validation stages check what the other stages need, before any of them starts. */
 
-import {
-  areNear,
-  basesOfSet,
-  credentialsIn,
-  kindOf,
-  mayMatch,
-  meanBytes,
-  OPERATIONS,
-  type PreparedSet,
-  placeOf,
-  placesOf,
-  treeFiles,
-  type ValidationWork,
-  type WorkloadOp,
-  withEachScheme,
-} from '../../../io/mod.ts'
 import { plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { placeOf, withEachScheme } from '../../../shared/uri.ts'
+import { areNear, basesOfSet } from '../../../work/inventory/places.ts'
+import { mayMatch, meanBytes, treeFiles } from '../../../work/objects/amounts.ts'
+import type { PreparedSet } from '../../../work/objects/collections.ts'
+import { placesOf } from '../../../work/objects/glob.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import { credentialsIn } from '../../../work/store-options.ts'
+import type { ValidationWork, WorkloadOp } from '../../../work/types.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { asFolder, expandOps, isBelow } from '../../language/storage.ts'
 import { timeoutSecs, uncounted } from '../keys.ts'

@@ -1,7 +1,7 @@
 /** The settings of a run, and how those of several runs differ. Pure. */
 
 import type { RunSummary } from '../../../criteria/mod.ts'
-import { isRemote } from '../../../io/mod.ts'
+import { isRemote } from '../../../shared/uri.ts'
 
 export interface Settings {
   /** Keys of the plan. Null if the plan is unknown. */

@@ -1,8 +1,8 @@
 /** Cuts what the agents logged every second into a few slices of time, which show how much a single run varies. Pure. */
 
-import { transferOf } from '../../../io/mod.ts'
 import type { PerfRow } from '../../../results/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { transferOf } from '../../../work/operations.ts'
 import type { Samples } from '../../timeline/stage-samples.ts'
 
 type LogColumn = 'ops' | 'bytes' | 'meanUs' | 'p50Us' | 'p99Us'

@@ -15,10 +15,10 @@ import {
   rowOf,
   type StageSummary,
 } from '../../../criteria/mod.ts'
-import { countsInTotals } from '../../../io/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
+import { countsInTotals } from '../../../work/operations.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints } from '../../study/points.ts'
 import { leadsUp, type Marks, marksOf } from '../../study/sweeps.ts'

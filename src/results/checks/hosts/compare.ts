@@ -1,7 +1,7 @@
 /** The two rules by which hosts and endpoints are compared: which ones are the standard, and what clears a suspect. Pure. */
 
-import { CPU_FULL } from '../../../io/mod.ts'
 import { medianOf } from '../../../shared/numbers.ts'
+import { CPU_FULL } from '../../../work/results/evidence.ts'
 import type { HostSample, Latencies } from './load-iterations.ts'
 
 /** A lag says how many times as slow something is: 40 ops/s instead of 100 are a lag of 2.5. */

@@ -1,7 +1,8 @@
 /** Finds the links that the load of an iteration has filled. Pure. */
 
-import { type NetworkUse, transferOf } from '../../../io/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { transferOf } from '../../../work/operations.ts'
+import type { NetworkUse } from '../../../work/results/evidence.ts'
 import { groupsOf, type HostSample, type LoadIteration } from './load-iterations.ts'
 
 /**

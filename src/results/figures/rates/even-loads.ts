@@ -4,8 +4,10 @@
  */
 
 import { type IterationOutline, isSlowAnswer } from '../../../criteria/mod.ts'
-import type { PerfSample, Span, StageResult } from '../../../io/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
+import type { PerfSample } from '../../../work/results/measuring.ts'
+import type { Span } from '../../../work/results/spans.ts'
+import type { StageResult } from '../../../work/types.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
 import { knownSpanOf } from '../../reports/processes.ts'
 import { INTERVALS_MIN } from './rate-change.ts'

@@ -12,7 +12,8 @@ import {
   type StageReport,
   type StartDecision,
 } from '../../../barrier/mod.ts'
-import { samplesMax, withSamples } from '../../../io/mod.ts'
+import { withSamples } from '../../../work/results/editions.ts'
+import { samplesMax } from '../../../work/results/measuring.ts'
 import { decodeReport, ifReadable, reportShare, toldReport } from '../../reports/stage-report.ts'
 import { SampleLog, sampleNewsSchema } from './sample-log.ts'
 

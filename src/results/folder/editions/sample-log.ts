@@ -5,15 +5,12 @@
 
 import { deflateSync, inflateSync } from 'node:zlib'
 import { z } from 'zod'
-import {
-  halved,
-  orElse,
-  PERF_SAMPLES_MAX,
-  sampleInLine,
-  sampleLine,
-  type ToldSample,
-  toldSampleSchema,
-} from '../../../io/mod.ts'
+import { orElse } from '../../../shared/io-errors.ts'
+import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
+import { toldSampleSchema } from '../../../work/results/editions.ts'
+import { halved } from '../../../work/results/measuring.ts'
+import { sampleInLine, sampleLine } from '../../../work/results/sample-cells.ts'
+import type { ToldSample } from '../../../work/results/so-far.ts'
 
 /** Samples in one block. At least this many stay uncompressed, for receivers that are a little behind. */
 const BLOCK_SAMPLES = 64

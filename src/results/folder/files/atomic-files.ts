@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { Yielder } from '../../../shared/yielding.ts'
+import { Yielder } from '../../../shared/system/yielding.ts'
 import { safeName } from '../../tables/safe-name.ts'
 import { ResultsError } from '../errors.ts'
 

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
-import { Yielder } from '../../../shared/yielding.ts'
+import { Yielder } from '../../../shared/system/yielding.ts'
 import { unwritable } from './atomic-files.ts'
 
 const CHUNK_CHARS = 64 * 1024

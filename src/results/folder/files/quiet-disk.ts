@@ -4,7 +4,7 @@
  */
 
 import { stat } from 'node:fs/promises'
-import { diskCountersOf } from '../../../io/mod.ts'
+import { diskCountersOf } from '../../../shared/system/disk-counters.ts'
 
 /** Well above the 0.1 MB/s of each result folder, and below a load that fills a disk's cache. Other programs' writes count too. */
 const BUSY_BYTES_PER_SECOND = 10 * 2 ** 20

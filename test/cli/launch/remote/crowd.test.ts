@@ -13,7 +13,7 @@ import { checkThisMachine, limitProblems, warnOfNeighbors } from '../../../../sr
 import { HostWarnings } from '../../../../src/cli/launch/remote/problems.ts'
 import { surveyHost } from '../../../../src/cli/launch/remote/survey.ts'
 import { sayThrough } from '../../../../src/cli/terminal/say.ts'
-import { limitsIn } from '../../../../src/shared/process-limits.ts'
+import { limitsIn } from '../../../../src/shared/system/process-limits.ts'
 import { tempFolder } from '../../../io/helpers.ts'
 import { FakeHost } from '../fake-launcher.ts'
 

@@ -1,7 +1,7 @@
 /** What a promise says about the known limits of file systems, and of their settings. */
 
 import { expect, it } from 'vitest'
-import type { PromiseName, Report } from '../../../../src/io/shared/kinds/consistency.ts'
+import type { PromiseName, Report } from '../../../../src/work/kinds/consistency/data.ts'
 import { summaryOf } from '../../../results/runs.ts'
 import { statsOf } from '../../../results/samples.ts'
 

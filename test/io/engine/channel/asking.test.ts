@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { Asking, askingTopic, PING_MS } from '../../../../src/io/engine/channel/asking.ts'
+import { Asking, PING_MS } from '../../../../src/io/engine/channel/asking.ts'
 import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import { askingTopic } from '../../../../src/work/channel/asking.ts'
 
 const topic = askingTopic('double', z.number(), z.object({ twice: z.number() }))
 const clock = { now: () => Date.now(), sleep: (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms)) }

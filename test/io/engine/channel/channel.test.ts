@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { Channel, type Post, type Topic } from '../../../../src/io/engine/channel/channel.ts'
-import type { StageResult } from '../../../../src/io/mod.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import type { Post, Topic } from '../../../../src/work/channel/topic.ts'
+import type { StageResult } from '../../../../src/work/types.ts'
 
 const schema = z.object({ agent: z.string(), count: z.number() })
 type Counted = z.infer<typeof schema>

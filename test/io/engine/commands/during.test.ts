@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { NOT_BEGUN, now, withCommands } from '../../../../src/io/mod.ts'
-import type { RunOptions } from '../../../../src/io/shared/types.ts'
 import { resultSince } from '../../../../src/io/system/begin.ts'
+import type { RunOptions } from '../../../../src/work/types.ts'
 import { allowing, context, tempFolder } from '../../helpers.ts'
 
 it('a command is not early if the load starts late, or if its first report is slow', async () => {

@@ -8,8 +8,8 @@ import { watchCacheEvidence } from '../../../../src/io/engine/meters/cache-evide
 import { devicesOf } from '../../../../src/io/engine/meters/devices.ts'
 import { findSparseFile } from '../../../../src/io/engine/meters/holes.ts'
 import { MissingMounts, signOfMissingMount } from '../../../../src/io/engine/targets/missing-mounts.ts'
-import { plainResult } from '../../../../src/io/mod.ts'
 import { mountOf } from '../../../../src/io/stores/mounts.ts'
+import { plainResult } from '../../../../src/work/results/result.ts'
 import { tempFolder } from '../../helpers.ts'
 
 describe('a missing mount', () => {

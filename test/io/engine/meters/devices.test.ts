@@ -7,9 +7,11 @@ import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { devicesOf, diskCalled, watchResultFolders } from '../../../../src/io/engine/meters/devices.ts'
 import { bytesByDisk, countersByMount, movedByDisk } from '../../../../src/io/engine/meters/traffic.ts'
-import { type ExecuteWork, now, plainResult, type StageResult } from '../../../../src/io/mod.ts'
+import { now } from '../../../../src/io/mod.ts'
 import { native } from '../../../../src/io/system/native.ts'
 import { deviceShares } from '../../../../src/results/figures/device-shares.ts'
+import { plainResult } from '../../../../src/work/results/result.ts'
+import type { ExecuteWork, StageResult } from '../../../../src/work/types.ts'
 import {
   allowing,
   context,
@@ -215,7 +217,7 @@ it.skipIf(!onDisk || !hasFio || native() === null)(
 
 it.skipIf(process.versions.deno !== undefined)('without the C module, a warning says that nothing was dropped', () => {
   const script = `import { dropCache } from './src/io/engine/arming/drop-cache.ts'
-    import { describeAgentCause } from './src/io/shared/results/causes.ts'
+    import { describeAgentCause } from './src/work/results/causes.ts'
     console.log(describeAgentCause(await dropCache([], new AbortController().signal)))`
   const root = path.resolve(import.meta.dirname ?? 'test/io/engine/meters', '../../../..')
   const args = ['--no-addons', '--input-type=module', '-e', script]

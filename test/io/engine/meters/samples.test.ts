@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { collectStats } from '../../../../src/io/engine/meters/gauge.ts'
-import { PerfLog, recentLatencies, samplesMax } from '../../../../src/io/engine/meters/samples.ts'
+import { PerfLog, recentLatencies } from '../../../../src/io/engine/meters/samples.ts'
 import { untilBeat } from '../../../../src/io/lanes/counters/beats.ts'
 import { newBoard, newCounts, openBoard, Recorder } from '../../../../src/io/lanes/counters/board.ts'
-import type { PerfSample } from '../../../../src/io/mod.ts'
-import { OPS } from '../../../../src/io/shared/operations.ts'
+import { OPS } from '../../../../src/work/operations.ts'
+import type { PerfSample } from '../../../../src/work/results/measuring.ts'
+import { samplesMax } from '../../../../src/work/results/measuring.ts'
 import { execute } from '../../helpers.ts'
 
 const PUT = OPS.indexOf('put')

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest'
 import { type BusyThread, threadLimits } from '../../../../src/io/engine/meters/warnings.ts'
 import { spinUntil, spunMs } from '../../../../src/io/lanes/spinning.ts'
-import { plainResult } from '../../../../src/io/shared/results/result.ts'
 import { measureThread } from '../../../../src/io/system/cpu.ts'
+import { plainResult } from '../../../../src/work/results/result.ts'
 
 function limitsOf(thread: BusyThread, { seconds = 5, busy = 0.02 } = {}): string[] {
   const room = { cpus: 128, hostCpus: 128, busy, quota: null, throttled: 0 }

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest'
 import { rateBehind } from '../../../../src/io/engine/meters/backlog.ts'
 import { CallMeter } from '../../../../src/io/engine/meters/call-meter.ts'
-import { IoError } from '../../../../src/io/mod.ts'
 import { now } from '../../../../src/io/system/clock.ts'
+import { IoError } from '../../../../src/shared/io-errors.ts'
 
 /** 100 operations a second for 4 s. `endOf`: when the one that starts at a time ends, ms. */
 function behind(endOf: (start: number) => number): number | null {

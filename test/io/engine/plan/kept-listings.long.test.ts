@@ -3,19 +3,18 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { createEngine } from '../../../../src/io/create-engine.ts'
-import { mayAffect } from '../../../../src/io/engine/inventory/changes.ts'
-import {
-  type Containment,
-  type ExecuteWork,
-  now,
-  resolveContainment,
-  type StageContext,
-  type StageResult,
-  type StageWork,
-  type WorkloadOp,
-} from '../../../../src/io/mod.ts'
-import { parsePattern } from '../../../../src/io/shared/objects/glob.ts'
-import { onlySilence } from '../../../../src/io/shared/progress.ts'
+import { now, resolveContainment } from '../../../../src/io/mod.ts'
+import { mayAffect } from '../../../../src/work/inventory/changes.ts'
+import { parsePattern } from '../../../../src/work/objects/glob.ts'
+import { onlySilence } from '../../../../src/work/progress.ts'
+import type {
+  Containment,
+  ExecuteWork,
+  StageContext,
+  StageResult,
+  StageWork,
+  WorkloadOp,
+} from '../../../../src/work/types.ts'
 import {
   agentOf,
   allowing,

@@ -1,17 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { amending, withEditions } from '../../../../src/io/engine/running/editor.ts'
-import {
-  type Edition,
-  now,
-  type PerfSample,
-  plainResult,
-  type RunOptions,
-  type StageResult,
-  type ToldSample,
-  withSamples,
-} from '../../../../src/io/mod.ts'
-import { editionOf } from '../../../../src/io/shared/results/editions.ts'
-import { emptyReading, intervalOf, SampleList } from '../../../../src/io/shared/results/measuring.ts'
+import { now } from '../../../../src/io/mod.ts'
+import { type Edition, editionOf, withSamples } from '../../../../src/work/results/editions.ts'
+import type { PerfSample } from '../../../../src/work/results/measuring.ts'
+import { emptyReading, intervalOf, SampleList } from '../../../../src/work/results/measuring.ts'
+import { plainResult } from '../../../../src/work/results/result.ts'
+import type { ToldSample } from '../../../../src/work/results/so-far.ts'
+import type { RunOptions, StageResult } from '../../../../src/work/types.ts'
 
 vi.mock('../../../../src/io/system/clock.ts', async (original) => ({ ...(await original()), now: () => Date.now() }))
 

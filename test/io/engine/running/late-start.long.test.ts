@@ -4,19 +4,14 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
 import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
-import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
-import { brokenTopic } from '../../../../src/io/kinds/consistency/topic.ts'
-import {
-  createAgentEngine,
-  type IntegrityWork,
-  ledgerTopic,
-  now,
-  type StageContext,
-  type StageWork,
-  topicOf,
-  verifyLedgers,
-  withCommands,
-} from '../../../../src/io/mod.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import { createAgentEngine, now, verifyLedgers, withCommands } from '../../../../src/io/mod.ts'
+import type { Post } from '../../../../src/work/channel/topic.ts'
+import { brokenTopic } from '../../../../src/work/kinds/consistency/topic.ts'
+import type { IntegrityWork } from '../../../../src/work/kinds/integrity/data.ts'
+import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
+import { topicOf } from '../../../../src/work/kinds/topics.ts'
+import type { StageContext, StageWork } from '../../../../src/work/types.ts'
 import { agentOf, allowing, cleanup, execute, onCleanup, op, tempFolder } from '../../helpers.ts'
 
 const AGENTS = ['a', 'b']

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { Channel } from '../../../../src/io/engine/channel/channel.ts'
-import { KnownMounts, mountsTopic } from '../../../../src/io/engine/targets/known-mounts.ts'
+import { KnownMounts } from '../../../../src/io/engine/targets/known-mounts.ts'
 import { volumeMarks } from '../../../../src/io/engine/targets/volume-marks.ts'
+import { mountsTopic } from '../../../../src/work/channel/mounts.ts'
 
 const [uri, folder] = ['file:///mnt/data/bench/', '/mnt/data/bench']
 const volume = {

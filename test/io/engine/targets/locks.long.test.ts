@@ -7,7 +7,8 @@ import { Markers } from '../../../../src/io/engine/same-storage/markers.ts'
 import { Locks } from '../../../../src/io/engine/targets/locks.ts'
 import { SignedFiles } from '../../../../src/io/engine/targets/signed-files.ts'
 import { runnerOf } from '../../../../src/io/kinds/table.ts'
-import { resolveContainment, type SharingMode, type StageWork } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
+import type { SharingMode, StageWork } from '../../../../src/work/types.ts'
 import {
   agentOf,
   allowing,

@@ -1,8 +1,8 @@
 /** The agents of a cleanup divide its listings. */
 
 import { expect, it } from 'vitest'
-import type { StageProgress } from '../../../../src/io/mod.ts'
-import { FlatSet, laneTag, shardFolder } from '../../../../src/io/shared/objects/collections.ts'
+import { FlatSet, laneTag, shardFolder } from '../../../../src/work/objects/collections.ts'
+import type { StageProgress } from '../../../../src/work/types.ts'
 import { agentOf, cleanup, context, objectSet, runStage } from '../../helpers.ts'
 import { startBucket } from '../../stores/bucket.ts'
 

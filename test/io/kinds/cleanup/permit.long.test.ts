@@ -7,11 +7,11 @@ import { removeObjects } from '../../../../src/io/engine/targets/permitted-objec
 import { removeFolders } from '../../../../src/io/kinds/consistency/stage-folder.ts'
 import { FileRemoval } from '../../../../src/io/kinds/fio/removal.ts'
 import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
-import { resolveContainment } from '../../../../src/io/shared/containment.ts'
-import { patienceOf } from '../../../../src/io/shared/progress.ts'
 import type { HttpStore } from '../../../../src/io/stores/http/store.ts'
 import { sleep } from '../../../../src/io/system/clock.ts'
+import { resolveContainment } from '../../../../src/io/system/containment.ts'
 import { Lease } from '../../../../src/io/system/lease.ts'
+import { patienceOf } from '../../../../src/work/progress.ts'
 
 it('removes no file without a lease, and does not take that wait for silence', async () => {
   const top = mkdtempSync(path.join(tmpdir(), 'paceline-permit-'))

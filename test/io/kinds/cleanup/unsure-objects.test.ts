@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest'
 import { unsureObjects } from '../../../../src/io/kinds/cleanup/unsure-objects.ts'
-import { IoError } from '../../../../src/io/shared/errors.ts'
-import { collectionOf } from '../../../../src/io/shared/objects/collections.ts'
-import { sectionsOf } from '../../../../src/io/shared/objects/sections.ts'
-import { allBelow } from '../../../../src/io/shared/objects/selection.ts'
+import { IoError } from '../../../../src/shared/io-errors.ts'
+import { collectionOf } from '../../../../src/work/objects/collections.ts'
+import { sectionsOf } from '../../../../src/work/objects/sections.ts'
+import { allBelow } from '../../../../src/work/objects/selection.ts'
 import { objectSet } from '../../helpers.ts'
 
 /** The names to delete if the listing fails with this code. */

@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { orElse } from '../../../../src/io/shared/errors.ts'
+import { orElse } from '../../../../src/shared/io-errors.ts'
 import { onCleanup } from '../../helpers.ts'
 
 export const hasBindfs = process.getuid?.() === 0 && existsSync('/dev/fuse') && !spawnSync('bindfs', ['-V']).error

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { addKindCounts } from '../../../../src/io/kinds/consistency/enough-rounds.ts'
-import { promisesOn } from '../../../../src/io/shared/kinds/consistency.ts'
+import { promisesOn } from '../../../../src/work/kinds/consistency/data.ts'
+import { addKindCounts } from '../../../../src/work/kinds/consistency/enough-rounds.ts'
 import { alarmsOf, having, play, type Setting, sum, talliesOf } from './world.ts'
 
 describe.each(['files', 'objects'] as const)('honest storage with %s', (storage) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type PromiseName, promisesOn } from '../../../../src/io/shared/kinds/consistency.ts'
+import { type PromiseName, promisesOn } from '../../../../src/work/kinds/consistency/data.ts'
 import type { Lie } from './storage.ts'
 import { alarmsOf, having, play, type Setting, sum, talliesOf } from './world.ts'
 

@@ -2,7 +2,7 @@
 
 import type { Access, Lock, Outcome } from '../../../../src/io/kinds/consistency/access/access.ts'
 import type { Clock } from '../../../../src/io/kinds/consistency/caller.ts'
-import type { Random } from '../../../../src/io/shared/random.ts'
+import type { Random } from '../../../../src/work/random.ts'
 
 export type Lie =
   | 'ignores conditions'

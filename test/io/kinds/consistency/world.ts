@@ -6,7 +6,6 @@ import type { Access } from '../../../../src/io/kinds/consistency/access/access.
 import { Caller, type Clock } from '../../../../src/io/kinds/consistency/caller.ts'
 import { Leader } from '../../../../src/io/kinds/consistency/leader.ts'
 import { Peers } from '../../../../src/io/kinds/consistency/peers.ts'
-import { roundsTopic } from '../../../../src/io/kinds/consistency/topic.ts'
 import {
   PROMISES,
   type PromiseName,
@@ -14,8 +13,9 @@ import {
   type Report,
   reportSchema,
   type Tally,
-} from '../../../../src/io/shared/kinds/consistency.ts'
-import { Random } from '../../../../src/io/shared/random.ts'
+} from '../../../../src/work/kinds/consistency/data.ts'
+import { roundsTopic } from '../../../../src/work/kinds/consistency/topic.ts'
+import { Random } from '../../../../src/work/random.ts'
 import { type Faults, Storage } from './storage.ts'
 
 export interface Setting extends Faults {

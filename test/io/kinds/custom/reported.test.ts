@@ -1,7 +1,8 @@
 /** Results that custom commands report through PACELINE_RESULTS. */
 
 import { expect, it, vi } from 'vitest'
-import { type StageResult, summarize } from '../../../../src/io/mod.ts'
+import { summarize } from '../../../../src/work/results/stats.ts'
+import type { StageResult } from '../../../../src/work/types.ts'
 import { allowing, custom, runStage, startEngine, tempFolder } from '../../helpers.ts'
 
 async function report(...lines: readonly string[]): Promise<StageResult> {

@@ -2,8 +2,8 @@
 
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import type { StageResult } from '../../../../src/io/mod.ts'
 import { sum } from '../../../../src/shared/numbers.ts'
+import type { StageResult } from '../../../../src/work/types.ts'
 import { planOf, startAgents } from '../../../plan/agents.ts'
 import { tempFolder } from '../../helpers.ts'
 import { startLoggedBucket } from '../../stores/logged-bucket.ts'

@@ -1,7 +1,7 @@
 /** The warm-up of a stage with `opsMax` comes on top of that number. */
 
 import { describe, expect, it } from 'vitest'
-import type { ExecuteWork, StageResult } from '../../../../src/io/mod.ts'
+import type { ExecuteWork, StageResult } from '../../../../src/work/types.ts'
 import { context, countOf, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
 import { startBucket } from '../../stores/bucket.ts'
 

@@ -4,8 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, constants, existsSync, openSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { createEngine } from '../../../../src/io/create-engine.ts'
-import type { ExecuteWork, StageResult } from '../../../../src/io/mod.ts'
 import { holdDevice } from '../../../../src/io/stores/device/hold.ts'
+import type { ExecuteWork, StageResult } from '../../../../src/work/types.ts'
 import {
   allowing,
   context,

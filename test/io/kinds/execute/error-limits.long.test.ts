@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { ErrorLimits } from '../../../../src/io/kinds/execute/error-limits.ts'
 import { CONTROL } from '../../../../src/io/lanes/counters/board.ts'
-import type { ErrorLimitSpec, StageResult } from '../../../../src/io/mod.ts'
+import type { ErrorLimitSpec, StageResult } from '../../../../src/work/types.ts'
 import { context, countOf, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
 import { sendError, sharedEngine, startScript } from '../../stores/s3-servers.ts'
 

@@ -1,6 +1,8 @@
 import { mkdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { mergeStats, type OpStats, type StageResult, summarize } from '../../../../src/io/mod.ts'
+import type { OpStats } from '../../../../src/work/results/result-schema.ts'
+import { mergeStats, summarize } from '../../../../src/work/results/stats.ts'
+import type { StageResult } from '../../../../src/work/types.ts'
 import { context, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
 import { SERVICES, startBucket } from '../../stores/bucket.ts'
 

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { retryPause } from '../../../../src/io/kinds/execute/retries.ts'
-import type { RetrySpec } from '../../../../src/io/mod.ts'
-import { Random } from '../../../../src/io/shared/random.ts'
+import { Random } from '../../../../src/work/random.ts'
+import type { RetrySpec } from '../../../../src/work/types.ts'
 import { context, countOf, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
 import { sendError, sharedEngine, startScript } from '../../stores/s3-servers.ts'
 

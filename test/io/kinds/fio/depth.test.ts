@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { depthOf } from '../../../../src/io/kinds/fio/depth.ts'
-import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import type { FioDocument } from '../../../../src/io/kinds/fio/output.ts'
+import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
 
 const document = { jobs: [{ latency_depth: 5 }] } as FioDocument
 

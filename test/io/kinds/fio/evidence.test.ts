@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { busiestThread, syncsOf, waitOfRate } from '../../../../src/io/kinds/fio/watch-job.ts'
+import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
 
 const job = (options: string) => readJobFile(`[a]\n${options.replaceAll(' ', '\n')}`)
 

@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest'
 import { FioSamples } from '../../../../src/io/kinds/fio/figures.ts'
 import { gatedJob, isSlow, passagesOf } from '../../../../src/io/kinds/fio/gate.ts'
-import { describeJobs, jobGroups, jobNames } from '../../../../src/io/kinds/fio/groups.ts'
-import { isJobFile, type JobSection, jobVariables, readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { type FioDocument, FioOutput, withOptions } from '../../../../src/io/kinds/fio/output.ts'
 import { filesOf } from '../../../../src/io/kinds/fio/paths.ts'
+import { describeJobs, jobGroups, jobNames } from '../../../../src/work/kinds/fio/groups.ts'
+import { isJobFile, type JobSection, jobVariables, readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
 
 function firstOf(job: string): JobSection {
   const [section] = readJobFile(job)

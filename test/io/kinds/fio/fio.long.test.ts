@@ -13,8 +13,10 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import type { Engine, FioWork, RunOptions, StageResult } from '../../../../src/io/mod.ts'
-import { jobGroups, mergeStats, now, resolveContainment, summarize } from '../../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../../src/io/mod.ts'
+import { jobGroups } from '../../../../src/work/kinds/fio/groups.ts'
+import { mergeStats, summarize } from '../../../../src/work/results/stats.ts'
+import type { Engine, FioWork, RunOptions, StageResult } from '../../../../src/work/types.ts'
 import {
   allowing,
   cleanup,

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { forTimeLeft, JobClock, withDelayLeft } from '../../../../src/io/kinds/fio/job-clock.ts'
-import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { delayOf } from '../../../../src/io/kinds/fio/timing.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
+import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
 
 const group = (position: number) => ({ position, plannedAtMs: 777 })
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { describeNewFiles, reachedFiles } from '../../../../src/io/kinds/fio/new-files.ts'
-import { resolveContainment } from '../../../../src/io/shared/containment.ts'
+import { resolveContainment } from '../../../../src/io/system/containment.ts'
 
 it('gives exactly the new files, and none without permission or in another folder with the same path', () => {
   const top = mkdtempSync(path.join(tmpdir(), 'paceline-new-files-'))

@@ -1,10 +1,10 @@
 import { symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { jobLeaves } from '../../../../src/io/kinds/fio/groups.ts'
-import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { withFiles } from '../../../../src/io/kinds/fio/own-names.ts'
-import type { StageContext } from '../../../../src/io/mod.ts'
+import { jobLeaves } from '../../../../src/plan/kinds/fio/job-places.ts'
+import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
+import type { StageContext } from '../../../../src/work/types.ts'
 import { context, tempFolder } from '../../helpers.ts'
 
 const FORMAT = 'directory=. filename_format=p$jobnum'

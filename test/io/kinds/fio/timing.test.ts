@@ -2,11 +2,11 @@
 
 import { expect, it } from 'vitest'
 import { passagesOf } from '../../../../src/io/kinds/fio/gate.ts'
-import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { withOptions } from '../../../../src/io/kinds/fio/output.ts'
 import { filesOf } from '../../../../src/io/kinds/fio/paths.ts'
 import { spaceOfEach } from '../../../../src/io/kinds/fio/space.ts'
 import { firstMeasuredMs, secondsOfSpans, spansOf, trafficOfSpans } from '../../../../src/io/kinds/fio/timing.ts'
+import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
 
 it.each([
   [

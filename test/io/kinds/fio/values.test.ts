@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { readJobFile } from '../../../../src/io/kinds/fio/job-file.ts'
 import { filesOf } from '../../../../src/io/kinds/fio/paths.ts'
-import { msIn, numberIn, numbersOf } from '../../../../src/io/kinds/fio/values.ts'
+import { readJobFile } from '../../../../src/work/kinds/fio/job-file.ts'
+import { msIn, numberIn, numbersOf } from '../../../../src/work/kinds/fio/values.ts'
 
 // The expected values are those that fio 3.33 prints with --parse-only --debug=parse.
 describe("fio's values", () => {

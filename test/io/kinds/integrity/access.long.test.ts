@@ -12,7 +12,7 @@ import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.t
 import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
 import { createEngine, now } from '../../../../src/io/public.ts'
-import { resolveContainment } from '../../../../src/io/shared/containment.ts'
+import { resolveContainment } from '../../../../src/io/system/containment.ts'
 import { allowing, context, tempFolder } from '../../helpers.ts'
 
 it('the last audit counts the objects of an earlier run as lost if their folder is gone', async () => {

@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
-import { Handover, handoverTopic } from '../../../../src/io/engine/channel/handover.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import { Handover } from '../../../../src/io/engine/channel/handover.ts'
 import { announce, hasNeverWritten } from '../../../../src/io/kinds/integrity/announce.ts'
-import { ledgerTopic } from '../../../../src/io/kinds/integrity/topic.ts'
-import type { Ledger } from '../../../../src/io/shared/kinds/integrity.ts'
+import { handoverTopic } from '../../../../src/work/channel/handover.ts'
+import type { Post } from '../../../../src/work/channel/topic.ts'
+import type { Ledger } from '../../../../src/work/kinds/integrity/data.ts'
+import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
 
 const AGENTS = ['a', 'b', 'c', 'd', 'e']
 const clock = { now: () => Date.now(), sleep: (ms: number) => new Promise<void>((done) => setTimeout(done, ms)) }

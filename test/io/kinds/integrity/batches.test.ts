@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
 import { Audit } from '../../../../src/io/kinds/integrity/audit.ts'
-import { runIn } from '../../../../src/io/kinds/integrity/ledger.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
-import { ledgerTopic } from '../../../../src/io/kinds/integrity/topic.ts'
 import { now, sleep } from '../../../../src/io/system/clock.ts'
+import { runIn } from '../../../../src/work/kinds/integrity/folder.ts'
+import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
 import { ledgerOf } from './sample-ledger.ts'
 
 it('the last audit finds a loss in each batch of thinned ledgers, and forgets the right objects', async () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { placeOf, regionOf, regionOfWriter } from '../../../../src/io/kinds/integrity/device-regions.ts'
-import { LaneRecord } from '../../../../src/io/kinds/integrity/ledger.ts'
+import { LaneRecord } from '../../../../src/work/kinds/integrity/ledger.ts'
 
 const whole = { offset: 1536, bytes: 3_000_000 }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { Pace } from '../../../../src/io/kinds/integrity/pace.ts'
-import { plainResult } from '../../../../src/io/shared/results/result.ts'
+import { plainResult } from '../../../../src/work/results/result.ts'
 
 const { signal } = new AbortController()
 

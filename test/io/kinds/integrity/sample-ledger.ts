@@ -1,4 +1,4 @@
-import type { Ledger } from '../../../../src/io/mod.ts'
+import type { Ledger } from '../../../../src/work/kinds/integrity/data.ts'
 
 /** The ledger of a writer that has written nothing. */
 export function ledgerOf(writer: string, serial: number, run = '0123456789ab'): Ledger {

@@ -4,8 +4,10 @@ import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
-import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
-import { auditTwice, secondReadsTopic } from '../../../../src/io/kinds/integrity/second-reads.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import { auditTwice } from '../../../../src/io/kinds/integrity/second-reads.ts'
+import type { Post } from '../../../../src/work/channel/topic.ts'
+import { secondReadsTopic } from '../../../../src/work/kinds/integrity/second-reads-topic.ts'
 
 const AGENTS = ['a', 'b']
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { contentsOf, wholeVersion } from '../../../../src/io/kinds/integrity/sectors.ts'
-import { SECTOR_BYTES } from '../../../../src/io/shared/kinds/integrity.ts'
+import { SECTOR_BYTES } from '../../../../src/work/kinds/integrity/data.ts'
 
 const own = { run: '0123456789ab', name: 'a.0.1.0.dat' }
 const SIZE = 3 * SECTOR_BYTES

@@ -1,8 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
-import { isPrompt, keepTelling } from '../../../../src/io/kinds/integrity/tell.ts'
-import type { Ledger } from '../../../../src/io/shared/kinds/integrity.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import { keepTelling } from '../../../../src/io/kinds/integrity/tell.ts'
 import { now } from '../../../../src/io/system/clock.ts'
+import type { Post } from '../../../../src/work/channel/topic.ts'
+import type { Ledger } from '../../../../src/work/kinds/integrity/data.ts'
+import { isPrompt } from '../../../../src/work/kinds/integrity/ledger.ts'
 import { ledgerOf } from './sample-ledger.ts'
 
 beforeEach(() => void vi.useFakeTimers())

@@ -2,19 +2,20 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { type IntegritySummary, integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
-import { Channel, type Post } from '../../../../src/io/engine/channel/channel.ts'
+import { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import { Handover } from '../../../../src/io/engine/channel/handover.ts'
 import type { Access } from '../../../../src/io/kinds/integrity/access.ts'
-import { type AuditNote, auditTopic } from '../../../../src/io/kinds/integrity/audit-notes.ts'
 import { AuditStage, type PastLoad } from '../../../../src/io/kinds/integrity/audit-stage.ts'
 import { type Clock, Load, type Measure } from '../../../../src/io/kinds/integrity/load.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
-import { ledgerTopic } from '../../../../src/io/kinds/integrity/topic.ts'
-import { HANDED_OVER, topicOf } from '../../../../src/io/kinds/topics.ts'
-import { type Ledger, ledgerSchema } from '../../../../src/io/shared/kinds/integrity.ts'
-import { hashText, Random } from '../../../../src/io/shared/random.ts'
-import { keyOf, type Outage, OutageTracker } from '../../../../src/io/shared/results/outages.ts'
-import { agentOfWriter } from '../../../../src/io/shared/writers.ts'
+import type { Post } from '../../../../src/work/channel/topic.ts'
+import { type AuditNote, auditTopic } from '../../../../src/work/kinds/integrity/audit-topic.ts'
+import { type Ledger, ledgerSchema } from '../../../../src/work/kinds/integrity/data.ts'
+import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
+import { HANDED_OVER, topicOf } from '../../../../src/work/kinds/topics.ts'
+import { hashText, Random } from '../../../../src/work/random.ts'
+import { keyOf, type Outage, OutageTracker } from '../../../../src/work/results/outages.ts'
+import { agentOfWriter } from '../../../../src/work/writers.ts'
 
 const SIZE = 1536
 const REGION = { offset: 0, stride: 4096, lanes: 4 }

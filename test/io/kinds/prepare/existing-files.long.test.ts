@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, truncateSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import type { StageResult, StageWork } from '../../../../src/io/mod.ts'
+import type { StageResult, StageWork } from '../../../../src/work/types.ts'
 import { execute, objectSet, op, prepare, tempFolder } from '../../helpers.ts'
 import { CHOOSERS } from '../../traced-stages.ts'
 import { bindfs, hasBindfs } from '../consistency/bindfs.ts'

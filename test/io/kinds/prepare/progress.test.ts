@@ -2,7 +2,8 @@
 
 import { createServer } from 'node:http'
 import { expect, it } from 'vitest'
-import { createEngine, resolveContainment, type StageProgress } from '../../../../src/io/mod.ts'
+import { createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import type { StageProgress } from '../../../../src/work/types.ts'
 import { context, objectSet, onCleanup, prepare, runStage } from '../../helpers.ts'
 import { setEnvironment } from '../../stores/s3-servers.ts'
 import { hideClouds, listen } from '../../stores/store-servers.ts'

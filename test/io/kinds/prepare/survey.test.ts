@@ -1,8 +1,8 @@
 /** A prepare on object storage learns from listings what exists. */
 
 import { expect, it } from 'vitest'
-import type { PrepareWork } from '../../../../src/io/mod.ts'
-import { collectionsIn } from '../../../../src/io/shared/objects/collections.ts'
+import { collectionsIn } from '../../../../src/work/objects/collections.ts'
+import type { PrepareWork } from '../../../../src/work/types.ts'
 import { agentOf, context, objectSet, prepare, runStage, tree } from '../../helpers.ts'
 import { startBucket } from '../../stores/bucket.ts'
 

@@ -2,7 +2,7 @@
 
 import process from 'node:process'
 import { linesOf } from '../../../../src/io/engine/scripts/log-lines.ts'
-import { codeOf } from '../../../../src/io/shared/errors.ts'
+import { codeOf } from '../../../../src/shared/io-errors.ts'
 
 const seen: string[][] = []
 for (const file of process.argv.slice(2)) {

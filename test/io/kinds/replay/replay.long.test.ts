@@ -3,14 +3,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import {
-  createEngine,
-  type ExecuteWork,
-  type ReplaySpec,
-  resolveContainment,
-  type StageProgress,
-  type StageResult,
-} from '../../../../src/io/mod.ts'
+import { createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import type { ExecuteWork, ReplaySpec, StageProgress, StageResult } from '../../../../src/work/types.ts'
 import {
   agentOf,
   allowing,

@@ -14,10 +14,10 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
-import { jobLeaves, type StageResult } from '../../../../src/io/mod.ts'
-import { allowPlan } from '../../../../src/io/shared/containment.ts'
-import type { Containment } from '../../../../src/io/shared/types.ts'
 import { describeDevice, lookAtDevice } from '../../../../src/io/stores/device/device.ts'
+import { allowPlan } from '../../../../src/io/system/containment.ts'
+import { jobLeaves } from '../../../../src/plan/kinds/fio/job-places.ts'
+import type { Containment, StageResult } from '../../../../src/work/types.ts'
 import {
   allowing,
   context,

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { checkLoss } from '../../../../src/io/shared/containment.ts'
 import { Folders } from '../../../../src/io/stores/folders.ts'
+import { checkLoss } from '../../../../src/io/system/containment.ts'
 import {
   allowing,
   isRoot,

@@ -1,11 +1,11 @@
 /** The signatures and rules of raw devices, without any device. */
 
 import { describe, expect, it } from 'vitest'
-import { allowPlan } from '../../../../src/io/shared/containment.ts'
-import { devicePath } from '../../../../src/io/shared/schemes.ts'
 import { type Device, describeDevice, numberOf, regionIn } from '../../../../src/io/stores/device/device.ts'
 import { checkWritable } from '../../../../src/io/stores/device/hold.ts'
 import { signaturesOf } from '../../../../src/io/stores/device/signatures.ts'
+import { allowPlan } from '../../../../src/io/system/containment.ts'
+import { devicePath } from '../../../../src/shared/system/paths.ts'
 
 const [KIB, MIB] = [1024, 2 ** 20]
 const BYTES = 4 * MIB

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { classOf } from '../../../../src/io/shared/errors.ts'
 import { answerError, isPassing } from '../../../../src/io/stores/http/faults.ts'
 import { Busy } from '../../../../src/io/stores/http/persistence.ts'
+import { classOf } from '../../../../src/shared/io-errors.ts'
 
 it.each([
   [503, 'SlowDown', true],

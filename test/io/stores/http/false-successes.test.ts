@@ -1,10 +1,10 @@
 /** Servers and proxies that answer with 200 although nothing has happened, and servers that can't delete many objects at once. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { classOf } from '../../../../src/io/shared/errors.ts'
 import type { HttpStore } from '../../../../src/io/stores/http/store.ts'
 import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../../src/io/stores/types.ts'
+import { classOf } from '../../../../src/shared/io-errors.ts'
 import { type Lies, LyingS3 } from '../../../e2e/lying-s3.ts'
 import { cleanup, context, countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
 import { type Answer, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'

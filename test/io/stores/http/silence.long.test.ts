@@ -4,8 +4,9 @@ import { writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { createEngine, now, resolveContainment, type StageProgress } from '../../../../src/io/mod.ts'
-import { onlySilence } from '../../../../src/io/shared/progress.ts'
+import { createEngine, now, resolveContainment } from '../../../../src/io/mod.ts'
+import { onlySilence } from '../../../../src/work/progress.ts'
+import type { StageProgress } from '../../../../src/work/types.ts'
 import {
   cleanup,
   context,

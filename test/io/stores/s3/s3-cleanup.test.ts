@@ -3,7 +3,7 @@
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it } from 'vitest'
-import { laneTag } from '../../../../src/io/shared/objects/collections.ts'
+import { laneTag } from '../../../../src/work/objects/collections.ts'
 import { cleanup, context, countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
 import { BUCKET, sendError, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'
 

@@ -4,7 +4,8 @@ import type { ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { describe, expect, it } from 'vitest'
-import { type ExecuteWork, resolveContainment, type StageResult } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
+import type { ExecuteWork, StageResult } from '../../../../src/work/types.ts'
 import {
   cleanup,
   context,

@@ -1,8 +1,9 @@
 import { readdirSync } from 'node:fs'
 import { GetObjectCommand, HeadObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
-import { resolveContainment, type StageResult } from '../../../../src/io/mod.ts'
-import { ContentPool, contentKey } from '../../../../src/io/shared/contents/content.ts'
+import { ContentPool, contentKey } from '../../../../src/io/contents/content.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
+import type { StageResult } from '../../../../src/work/types.ts'
 import {
   agentOf,
   cleanup,

@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest'
 import type { StageSummary } from '../../../../src/criteria/mod.ts'
 import { NO_OUTLINE, sentenceOf } from '../../../../src/criteria/mod.ts'
-import { spreadsEvenly } from '../../../../src/io/lanes/lane-plan.ts'
 import { hostCausesIn } from '../../../../src/results/checks/hosts/causes.ts'
 import { type Sampled, whileAllWorked } from '../../../../src/results/figures/all-working.ts'
+import { spreadsEvenly } from '../../../../src/work/lanes/lane-plan.ts'
 
 const stageOf = (agents: readonly object[], classes: readonly string[] = []) =>
   ({

@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from 'vitest'
 import type { Cause, IterationOutline } from '../../../../src/criteria/mod.ts'
-import { plainResult } from '../../../../src/io/mod.ts'
-import { hashText } from '../../../../src/io/shared/random.ts'
 import { changedRateIn } from '../../../../src/results/figures/rates/rate-note.ts'
 import type { AgentStage, StageRecord } from '../../../../src/results/reports/plan-record.ts'
 import { sum } from '../../../../src/shared/numbers.ts'
+import { hashText } from '../../../../src/work/random.ts'
+import { plainResult } from '../../../../src/work/results/result.ts'
 import { STARTED_AT, statsOf } from '../../samples.ts'
 import { Dice, type Load, type Noise, resultsOf } from '../generated-loads.ts'
 

@@ -1,8 +1,8 @@
 /** The values of a fio job, read as fio reads them. Pure. */
 
-import { fioMs, fioNumber } from '../../../../io/mod.ts'
 import { type PacelineError, usageError } from '../../../../shared/errors.ts'
 import { printable } from '../../../../shared/width.ts'
+import { msIn as fioMs, numberIn as fioNumber } from '../../../../work/kinds/fio/values.ts'
 import { hintOnTypo, OFF_VALUES } from './options.ts'
 import type { FioOption } from './words.ts'
 

@@ -2,7 +2,9 @@
 
 import { realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { devicePath, IoError, lookAtDevice } from '../../../../io/mod.ts'
+import { lookAtDevice } from '../../../../io/mod.ts'
+import { IoError } from '../../../../shared/io-errors.ts'
+import { devicePath } from '../../../../shared/system/paths.ts'
 import { whileAnswering } from '../../../session/mounts.ts'
 import { type FioJob, noLineFor } from './job.ts'
 

@@ -1,9 +1,9 @@
 /** Our line for a fio job, and where the two loads still differ. Pure. */
 
-import { fileLanesLimit } from '../../../../io/mod.ts'
 import { formatCount } from '../../../../shared/format.ts'
 import { sum } from '../../../../shared/numbers.ts'
 import { durationText, shortSizeText } from '../../../../shared/quantities.ts'
+import { fileLanesLimit } from '../../../../work/lanes/file-lanes-limit.ts'
 import { USUAL_DURATION_MS } from '../stages.ts'
 import { type FioJob, LONG_UNIT, noLineFor } from './job.ts'
 import { hasOwnBlocks, layoutOf } from './layout.ts'

@@ -1,11 +1,11 @@
 /** Describes the files that an entry will use, without listing them. Pure. */
 
+import type { Collection } from '../../../../work/objects/collections.ts'
+import { numberAt, type Selection } from '../../../../work/objects/selection.ts'
+import { hashHex } from '../../../../work/random.ts'
+import type { Touch } from '../../../../work/touches.ts'
 import type { Listing } from '../../../lanes/jobs.ts'
 import { ListedNames } from '../../../lanes/load/parts.ts'
-import type { Collection } from '../../../shared/objects/collections.ts'
-import { numberAt, type Selection } from '../../../shared/objects/selection.ts'
-import { hashHex } from '../../../shared/random.ts'
-import type { Touch } from '../../../shared/touches.ts'
 
 /** Where some files are. */
 export interface FileList extends Pick<Touch, 'list' | 'pieces'> {

@@ -1,16 +1,16 @@
 /** Turns the description of a load into groups of files that are each used evenly. Pure. With many listed names it takes a while. */
 
-import { leavesTrail } from '../../../lanes/counters/write-progress.ts'
+import { leavesTrail } from '../../../../work/inventory/blocks/trails.ts'
+import { PAGE_BYTES } from '../../../../work/limits.ts'
+import { putNames } from '../../../../work/objects/collections.ts'
+import { allBelow, numberAt } from '../../../../work/objects/selection.ts'
+import type { Skew } from '../../../../work/objects/skew.ts'
+import { hashHex } from '../../../../work/random.ts'
+import type { ExecuteWork, StageContext } from '../../../../work/types.ts'
 import type { Job } from '../../../lanes/jobs.ts'
 import { itemsOf, type LoadEntry, type LoadPart } from '../../../lanes/load/load.ts'
 import { ListedNames } from '../../../lanes/load/parts.ts'
 import { describeWorkload } from '../../../lanes/load/workload-load.ts'
-import { PAGE_BYTES } from '../../../shared/limits.ts'
-import { putNames } from '../../../shared/objects/collections.ts'
-import { allBelow, numberAt } from '../../../shared/objects/selection.ts'
-import type { Skew } from '../../../shared/objects/skew.ts'
-import { hashHex } from '../../../shared/random.ts'
-import type { ExecuteWork, StageContext } from '../../../shared/types.ts'
 import {
   blocksOfEach,
   everyNth,

@@ -1,8 +1,8 @@
 /** The groups of files of a log or a script. It names each file, so the repeats of this agent are counted exactly. Pure. */
 
+import { OPS, transferOf } from '../../../../work/operations.ts'
+import type { ExecuteWork, StageContext } from '../../../../work/types.ts'
 import type { ReplayPart } from '../../../lanes/jobs.ts'
-import { OPS, transferOf } from '../../../shared/operations.ts'
-import type { ExecuteWork, StageContext } from '../../../shared/types.ts'
 import { type FileGroup, listedFiles } from './groups.ts'
 
 /** What the agent has used of a file. */

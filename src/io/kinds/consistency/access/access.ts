@@ -3,9 +3,9 @@
  * would meet its own first attempt. Calls may run side by side, and each ends within the timeout.
  */
 
+import type { Endpoint } from '../../../../work/kinds/consistency/data.ts'
+import type { Containment, OnStores } from '../../../../work/types.ts'
 import type { Permit } from '../../../engine/targets/permit.ts'
-import type { Endpoint } from '../../../shared/kinds/consistency.ts'
-import type { Containment, OnStores } from '../../../shared/types.ts'
 
 /**
  * `lost`: the name exists, the version has changed, or another has the lock; the call had no effect. `missing`: there is no such name.

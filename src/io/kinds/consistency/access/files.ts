@@ -1,9 +1,9 @@
 /** The calls on files. Threads make them, see file-worker.ts. */
 
 import { readFileSync } from 'node:fs'
-import { codeOf, IoError, messageOf, orElse } from '../../../shared/errors.ts'
-import type { Endpoint } from '../../../shared/kinds/consistency.ts'
-import { parseUri } from '../../../shared/uri.ts'
+import { codeOf, IoError, messageOf, orElse } from '../../../../shared/io-errors.ts'
+import { parseUri } from '../../../../shared/uri.ts'
+import type { Endpoint } from '../../../../work/kinds/consistency/data.ts'
 import { FileThread } from '../../../stores/file-thread.ts'
 import { mountOf, optionsAboutLimits } from '../../../stores/mounts.ts'
 import { within } from '../../../system/clock.ts'

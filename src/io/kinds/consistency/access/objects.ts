@@ -1,11 +1,10 @@
 /** The calls on object storage. Only an answer that has one meaning is `lost`, `missing` or `refused`. */
 
+import { causeCodeOf } from '../../../../shared/io-errors.ts'
+import { supports } from '../../../../shared/schemes.ts'
 import { type Permit, untilPermitted } from '../../../engine/targets/permit.ts'
 import { listObjects, removeObjects } from '../../../engine/targets/permitted-objects.ts'
 import { openMeasuredRemote } from '../../../engine/tasks/measured-remote.ts'
-import { checkAllowed } from '../../../shared/containment.ts'
-import { causeCodeOf } from '../../../shared/errors.ts'
-import { supports } from '../../../shared/schemes.ts'
 import type { HttpResponse } from '../../../stores/http/operation.ts'
 import { provideBucket } from '../../../stores/http/probe.ts'
 import type { HttpStore } from '../../../stores/http/store.ts'
@@ -13,6 +12,7 @@ import { parseFault } from '../../../stores/http/xml.ts'
 import { serversOf, settingsFor } from '../../../stores/remote.ts'
 import type { Store } from '../../../stores/types.ts'
 import { now, sleep } from '../../../system/clock.ts'
+import { checkAllowed } from '../../../system/containment.ts'
 import type { Access, AccessOptions, Outcome } from './access.ts'
 import { Deadlines, DONE, hostName, isKept, unknown } from './outcomes.ts'
 

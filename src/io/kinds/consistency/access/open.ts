@@ -1,6 +1,6 @@
 /** Opens the access to one endpoint or mount. */
 
-import { isRemote } from '../../../shared/uri.ts'
+import { isRemote } from '../../../../shared/uri.ts'
 import type { Access, AccessOptions } from './access.ts'
 import { openFiles } from './files.ts'
 

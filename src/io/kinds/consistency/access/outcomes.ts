@@ -1,7 +1,7 @@
 /** What the access to files and that to objects share. */
 
 import { hostname } from 'node:os'
-import { codeOf, describeReason, orElse } from '../../../shared/errors.ts'
+import { codeOf, describeReason, orElse } from '../../../../shared/io-errors.ts'
 import type { Outcome } from './access.ts'
 
 export const DONE: Outcome = { is: 'done', value: null }

@@ -1,0 +1,4 @@
+/** What commands do for one kind of stage, beside running it. */
+
+export { type AuditHosts, answerAudit, type OwnHost } from './integrity/on-hosts.ts'
+export { hostNamesOf, joinRuns, type PastRun, verifyRun } from './integrity/verify.ts'

@@ -1,0 +1,45 @@
+/** Identifies an object for its contents. Pure. */
+
+import { hashText, mix32 } from '../../work/random.ts'
+
+/** Two hashes of an object's name: the second one includes its folder. */
+export interface ContentKey {
+  readonly name: number
+  readonly place: number
+}
+
+/** A reader takes the folder's hash from this many bytes at the start of a page. */
+export const PLACE_BYTES = 8
+/** Stands for the folder in an object that is too short to name it. */
+export const ANY_PLACE = 0
+
+/** Readers may reach an object through another gateway or mount. So a tiny object's contents only depend on its name. */
+export function keyToWrite(key: ContentKey, size: number): ContentKey {
+  return size < PLACE_BYTES ? { name: key.name, place: ANY_PLACE } : key
+}
+
+/** The name of a copy ends with the key of its source, whose contents it has. */
+const COPY = /_of([0-9a-f]{8})([0-9a-f]{8})$/
+
+export function copySuffix({ name, place }: ContentKey): string {
+  return `_of${name.toString(16).padStart(8, '0')}${place.toString(16).padStart(8, '0')}`
+}
+
+export function contentKey(dir: string, name: string): ContentKey {
+  const copy = name.at(-19) === '_' ? COPY.exec(name) : null
+  if (copy !== null) return { name: Number(`0x${copy[1]}`), place: Number(`0x${copy[2]}`) }
+  const own = hashText(name)
+  return { name: own, place: mix32(own ^ folderHash(dir)) }
+}
+
+let lastFolder = ''
+let lastHash = 0
+
+/** Keeps the last result, because objects of one folder usually follow one another. */
+function folderHash(dir: string): number {
+  if (dir !== lastFolder) {
+    lastHash = hashText(dir, 0x2545f491)
+    lastFolder = dir
+  }
+  return lastHash
+}

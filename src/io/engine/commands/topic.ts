@@ -1,9 +1,0 @@
-/** The peer that the submitter follows tells the other agents what became of the submitter's commands. */
-
-import { z } from 'zod'
-import { commandNewsSchema } from '../../shared/timed-command.ts'
-import type { Topic } from '../channel/channel.ts'
-
-const schema = commandNewsSchema.extend({ via: z.string().max(256) })
-
-export const commandsTopic: Topic<z.infer<typeof schema>> = { name: 'commands', schema, authorOf: ({ via }) => via }

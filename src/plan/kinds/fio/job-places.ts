@@ -1,0 +1,61 @@
+/** Says which files and raw devices a fio job uses, as far as its text and this host show that. */
+
+import path from 'node:path'
+import { devicePath } from '../../../shared/system/paths.ts'
+import { splitPaths, takesPrefix, WITHOUT_FILES } from '../../../work/kinds/fio/file-names.ts'
+import { optionsWith, placesOf, writersIn } from '../../../work/kinds/fio/groups.ts'
+import { type JobSection, readJobFile } from '../../../work/kinds/fio/job-file.ts'
+
+/** The same without the sections that only write to devices. */
+export function jobFileWrites(text: string, env: Readonly<Record<string, string>>): string[] {
+  return placesOf(
+    writersIn(text, env).filter((section) => !namesIn(section, env).every(isDevice)),
+    env,
+  )
+}
+
+/** Whether several agents would put their names before a `filename_format` that the job writes to. */
+export function jobGetsPrefix(text: string, env: Readonly<Record<string, string>>): boolean {
+  return writersIn(text, env).some((section) => getsPrefix(section, env))
+}
+
+export function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
+  return takesPrefix((name) => optionsWith(env)(section, name)) && !namesIn(section, env).some(isDevice)
+}
+
+/** The devices that the job writes to, as far as its text and this host show them. The agents look for themselves. */
+export function jobDevices(text: string, env: Readonly<Record<string, string>>): string[] {
+  return writersIn(text, env).flatMap((section) => namesIn(section, env).filter(isDevice))
+}
+
+/** Where the job may leave files; fio also creates those that it reads. It never names what is or may be a device. */
+export function jobLeaves(text: string, env: Readonly<Record<string, string>>): string[] {
+  const writtenIn = optionsWith(env)
+  const written = writersIn(text, env).flatMap((section) => namesIn(section, env))
+  const sections = readJobFile(text).filter((section) => !WITHOUT_FILES.has(writtenIn(section, 'ioengine') ?? ''))
+  const files = sections.flatMap((section) =>
+    getsPrefix(section, env)
+      ? splitPaths(writtenIn(section, 'directory')).map((folder) => path.join(folder, '$name'))
+      : namesIn(section, env).filter((file) => !isDevice(file)),
+  )
+  return files.map((file) => {
+    // Only the agent knows what a relative name or a pattern leads to, and whether a file to read was there.
+    const folder = path.dirname(file)
+    if (!path.isAbsolute(file)) return `files in ${folder === '.' ? "fio's working folder" : folder}`
+    return file.includes('$') || !written.includes(file) ? `files in ${folder}` : file
+  })
+}
+
+export const isDevice = (place: string): boolean => path.isAbsolute(place) && devicePath(`file://${place}`) !== null
+
+/** The paths of a section's files, or their patterns. */
+export function namesIn(section: JobSection, env: Readonly<Record<string, string>>): string[] {
+  const writtenIn = optionsWith(env)
+  const folders = splitPaths(writtenIn(section, 'directory') ?? writtenIn(section, 'opendir'))
+  const names = splitPaths(writtenIn(section, 'filename'))
+  const generated = writtenIn(section, 'filename_format') ?? `${section.heading}.$jobnum`
+  if (names.length === 0 && isDevice(section.heading)) return [section.heading]
+  return (folders.length === 0 ? [''] : folders).flatMap((folder) =>
+    (names.length === 0 ? [generated] : names).map((name) => path.join(folder, name)),
+  )
+}

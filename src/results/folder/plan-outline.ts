@@ -1,0 +1,32 @@
+/**
+ * Gets from a folder's plan what older formats lack: formats 1 and 2 have no outline, and formats up to 8 no loads. This is the only file
+ * of results that loads the parser of plans, so mod.ts leaves it out.
+ */
+
+import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
+import { describedOutline, readablePlan } from '../../plan/mod.ts'
+
+export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
+  const plan = readablePlan(yaml)
+  return plan === null ? NO_OUTLINE : describedOutline(plan, members)
+}
+
+/** For comparisons and charts: gives the outline of an older format its loads and sweeps. They stay unknown if its plan can't be read. */
+export function withLoads(summary: RunSummary, yaml: string): RunSummary {
+  const { format, outline, agents } = summary
+  if (format >= 9) return summary
+
+  const isOfLine = yaml.startsWith('# Made by "paceline load"')
+  const members = agents.map((name) => ({ name }))
+  const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
+  const stages = outline.stages.map((stage) => ({
+    ...stage,
+    // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.
+    ...(isOfLine && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
+    iterations: stage.iterations.map((one) => {
+      const { name, load } = today[one.sequence - 1] ?? {}
+      return name === one.name && load !== undefined ? { ...one, load } : one
+    }),
+  }))
+  return { ...summary, outline: { ...outline, stages } }
+}

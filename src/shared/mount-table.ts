@@ -1,0 +1,43 @@
+/** The only parser of the kernel's table of mounts: see proc_pid_mountinfo(5). Pure. */
+
+export const MOUNT_TABLE = '/proc/self/mountinfo'
+
+export interface Mount {
+  /** `ext4`, `nfs4`, … */
+  readonly fileSystem: string
+  /** `/dev/sda1`, or `server:/export` for network file systems. */
+  readonly device: string
+  readonly mountPoint: string
+  /** Of the device, as `8:1`; the first number is 0 if the files aren't on one disk. */
+  readonly number: string
+  /** Those of the file system, such as `vers=4.2` and `nolock`. */
+  readonly options: readonly string[]
+  /** The folder of the file system that the mount point shows: `/`, unless only a part of it is mounted. */
+  readonly root: string
+  /** The options of the mount point itself, such as `noatime`. */
+  readonly flags?: readonly string[]
+}
+
+export function mountsIn(table: string): Mount[] {
+  return table.split('\n').flatMap((line) => {
+    // The name of a device may be a hyphen too.
+    const [, place = '', source = ''] = /^(.*?) - (.*)$/.exec(line) ?? []
+    const [, , number = '', root = '', mountPoint = '', flags = ''] = place.split(' ').map(unescaped)
+    const [fileSystem = '', device = '', options = ''] = source.split(' ').map(unescaped)
+
+    if (mountPoint === '') return []
+
+    return { fileSystem, device, mountPoint, number, options: options.split(','), root, flags: flags.split(',') }
+  })
+}
+
+/** The first option that fits, in the order of `wanted`. A name alone fits any value. */
+export function findOption(options: readonly string[], wanted: readonly string[] = []): string | undefined {
+  const [first] = wanted.flatMap((one) => options.filter((option) => option === one || option.startsWith(`${one}=`)))
+  return first
+}
+
+/** In the tables of mounts, spaces, tabs, line breaks and backslashes are written as `\040`, … */
+export function unescaped(text: string): string {
+  return text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))
+}

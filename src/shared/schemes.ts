@@ -1,0 +1,163 @@
+/** The schemes of target URIs, and what the storage behind each can do. Code elsewhere asks this table instead of naming a scheme. */
+
+/** What only some kinds of storage have. */
+export type Feature =
+  /** Reads may come from the host's page cache. */
+  | 'pageCache'
+  /** Files are opened with O_DIRECT. */
+  | 'direct'
+  | 'tags'
+  /** The plan's `credentials` and `addressing`. */
+  | 'profiles'
+  /** `create_bucket` can turn on versions. */
+  | 'versioning'
+  | 'encryption'
+  | 'signedPayloads'
+  /** The request that completes an upload in parts takes a condition. */
+  | 'conditionalParts'
+  /** A URI may name its host, so that lanes can choose among several. */
+  | 'hosts'
+
+export type StorageKind = 'files' | 'objects' | 'nothing'
+
+interface Traits {
+  readonly kind: StorageKind
+  /** How a URI is written, for messages. */
+  readonly form: string
+  readonly features: readonly Feature[]
+  /** Why the part after `://` is invalid, or null. */
+  faultOf(path: string, scheme: string): string | null
+}
+
+export interface ServiceTraits extends Traits {
+  readonly kind: 'objects'
+  readonly name: string
+  /** Who gets the requests if nobody names an endpoint. */
+  readonly cloud: string
+  readonly endpointVariable: string
+  /** Where the credentials come from, for messages. */
+  readonly credentials: string
+  /** The smallest `part_size` that any of the service's interfaces accepts, bytes. */
+  readonly partBytesMin: number
+  /** The most names on a page of a listing. */
+  readonly pageSizeMax: number
+  /** The largest object that one request copies in the cloud itself, bytes. */
+  readonly copyBytesMax?: number
+  /** Surprises that `validate` tells: for a new bucket with versions, for a put with `versions`, and for a URI. */
+  readonly caveats: { readonly versioning?: string; readonly rewrites?: string; ofUri?(uri: string): string | null }
+}
+
+const absolute = (path: string, scheme: string): string | null =>
+  path.startsWith('/') ? null : `the path must be absolute (${scheme}:///${path.replace(/^\.?\/*/, '')})`
+
+const withBucket = (path: string): string | null => (path.replace(/^\/+/, '') === '' ? 'the bucket is missing' : null)
+
+export const SERVICES = {
+  s3: {
+    kind: 'objects',
+    form: 's3://bucket/prefix',
+    features: ['tags', 'profiles', 'versioning', 'encryption', 'hosts', 'conditionalParts', 'signedPayloads'],
+    faultOf: withBucket,
+    name: 'S3',
+    cloud: 'AWS',
+    endpointVariable: 'AWS_ENDPOINT_URL',
+    credentials: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws',
+    partBytesMin: 5 * 2 ** 20,
+    pageSizeMax: 1000,
+    copyBytesMax: 5 * 2 ** 30,
+    caveats: {
+      versioning:
+        'AWS needs up to 15 minutes to turn versioning on, and may answer 404 for objects written in that time; there, create the bucket earlier',
+      ofUri: (uri) =>
+        /^s3:\/\/(?:[^/]+:\d+\/)?[^/]+--x-s3(?:\/|$)/.test(uri)
+          ? "directory buckets (--x-s3) need sessions, which Paceline doesn't have; use a general purpose bucket"
+          : null,
+    },
+  },
+  az: {
+    kind: 'objects',
+    form: 'az://account/container/prefix',
+    features: ['tags', 'conditionalParts'],
+    // The account becomes a part of a host name.
+    faultOf: (path) =>
+      /^[a-z0-9]{3,24}\/[a-z0-9$][a-z0-9-]{2,62}(?:\/|$)/.test(path)
+        ? null
+        : 'write az://account/container/prefix/, with names of at least three small letters or digits',
+    name: 'Azure Blob Storage',
+    cloud: 'Azure',
+    endpointVariable: 'AZURE_STORAGE_ENDPOINT',
+    credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
+    partBytesMin: 1,
+    pageSizeMax: 5000,
+    caveats: {},
+  },
+  gs: {
+    kind: 'objects',
+    form: 'gs://bucket/prefix',
+    features: ['profiles', 'versioning'],
+    faultOf: withBucket,
+    name: 'Google Cloud Storage',
+    cloud: 'Google',
+    endpointVariable: 'GCS_ENDPOINT_URL',
+    credentials: 'an HMAC key in GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY, or GOOGLE_APPLICATION_CREDENTIALS',
+    partBytesMin: 256 * 1024,
+    pageSizeMax: 1000,
+    caveats: { rewrites: 'Google allows one write per second to each name, so these puts will be throttled (429)' },
+  },
+} as const satisfies Record<string, ServiceTraits>
+
+const TABLE = {
+  file: { kind: 'files', form: 'file:///path', features: ['pageCache'], faultOf: absolute },
+  direct: { kind: 'files', form: 'direct:///path', features: ['direct'], faultOf: absolute },
+  ...SERVICES,
+  null: { kind: 'nothing', form: 'null://', features: [], faultOf: () => null },
+} as const satisfies Record<string, Traits>
+
+export type RemoteScheme = keyof typeof SERVICES
+export type Scheme = keyof typeof TABLE
+
+export const SCHEMES: Readonly<Record<Scheme, Traits>> = TABLE
+
+/** Azure's portal and tools name an account by its host. All code compares URIs in the short form, `az://account/container/`. */
+export function shortUri(uri: string): string {
+  return uri.replace(/^(az:\/\/[^/.]+)\.blob\.core\.windows\.net(?=\/|$)/, '$1')
+}
+
+/** Null if the text doesn't start with one of our schemes and `://`. */
+export function schemeOf(uri: string): Scheme | null {
+  const name = uri.slice(0, Math.max(0, uri.indexOf('://')))
+  return Object.hasOwn(SCHEMES, name) ? (name as Scheme) : null
+}
+
+export function kindOf(uri: string): StorageKind | null {
+  const scheme = schemeOf(uri)
+  return scheme === null ? null : SCHEMES[scheme].kind
+}
+
+export function supports(uri: string, feature: Feature): boolean {
+  const scheme = schemeOf(uri)
+  return scheme !== null && SCHEMES[scheme].features.includes(feature)
+}
+
+/** Null if the URI isn't one of object storage. */
+export function serviceOf(uri: string): ServiceTraits | null {
+  return kindOf(uri) === 'objects' ? SERVICES[schemeOf(uri) as RemoteScheme] : null
+}
+
+/** The starts of URIs, such as `s3://`, of one kind of storage or with a feature; by default of all schemes. */
+export function schemesWith(what?: StorageKind | Feature): string[] {
+  const fits = ({ kind, features }: Traits): boolean => [undefined, kind, ...features].includes(what)
+  return Object.entries(SCHEMES).flatMap(([name, traits]) => (fits(traits) ? `${name}://` : []))
+}
+
+/** "s3://, az:// or gs://". */
+export function listSchemes(what?: StorageKind | Feature): string {
+  return schemesWith(what)
+    .join(', ')
+    .replace(/, (?=[^,]*$)/, ' or ')
+}
+
+/** The path of a URI on a file system. Null for other URIs. */
+export function localPath(uri: string): string | null {
+  return kindOf(uri) === 'files' ? uri.slice(uri.indexOf('://') + 3) : null
+}

@@ -1,0 +1,87 @@
+/**
+ * A process that started this one and holds its standard input. On one machine, the end of that input is the end of the parent.
+ * Across a network it may only be a broken connection, so a remote parent has to say `STOP`.
+ */
+
+import { readFileSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import { jsonIn } from '../json-in.ts'
+
+/** The sign of life of a remote parent. Its first line. */
+export const HERE = 'here'
+export const HERE_EVERY_MS = 10_000
+export const STOP = 'stop'
+/** Before a path in JSON: a folder that only this run uses. */
+export const OWNS = 'owns '
+/** A peer without a plan waits this long for a silent parent: as long as ssh needs to notice a dead connection, and some more. */
+export const SILENT_MAX_MS = 45_000
+/** The watcher of a remote parent sends it after that parent's death, because it can't write to this process's input. */
+export const KILLED_SIGNAL = 'SIGUSR2'
+/** `paceline abort` sends that signal too if it has no key. It first writes its reason to this file in the peer's working folder. */
+export const REASON_FILE = 'abort.txt'
+const KILLED = 'the command that started the run was killed'
+/** After that signal, the agents have this long to agree on an abort. Without a majority they can't, so each then leaves. */
+export const ABORT_MAX_MS = 10_000
+
+/** A parent on the same machine names its own result folder in this variable, because it writes there during the stages. */
+export const PARENT_OUT_VARIABLE = 'PACELINE_PARENT_OUT'
+
+export interface Parent {
+  /** Resolves to the reason when the plan should be aborted. */
+  readonly killed: Promise<string>
+  /** Resolves to the reason when this process should leave. */
+  readonly ended: Promise<string>
+  /** Resolves only for `STOP`. */
+  readonly stopped: Promise<unknown>
+  /** The folders that it has named so far. */
+  readonly ownFolders: readonly string[]
+}
+
+const never = new Promise<never>(() => {})
+
+export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, ownFolders: [] }
+
+/** `hasPlan`: while it is true, no silence ends this process. */
+export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStream = process.stdin): Parent {
+  const gone = Promise.withResolvers<string>()
+  const stopped = Promise.withResolvers<string>()
+  const killed = Promise.withResolvers<string>()
+  const ownFolders: string[] = []
+
+  const onKilled = (): void => {
+    const reason = reasonOfSignal()
+    killed.resolve(reason)
+    setTimeout(() => gone.resolve(reason), hasPlan() ? ABORT_MAX_MS : 0)
+  }
+
+  /** Only set for a remote parent. */
+  let silence: NodeJS.Timeout | undefined
+  const awaitSign = (): void => {
+    clearTimeout(silence)
+    const onSilence = () => (hasPlan() ? awaitSign() : gone.resolve('the host that started it is silent'))
+    silence = setTimeout(onSilence, SILENT_MAX_MS)
+  }
+
+  const onLine = (line: string): void => {
+    if (line === HERE && silence === undefined) process.on(KILLED_SIGNAL, onKilled)
+    if (line === HERE) awaitSign()
+    if (line === STOP) stopped.resolve('the command that started it has stopped it')
+    const folder = line.startsWith(OWNS) ? jsonIn(line.slice(OWNS.length)) : null
+    if (typeof folder === 'string') ownFolders.push(folder)
+  }
+  const onEnd = (): void => {
+    if (silence === undefined) gone.resolve('standard input ended')
+  }
+  createInterface({ input, terminal: false }).on('line', onLine).on('close', onEnd).on('error', onEnd)
+
+  const ended = Promise.race([gone.promise, stopped.promise])
+  return { killed: killed.promise, ended, stopped: stopped.promise, ownFolders }
+}
+
+function reasonOfSignal(): string {
+  try {
+    return readFileSync(REASON_FILE, 'utf8') || 'aborted by hand'
+  } catch {
+    return KILLED
+  }
+}

@@ -1,0 +1,26 @@
+/** The version of Paceline and of its runtime. */
+
+import { readFileSync } from 'node:fs'
+import { z } from 'zod'
+
+const manifest = z.object({ version: z.string(), commit: z.string().optional() })
+
+function ownManifest(): z.output<typeof manifest> {
+  return manifest.parse(JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')))
+}
+
+export function ownVersion(): string {
+  return ownManifest().version
+}
+
+/** What `--version` prints. The executable also names its commit and its Node. */
+export function describeVersion(): string {
+  const { version, commit } = ownManifest()
+  return commit === undefined ? version : `${version} (commit ${commit}, Node ${process.versions.node})`
+}
+
+/** The runtime of this process: "node 24.18.0" or "deno 2.9.6". */
+export function runtimeName(): string {
+  const { deno } = process.versions
+  return deno === undefined ? `node ${process.versions.node}` : `deno ${deno}`
+}

@@ -1,0 +1,98 @@
+/** Target URIs. Paths are taken as written: `file:///a%20b` is a folder called `a%20b`. */
+
+import { IoError, messageOf } from './io-errors.ts'
+import { kindOf, localPath, SCHEMES, type Scheme, schemeOf, schemesWith, shortUri } from './schemes.ts'
+
+export interface TargetUri {
+  readonly scheme: Scheme
+  /** What follows `://`: an absolute path for files, the bucket and the key for object storage. */
+  readonly path: string
+}
+
+/** Throws IoError BAD_URI for other schemes, relative paths, NUL characters and URIs without a bucket. */
+export function parseUri(uri: string): TargetUri {
+  const scheme = schemeOf(uri)
+  if (scheme === null) {
+    const forms = Object.values(SCHEMES).map(({ form }) => form)
+    throw new IoError('BAD_URI', `Cannot use ${uri}: a target is ${forms.slice(0, -1).join(', ')} or ${forms.at(-1)}`)
+  }
+  const path = shortUri(uri).slice(scheme.length + 3)
+  if (path.includes('\0')) throw new IoError('BAD_URI', 'Cannot use a URI that contains a NUL character')
+  const fault = SCHEMES[scheme].faultOf(path, scheme)
+  if (fault !== null) throw new IoError('BAD_URI', `Cannot use ${uri}: ${fault}`)
+  return { scheme, path }
+}
+
+/** Why a URI is invalid; null if it is valid. */
+export function uriFault(uri: string): string | null {
+  try {
+    parseUri(uri)
+    return null
+  } catch (error) {
+    return messageOf(error)
+  }
+}
+
+/** True for files, with or without the page cache. */
+export function isLocal(scheme: Scheme): boolean {
+  return SCHEMES[scheme].kind === 'files'
+}
+
+/** True for object storage, which is reached with requests. */
+export function isRemote(uri: string): boolean {
+  return kindOf(uri) === 'objects'
+}
+
+/** Adds a slash at the end if there is none. */
+export function asFolder(uri: string): string {
+  return uri.endsWith('/') ? uri : `${uri}/`
+}
+
+/** Splits after the last slash of the path: `['file:///a/', 'b']`. */
+export function splitName(uri: string): readonly [string, string] {
+  const start = uri.indexOf('://') + 3
+  const cut = Math.max(uri.lastIndexOf('/') + 1, start)
+  return [uri.slice(0, cut), uri.slice(cut)]
+}
+
+/** How many folders deep `folder` is below the nearest of `targets`; 0 if it is below none. */
+export function levelsBelow(folder: string, targets: readonly string[]): number {
+  const above = targets.map(asFolder).filter((target) => folder.startsWith(target))
+  return above.length === 0 ? 0 : Math.min(...above.map((target) => folder.slice(target.length).split('/').length - 1))
+}
+
+/** The same for all URIs that differ only in their way to an object, such as `file:` and `direct:`. */
+export function placeOf(uri: string): string {
+  return localPath(uri) ?? shortUri(uri)
+}
+
+/** Returns the path of a URI of files without `.`, `..` and needless slashes. Null for other URIs, and for the root. Links aren't resolved. */
+export function plainPath(uri: string): string | null {
+  const parts: string[] = []
+  for (const part of localPath(uri)?.split('/') ?? []) {
+    if (part === '..') parts.pop()
+    else if (part !== '' && part !== '.') parts.push(part)
+  }
+  return parts.length === 0 ? null : `/${parts.join('/')}`
+}
+
+/** Tells whether a plain path stands for a device by its name: it is in /dev, but not in /dev/shm or /dev/hugepages, which have regular files. */
+export function isNamedLikeDevice(path: string): boolean {
+  const [, top, below = ''] = path.split('/')
+  return top === 'dev' && !['shm', 'hugepages'].includes(below)
+}
+
+const FILE_SCHEMES = schemesWith('files')
+
+/** The URI with each scheme that reaches its place. */
+export function withEachScheme(uri: string): string[] {
+  const path = localPath(uri)
+  return path === null ? [uri] : FILE_SCHEMES.map((scheme) => scheme + path)
+}
+
+/** What is below one of the endpoints, below each of them. */
+export function belowAllEndpoints(uris: readonly string[], endpoints: readonly string[] = []): string[] {
+  const roots = endpoints.map(asFolder)
+  const paths = uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
+  return [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
+}

@@ -1,0 +1,93 @@
+/** What a stage does to objects, and what came of it. Each kind states its effects in kinds/KIND/effects.ts. Pure. */
+
+import { z } from 'zod'
+import type { Claim } from '../objects/ownership.ts'
+import { resultSchema } from '../results/result-schema.ts'
+import type { Data } from '../results/result-values.ts'
+import type { CleanupWork, ExecuteWork, PrepareWork, StageResult, StoreOptions } from '../types.ts'
+import type { Changes } from './changes.ts'
+import type { Crew } from './inventory.ts'
+
+/** A folder in which the agents look for each other's markers: see common-folders.ts. */
+export interface Mark {
+  readonly folder: string
+  /** Each agent has it below a target of its own. If it is one folder, these are one place. */
+  readonly provesTarget: boolean
+  readonly store: StoreOptions | undefined
+}
+
+export interface Effects {
+  /** The data that the stage makes the plan's own, so that other stages may destroy it without `--allow`. */
+  readonly owns?: Claim
+  /** The folders in which it creates objects that a cleanup deletes. If the plan has one, they must allow that. */
+  readonly fills?: readonly string[]
+  /** Where any agent may create, replace or remove objects, so that earlier listings are outdated. Default: anywhere. */
+  readonly changes?: Changes
+  readonly prepares?: PrepareWork
+  /** Its entries choose their objects, or a log names them. */
+  readonly loads?: ExecuteWork
+  /** It chooses no objects, and gives new names to those that it puts. */
+  readonly scripts?: ExecuteWork
+  readonly cleans?: CleanupWork
+  readonly marks?: readonly Mark[]
+  /** A program that Paceline doesn't control may do anything. */
+  readonly isUnknown?: true
+  /** That program writes contents of its own, and may do so in any file. */
+  readonly hasOwnContents?: true
+}
+
+export const receiptSchema = resultSchema.pick({ taken: true, forInventory: true, madeUp: true }).extend({
+  isFinished: z.boolean(),
+  /** These two are missing if only the end of the agent's work is known. */
+  hasErrors: z.boolean().exactOptional(),
+  hasKeptObjects: z.boolean().exactOptional(),
+})
+
+/** The little that the inventory needs of one agent's result. Reports carry it apart, so that nobody decodes histograms for it. */
+export interface Receipt extends Data<typeof receiptSchema> {}
+
+export function receiptOf({ status, stats, warmup, objects, taken, forInventory, lateByMs }: StageResult): Receipt {
+  return {
+    isFinished: status === 'ok',
+    ...(taken && { taken }),
+    ...(forInventory && { forInventory }),
+    // Nobody knows what the process before this one has met.
+    ...(lateByMs === undefined && {
+      hasErrors: [warmup, ...stats].some(({ errors }) => errors > 0),
+      hasKeptObjects: objects.existed > 0,
+    }),
+  }
+}
+
+export interface Outcome {
+  readonly crew: Crew
+  /** By agent. One that has none was lost or late, and may have done any part of its work. */
+  readonly receipts: ReadonlyMap<string, Receipt>
+  /** See `Inventory`. */
+  readonly late: readonly string[]
+  /** The variant that the agents used if the stage wrote each byte once. */
+  readonly variant: number
+}
+
+/** Those of the agents that may have left something half done. */
+export function troubledAmong(agents: readonly string[], { receipts }: Outcome): string[] {
+  return agents.filter((agent) => {
+    const receipt = receipts.get(agent)
+    return receipt?.isFinished !== true || receipt.hasErrors === true
+  })
+}
+
+/** Whether the results show that these agents have written all their bytes, and kept no object. */
+export function haveWrittenAll(agents: readonly string[], { receipts }: Outcome): boolean {
+  return agents
+    .map((agent) => receipts.get(agent))
+    .every((one) => one?.isFinished && one.hasErrors === false && one.hasKeptObjects === false)
+}
+
+/** The lost agents whose shares of a set the others have finished. `sharers`: the agents that see this set. */
+export function madeUpAmong(sharers: readonly string[], { receipts }: Outcome): readonly string[] {
+  const reported = [...receipts.values()].filter(({ madeUp }) => madeUp !== undefined).length
+  const parts = sharers.flatMap((agent) => receipts.get(agent)?.madeUp ?? [])
+  const isWhole = parts.every(({ isDone, helpers }) => isDone && helpers === reported)
+  return isWhole ? (parts[0]?.lost ?? []) : []
+}

@@ -1,0 +1,337 @@
+/** What a prepare and a cleanup do to the inventory. Pure. */
+
+import { UNKNOWN_VARIANT } from '../contents/variants.ts'
+import { mayMatch } from '../objects/amounts.ts'
+import { collectionOf, type PreparedSet, setsIn } from '../objects/collections.ts'
+import { allBelow, intersection, NO_NUMBERS, type Selection, type SetShare, without } from '../objects/selection.ts'
+import { modulo, type Share, shareOf, stretchOf } from '../objects/shares.ts'
+import { largestOf, smallestOf } from '../objects/sizes.ts'
+import { effectOf } from '../operations.ts'
+import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../types.ts'
+import { authorOfNew, keptOf } from './authors.ts'
+import { takesAway } from './choices.ts'
+import { haveWrittenAll, madeUpAmong, type Outcome, troubledAmong } from './effects.ts'
+import {
+  type Crew,
+  changed,
+  distinct,
+  hasSizesOfSet,
+  type Inventory,
+  isGone,
+  joined,
+  type Makers,
+  NO_TALLY,
+  type ObjectRange,
+} from './inventory.ts'
+import {
+  alsoIn,
+  ByFolder,
+  foldersOfRange,
+  foldersOfSet,
+  leadsTo,
+  namesOfSet,
+  onOtherEndpoints,
+  sharersIn,
+} from './places.ts'
+import { haveCompared, mayBeTwin, ONLY_FINISHED, withProvenUris } from './twins.ts'
+
+type Preparation = Pick<PrepareWork, 'objects' | 'trees' | 'sharing' | 'forceOverwrite' | 'skipVerification'>
+
+const UNKNOWN_MAKERS: Makers = { agents: [], rotation: 0, arePresumed: true }
+
+function newRange({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Makers): ObjectRange {
+  return {
+    set,
+    otherWays: [],
+    numbers: allBelow(collectionOf(set).count),
+    state: 'there',
+    missingMax: null,
+    mayRemain: false,
+    unfinished: [],
+    makers,
+    formerMakers: [],
+    forms: [set.data],
+    otherSizes: [],
+    filling: set.isHollow === true ? 'hollow' : 'whole',
+    variant: UNKNOWN_VARIANT,
+    author: 'another',
+    wereMissing: false,
+    trails: [],
+  }
+}
+
+/** Whether all names of a set were prepared, and some of them still have its size. */
+export function hasObjectsOf({ lots: ranges }: Inventory, set: PreparedSet): boolean {
+  if (unknownIn(set, ranges).count > 0) return false
+  return ranges.some(
+    (range) => !isGone(range) && alsoIn(set, range).count > 0 && distinct([set.size, range.set.size]).length === 1,
+  )
+}
+
+/** Of sets that differ only in their counts, a prepare creates the largest: two lanes must not write one object at once. */
+export function distinctSets(sets: readonly ObjectSet[]): ObjectSet[] {
+  const alike = Map.groupBy(sets, (set) =>
+    JSON.stringify({ ...set, count: 0, sharers: null, baseUris: foldersOfSet(set) }),
+  )
+  return [...alike.values()].map((same) => same.reduce((largest, set) => (set.count > largest.count ? set : largest)))
+}
+
+/** The objects of a set about which the inventory knows nothing. */
+function unknownIn(set: PreparedSet, ranges: readonly ObjectRange[]): Selection {
+  return ranges.reduce((left, range) => without(left, alsoIn(set, range)), allBelow(namesOfSet(set).count))
+}
+
+/** Adds the objects of these sets that no stage has touched yet, in this state. */
+export function assuming(
+  inventory: Inventory,
+  sets: readonly PreparedSet[],
+  state: ObjectRange['state'] = 'there',
+): Inventory {
+  const ranges = [...inventory.lots]
+  const byFolder = new ByFolder(ranges, foldersOfRange)
+  for (const set of sets) {
+    const numbers = unknownIn(set, byFolder.in(foldersOfSet(set)))
+    if (numbers.count === 0) continue
+
+    const range = { ...newRange(set, UNKNOWN_MAKERS), numbers, state }
+    ranges.push(range)
+    byFolder.add(range)
+  }
+  return { ...inventory, lots: ranges }
+}
+
+/** The numbers of a range that one of its makers has created. */
+export function madeBy(
+  agent: string,
+  { set, numbers, makers }: Pick<ObjectRange, 'set' | 'numbers' | 'makers'>,
+): Selection {
+  const share = shareOfMaker(agent, set, makers)
+  return share.count === 0 ? NO_NUMBERS : intersection(numbers, { ...share, table: null })
+}
+
+function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Makers): Share {
+  const agentIndex = agents.indexOf(agent)
+  if (agentIndex < 0) return NO_NUMBERS
+  return shareOf({ agentIndex, agents: agents.length }, rotation, 0, collectionOf(set).count)
+}
+
+/** A sparse file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
+export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): boolean {
+  if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
+
+  const sparse = ranges.filter((range) => !isGone(range) && range.filling !== 'whole')
+  return setsIn(work).some((set) => set.isHollow !== true && sparse.some((range) => alsoIn(set, range).count > 0))
+}
+
+export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {
+  const overwrites = mustOverwrite(inventory, work)
+  if (work.skipVerification && !overwrites) return assuming(inventory, setsIn(work))
+
+  // Another set may be the same files, seen through another mount.
+  let ranges = inventory.lots.map((range) =>
+    overwrites || range.variant !== 0 ? { ...range, variant: UNKNOWN_VARIANT } : range,
+  )
+  const makers = makersIn(inventory, work, outcome.crew)
+  const withUris = (all: readonly ObjectRange[]): ObjectRange[] => all.map((range) => withProvenUris(range, inventory))
+  for (const [at, set] of setsIn(work).entries()) {
+    const madeUp = madeUpAmong(sharersIn(outcome.crew, work.sharing, set.sharers), outcome)
+    const made = newRange(set, makers[at] as Makers)
+    const before = withUris(ranges)
+    const known = before.reduce((sum, range) => sum + (isKeptForSure(range, set) ? alsoIn(set, range).count : 0), 0)
+    const kept = keptOf(made, at, makers.length, outcome)
+    const author = overwrites ? 'this run' : authorOfNew(kept, known, made.numbers.count)
+    ranges = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
+  }
+  const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withUris(ranges))
+  return { ...inventory, lots: joined(replaced) }
+}
+
+/** Who creates the objects of each set. An agent gets those that it has made before, because each host may have its own storage. */
+export function makersIn({ lots: ranges }: Inventory, work: Preparation, crew: Crew): Makers[] {
+  const { sharing } = work
+  let before = 0
+
+  return setsIn(work).map((set) => {
+    const all = sharing === 'isolated' ? [crew.agent] : sharersIn(crew, sharing, set.sharers)
+    // If all agents of a place were away, the objects count as this one's unfinished work.
+    const agents = all.length === 0 ? [crew.agent] : all.slice(0, sharing === 'coordinator' ? 1 : undefined)
+    const earlier = ranges.find((range) => alsoIn(set, range).count > 0 && range.makers.agents.join() === agents.join())
+
+    // A new set continues where the one before has ended. Otherwise the first agent would get all objects of many small ones.
+    const rotation = earlier?.makers.rotation ?? modulo(-before, agents.length)
+    before += collectionOf(set).count
+    return { agents, rotation, arePresumed: false }
+  })
+}
+
+/** What these agents were given when a prepare began, of the sets that the crew's own agent sees. No share is empty. */
+export function sharesOfMakers(
+  agents: readonly string[],
+  inventory: Inventory,
+  work: Preparation,
+  crew: Crew,
+): SetShare[] {
+  const makers = makersIn(inventory, work, { ...crew, agents: crew.makeUp?.began ?? crew.agents })
+  return setsIn(work)
+    .flatMap((set, index) => agents.map((agent) => ({ ...shareOfMaker(agent, set, makers[index] as Makers), index })))
+    .filter(({ count }) => count > 0)
+}
+
+/** What one agent of a prepare creates: its own share, or in a make-up its piece of each lost share. */
+export function sharesToCreate(inventory: Inventory, work: Preparation, crew: Crew): SetShare[] {
+  if (crew.makeUp === undefined) return sharesOfMakers([crew.agent], inventory, work, crew)
+
+  const sets = setsIn(work)
+  return sharesOfMakers(crew.makeUp.lost, inventory, work, crew).flatMap(({ index, ...share }) => {
+    const helpers = sharersIn(crew, work.sharing, sets[index]?.sharers)
+    const piece = stretchOf(share, helpers.indexOf(crew.agent), helpers.length, true)
+    return piece.count === 0 ? [] : { ...piece, index }
+  })
+}
+
+/** `madeUp`: the makers whose shares the others have finished. */
+function withMade(
+  ranges: readonly ObjectRange[],
+  made: ObjectRange,
+  overwrites: boolean,
+  outcome: Outcome,
+  madeUp: readonly string[],
+): ObjectRange[] {
+  const { set, makers } = made
+  const isWritten = haveWrittenAll(makers.agents, outcome)
+  const variant = overwrites ? outcome.variant : 0
+  const troubled = troubledAmong(makers.agents, outcome).filter((agent) => !madeUp.includes(agent))
+
+  const replace = (old: ObjectRange | null, numbers: Selection): ObjectRange[] => {
+    const former = old === null || (isGone(old) && !old.mayRemain) ? null : old
+    // After a rewrite, a cache or a write that timed out may still bring the earlier bytes.
+    const isExact = isWritten && !(overwrites && old !== null)
+    const fresh = {
+      ...made,
+      otherWays: old === null || old.state === 'cleaned' ? [] : foldersBeside(set, old),
+      numbers,
+      formerMakers: former === null ? [] : otherMakers(former, makers),
+      variant: isExact ? variant : UNKNOWN_VARIANT,
+      wereMissing: isWritten && !overwrites,
+    }
+    const done = former === null || overwrites ? fresh : afterKeeping(former, fresh)
+    if (former !== null && !overwrites && isKeptForSure(former, set)) return [done]
+
+    return troubled.reduce<ObjectRange[]>(
+      (pieces, agent) => pieces.flatMap((one) => changed(one, madeBy(agent, one), () => halfMade(done, former, agent))),
+      [done],
+    )
+  }
+
+  const uncleaned = ranges.filter(({ state }) => state !== 'cleaned')
+  const known = ranges.flatMap((range) => {
+    const numbers = alsoIn(set, range)
+    if (numbers.count === 0) return [range]
+
+    // A set on all endpoints may find a name twice: cleaned up through one endpoint, and prepared again through another. That is one object.
+    const replaced = range.state === 'cleaned' ? intersection(numbers, unknownIn(set, uncleaned)) : numbers
+    return [...replace(range, replaced), { ...range, numbers: without(range.numbers, numbers) }]
+  })
+  return [...known, ...replace(null, unknownIn(set, ranges))]
+}
+
+function foldersBeside(set: PreparedSet, old: ObjectRange): string[] {
+  const own = foldersOfSet(set)
+  return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
+}
+
+/** For twins about which no marker has told. If they are on one storage, the later has replaced objects of the earlier. */
+function withMaybeReplaced(ranges: ObjectRange[], set: PreparedSet, outcome: Outcome): ObjectRange[] {
+  const twin = onOtherEndpoints(set, outcome.crew)
+  if (twin === null) return ranges
+
+  const maybeReplaced = (range: ObjectRange): Partial<ObjectRange> => ({
+    forms: distinct([...range.forms, set.data]),
+    otherSizes: distinct([...range.otherSizes, ...distinct([range.set.size, set.size]).slice(1)]),
+  })
+  const isCompared = haveCompared(outcome)
+  return ranges.flatMap((range) => {
+    if (isGone(range)) return range
+    if (mayBeTwin(twin, range)) return { ...range, ...maybeReplaced(range) }
+    return isCompared || leadsTo(set, range) ? range : changed(range, alsoIn(twin, range), maybeReplaced)
+  })
+}
+
+function otherMakers(former: ObjectRange, { agents, rotation }: Makers): Makers[] {
+  return distinct([former.makers, ...former.formerMakers]).filter(
+    (one) => one.agents.length > 0 && (one.rotation !== rotation || one.agents.join() !== agents.join()),
+  )
+}
+
+function isKeptForSure(range: ObjectRange, { size }: PreparedSet): boolean {
+  return range.state === 'there' && hasSizesOfSet(range) && distinct([size, range.set.size]).length === 1
+}
+
+/** A prepare keeps an object that has the right size, whatever its contents are. */
+function afterKeeping(former: ObjectRange, fresh: ObjectRange): ObjectRange {
+  const { set, otherWays, numbers, makers, formerMakers } = fresh
+  if (isKeptForSure(former, set)) return { ...former, set, otherWays, numbers, makers, formerMakers }
+
+  const sizes = [former.set.size, ...former.otherSizes]
+  const mayKeep = sizes.some(
+    (size) => smallestOf(size) <= largestOf(set.size) && smallestOf(set.size) <= largestOf(size),
+  )
+  if (!mayKeep || fresh.wereMissing) return fresh
+
+  // Each object is the former one, or a new one.
+  const author = fresh.author === 'this run' || former.author === 'this run' ? 'this run' : 'unknown'
+  return { ...fresh, author, forms: distinct([...fresh.forms, ...former.forms]) }
+}
+
+function halfMade(done: ObjectRange, former: ObjectRange | null, agent: string): Partial<ObjectRange> {
+  const unsure = { state: 'unsure', unfinished: [agent], author: 'unknown' } as const
+  if (former === null) return unsure
+
+  return {
+    ...unsure,
+    forms: distinct([...done.forms, ...former.forms]),
+    otherSizes: distinct([...distinct([done.set.size, former.set.size]).slice(1), ...former.otherSizes]),
+    filling: former.filling === 'whole' ? done.filling : 'patchy',
+  }
+}
+
+/** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
+export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
+  const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, ONLY_FINISHED]))
+  const { lots: ranges } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
+  const presumed = (range: ObjectRange): ObjectRange => ({
+    ...range,
+    author: 'another',
+    makers: { ...range.makers, arePresumed: true },
+  })
+  return { ...inventory, lots: ranges.map(presumed) }
+}
+
+/** A run that only cleans up doesn't know how far the entries of the earlier run have come. */
+export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp[]): Inventory {
+  const mayBeTaken = ({ set }: ObjectRange): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))
+  return {
+    ...inventory,
+    lots: inventory.lots.map((range) => (mayBeTaken(range) ? { ...range, state: 'unsure' } : range)),
+  }
+}
+
+export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: Outcome): Inventory {
+  const { agent, agents } = outcome.crew
+  const isDone = troubledAmong(work.sharing === 'isolated' ? [agent] : agents, outcome).length === 0
+  const cleaned = (range: ObjectRange): Partial<ObjectRange> => {
+    if (!isDone && (range.mayRemain || !isGone(range))) return { state: 'cleaned', mayRemain: true }
+    return { ...newRange(range.set, UNKNOWN_MAKERS), numbers: range.numbers, state: 'cleaned' }
+  }
+
+  let { lots: ranges } = inventory
+  for (const set of setsIn(work)) ranges = ranges.flatMap((range) => changed(range, alsoIn(set, range), cleaned))
+
+  // Writes of blocks may have changed files that the plan doesn't own.
+  const written = inventory.written.filter(({ op }) => !isDone || effectOf(op) === 'rewrite')
+  return {
+    ...inventory,
+    lots: joined(ranges),
+    written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone, tally: NO_TALLY })),
+  }
+}

@@ -1,0 +1,159 @@
+/** What the inventory knows about objects that only a listing can name: who has put them where, with which contents. Pure. */
+
+import { kindOf, supports } from '../../shared/schemes.ts'
+import { placeOf } from '../../shared/uri.ts'
+import { formOf } from '../contents/form.ts'
+import { CHUNK_BYTES } from '../limits.ts'
+import { setsIn } from '../objects/collections.ts'
+import { pathsOf, patternsOf, stateIn } from '../objects/glob.ts'
+import { largestOf } from '../objects/sizes.ts'
+import { OPERATIONS, transferOf } from '../operations.ts'
+import type { DataSpec, ExecuteWork, WorkloadOp } from '../types.ts'
+import {
+  type Crew,
+  distinct,
+  type Inventory,
+  NO_TALLY,
+  type PutSizes,
+  type Removal,
+  type Written,
+} from './inventory.ts'
+import { areNear, foldersOfOp, foldersOfSet, onAllEndpoints } from './places.ts'
+
+/** Whether the path of `op` may match what `maker` creates. */
+export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
+  const { does, isOnFolders } = OPERATIONS[maker.op]
+  const isSameKind = isOnFolders ? op.op === 'rmdir' || OPERATIONS[op.op].acceptsFolders : op.op !== 'rmdir'
+  if (does !== 'create' || !isSameKind) return false
+
+  const paths = pathsOf(op)
+  const hasSubfolders = (maker.prefixShards ?? 1) > 1 || maker.hasLaneFolders === true
+  const flatFolders = patternsOf(op).flatMap(({ folder, isFlat }) => (isFlat ? placeOf(folder) : []))
+
+  return patternsOf(maker).some(({ folder, prefix }) => {
+    const inFolder = stateIn(paths, [folder])
+    // A path such as `new/log-*` enters no subfolder of `new`, so only the names of the objects decide.
+    const mayEnter = hasSubfolders && !flatFolders.includes(placeOf(folder))
+    return (mayEnter ? inFolder : paths.after(inFolder, `${prefix}obj_`)).active.length > 0
+  })
+}
+
+/** The earlier entries whose new objects or folders an op may find. */
+export function makersFor(op: WorkloadOp, { written }: Pick<Inventory, 'written'>, crew: Crew): Written[] {
+  const anywhere = onAllEndpoints(op, crew)
+  return written.filter((one) => mayFind(anywhere, one.op))
+}
+
+/** Whether the op's path had objects that deletes may have taken. A delete of `data/*` doesn't show that `data/typo-*` ever had any. */
+export function mayBeUsedUp(op: WorkloadOp, inventory: Inventory, crew: Crew): boolean {
+  if (makersFor(op, inventory, crew).some(({ thinnedBy }) => thinnedBy !== 'nobody')) return true
+
+  const startsOf = (one: WorkloadOp): string[] => patternsOf(one).map(({ folder, prefix }) => placeOf(folder) + prefix)
+  const removed = inventory.removals.filter(({ isTimed }) => isTimed).flatMap((one) => startsOf(one.op))
+  return startsOf(onAllEndpoints(op, crew)).some((start) => removed.some((one) => one.startsWith(start)))
+}
+
+/** Whether lanes of the stage itself create objects for the op. */
+export function isFed(op: WorkloadOp, { ops, dynamicPutPool }: ExecuteWork): boolean {
+  const usesPool = dynamicPutPool === true && OPERATIONS[op.op].does === 'read'
+  const maker = usesPool ? 'put' : OPERATIONS[op.op].maker
+  return ops.some(
+    (other) => other.op === maker && other.weight > 0 && (other.uris[0] === op.uris[0] || mayFind(op, other)),
+  )
+}
+
+export function distinctForms(all: readonly DataSpec[]): DataSpec[] {
+  return [...new Map(all.map((data) => [JSON.stringify(formOf(data)), data])).values()]
+}
+
+/** The contents that a listed object may have: all that the plan writes near the path, and those that the entry names. */
+export function listedForms(op: WorkloadOp, inventory: Inventory, work: ExecuteWork, crew: Crew): DataSpec[] {
+  const folders = foldersOfOp(onAllEndpoints(op, crew))
+  const writes = [...inventory.written.map((one) => one.op), ...work.ops].filter((one) => transferOf(one.op) === 'put')
+  const near = [
+    ...writes.filter((one) => areNear(folders, foldersOfOp(one))),
+    ...setsIn(work).filter((set) => areNear(folders, foldersOfSet(set))),
+  ]
+  return distinctForms([...near, op].map(({ data }) => data))
+}
+
+/** The contents of the files that earlier puts have made for this op. */
+export function putForms(op: WorkloadOp, inventory: Inventory, crew: Crew): DataSpec[] {
+  return distinctForms(makersFor(op, inventory, crew).map((one) => one.op.data))
+}
+
+/**
+ * Whether puts that replace one file at the same time may leave a mix. If one is at 3 MiB when another empties the file and writes
+ * 1 MiB, there is a hole between them. That needs different sizes, and files that take several system calls.
+ */
+export function mayTear(puts: readonly WorkloadOp[]): boolean {
+  const onFiles = puts.filter(({ uris }) => uris.some((uri) => kindOf(uri) === 'files'))
+  if (distinctForms(onFiles.map(({ data }) => data)).length > 1) return true
+
+  const sizes = distinct(onFiles.flatMap(({ size }) => size ?? []))
+  if (sizes.length < 2 && sizes.every(({ kind }) => kind === 'fixed')) return false
+
+  // A direct put cuts its last block to size, and the pages that are repeated depend on the size.
+  const dependsOnSize = ({ uris, data }: WorkloadOp): boolean =>
+    data.dedupFactor > 1 || uris.some((uri) => supports(uri, 'direct'))
+  return onFiles.some(dependsOnSize) || sizes.some((size) => largestOf(size) > CHUNK_BYTES)
+}
+
+/** A program may give several stages one sequence. Their names are the same then, and tell no size. */
+export function joinedSizes(all: readonly PutSizes[]): PutSizes {
+  const joined: Record<string, PutSizes[string]> = {}
+  for (const [sequence, sizes] of all.flatMap((some) => Object.entries(some))) {
+    const { [sequence]: known = sizes } = joined
+    joined[sequence] = distinct([known, sizes]).length === 1 ? sizes : []
+  }
+  return joined
+}
+
+/** The same for entries that the inventory keeps as one. */
+export function keyOf(op: WorkloadOp): string {
+  return JSON.stringify([op.op, op.uris, op.data, op.prefixShards, op.hasLaneFolders, op.credentials])
+}
+
+/** Steps and rounds repeat an entry, so it is kept once. */
+export function withWritten(
+  inventory: Inventory,
+  op: WorkloadOp,
+  agents: readonly string[],
+  mayMix: boolean,
+  sizes: PutSizes = {},
+): Inventory {
+  const known = inventory.written.find((one) => keyOf(one.op) === keyOf(op))
+  const entry: Written = {
+    op: known?.op ?? op,
+    agents: [...new Set([...(known?.agents ?? []), ...agents])],
+    thinnedBy: known?.thinnedBy ?? 'nobody',
+    sizes: joinedSizes([known?.sizes ?? {}, sizes]),
+    tally: known?.tally ?? NO_TALLY,
+    mayMix: mayMix || known?.mayMix === true,
+  }
+  const written =
+    known === undefined ? [...inventory.written, entry] : inventory.written.map((one) => (one === known ? entry : one))
+  return { ...inventory, written }
+}
+
+export function withRemoval(inventory: Inventory, removal: Removal, agents: readonly string[]): Inventory {
+  const { op } = removal
+  const deleters = new Set(agents)
+  const written = inventory.written.map((one): Written => {
+    if (one.thinnedBy === 'others' || !mayFind(op, one.op)) return one
+    return { ...one, thinnedBy: one.agents.every((agent) => deleters.has(agent)) ? 'makers' : 'others' }
+  })
+
+  const others = inventory.removals.filter((one) => one.op.op !== op.op || one.op.uris.join() !== op.uris.join())
+  return { ...inventory, written, removals: [...others, removal] }
+}
+
+/** After a stage that may have created objects in these folders. Null: anywhere. */
+export function refilled(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
+  const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({
+    op,
+    isTimed,
+    isEmptied: isEmptied && folders !== null && !areNear(folders, foldersOfOp(onAllEndpoints(op, crew))),
+  }))
+  return { ...inventory, removals }
+}

@@ -1,0 +1,60 @@
+/** Says whose variant of contents (work/contents/variants.ts) a workload makes unknown, from the moment it starts. Pure. */
+
+import { UNKNOWN_VARIANT } from '../contents/variants.ts'
+import { isOnRawDevice } from '../objects/raw-devices.ts'
+import { effectOf, transferOf } from '../operations.ts'
+import type { ExecuteWork } from '../types.ts'
+import type { Choice } from './choices.ts'
+import type { Effects } from './effects.ts'
+import type { Inventory, ObjectRange } from './inventory.ts'
+import { possibleSources } from './outlook.ts'
+
+export interface Rewritten {
+  has(range: ObjectRange): boolean
+  readonly hasPuts: boolean
+}
+
+/** Two paths may lead to the same file. So a write to files that the plan hasn't created counts as a rewrite of all. */
+export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Choice[])[]): Rewritten {
+  const writes = ops.flatMap((op, at) => (transferOf(op.op) === 'put' ? { op, own: choices[at] ?? [] } : []))
+  const ranges = writes.flatMap(({ own }) => own.map(({ range }) => range))
+  const writesListed = writes.some(
+    ({ op, own }) => effectOf(op) === 'rewrite' && !own.some(({ range }) => range.state === 'there'),
+  )
+  const mayBeAny = writesListed || ranges.some(({ wereMissing }) => !wereMissing)
+  const hasDevices = writes.some(({ op }) => isOnRawDevice(op))
+
+  return {
+    has: (range) => !hasDevices && (mayBeAny || ranges.includes(range)),
+    hasPuts: !hasDevices && (writesListed || writes.some(({ op }) => op.versions !== undefined)),
+  }
+}
+
+/** Whether a stage may rewrite any data. It needs no inventory, so it can be asked about later stages. */
+export function mayRewrite({ prepares, loads }: Effects): boolean {
+  if (loads === undefined) return prepares?.forceOverwrite === true
+  if (loads.replay != null) return true
+
+  return loads.ops.some((op) => {
+    if (effectOf(op) === 'rewrite') return true
+    if (transferOf(op.op) !== 'put') return false
+    return op.versions !== undefined || possibleSources(op, loads).sets.length > 0
+  })
+}
+
+export function withoutVariants(inventory: Inventory): Inventory {
+  return {
+    ...inventory,
+    lots: inventory.lots.map((range) => ({ ...range, variant: UNKNOWN_VARIANT })),
+    putsVariant: UNKNOWN_VARIANT,
+    devices: { ...inventory.devices, variant: UNKNOWN_VARIANT },
+  }
+}
+
+/** Whether it is an epoch that writes no block twice, so that one variant gives each block new bytes. */
+export function writesOnce({ isEpoch, ops, verify }: ExecuteWork): boolean {
+  const writes = ops
+    .filter((op) => effectOf(op) === 'rewrite')
+    .map(({ uris, device, agents }) => JSON.stringify([uris, device, agents]))
+  return verify && isEpoch === true && writes.length > 0 && new Set(writes).size === writes.length
+}

@@ -1,0 +1,123 @@
+/** Counts the objects of puts, so that a listing shows if the storage has lost some. In doubt, it expects fewer. Pure. */
+
+import { kindOf } from '../../shared/schemes.ts'
+import { asFolder, placeOf } from '../../shared/uri.ts'
+import { pathsOf, patternsOf, stateIn } from '../objects/glob.ts'
+import { effectOf } from '../operations.ts'
+import type { ExecuteWork, WorkloadOp } from '../types.ts'
+import { mayAffect } from './changes.ts'
+import { type Choice, takesAway } from './choices.ts'
+import { type Outcome, troubledAmong } from './effects.ts'
+import { type CountsByAgent, type Crew, type Inventory, NO_TALLY, type Tally, type Written } from './inventory.ts'
+import { foldersOfSet, performersAmong, sharersIn } from './places.ts'
+import { isFed, keyOf } from './puts.ts'
+
+/** What a listing is compared with. */
+export interface KnownPuts extends Pick<Inventory, 'written' | 'commonFolders'> {}
+
+/** Besides markers, the plan's word and its lock files tell that the agents have one storage below their targets. */
+export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, crew: Crew): KnownPuts {
+  const { written, commonFolders, seeingLocks, lots: ranges } = inventory
+  const locked = seeingLocks.includes(crew.agent) ? ranges.filter(({ set }) => set.sharers === undefined) : []
+
+  const targets = (crew.targets ?? []).map((uri) => {
+    const place = placeOf(asFolder(uri))
+    if (isShared === true) return { place, agents: written.flatMap(({ agents }) => agents) }
+
+    const hasLock = locked.some(({ set }) => foldersOfSet(set).some((folder) => folder.startsWith(place)))
+    return { place, agents: hasLock ? seeingLocks : [] }
+  })
+  return { written, commonFolders: [...commonFolders, ...targets] }
+}
+
+export function withTallies(inventory: Inventory, tallyOf: (one: Written) => Tally): Inventory {
+  return { ...inventory, written: inventory.written.map((one) => ({ ...one, tally: tallyOf(one) })) }
+}
+
+export function countIn({ made }: Tally): number {
+  return totalOf(made)
+}
+
+export function totalOf(counts: CountsByAgent): number {
+  return counts.values().reduce((sum, count) => sum + count, 0)
+}
+
+/** `choices`: for each entry of the workload. */
+export function tallyAfter(
+  { op: put, tally }: Written,
+  work: ExecuteWork,
+  choices: readonly (readonly Choice[])[],
+  outcome: Outcome,
+): Tally {
+  const { crew, receipts } = outcome
+  const agents = sharersIn(crew, work.sharing, undefined)
+
+  const entries = work.ops.map((op, at) => ({ op, at }))
+  const countsOf = ({ op, at }: (typeof entries)[number], ifUntold: number): CountsByAgent => {
+    const totalBy = (agent: string): number => receipts.get(agent)?.forInventory?.totals?.[at] ?? ifUntold
+    return new Map(performersAmong(agents, op).map((agent) => [agent, totalBy(agent)]))
+  }
+
+  const makers = entries.filter(({ op, at }) => {
+    const hasNewNames = op.op === 'put' && op.versions === undefined && choices[at]?.length === 0
+    return hasNewNames && keyOf(op) === keyOf(put)
+  })
+  const made = summed([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
+
+  const takers = entries.filter(({ op, at }) => {
+    const takesOnlyPrepared = choices[at]?.some(({ range }) => range.state === 'there') === true && !isFed(op, work)
+    return takesAway(op) && !takesOnlyPrepared && mayReach(op, put, crew)
+  })
+  if (takers.some(({ op }) => troubledAmong(performersAmong(agents, op), outcome).length > 0)) return NO_TALLY
+
+  const deleted = new Map(tally.deleted)
+  let inAll = tally.deletedMax
+  for (const entry of takers.filter(({ op }) => effectOf(op) === 'remove')) {
+    const counts = countsOf(entry, Number.POSITIVE_INFINITY)
+    const path = entry.op.uris.join()
+    deleted.set(path, summed([deleted.get(path) ?? new Map(), counts]))
+    inAll += totalOf(counts)
+  }
+  return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
+}
+
+export function summed(all: Iterable<CountsByAgent>): CountsByAgent {
+  const sums = new Map<string, number>()
+  for (const counts of all) {
+    for (const [agent, count] of counts) sums.set(agent, (sums.get(agent) ?? 0) + count)
+  }
+  return sums
+}
+
+/** Also through another mount or endpoint. */
+export function mayReach(op: WorkloadOp, put: WorkloadOp, { targets = [] }: Crew): boolean {
+  const patterns = patternsOf(op)
+  return patternsOf(put).some(({ folder }) => patterns.some((one) => mayAffect(folder, one, targets, (uri) => uri)))
+}
+
+/** What a listing of an op's path must find. A command may remove objects on purpose, so only `verify` still expects them after it. */
+export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }: ExecuteWork): Tally {
+  const all = written.filter((one) => findsAll(op, one.op) && (verify || !one.tally.hasMetCommand))
+  // A delete that reaches several entries is in each of their tallies. The oldest tally has all of it, and comes last.
+  const deletes = all.flatMap(({ tally }) => [...tally.deleted]).sort(([, a], [, b]) => totalOf(a) - totalOf(b))
+
+  return {
+    made: summed(all.map(({ tally }) => tally.made)),
+    deletedMax: all.reduce((sum, { tally }) => sum + tally.deletedMax, 0),
+    deleted: new Map(deletes),
+    hasMetCommand: all.some(({ tally }) => tally.hasMetCommand),
+  }
+}
+
+/** `new/`, `new/a-*` and `**` may match all that a put creates. `new/*7` doesn't. Other credentials may see other objects. */
+export function findsAll(op: WorkloadOp, put: WorkloadOp): boolean {
+  const tails = patternsOf(op).map(({ folder, prefix }, at) => op.uris[at]?.slice(folder.length + prefix.length) ?? '')
+  if (op.op === 'rmdir' || !tails.every((tail) => /^([*/]*\*)?$/.test(tail))) return false
+  if (String(op.credentials) !== String(put.credentials)) return false
+
+  const paths = pathsOf(op)
+  return patternsOf(put).every(
+    ({ folder, prefix }) =>
+      kindOf(folder) !== 'nothing' && paths.after(stateIn(paths, [folder]), `${prefix}obj_`).isMatch,
+  )
+}

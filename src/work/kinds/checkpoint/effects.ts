@@ -1,0 +1,18 @@
+/** What a checkpoint does to objects. */
+
+import type { Effects } from '../../inventory/effects.ts'
+import type { ExecuteWork, StageWork } from '../../types.ts'
+import { claimsOfWorkload } from '../execute/effects.ts'
+import type { CheckpointSpec } from './data.ts'
+
+export type CheckpointStageWork = ExecuteWork & { readonly checkpoint: CheckpointSpec }
+
+/** Tells whether a workload is a checkpoint. Its type doesn't show that, because released programs give it the type `execute`. */
+export function isCheckpoint(work: StageWork): work is CheckpointStageWork {
+  return 'checkpoint' in work && work.checkpoint !== undefined
+}
+
+/** A checkpoint puts and gets parts under names of its own, so it changes no other data. */
+export function effectsOfCheckpoint(work: ExecuteWork): Effects {
+  return { ...claimsOfWorkload(work), scripts: work }
+}

@@ -1,0 +1,9 @@
+/** What a consistency stage does to objects. */
+
+import type { Effects } from '../../inventory/effects.ts'
+import type { ConsistencyWork } from './data.ts'
+
+/** A consistency stage creates objects of its own below each base. */
+export function effectsOfConsistency({ bases }: ConsistencyWork): Effects {
+  return { fills: bases }
+}

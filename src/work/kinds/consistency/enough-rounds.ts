@@ -1,0 +1,107 @@
+/** When the rounds of all agents together are enough for a promise to hold. Agents and results use the same rule. Pure. */
+
+import { type Endpoint, type KindCount, keyOfEndpoint, type PromiseName, type Report, type RoundKind } from './data.ts'
+
+/** Of each kind. A fault that strikes in 1 of 7 such rounds then shows with a probability of 95 %. */
+export const ROUNDS_NEEDED = 20
+
+/** Each kind finds faults that the others can't: only a reader that has looked too early meets a cache of missing names. */
+export function roundKindsOf(promise: PromiseName, isOnFiles: boolean): readonly RoundKind[] {
+  switch (promise) {
+    case 'exclusive_create':
+      return isOnFiles ? ['new_name', 'deleted_name', 'folder'] : ['new_name', 'deleted_name']
+    case 'upload_in_parts':
+      return ['new_name', 'same_size', 'deleted_name']
+    case 'read_after_write':
+      return ['new_name', 'longer', 'early_look', 'same_size', 'deleted_name']
+    case 'list_after_write':
+      return ['new_name', 'early_look']
+    default:
+      return ['plain']
+  }
+}
+
+type RoundTimes = NonNullable<KindCount['lastMs']>
+
+/** A count of a report or of a summary. */
+interface Counted extends Omit<KindCount, 'lastMs'> {
+  readonly lastMs?: RoundTimes | undefined
+}
+
+/** The last times are enough to tell whether a promise had its rounds after any moment. */
+export function lastOf(times: readonly number[]): number[] {
+  return times.toSorted((a, b) => a - b).slice(-ROUNDS_NEEDED)
+}
+
+/** One count for each kind, from those of several agents or runs. */
+export function addKindCounts(counts: readonly Counted[]): Counted[] {
+  return [...Map.groupBy(counts, ({ kind }) => kind)].map(([kind, own]) => {
+    const times = own.flatMap(({ lastMs }) => lastMs ?? [])
+    const last = (key: keyof RoundTimes): number[] => lastOf(times.flatMap((one) => one[key]))
+
+    return {
+      kind,
+      contested: own.reduce((sum, { contested }) => sum + contested, 0),
+      across: own.reduce((sum, { across }) => sum + across, 0),
+      ...(times.length > 0 && { lastMs: { contested: last('contested'), across: last('across') } }),
+    }
+  })
+}
+
+/** The number of different mounts or endpoints. */
+export function countEndpoints(reports: readonly Report[]): number {
+  return new Set(reports.flatMap((report) => report.ways.map(({ through }) => through))).size
+}
+
+/** With several mounts or endpoints, only rounds between them count: one mount has one cache and one table of locks. */
+export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, endpoints: number): number {
+  return endpoints > 1 ? rounds.across : rounds.contested
+}
+
+/** The same for the rounds that began after this time, up to ROUNDS_NEEDED. */
+export function countedRoundsAfter({ lastMs }: Counted, endpoints: number, afterMs: number): number {
+  const after = (times: readonly number[] = []): number => times.filter((ms) => ms > afterMs).length
+  return countedRounds({ contested: after(lastMs?.contested), across: after(lastMs?.across) }, endpoints)
+}
+
+/** A writer and a reader that missed its names, unless some agent has seen them linked, also over other endpoints. */
+export function endpointsApart(reports: readonly Report[]): readonly [Endpoint, Endpoint] | undefined {
+  const parents = new Map<string, string>()
+  const rootOf = (endpoint: Endpoint): string => {
+    let key = keyOfEndpoint(endpoint)
+    while (parents.has(key)) key = parents.get(key) as string
+    return key
+  }
+
+  for (const [one, other] of reports.flatMap(({ shared = [] }) => shared)) {
+    if (rootOf(one) !== rootOf(other)) parents.set(rootOf(one), rootOf(other))
+  }
+  return reports.flatMap(({ apart = [] }) => apart).find(([one, other]) => rootOf(one) !== rootOf(other))
+}
+
+/**
+ * The kinds of rounds that are worth more time, for each promise that has any. `reports`: the newest one of each agent. `afterMs`: only
+ * later rounds count.
+ */
+export function roundsWanted(reports: readonly Report[], afterMs?: number): Map<PromiseName, RoundKind[]> {
+  const wanted = new Map<PromiseName, RoundKind[]>()
+  if (endpointsApart(reports) !== undefined) return wanted
+
+  const endpoints = countEndpoints(reports)
+  const counted = (count: Counted): number =>
+    afterMs === undefined ? countedRounds(count, endpoints) : countedRoundsAfter(count, endpoints, afterMs)
+
+  const allTallies = reports.flatMap(({ tallies }) => tallies)
+  for (const [promise, tallies] of Map.groupBy(allTallies, ({ promise }) => promise)) {
+    // One round is enough to break a promise.
+    if (tallies.some(({ broken }) => broken > 0)) continue
+
+    const counts = addKindCounts(tallies.flatMap(({ kinds = [] }) => kinds))
+    const isRefused = tallies.some(({ refusal }) => refusal !== '')
+    if (isRefused && counts.some(({ contested }) => contested === 0)) continue
+
+    const lacking = counts.filter((count) => counted(count) < ROUNDS_NEEDED).map(({ kind }) => kind)
+    if (lacking.length > 0) wanted.set(promise, lacking)
+  }
+  return wanted
+}

@@ -1,0 +1,17 @@
+/** The names of a consistency stage's run and of its folder. */
+
+import { createHash } from 'node:crypto'
+
+export function folderOf(run: string): string {
+  return `consistency-${run}/`
+}
+
+/** The ID of a run of a stage. `planId`: that of the channel. */
+export function runOf(planId: string, sequence: number): string {
+  return createHash('sha256').update(`${planId} ${sequence}`).digest('hex').slice(0, 12)
+}
+
+/** The folder that the stage at this position of a plan makes below each base. */
+export function consistencyFolder(planId: string, sequence: number): string {
+  return folderOf(runOf(planId, sequence))
+}

@@ -1,0 +1,72 @@
+/** The leader of a round asks agents for calls to the storage, and they answer. All that is judged is ordered by these messages. */
+
+import { z } from 'zod'
+import { askingTopic } from '../../channel/asking.ts'
+import type { Topic } from '../../channel/topic.ts'
+import { amount, count, type Data, text } from '../../results/result-values.ts'
+import { agentOfWriter } from '../../writers.ts'
+import { endpointSchema, PROMISES, type Report, reportSchema, TEXT_CHARS_MAX } from './data.ts'
+
+/** More than any round writes to one name. */
+export const CONTENTS_CHARS_MAX = 16_384
+export const NAMES_MAX = 200
+
+const askSchema = z.object({
+  /** Of the leader, unless it is 0: see work/writers.ts. */
+  writerNumber: count.exactOptional(),
+  /** Which endpoint to use. Any number: the agent counts round its own. Released nodes know this key and the two of `Answer` by these names. */
+  way: count,
+  /** Below the leader's folder. `sharing` is for the rounds that only show that agents have the same storage; each has its own. */
+  folder: z.enum([...PROMISES, 'sharing']),
+  /** A `list` only looks for this name, or for all if it is empty. */
+  name: z.string().regex(/^\d{0,16}$/),
+  op: z.enum([
+    ...(['create', 'mkdir', 'write', 'replace', 'swap', 'append', 'read', 'list', 'delete', 'rmdir'] as const),
+    ...(['flock', 'range_lock', 'write under lock', 'unlock'] as const),
+  ]),
+  contents: text(CONTENTS_CHARS_MAX).exactOptional(),
+  version: text(1000).exactOptional(),
+  /** The ID of the ask that got the lock. */
+  lock: count.exactOptional(),
+  /** When to begin, by the clock of the agent that is asked. Default: at once. */
+  at: amount.exactOptional(),
+  /** Another write to this name may be less than a second away, so a throttled call is a conflict and no failure. */
+  isCrowded: z.boolean().exactOptional(),
+})
+export type Ask = Data<typeof askSchema>
+
+const answerSchema = z.object({
+  /** Of the ask. */
+  id: count,
+  /** See `Outcome`. */
+  is: z.enum(['done', 'lost', 'missing', 'refused', 'unknown']),
+  reason: text(TEXT_CHARS_MAX).exactOptional(),
+  isConflict: z.literal(true).exactOptional(),
+  isThrottled: z.literal(true).exactOptional(),
+  requestId: text(200).exactOptional(),
+  contents: text(CONTENTS_CHARS_MAX).exactOptional(),
+  version: text(1000).exactOptional(),
+  names: z.array(text(16)).max(NAMES_MAX).exactOptional(),
+  way: endpointSchema,
+  /** How many endpoints the agent has. */
+  ways: z.int().min(1).max(100_000),
+  /** By the clock of the agent that answers. */
+  heard: amount,
+  answered: amount,
+  began: amount,
+  ended: amount,
+})
+export type Answer = Data<typeof answerSchema>
+
+export const roundsTopic = askingTopic<Ask, Answer>('rounds', askSchema, answerSchema)
+
+/**
+ * An agent that has seen a broken promise tells the others, because it may not live to the end of the stage. With extra time, the
+ * same reports show whether all agents together have enough rounds.
+ */
+export const brokenTopic: Topic<Report> = {
+  name: 'broken',
+  schema: reportSchema,
+  authorOf: ({ agent }) => agentOfWriter(agent),
+  state: { keyOf: ({ run, agent }) => `${run} ${agent}`, serialOf: ({ serial }) => serial },
+}

@@ -1,0 +1,36 @@
+/** The table of what each type of work does to objects. Plans and the engine both ask it. */
+
+import type { Effects } from '../inventory/effects.ts'
+import type { StageWork, Works } from '../types.ts'
+import { effectsOfCheckpoint, isCheckpoint } from './checkpoint/effects.ts'
+import { effectsOfCleanup } from './cleanup/effects.ts'
+import { effectsOfConsistency } from './consistency/effects.ts'
+import { effectsOfCommand } from './custom/effects.ts'
+import { effectsOfWorkload } from './execute/effects.ts'
+import { effectsOfFio } from './fio/effects.ts'
+import { effectsOfIntegrity } from './integrity/effects.ts'
+import { effectsOfPrepare } from './prepare/effects.ts'
+import { effectsOfValidation } from './validation/effects.ts'
+
+type EffectsOf<Work> = (work: Work) => Effects
+
+/** A type without a row leaves the plan's objects alone, but may change any listing. */
+const EFFECTS: { readonly [Type in keyof Works]?: EffectsOf<Works[Type]> } = {
+  validation: effectsOfValidation,
+  prepare: effectsOfPrepare,
+  execute: effectsOfWorkload,
+  hybrid: effectsOfWorkload,
+  cleanup: effectsOfCleanup,
+  custom: effectsOfCommand,
+  fio: effectsOfFio,
+  integrity: effectsOfIntegrity,
+  consistency: effectsOfConsistency,
+}
+
+/** Returns what a stage creates, replaces and removes, on any agent. Throws IoError BAD_WORK. */
+export function effectsOf(work: StageWork): Effects {
+  if (isCheckpoint(work)) return effectsOfCheckpoint(work)
+
+  const row = EFFECTS[work.type] as EffectsOf<StageWork> | undefined
+  return row?.(work) ?? {}
+}

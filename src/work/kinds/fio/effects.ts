@@ -1,0 +1,8 @@
+/** What a fio job does to objects. */
+
+import type { Effects } from '../../inventory/effects.ts'
+
+/** fio may change any file, and writes contents that Paceline can't verify. */
+export function effectsOfFio(): Effects {
+  return { isUnknown: true, hasOwnContents: true }
+}

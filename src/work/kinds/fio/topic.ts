@@ -1,0 +1,30 @@
+/** The message in which an agent says which files its fio job creates. */
+
+import { z } from 'zod'
+import type { Topic } from '../../channel/topic.ts'
+import { type Data, text } from '../../results/result-values.ts'
+import { groupSchema, NOTE_CHARS_MAX } from './data.ts'
+
+/** The agent sends the note again after a layout, with `newestAt`, and after its cleanup, without groups. */
+const noteSchema = z.object({
+  agent: text(256),
+  id: text(64),
+  serial: z.number().int().exactOptional(),
+  groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
+  /** By the wall clock of the agent's host, ms. */
+  toldAt: z.number().exactOptional(),
+  /** The groups lack some of the files. */
+  isCut: z.boolean().exactOptional(),
+})
+
+export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
+  name: 'fioFiles',
+  schema: noteSchema,
+  authorOf: ({ agent }) => agent,
+  state: {
+    keyOf: ({ agent, id }) => `${agent} ${id}`,
+    serialOf: ({ groups, serial = 1 }) => (groups.length === 0 ? serial + 1 : serial),
+    keptAs: 'fioFiles',
+    isRare: true,
+  },
+}

@@ -1,0 +1,9 @@
+/** What an integrity stage does to objects. */
+
+import type { Effects } from '../../inventory/effects.ts'
+import type { IntegrityWork } from './data.ts'
+
+/** An integrity stage creates objects of its own below each base, unless it works on a raw device. */
+export function effectsOfIntegrity({ bases, device }: IntegrityWork): Effects {
+  return { fills: device === undefined ? bases : [] }
+}

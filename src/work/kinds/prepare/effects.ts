@@ -1,0 +1,12 @@
+/** What a prepare does to objects. */
+
+import type { Effects } from '../../inventory/effects.ts'
+import { changedFolders } from '../../lanes/lane-plan.ts'
+import type { PrepareWork } from '../../types.ts'
+
+/** A prepare creates its objects and trees, which makes them the plan's own. */
+export function effectsOfPrepare(work: PrepareWork): Effects {
+  const { objects, trees, sharing } = work
+  const folders = changedFolders(work)
+  return { prepares: work, owns: { objects, trees, sharing, putUris: [] }, fills: folders, changes: folders }
+}

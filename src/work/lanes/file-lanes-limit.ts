@@ -1,0 +1,28 @@
+/** The most lanes that an agent can have on files, on any host. */
+
+import { formatCount } from '../../shared/format.ts'
+import { supports } from '../../shared/schemes.ts'
+import { DEPTH_MAX, LANES_MAX } from '../limits.ts'
+import { OPERATIONS } from '../operations.ts'
+import type { LaneWork } from './lane-plan.ts'
+import { isWorkload, urisOf } from './lane-plan.ts'
+
+export interface LaneLimit {
+  readonly most: number
+  /** A clause that names the limit. */
+  readonly reason: string
+}
+
+/** The limit on any host. It counts the lanes of all lane groups together. */
+export function fileLanesLimit(isDirectBlocks: boolean): LaneLimit {
+  if (isDirectBlocks) {
+    return { most: DEPTH_MAX, reason: `an agent keeps at most ${formatCount(DEPTH_MAX)} direct blocks in flight` }
+  }
+  const ofBlocks = `${formatCount(DEPTH_MAX)} if it only reads and writes direct blocks`
+  return { most: LANES_MAX, reason: `an agent has at most ${formatCount(LANES_MAX)} lanes on files, or ${ofBlocks}` }
+}
+
+export function hasOnlyDirectBlocks(work: LaneWork): boolean {
+  if (!isWorkload(work) || work.replay != null || work.pace !== undefined) return false
+  return work.ops.every(({ op }) => OPERATIONS[op].isOnBlocks) && urisOf(work).every((uri) => supports(uri, 'direct'))
+}

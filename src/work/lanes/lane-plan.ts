@@ -1,0 +1,204 @@
+/** Computes what a stage needs: folders, lanes, buffers, and memory for its statistics. */
+
+import { sum } from '../../shared/numbers.ts'
+import { asFolder, isRemote } from '../../shared/uri.ts'
+import { CHUNK_BYTES, PAGE_BYTES } from '../limits.ts'
+import { placesOf } from '../objects/glob.ts'
+import { putPatternsOf } from '../objects/ownership.ts'
+import { isOnRawDevice } from '../objects/raw-devices.ts'
+import { BUCKETS, bucketOf, largestOf, smallestOf } from '../objects/sizes.ts'
+import { movesData, OPERATIONS } from '../operations.ts'
+import { isFixedRate } from '../rates.ts'
+import type { CleanupWork, ExecuteWork, PrepareWork, RateSpec, StageWork, WorkloadOp } from '../types.ts'
+
+export function isLaneWork(work: StageWork): work is LaneWork {
+  return 'trees' in work && 'concurrency' in work
+}
+
+/** Like `needsRequests`, before a log is read: without a target, a replay works wherever its log says. */
+export function mayRequest(work: LaneWork): boolean {
+  const replay = isWorkload(work) ? work.replay : null
+  return replay == null ? needsRequests(work) : replay.target === null || isRemote(replay.target)
+}
+
+/** The lanes of an agent that performs all ops, including those with a rate of their own. */
+export function mostLanes(work: LaneWork): number {
+  const lanes = laneGroups(work, null).reduce((sum, group) => sum + group.lanes, 0)
+  return lanes === 0 ? work.concurrency : lanes
+}
+
+export function needsRequests(work: LaneWork): boolean {
+  return urisOf(work).some(isRemote)
+}
+
+/** True if some of the stage's objects need no requests. */
+export function needsQueues(work: LaneWork): boolean {
+  return !urisOf(work).every(isRemote)
+}
+
+/** The most parts or ranges that a lane has under way, each on its own connection. */
+export function partsOf(work: LaneWork): number {
+  const options = [work.store, ...(isWorkload(work) ? work.ops.map(({ options }) => options) : [])]
+  return Math.max(...options.map((one) => one?.partConcurrency ?? 1))
+}
+
+/** Whether lanes choose among ops. Otherwise they go through a list of objects. */
+export function isWorkload(work: LaneWork): work is ExecuteWork {
+  return 'ops' in work
+}
+
+export function hasJobs(work: LaneWork): boolean {
+  return isWorkload(work) && work.jobs !== undefined
+}
+
+/** The folders in which the stage may create, change or delete something. */
+export function changedFolders(work: LaneWork): string[] {
+  if (!isWorkload(work)) return urisOf(work)
+  return work.ops.filter((op) => OPERATIONS[op.op].does !== 'read' && !isOnRawDevice(op)).flatMap(placesOf)
+}
+
+/** Every folder and raw device that the stage may use. */
+export function urisOf(work: LaneWork): string[] {
+  if (isWorkload(work)) return work.ops.flatMap(placesOf)
+  const sets = work.objects.flatMap(({ baseUris }) => baseUris)
+  const trees = work.trees.flatMap(({ baseUris }) => baseUris)
+  const puts = 'putUris' in work ? putPatternsOf(work).map(({ folder }) => folder) : []
+  const dataSets = 'putUris' in work ? (work.dataSets ?? []) : []
+  return [...sets, ...trees, ...puts, ...dataSets]
+}
+
+/** Whether an agent performs an op. */
+export function isOwnOp({ agents }: WorkloadOp, { agent }: { readonly agent: string }): boolean {
+  return agents === undefined || agents.includes(agent)
+}
+
+const NO_RATE: RateSpec = { opsPerSecond: null, arrivals: 'fixed' }
+
+/** Lanes that perform the same ops. */
+export interface LaneGroup {
+  /** Positions of these ops in the workload. */
+  readonly ops: readonly number[]
+  readonly rate: RateSpec
+  readonly lanes: number
+  readonly credentials?: readonly string[] | undefined
+}
+
+/** The entries of each tenant. Those without `credentials` are one more. */
+export function byTenant<Entry extends Pick<LaneGroup, 'credentials'>>(entries: readonly Entry[]): Entry[][] {
+  return [...Map.groupBy(entries, ({ credentials }) => JSON.stringify(credentials)).values()]
+}
+
+/** The entries that share lanes, unless they have a rate of their own: those of one tenant in one `lane_group`. */
+export function bySharedLanes<Entry extends Pick<WorkloadOp, 'credentials' | 'laneGroup'>>(
+  entries: readonly Entry[],
+): Entry[][] {
+  return [...Map.groupBy(entries, ({ credentials, laneGroup }) => JSON.stringify([credentials, laneGroup])).values()]
+}
+
+/**
+ * Each tenant and each `lane_group` has its own lanes, and so has an op with its own rate, so that they never wait for other ops. None if
+ * the agent has nothing to do. `context` null: all ops.
+ */
+export function laneGroups(work: LaneWork, context: { readonly agent: string } | null): LaneGroup[] {
+  const lanes = Math.max(1, work.concurrency)
+  if (!isWorkload(work)) return [{ ops: [], rate: NO_RATE, lanes }]
+
+  const own = work.ops
+    .map((op, position) => ({ ...op, position }))
+    .filter((op) => (context === null || isOwnOp(op, context)) && op.weight > 0)
+  const apart = own.flatMap(({ position, rate, concurrency, credentials }) =>
+    rate === undefined ? [] : { ops: [position], rate, lanes: concurrency ?? lanes, credentials },
+  )
+
+  const weighted = own.filter(({ rate }) => rate === undefined)
+  const mixes = bySharedLanes(weighted).map((ops) => {
+    const credentials = ops[0]?.credentials
+    return {
+      ops: ops.map(({ position }) => position),
+      rate: shareOfRate(work.rate, weightOf(ops) / weightOf(weighted)),
+      lanes: credentials === undefined ? lanes : Math.max(...ops.map(({ concurrency }) => concurrency ?? lanes)),
+      credentials,
+    }
+  })
+  return [...mixes, ...apart].map((group) => (canKeepRate(group, work) ? group : { ...group, rate: NO_RATE }))
+}
+
+/** A rate in bytes needs an entry that moves some. Those may all be for other agents. */
+function canKeepRate({ ops, rate }: LaneGroup, work: ExecuteWork): boolean {
+  return rate.throughput === undefined || work.ops.some(({ op }, position) => ops.includes(position) && movesData(op))
+}
+
+const weightOf = (ops: readonly WorkloadOp[]): number => ops.reduce((sum, { weight }) => sum + weight, 0)
+
+/** The stage's rate stays that of the agent: at 100 ops/s, groups with the weights 3 and 1 get 75 and 25. */
+function shareOfRate(rate: RateSpec, share: number): RateSpec {
+  const { throughput } = rate
+  if (throughput !== undefined) return { ...rate, throughput: { ...throughput, amount: throughput.amount * share } }
+  return rate.opsPerSecond === null ? rate : { ...rate, opsPerSecond: rate.opsPerSecond * share }
+}
+
+/** Whether any lane of the stage has a fixed rate. */
+export function isPaced(work: LaneWork): boolean {
+  return isWorkload(work) && work.ops.some(({ rate = work.rate }) => isFixedRate(rate))
+}
+
+/** Number of combinations of result row and size bucket that a lane may count. */
+export function slotsFor(work: LaneWork): number {
+  // Puts of all sizes, and one operation that moves no data.
+  if (!isWorkload(work)) return 1 + BUCKETS
+  const rows = Map.groupBy(work.ops, ({ op, name }) => `${op} ${name}`)
+  return sum([...rows.values()], (entries) => Math.max(...entries.map((entry) => bucketsOf(entry, work))))
+}
+
+function bucketsOf({ op, blockBytes }: WorkloadOp, work: ExecuteWork): number {
+  if (op === 'put') return bucketsOfPuts(work)
+  if (!movesData(op)) return 1
+  // A short file has a smaller block.
+  return OPERATIONS[op].isOnBlocks && blockBytes !== undefined ? bucketOf(blockBytes) + 1 : BUCKETS
+}
+
+function bucketsOfPuts(work: ExecuteWork): number {
+  const buckets = new Set([0])
+  for (const { op, size } of work.ops) {
+    if (op !== 'put' || size === null) continue
+    for (let bucket = bucketOf(smallestOf(size)); bucket <= bucketOf(largestOf(size)); bucket++) buckets.add(bucket)
+  }
+  return buckets.size
+}
+
+/** A block is transferred in one system call, up to this size. */
+const TRANSFER_BYTES_MAX = 64 * CHUNK_BYTES
+
+export function transferBytes(work: LaneWork): number {
+  const blocks = isWorkload(work) ? work.ops.map((op) => op.blockBytes ?? op.rangeBytes ?? op.callBytes ?? 0) : []
+  return Math.ceil(Math.min(TRANSFER_BYTES_MAX, Math.max(CHUNK_BYTES, ...blocks)) / PAGE_BYTES) * PAGE_BYTES
+}
+
+/** The times of a prepare or a cleanup. */
+export const UNTIMED = { warmupMs: 0, durationMs: null, perfLogIntervalMs: 1000 }
+
+/** Whether several endpoints get the same mix of operations. An entry may name one endpoint, and a log names one for each operation. */
+export function spreadsEvenly(work: LaneWork): boolean {
+  if (!isWorkload(work) || work.endpoints === undefined || work.replay != null) return false
+  const folders = work.endpoints.map(asFolder)
+  return work.ops.every(({ uris }) => folders.every((folder) => uris.some((uri) => uri.startsWith(folder))))
+}
+
+/** Stages that need lanes: all but validation and commands. */
+export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
+
+/** Whether each lane works on items of its own, so that all agents need the same list of files, with their sizes. */
+export function hasStretches({ op, order = 'random', blocks }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
+  if (!OPERATIONS[op].isOnBlocks) return op === 'rename'
+  return order !== 'random' || isEpoch === true || shift !== undefined || blocks === 'written'
+}
+
+/** Whether its items are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
+export function hasBlocksAsItems(spec: WorkloadOp, work: ExecuteWork): boolean {
+  return OPERATIONS[spec.op].isOnBlocks === true && (spec.skew !== undefined || hasStretches(spec, work))
+}
+
+/** Whether the agents divide the objects, so that all need the whole listing in one order. */
+export function isDivided(op: WorkloadOp, work: ExecuteWork): boolean {
+  return work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
+}

@@ -1,0 +1,84 @@
+/**
+ * The folders that a path stands for if it matches no file. A path with a wildcard and a slash at its end names folders, as in a shell.
+ * Any other path only stands for those that a mkdir of this run has made: if all files are in subfolders, `data/*` must give
+ * an error, and not the figures of three folders. Pure.
+ */
+
+import { localPath } from '../../shared/schemes.ts'
+import { OPERATIONS } from '../operations.ts'
+import type { WorkloadOp } from '../types.ts'
+import { isRenamed } from './collections.ts'
+import { type Pattern, patternsOf, placesOf } from './glob.ts'
+import { isMark } from './ownership.ts'
+
+type OpPath = Pick<WorkloadOp, 'uris' | 'pattern'>
+
+export function isPathOfFolders(path: string): boolean {
+  return path.endsWith('/') && /[*?]/.test(path)
+}
+
+const hasPathOfFolders = ({ uris, pattern }: OpPath): boolean => isPathOfFolders(pattern ?? uris[0] ?? '')
+
+/** Whether an op works on folders, whoever has made them. */
+export function namesFolders(op: WorkloadOp): boolean {
+  return OPERATIONS[op.op].acceptsFolders === true && hasPathOfFolders(op)
+}
+
+/** One for each endpoint. `runTag`: see `PutNames`. */
+export function folderPatternsOf(op: OpPath, runTag: string): FolderPattern[] {
+  if (!hasPathOfFolders(op)) return patternsOf(op).map((pattern) => madeFolders(pattern, runTag))
+
+  const uris = op.uris.map((uri) => uri.slice(0, -1))
+  return patternsOf(op.pattern === undefined ? { uris } : { uris, pattern: op.pattern.slice(0, -1) }).map(anyFolders)
+}
+
+/** Paths are relative to `folder`, and have no slash at their end. */
+export interface FolderPattern {
+  readonly folder: string
+  matches(path: string): boolean
+  mayMatchBelow(path: string): boolean
+}
+
+function anyFolders({ folder, rest }: Pattern): FolderPattern {
+  return {
+    folder,
+    matches: (path) => rest.test(path) && !isMark(path),
+    mayMatchBelow: (path) => rest.allowsStart(`${path}/`),
+  }
+}
+
+/** With `folder: per_lane`, `tree/*` matches the folders of lanes. It then stands for what they contain, as `tree/` does for rmdir. */
+function madeFolders({ folder, rest }: Pattern, runTag: string): FolderPattern {
+  const hasTag = (path: string): boolean => path.includes(runTag, path.lastIndexOf('/') + 1)
+  const isMade = (path: string): boolean => hasTag(path) && /_\d+$/.test(path) && !isRenamed(path)
+  const isMatchingLane = (path: string): boolean => hasTag(path) && path.endsWith('_d') && rest.test(path)
+
+  return {
+    folder,
+    matches: (path) => isMade(path) && (rest.test(path) || isMatchingLane(parentOf(path))),
+    mayMatchBelow: (path) => isMatchingLane(path) || rest.allowsStart(`${path}/`),
+  }
+}
+
+/** `a/b` for `a/b/c`, and '' for `a`. */
+export function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf('/')))
+}
+
+export function havePlaceInCommon(one: WorkloadOp, other: WorkloadOp): boolean {
+  const foldersOf = (op: WorkloadOp): string[] => placesOf(op).flatMap((uri) => localPath(uri) ?? [])
+  return foldersOf(one).some((a) => foldersOf(other).some((b) => a.startsWith(b) || b.startsWith(a)))
+}
+
+/** Null unless an op may work within a folder that another one renames. It would fail on a healthy storage. */
+export function folderRenameFault(ops: readonly WorkloadOp[]): string | null {
+  for (const rename of ops.filter((op) => op.op === 'rename' && namesFolders(op))) {
+    // Entries with the same path divide its folders.
+    const victim = ops.find((other) => other.uris[0] !== rename.uris[0] && havePlaceInCommon(rename, other))
+    if (victim === undefined) continue
+
+    const conflict = `A rename of ${rename.uris[0]} may take away folders that the ${victim.op} of ${victim.uris[0]} needs`
+    return `${conflict}. Give each of them its own folder, or its own stage`
+  }
+  return null
+}

@@ -1,0 +1,42 @@
+/** Fixed rates, in operations or in bytes per second. Pure. */
+
+import type { ByteRate } from '../shared/quantities.ts'
+
+/** The rate of all lanes of one agent together. Without `opsPerSecond` and `throughput`: as fast as possible. */
+export interface RateSpec {
+  readonly opsPerSecond: number | null
+  /** Instead of `opsPerSecond`. */
+  readonly throughput?: ByteRate
+  readonly arrivals: 'fixed' | 'uniform' | 'exponential'
+}
+
+export function isFixedRate({ opsPerSecond, throughput }: RateSpec): boolean {
+  return opsPerSecond !== null || throughput !== undefined
+}
+
+export function bytesPerSecondOf({ amount, unitBytes }: ByteRate): number {
+  return amount * unitBytes
+}
+
+/** For operations that move `meanBytes` on average. Infinite without a fixed rate. */
+export function opsPerSecondAt({ opsPerSecond, throughput }: RateSpec, meanBytes: number): number {
+  if (throughput !== undefined) return bytesPerSecondOf(throughput) / meanBytes
+  return opsPerSecond ?? Number.POSITIVE_INFINITY
+}
+
+/** The values of "Only 143 of 200 MB/s were reached". */
+export function missedThroughput(
+  { amount, unit, unitBytes }: ByteRate,
+  bytesPerSecond: number,
+): { moved: number; wanted: number; unit: string } {
+  return { moved: Number((bytesPerSecond / unitBytes).toPrecision(3)), wanted: Number(amount.toPrecision(7)), unit }
+}
+
+/** Operations per second for a sentence. The planned rate keeps its fraction, and the reached one never looks as high as that. */
+export function missedOps(reached: number, planned: number): { reached: number; planned: number } {
+  const whole = Math.round(reached)
+  return {
+    reached: whole < planned ? whole : Number(reached.toPrecision(3)),
+    planned: planned < 100 ? Number(planned.toPrecision(3)) : Math.round(planned),
+  }
+}

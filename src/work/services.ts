@@ -1,0 +1,24 @@
+/** Says which services of object storage some URIs lead to, and what an agent needs to use them. */
+
+import { type RemoteScheme, SCHEMES, SERVICES } from '../shared/schemes.ts'
+import { isRemote } from '../shared/uri.ts'
+import type { StoreOptions } from './types.ts'
+
+export const remoteSchemeOf = (uri: string): RemoteScheme => uri.slice(0, uri.indexOf(':')) as RemoteScheme
+export const schemesOf = (uris: readonly string[]): RemoteScheme[] => [
+  ...new Set(uris.filter(isRemote).map(remoteSchemeOf)),
+]
+
+export const hasProfiles = (scheme: RemoteScheme): boolean => SCHEMES[scheme].features.includes('profiles')
+
+/** Sentences: what each agent needs to reach these URIs. */
+export function storeNeeds(uris: readonly string[], { credentials, encryption }: StoreOptions = {}): string[] {
+  return schemesOf(uris).map((scheme) => {
+    const { name, credentials: usual } = SERVICES[scheme]
+    const what =
+      credentials === undefined || !hasProfiles(scheme)
+        ? `${usual}; or --vm-identity`
+        : `the profiles ${credentials.join(', ')} in ~/.aws`
+    return `credentials for ${name} on each agent: ${what}${encryption === 'sse-c' ? '; a key in PACELINE_SSE_C_KEY' : ''}`
+  })
+}

@@ -1,0 +1,628 @@
+/** Data of the storage engine: the work of a stage, and its results. */
+
+import type { Attempt } from './attempts.ts'
+import type { FioWork, KindWork, KindWorks, LeftBehind } from './kinds/table.ts'
+import type { SkewSpec } from './objects/skew.ts'
+import type { OpName } from './operations.ts'
+import type { TimeLimits } from './progress.ts'
+import type { RateSpec } from './rates.ts'
+import type { Failing } from './results/failing.ts'
+import type { LatencyBins } from './results/latency-bins.ts'
+import type { Outage } from './results/outages.ts'
+import type { Waiting } from './results/pauses.ts'
+import type { CommonResults } from './results/result-schema.ts'
+import type { DraftOf, EditionOf, ToldSample } from './results/so-far.ts'
+import type { Pause } from './results/spans.ts'
+import type { OnStores, OpOptions } from './store-options.ts'
+import type { Action } from './timed-command.ts'
+
+export type { ByteRate } from '../shared/quantities.ts'
+export type { FioWork } from './kinds/table.ts'
+export type { MeasuredOp, OpName } from './operations.ts'
+export type { RateSpec } from './rates.ts'
+export type { CacheEvidence, CpuRoom, MissingMount } from './results/evidence.ts'
+export type { LatencyBins } from './results/latency-bins.ts'
+export type { GroupSample, PerfSample } from './results/measuring.ts'
+export type * from './results/result-schema.ts'
+export type * from './store-options.ts'
+
+/** Object sizes in bytes. */
+export type SizeSpec =
+  | SizeDistribution
+  /** At least two choices. `min` and `max` are those of all together. */
+  | { readonly kind: 'weighted'; readonly choices: readonly SizeChoice[]; readonly min: number; readonly max: number }
+
+export interface SizeChoice {
+  readonly size: SizeDistribution
+  /** Of the objects, above 0. The shares of all choices add up to 1. */
+  readonly share: number
+}
+
+export type SizeDistribution =
+  | { readonly kind: 'fixed'; readonly bytes: number }
+  | { readonly kind: 'uniform'; readonly min: number; readonly max: number }
+  /** Each doubling is equally likely. `min` is at least 1. */
+  | { readonly kind: 'log_uniform'; readonly min: number; readonly max: number }
+  | {
+      readonly kind: 'lognormal'
+      readonly mean: number
+      readonly stdDev: number
+      readonly min: number
+      readonly max: number
+    }
+
+/** The contents of objects. Random data is incompressible and unique unless a factor is above 1. */
+export interface DataSpec {
+  readonly fill: 'random' | 'zero'
+  readonly dedupFactor: number
+  readonly compressFactor: number
+}
+
+/** How agents share the objects of a prepare (`tree_creation_mode` of sai3-bench). */
+export type SharingMode = 'isolated' | 'coordinator' | 'concurrent'
+
+/** Which objects an agent's workload uses (`path_selection` of sai3-bench). */
+export type PathSelection = 'random' | 'partitioned' | 'exclusive' | 'weighted'
+
+/** Objects that a prepare creates. */
+interface Prepared {
+  /** One base, or one per endpoint: objects are spread over them in turn, by their numbers. */
+  readonly baseUris: readonly string[]
+  readonly size: SizeSpec
+  readonly data: DataSpec
+  /** Sparse files: they get their size without being written. Default: no. */
+  readonly isHollow?: boolean
+  /** With `isHollow`: their blocks are allocated, if the file system can do that. Default: no. */
+  readonly isReserved?: boolean
+  /** They are in a data set (objects/data-sets.ts), so the plan's cleanups leave them. Default: no. */
+  readonly isKept?: boolean
+  /** The stage doesn't choose from it: its objects don't exist at that time, or are for another step. Default: no. */
+  readonly isRepeat?: boolean
+  /** The objects are in this folder below each base, such as `size-4KiB/`. Paths match them as if they weren't. Default: none. */
+  readonly subfolder?: string
+  /** Agents that see the same objects there, including this one. Default: all. */
+  readonly sharers?: readonly string[]
+}
+
+/** One `ensure_objects` entry: `count` objects called `<baseUri>prepared-<8 digits>.dat`. */
+export interface ObjectSet extends Prepared {
+  readonly count: number
+  /** `key_prefix_shards`: objects are spread over this many folders. 1: none. */
+  readonly prefixShards: number
+  /** First part of the names. Default: `prepared`. */
+  readonly namePrefix?: string
+}
+
+/** `directory_structure`: `width` folders in each folder, `depth` levels, and `filesPerDir` files in the lowest folders or in all. */
+export interface TreeSpec extends Prepared {
+  readonly width: number
+  readonly depth: number
+  readonly filesPerDir: number
+  readonly distribution: 'bottom' | 'all'
+  readonly dirMask: string
+  readonly fileMask: string
+}
+
+/** The part of a raw device that stands for a file, in bytes. */
+export interface DeviceRegion {
+  readonly offset: number
+  /** Null: up to the end. */
+  readonly bytes: number | null
+  /** Without `bytes`: it ends here, or after the last whole MiB of a smaller device. */
+  readonly endMax?: number
+}
+
+export interface DeviceUse extends DeviceRegion {
+  /** Agents that divide its blocks among them, including this one. Default: all. */
+  readonly sharers?: readonly string[]
+  /** The plan says that all hosts reach the same device. Default: no. */
+  readonly isShared?: boolean
+}
+
+export interface WorkloadOp {
+  readonly op: OpName
+  readonly weight: number
+  /** Absolute URIs, one per endpoint. Each may end with a folder (`/`) or have wildcards (`*`, `?`). */
+  readonly uris: readonly string[]
+  /** The end of each URI that may have wildcards; what comes before it is taken literally. If omitted: the whole URI. */
+  readonly pattern?: string
+  /** Only for put. */
+  readonly size: SizeSpec | null
+  readonly data: DataSpec
+  /** Most lanes that perform this op at the same time. Null: no limit. */
+  readonly concurrency: number | null
+  /** A get reads this many bytes at a random offset, a multiple of this size. Null: the whole object. */
+  readonly rangeBytes: number | null
+  /** Part size of a put, or of a get in ranges. Null: one request per object, up to the service's limit for puts. */
+  readonly partBytes: number | null
+  readonly options?: OpOptions
+  /** Profiles of its tenant, which has lanes of its own. Default: those of the plan. */
+  readonly credentials?: readonly string[]
+  /** Entries with the same text share lanes and jobs that no other entry uses. Default: the entries without one do. */
+  readonly laneGroup?: string
+  /** A delete removes this many objects with one request. */
+  readonly batch?: number
+  /** A put writes each object this many times. */
+  readonly versions?: number
+  /** A put or write ends when the device has its data. `end`: each lane waits for that once, after its last write. Default: no. */
+  readonly syncs?: boolean | 'end'
+  /** Bytes of a read or write. Default: 4 KiB. */
+  readonly blockBytes?: number
+  /** Bytes of each system call in a put or a get of a whole file. Default: up to 1 MiB. */
+  readonly callBytes?: number
+  /** Of the blocks. Default: random. */
+  readonly order?: 'random' | 'sequential' | 'interleaved'
+  /** A read only uses the blocks that earlier stages with `tracksWrites` have written. Default: all. */
+  readonly blocks?: 'written'
+  /** Some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
+  readonly skew?: SkewSpec
+  /** Its path is outside /dev, but leads to a block device on the agent's host. Plans and the engine set it; see objects/raw-devices.ts. */
+  readonly isOnDevice?: true
+  /** Only for a read or write on a raw device. Default: all of it. */
+  readonly device?: DeviceUse
+  /** Each lane creates its objects or folders in a folder of its own. Default: no. */
+  readonly hasLaneFolders?: boolean
+  /** Results have a row with this name. Default: one row for all ops of a kind. */
+  readonly name?: string
+  /** The agents that perform it. Default: all. */
+  readonly agents?: readonly string[]
+  /** The agents that see the same listed objects, including this one. They divide them. Default: all. */
+  readonly sharers?: readonly string[]
+  /** It has lanes of its own, which keep this rate. Default: it shares the lanes and the rate of the stage. */
+  readonly rate?: RateSpec
+  /** Objects of a put are spread over this many folders. Default: 1, none. */
+  readonly prefixShards?: number
+}
+
+/** Errors that end or slow down a workload on an agent. Those of the warm-up count too. */
+export interface ErrorLimitSpec {
+  /** The stage fails after this many errors. Null: no limit. */
+  readonly total: number | null
+  /** Above this rate of errors, a lane pauses for `backoffMs` after each error. Null: it never does. */
+  readonly perSecond: number | null
+  /** The rate is measured over this time. */
+  readonly windowMs: number
+  readonly backoffMs: number
+}
+
+/** Failed operations are repeated. Pauses between attempts count as latency. */
+export interface RetrySpec {
+  /** Number of attempts after the first one. */
+  readonly max: number
+  readonly firstMs: number
+  /** Each pause is longer than the previous one by this factor. */
+  readonly factor: number
+  readonly longestMs: number
+  /** 0..1: pauses are made shorter or longer by up to this share, at random. */
+  readonly jitter: number
+}
+
+export interface ValidationWork extends TimeLimits, OnStores {
+  readonly type: 'validation'
+  /** All folders that the plan uses, whether it writes there, and the sizes of its ranges and blocks. */
+  readonly targets: readonly {
+    readonly uri: string
+    readonly writes: boolean
+    /** Of a tenant. A folder is listed once for each. Default: those of the plan. */
+    readonly credentials?: readonly string[]
+    readonly ranges?: readonly number[]
+    readonly blocks?: readonly number[]
+  }[]
+  /** If the agents have different targets: a folder below each of this one's, in which markers may show that they are one storage. */
+  readonly marked?: readonly string[]
+  /** Maximum that the plan stores at any time, in bytes, for the check of free space. 0: unknown. */
+  readonly bytesNeeded: number
+  /** Where these bytes go: objects to prepare, which may exist already, and other data. If omitted, each writable target needs all. */
+  readonly space?: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'> & {
+    readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number }[]
+  }
+  /** The commands that this agent runs in the plan. */
+  readonly commands: readonly string[]
+  /** Agents that the plan's commands of `during` name. */
+  readonly agents?: readonly string[]
+  /** fio jobs of the plan. */
+  readonly jobs?: readonly FioWork[]
+  /** Operation logs that the plan repeats. */
+  readonly logs?: readonly string[]
+  /** All stages of the plan. */
+  readonly works?: readonly StageWork[]
+  /** Don't wait for a sign that other agents have the same storage. Default: no. */
+  readonly isAlone?: boolean
+}
+
+export interface PrepareWork extends TimeLimits, OnStores {
+  readonly type: 'prepare'
+  readonly objects: readonly ObjectSet[]
+  readonly trees: readonly TreeSpec[]
+  readonly sharing: SharingMode
+  readonly concurrency: number
+  /** Existing objects are kept. Normally their sizes are checked; this assumes that they all exist. */
+  readonly skipVerification: boolean
+  readonly forceOverwrite: boolean
+  readonly strategy: 'sequential' | 'parallel'
+  /** Pause after the work, ms. Not included in the results. */
+  readonly postDelayMs: number
+  /** The buffers of direct I/O ask for huge pages. Default: yes. */
+  readonly hugePages?: boolean
+  /** What S3 puts are sent with. If omitted: as the environment says. */
+  readonly checksum?: 'crc32' | 'md5' | 'none'
+}
+
+/** Where the operations of a replay come from. */
+export interface ReplaySpec {
+  /** Path of an operation log on this host. */
+  readonly log: string
+  /** 2: twice as fast as it was. Null: as fast as possible. */
+  readonly speed: number | null
+  /** Another place for the objects. Null: where they were. */
+  readonly target: string | null
+  /** What `target` takes the place of. Null: the folder that all objects have in common. */
+  readonly from: string | null
+}
+
+export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
+  readonly type: 'execute' | 'hybrid'
+  readonly ops: readonly WorkloadOp[]
+  readonly concurrency: number
+  /** The lanes form this many jobs, each with its own files and one position. `auto`: one for each file of the agent. Default: no jobs. */
+  readonly jobs?: number | 'auto'
+  /** The most files that each job uses. Default: no limit. */
+  readonly filesPerJob?: number
+  /** This agent has no jobs, but others may have `auto`. So it must take its share of the files as they do. Default: no. */
+  readonly sharesAsJobs?: boolean
+  /** Null for a hybrid stage that ends after `opsMax`. */
+  readonly durationMs: number | null
+  /** A hybrid stage ends after this many operations of this agent, without those of the warm-up. Null: no limit. */
+  readonly opsMax: number | null
+  /** The same, but only if it puts into a bucket that may keep versions. */
+  readonly versionedOpsMax?: number
+  /** The result says which blocks the sequential and interleaved writes have reached. Default: no. */
+  readonly tracksWrites?: boolean
+  /** The stage fails before its start if a write would meet a listed file that Paceline hasn't made. Default: no. */
+  readonly onlyOwnFiles?: boolean
+  readonly warmupMs: number
+  readonly rate: RateSpec
+  /** Each agent works on the share of the agent this many places after it. Default: shares don't matter. */
+  readonly shift?: number
+  readonly pathSelection: PathSelection
+  /** Share of operations outside the agent's own partition, for `partitioned` and `weighted`. Default: 0.3. */
+  readonly partitionOverlap?: number
+  /** The objects of the plan's prepare stages: patterns that match them need no listing. */
+  readonly prepared: readonly ObjectSet[]
+  readonly trees: readonly TreeSpec[]
+  readonly sharing: SharingMode
+  /** See `CleanupWork`. */
+  readonly isShared?: boolean
+  readonly endpointStrategy: 'round_robin' | 'least_connections'
+  /** Endpoints whose operations are counted separately. Default: none. */
+  readonly endpoints?: readonly string[]
+  /** Gets and stats also choose objects that their own lane has put during the stage, if their pattern matches. */
+  readonly dynamicPutPool?: boolean
+  /** The buffers of direct I/O ask for huge pages. Default: yes. */
+  readonly hugePages?: boolean
+  /** Compare the data that gets return with what was written. */
+  readonly verify: boolean
+  readonly opTimeoutMs: number
+  /** Default: errors are only counted. */
+  readonly errorLimits?: ErrorLimitSpec | null
+  /** Default: failed operations are not repeated. */
+  readonly retries?: RetrySpec | null
+  /** The stage has failed if more than this share of its operations did, 0..1; by default no share fails it. */
+  readonly errorShareMax?: number
+  /** Throttling is a result, so the answers of object storage are counted. Unless it `isLimited`, `errorShareMax` leaves its errors out. */
+  readonly throttling?: { readonly isLimited: boolean }
+  /** More timeouts and "busy" answers than that only give the cause ERROR_SHARE_EXCEEDED, because a search may explain them. */
+  readonly mayOverload?: boolean
+  /** Lanes on object storage connect before the start. A busy server may need a whole short step to accept hundreds of them. */
+  readonly connectsAhead?: boolean
+  readonly perfLogIntervalMs: number
+  /** What S3 puts are sent with. If omitted: as the environment says. */
+  readonly checksum?: 'crc32' | 'md5' | 'none'
+  /** After the load, repeat operations that have failed, to see whether they work again. Default: no. */
+  readonly takesLastLook?: boolean
+  /** Drop the cached pages of the files before the start. Default: no. */
+  readonly dropsCache?: boolean
+  /** Each job also drops the cached pages of a file before each pass over it. Default: no. */
+  readonly dropsEachPass?: boolean
+  /** The agents read each object once, in an order that differs from stage to stage. */
+  readonly isEpoch?: boolean
+  /** The stage is meant to do its whole epoch or `opsMax`, and `durationMs` only limits its time. Default: no. */
+  readonly hasTimeLimit?: boolean
+  /** The puts of a script are synced before they count as done. The kind that makes the script sets this. Default: no. */
+  readonly syncsScripted?: boolean
+  /** Repeat a log instead of choosing from `ops`. Default: null. */
+  readonly replay?: ReplaySpec | null
+}
+
+export interface CleanupWork extends TimeLimits, OnStores {
+  readonly type: 'cleanup'
+  /** Only these objects, those of `trees`, and what the run's own puts wrote to `putUris` are deleted. */
+  readonly objects: readonly ObjectSet[]
+  readonly trees: readonly TreeSpec[]
+  readonly putUris: readonly string[]
+  /** True if `putUris` are taken literally. If omitted, they may have wildcards like the URIs of the puts. */
+  readonly putsAreLiteral?: boolean
+  /** Puts are spread over this many folders (`key_prefix_shards`). Default: none. */
+  readonly putShards?: number
+  /** The plan puts into no other subfolders than these shards, so the others needn't be listed. Default: they are listed. */
+  readonly putsAreShallow?: boolean
+  /** The run that may have begun multipart uploads of these objects. Default: none. */
+  readonly uploadsBy?: 'this run' | 'an earlier run'
+  /** Only the puts of these stages are deleted, each named by `stageMark`. The folders of other puts stay. Default: all. */
+  readonly onlyStages?: readonly string[]
+  /** Agents that put into the same folders, including this one. Default: all. */
+  readonly putSharers?: readonly string[]
+  /** The plan says that all agents reach the same storage. Default: unknown. */
+  readonly isShared?: boolean
+  /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
+  readonly removesFolders?: boolean
+  /** For `removesFolders`, these stand for the targets. Default: the agent's. */
+  readonly topFolders?: readonly string[]
+  /** Folders of data sets, which are deleted too. Default: none. */
+  readonly dataSets?: readonly string[]
+  /** Is deleted too. Its folders are below each of `bases`. */
+  readonly leftBehind?: LeftBehind & OnStores & { readonly bases: readonly string[] }
+  readonly sharing: SharingMode
+  readonly concurrency: number
+  readonly mode: 'strict' | 'tolerant' | 'best_effort'
+}
+
+export interface CustomWork {
+  readonly type: 'custom'
+  readonly command: string
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly timeoutMs: number | null
+}
+
+/** Work by its `type`. New types go into `KindWorks`. */
+export interface Works extends KindWorks {
+  validation: ValidationWork
+  prepare: PrepareWork
+  execute: ExecuteWork
+  hybrid: ExecuteWork
+  cleanup: CleanupWork
+  custom: CustomWork
+}
+
+export type StageWork = Works[keyof Works]
+
+/** Which agent does the work, and its share of it. */
+export interface StageContext {
+  readonly run: string
+  readonly plan: number
+  readonly stage: string
+  readonly sequence: number
+  /** This agent's name and its position in `agents`: the members of this stage, in the same order on every member. */
+  readonly agent: string
+  readonly agentIndex: number
+  readonly agents: readonly string[]
+  /**
+   * 0 for the first process of this name in the plan, then 1, 2, ... Each is a new writer, with object names of its own, so no two
+   * processes may get the same number. Default: 0.
+   */
+  readonly incarnation?: number
+  /** The same for the members' present processes, by name. For a PastStage: when it began. Default for a missing name: 0. */
+  readonly incarnations?: Readonly<Record<string, number>>
+  /**
+   * Only for a process that enters a running stage: the time from the start of its load until the `startAt` of `run`, ms. `agents` are
+   * then those that began the stage, and `recall` gets the stages before it. The engine shortens warm-up and duration, and starts
+   * no command of `during` whose time has passed. Times in progress and result stay on the stage's clock, so `startedAt` is this
+   * much before the real start; `seconds` is what was measured. A prepare, an audit and a cleanup are done again. Work that can't be
+   * taken up in the middle (commands, fio, replays, epochs, deletes) ends at once with an empty result. The result has `lateByMs` too.
+   * Set it even if it is 0: the predecessor may have begun the stage. Only arm with it once the other agents hear this process.
+   */
+  readonly lateByMs?: number
+  /** Only this many of `agents` work, the first ones, and share the work among them. Default: all. */
+  readonly working?: number
+  /** Only this agent works, as if it were the only one. Default: see `working`. */
+  readonly turnOf?: string
+  /** How many of the working agents share this host, including this one. Default: 1. */
+  readonly agentsOnHost?: number
+  /** All agents that the plan has lost or excluded. Default: none. */
+  readonly gone?: readonly string[]
+  /** Lost agents whose own objects this one also cleans up. Default: none. */
+  readonly heirOf?: readonly string[]
+  /** Only for an agent that has done its own share of a prepare or a cleanup. It now does its part of the shares of lost agents. */
+  readonly makeUp?: MakeUpCrew
+  /** Members that were late or failed in the stage before this one, and continue nevertheless. Default: none. */
+  readonly unfinished?: readonly string[]
+  /** The barrier may let other agents go on while this one still works. Default: no. */
+  readonly mayFallBehind?: boolean
+  /** The ID of the run is random, so no earlier run has put objects with the same names. Default: unknown. */
+  readonly isNewRun?: boolean
+  /** Only in a resumed plan: its attempts, the last of which runs this stage. */
+  readonly attempts?: readonly Attempt[]
+  /** Seed for choosing objects: the same on all members and in each run of the plan. Sizes and prepared contents only depend on names. */
+  readonly seed: number
+  /** URIs at which this agent's paths begin. Results say what they are stored on. */
+  readonly targets?: readonly string[]
+}
+
+export interface MakeUpCrew {
+  /** The agents among which the work was divided at first. The next two are some of them, in the same order. */
+  readonly began: readonly string[]
+  readonly lost: readonly string[]
+  readonly helpers: readonly string[]
+  /** All lost agents had reported that they were done, so their objects only need a check. */
+  readonly hadFinished: boolean
+}
+
+export interface StageResult extends CommonResults {
+  /** Missing if the stage doesn't look for pauses. */
+  readonly pauses?: readonly Pause[]
+  /** Missing if the stage doesn't look for outages. */
+  readonly partialOutages?: readonly Outage[]
+  /** When operations failed. Missing if none did, or if the stage doesn't look for outages. */
+  readonly failing?: Failing
+  /** The commands of `during` that name this agent. */
+  readonly actions?: readonly Action[]
+}
+
+/** Progress of a running stage, at most every 200 ms. */
+export interface StageProgress {
+  /** Since the start of the load. 0: the load hasn't begun yet. */
+  readonly seconds: number
+  readonly ops: number
+  readonly bytes: number
+  readonly errors: number
+  /** Over the last interval. */
+  readonly opsPerSecond: number
+  readonly bytesPerSecond: number
+  readonly p99Ns: number
+  /** As in a sample. They only count if `p99Ns` is above 0. */
+  readonly p50Ns?: number | undefined
+  readonly maxNs?: number | undefined
+  /** 0..1 of the stage. Null if unknown. */
+  readonly done: number | null
+  /** Names that the agent has listed for this stage so far. Missing if it has listed none. */
+  readonly listed?: number | undefined
+  /** Bytes that operations have moved which haven't ended yet. They aren't in `bytes`. Missing if there are none. */
+  readonly unfinishedBytes?: number | undefined
+  /** The agent waits for the others to finish their arming. */
+  readonly isArmed?: boolean | undefined
+  /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
+  readonly failure?: string | undefined
+  /** Only while the storage pauses. */
+  readonly waiting?: Waiting | undefined
+  /** The agent's work has ended, and it waits for the submitter's commands. */
+  readonly isOver?: boolean | undefined
+  /** Since the end of the warm-up. */
+  readonly latencies?: readonly LatencyBins[] | undefined
+}
+
+/** What the operator of this node allows. */
+export interface Containment {
+  /** URI prefixes, already resolved. */
+  readonly allow: readonly string[]
+  readonly allowExec: boolean
+  /** `--insecure`: requests and their credentials may go to object storage whose certificate isn't checked. */
+  readonly insecure?: boolean
+  /** `--proxy`: requests to object storage go through the proxy that the environment names. */
+  readonly proxy?: boolean
+  /** `--vm-identity`: requests to object storage use the identity of this cloud machine or pod. */
+  readonly vmIdentity?: boolean
+  /** `allow` only contains the folders of this plan, as they were when it first used them. */
+  readonly ownOnly?: boolean
+  /** `allow` is the default, because the operator has named nothing. */
+  readonly isDefault?: boolean
+  /**
+   * `allow` also contains what the plan of a user names. Only in these places may the plan destroy what it didn't create. Missing: in
+   * all of `allow`.
+   */
+  readonly mayDestroyIn?: readonly string[]
+  /** The folder in which a user has started the run on this machine. It allows nothing, but relative paths of jobs begin there. */
+  readonly currentFolder?: string
+}
+
+export interface RunOptions {
+  /** Start time by this agent's clock, ms; see `clock.ts`. If it has passed, the stage starts at once. */
+  readonly startAt: number
+  readonly signal: AbortSignal
+  /** The other agents have begun at `startAt`. A load with a duration then only gets the time that is left, and its result has `lateByMs`. */
+  readonly hasMissedStart?: boolean
+  /** If it is at most this late, the shorter load has no `lateByMs`, so it doesn't count as an absence. Default: 0. */
+  readonly excusedMs?: number
+  readonly onStarted?: (at: number) => void
+  /** Called before the start if the load begins later than the stage, as after a listing. Progress counts from the load. */
+  readonly onDelayed?: () => void
+  /**
+   * Asked after the load: whether the stage has commands of `during`, or an agent has come back in it. Only the results of all agents
+   * then show which errors count against `max_error_share`.
+   */
+  readonly hasFaults?: () => boolean
+  readonly onProgress?: (progress: StageProgress) => void
+  /** Gets the result so far once a second, and at once after wrong data. An error that it throws is ignored. */
+  readonly onEdition?: (edition: EditionOf<StageResult>) => void
+  /** Gets every sample once, also those that the result of a long stage joins. Each comes when the next interval or the load has ended. */
+  readonly onSample?: ((sample: ToldSample) => void) | undefined
+  /** The engine sets this for its own parts if there is an `onEdition`. */
+  readonly draft?: DraftOf<StageResult> | undefined
+  /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */
+  readonly progressIntervalMs?: number
+}
+
+export interface ArmingOptions {
+  readonly signal: AbortSignal
+  /** Gets the number of names that were listed so far. */
+  readonly onListed?: (count: number) => void
+  /** The listing has ended. Cached files may still have to be dropped. */
+  readonly onAllListed?: () => void
+}
+
+/** A stage that is ready to start: its lanes are running, but no storage has been used yet, except to drop cached files. */
+export interface ArmedStage {
+  /**
+   * Does what must wait until the stage before has ended on all agents, such as a listing. Without this call, `run` does that after
+   * `startAt`. False if the stage has failed; `run` then says why.
+   */
+  finishArming?(options: ArmingOptions): Promise<boolean>
+  /**
+   * Starts at `startAt` and runs to the end. It doesn't reject if the stage fails: then the result has the status `failed` and
+   * everything measured until then. After an abort signal it ends within a second, with the status `failed` and the code
+   * `CANCELLED`.
+   */
+  run(options: RunOptions): Promise<StageResult>
+}
+
+/** An iteration that ran before this process took the place of a lost one. */
+export interface PastStage<Work extends StageWork = StageWork> {
+  readonly work: Work
+  /** With the members of that time. `agentIndex` is -1 if this agent was away. */
+  readonly context: StageContext
+  /** When it was to start, by the engine's clock, ms. */
+  readonly startAt: number
+  /** A former process of this agent has finished it without a failure. */
+  readonly isFinished: boolean
+  /** Null if no former process has reported. Decoding takes time. */
+  ownResult(): StageResult | null
+}
+
+/** What the reports of an interrupted workload say about its deletes. */
+export interface Removals {
+  /** `unknown`: no report shows any, but some work is in no report. */
+  readonly seen: 'some' | 'none' | 'unknown'
+  /** `taken` of the agents with a final report. Null if the stage lacked agents, and so divided its objects in another way. */
+  readonly taken: readonly { readonly agent: string; readonly counts: readonly number[] }[] | null
+}
+
+/** What a new attempt checks before its first stage. */
+export interface Resumption {
+  /** The stages that are left, in order. */
+  readonly later: readonly Pick<PastStage, 'work' | 'context'>[]
+  /** Null if the plan has had no validation so far. */
+  readonly validation: ValidationWork | null
+  /** Where this agent's targets on object storage were. */
+  readonly servers: readonly { readonly uri: string; readonly device: string }[]
+  /** The same for its folders, and whether it was on this host then. */
+  readonly mounts: NonNullable<StageResult['mounts']>
+  readonly isSameHost: boolean
+  readonly removals: Removals
+  /** What a cleanup of the whole plan would do, even if it has none. */
+  readonly cleanup: CleanupWork
+}
+
+/** Runs the stages of one plan. Its lanes are kept from stage to stage. */
+export interface Engine {
+  arm(work: StageWork, context: StageContext): Promise<ArmedStage>
+  close(): Promise<void>
+}
+
+export type RestoreStep = (signal: AbortSignal) => Promise<void>
+
+export interface AgentEngine extends Engine {
+  /** For an agent that comes back: the next `arm` first learns what these stages have left. */
+  recall(stages: readonly PastStage[]): void
+  /** Call it before the first `arm`. If one of these stages lacks an `--allow`, every stage fails with NOT_ALLOWED. */
+  checkAllowed(stages: Resumption['later']): void
+  /**
+   * Call it after `recall`, with the context of the first stage that is left. Resolves to the steps that restore its objects, which must
+   * run in order before it is armed. It and they throw IoError if the plan can't go on.
+   */
+  checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]>
+  /**
+   * For an agent that comes back: how long after the start of the running stage its load began, ms. Infinite if it hasn't yet. That
+   * time doesn't count for `lateByMs`. Only ask once the other agents hear this process.
+   */
+  loadAfterMs(work: StageWork, context: StageContext): Promise<number>
+}

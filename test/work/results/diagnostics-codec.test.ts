@@ -1,0 +1,70 @@
+/** A diagnostic travels once, as a code with values. Programs and older reports still have sentences. */
+
+import { deflateSync, inflateSync } from 'node:zlib'
+import { expect, it } from 'vitest'
+import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
+import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
+import type { StageResult } from '../../../src/work/types.ts'
+
+const plain = plainResult({ startedAt: 1, endedAt: 2 })
+const retried = causeOf('RETRIED', { count: 3 })
+const saturated = causeOf('CPU_SATURATED', {})
+const result = withCauses(plain, [saturated, retried, null, causeOf('RETRIED', { count: 3 })])
+const received = (sent: StageResult): StageResult => decodeResult(encodeResult(sent))
+const stored = (members: object): StageResult =>
+  decodeResult(deflateSync(JSON.stringify({ ...plain, ...members })).toString('base64'))
+
+it('sends no sentence, and the receiver makes them from the codes', () => {
+  const sent = inflateSync(Buffer.from(encodeResult(result), 'base64')).toString()
+  expect(JSON.parse(sent).diagnostics).toEqual([saturated, retried])
+  expect(sent).not.toMatch(/warnings|limits|repeated\.|saturated/)
+  expect(received(result)).toMatchObject({
+    warnings: ['3 failed attempts were repeated. The latencies include this'],
+    limits: ['Client CPU was saturated; the storage may be faster than these results'],
+  })
+  expect(received(plain)).toStrictEqual(plain)
+})
+
+it('keeps the code if a value is too long or not a finite number', () => {
+  const long = causeOf('SPACE_UNKNOWN', { uri: 'x'.repeat(3000), reason: Number.NaN })
+  expect(received(withCauses(plain, [long])).diagnostics).toEqual([
+    { code: 'SPACE_UNKNOWN', values: { uri: `${'x'.repeat(999)}…`, reason: 'NaN' } },
+  ])
+})
+
+it('keeps the limits if there are too many warnings', () => {
+  const many = Array.from({ length: 100 }, (_, count) => causeOf('RETRIED', { count }))
+  expect(received(withCauses(plain, [...many, saturated])).diagnostics).toEqual([
+    ...many.slice(0, 63),
+    saturated,
+    causeOf('MORE_WARNINGS', { text: 'and 37 more' }),
+  ])
+})
+
+it('keeps a cause that decides a check, however many warnings came before it', () => {
+  const many = Array.from({ length: 100 }, (_, count) => causeOf('RETRIED', { count }))
+  const exceeded = causeOf('ERROR_SHARE_EXCEEDED', { percent: 1 })
+  expect(received(withCauses(plain, [...many, exceeded])).diagnostics).toContainEqual(exceeded)
+})
+
+it('sends the sentences that a program has added, and not those that it has removed', () => {
+  const changed = { ...result, warnings: ['mine', ...result.warnings], limits: [] }
+  const diagnostics = [causeOf('OTHER_PROBLEM', { text: 'mine' }), retried]
+  expect(received(changed)).toEqual({ ...changed, diagnostics })
+})
+
+it('gives codes to the sentences of formats 1 and 2', () => {
+  const sentences = { warnings: ['late', 'late'], limits: ['busy'] }
+  const late = causeOf('OTHER_PROBLEM', { text: 'late' })
+  const diagnostics = [late, late, causeOf('OTHER_LIMIT', { text: 'busy' })]
+  expect(stored(sentences)).toMatchObject({ ...sentences, diagnostics })
+})
+
+it('reads the codes of release 0.2.0, also if their sentences were worded differently or shortened', () => {
+  expect(stored(result)).toEqual(result)
+  expect(stored({ ...result, warnings: ['3 retries'] })).toEqual(result)
+  const shortened = causeOf('OTHER_PROBLEM', { text: 'Could not…' })
+  const warnings = ['Could not…', ...result.warnings]
+  expect(stored({ ...result, warnings }).diagnostics).toEqual([shortened, retried, saturated])
+})
