@@ -4,6 +4,7 @@ export class InvariantError extends Error {
   readonly code = 'BARRIER_INVARIANT'
 }
 
+/** Throws an InvariantError that names `rule`, if the condition is false. */
 export function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new InvariantError(`Broken invariant: ${rule}. This is a bug in Paceline; please report it`)
 }

@@ -99,17 +99,22 @@ import { completesCount, walkDelayMs } from './walks.ts'
 /** More rounds than this in one step mean an endless loop. */
 const ROUNDS_MAX = 2048
 
+/**
+ * Runs the barrier protocol for one peer: it elects a leader with the others, and agrees with them when each stage starts and ends. It is a
+ * state machine without I/O: a driver gives it inputs with `step`, and carries out the outputs.
+ */
 export class BarrierCore {
   readonly #state: CoreState
 
-  /** `now` is the own clock in ms, `dice` a number in [0, 1). */
+  /** Creates the core of the peer `self`. `now` is the own clock in ms, `dice` a random number in [0, 1). */
   constructor(options: { self: Member; now: number; dice: number }) {
     this.#state = initialState(options.self, options.now, options.dice)
   }
 
   /**
-   * The only way in. `now` must never decrease. The driver carries out the outputs in order. `send` and `broadcast` may be
-   * lost, delayed, duplicated or reordered; everything else must happen exactly once. Throws only InvariantError.
+   * Handles one input, and returns the outputs that the driver must carry out in order. Nothing else changes the core. `now` must never
+   * decrease. `send` and `broadcast` may be lost, delayed, duplicated or reordered; everything else must happen exactly once. Throws only
+   * InvariantError.
    */
   step(input: Input, now: number, dice: number): Output[] {
     const state = this.#state
@@ -150,30 +155,33 @@ export class BarrierCore {
     return step.outputs
   }
 
-  /** When to send a `tick` if nothing else happens before then; own clock, ms. Null: never. */
+  /** Returns when to send a `tick` if nothing else happens before then; own clock, ms. Null: never. */
   nextWakeAt(): number | null {
     return this.#state.left ? null : this.#state.expectedWakeAt
   }
 
+  /** Returns a snapshot of this peer's role, leader, plan and known peers. */
   status(now: number): CoreStatus {
     return describe(this.#state, now)
   }
 
-  /** The peers that would replace the leader, in their order. All peers name the same ones, and should keep a link to them. */
+  /** Returns the peers that would replace the leader, in their order. All peers name the same ones, and should keep a link to them. */
   successors(): PeerId[] {
     return firstInLine(this.#state)
   }
 
-  /** By how much a large run has stretched its timers; 1 in a small one. */
+  /** Returns the factor by which a large run has stretched its timers; 1 in a small run. */
   slowness(): number {
     return paced(this.#state, 1)
   }
 }
 
+/** Returns the peers that a group has admitted, but that don't vote yet. */
 function newcomersOf({ plan }: CoreState): PeerId[] {
   return plan?.group?.note.newcomers.map(({ peer }) => peer) ?? []
 }
 
+/** Passes an input to its handler. */
 function take(step: Step, input: Input): void {
   switch (input.type) {
     case 'tick':
@@ -245,12 +253,14 @@ function take(step: Step, input: Input): void {
   }
 }
 
+/** Starts to leave the run. A member of a group first asks to be dropped. `isPatient`: wait until members have the last decision. */
 function beginLeaving({ state, now }: Step, isPatient: boolean): void {
   if (state.plan?.group != null) state.departing ??= { since: now, to: null, askAt: now }
   else state.leaving ??= { since: now }
   if (state.farewell !== null) state.farewell.isPatient = isPatient
 }
 
+/** Handles the end of this peer's stage, and sends its report to the leader. */
 function takeOwnReady(step: Step, input: Extract<Input, { type: 'ready' }>): void {
   const { plan } = step.state
   if (!finishStage(step, input)) return
@@ -260,6 +270,7 @@ function takeOwnReady(step: Step, input: Extract<Input, { type: 'ready' }>): voi
   digestSoon(step)
 }
 
+/** Notes that the sender is alive, and handles its message. Rejects messages of unknown peers and of other incarnations. */
 function takeMessage(step: Step, from: PeerId, incarnation: string, message: Message): void {
   const known = step.state.peers.get(from)
   if (known === undefined) {
@@ -276,6 +287,7 @@ function takeMessage(step: Step, from: PeerId, incarnation: string, message: Mes
   dispatch(step, known, message)
 }
 
+/** Passes a message to its handler. */
 function dispatch(step: Step, known: PeerState, message: Message): void {
   const from = known.member.peer
   switch (message.type) {
@@ -358,6 +370,7 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
   }
 }
 
+/** Counts a promise, and keeps the voter's report if the promise carries one for the open barrier. */
 function takePromise(step: Step, from: PeerId, message: Extract<Message, { type: 'promise' }>): void {
   if (!onPromise(step, from, message)) return
   const plan = openPlan(step.state)
@@ -368,6 +381,7 @@ function takePromise(step: Step, from: PeerId, message: Extract<Message, { type:
   }
 }
 
+/** Notes that a peer has left the run, and schedules an election if it was the leader. */
 function onLeave(step: Step, known: PeerState): void {
   known.verdict = 'left'
   endQuery(step.state, known)
@@ -375,6 +389,7 @@ function onLeave(step: Step, known: PeerState): void {
   if (step.state.leader?.peer === known.member.peer) leaderGone(step, 'it left', limits.campaignRetryMs)
 }
 
+/** Stops following a leader that is gone, and schedules an election. Another candidate gets a head start of `headStartMs`. */
 function leaderGone(step: Step, reason: string, headStartMs: number): void {
   // Gossip may deliver its last messages after it is gone.
   step.state.silentLeader = step.state.leader
@@ -383,6 +398,7 @@ function leaderGone(step: Step, reason: string, headStartMs: number): void {
   answerAgain(step)
 }
 
+/** Runs the timers that are due, except those of a leader. */
 function tick(step: Step): void {
   tickElection(step)
   tickLiveness(step)
@@ -404,7 +420,7 @@ function settle(step: Step): void {
   tickLeader(step)
 }
 
-/** A leader that isn't a member of the open sequence any more hands over to one that is. */
+/** Hands the lead to a member, if this leader isn't a member of the open sequence any more. */
 function resignIfExcluded(step: Step): void {
   const { lead } = step.state
   if (lead === null || lead.successor === null) return
@@ -413,7 +429,7 @@ function resignIfExcluded(step: Step): void {
   scheduleElection(step, limits.candidateGraceMs)
 }
 
-/** The first step may come long after the core was created. */
+/** Starts the wait for a leader at the first step, which may come long after the core was created. */
 function beginListening({ state, now }: Step): void {
   const idleMs = now - state.leaderlessSince
   if (state.electionAt !== null) state.electionAt += idleMs
@@ -421,9 +437,9 @@ function beginListening({ state, now }: Step): void {
 }
 
 /**
- * This process was late itself, which says nothing about the others. Count the delay twice, because reading what arrived
- * in that time takes about as long again. A process that is late again soon lacks processor time: for members it counts that
- * delay once, or it would wait for a dead one for ever.
+ * Extends the timers that judge other peers, because this process was `lateMs` late itself, which says nothing about them. The delay counts
+ * twice, because reading what arrived in that time takes about as long again. A process that is late again soon lacks processor time: for
+ * members it counts that delay once, or it would wait for a dead one for ever.
  */
 function discountLateness(step: Step, lateMs: number): void {
   const { state, now } = step
@@ -441,7 +457,9 @@ function discountLateness(step: Step, lateMs: number): void {
   if (lateMs > limits.pauseMs && !isStarved) afterPause(step)
 }
 
-/** This process was suspended: the others weren't silent, it just didn't hear them. Its campaign is outdated. */
+/**
+ * Restarts the timers after this process was suspended: the others weren't silent, it just didn't hear them. Drops its outdated campaign.
+ */
 function afterPause(step: Step): void {
   const { state, now } = step
   forgiveSilence(step)
@@ -453,6 +471,7 @@ function afterPause(step: Step): void {
   state.pingAt = now
 }
 
+/** Completes a requested leave once nothing holds this peer back: tells the other peers, hands over the lead, and emits `left`. */
 function leaveInOrder(step: Step): void {
   const { state, now } = step
   const { leaving, lead } = state
@@ -479,7 +498,7 @@ function leaveInOrder(step: Step): void {
   step.emit({ type: 'left' })
 }
 
-/** A decision waits for editions. If the leader, or most members of an aborted plan, left now, it might never be made. */
+/** Tells whether a decision waits for editions. If the leader, or most members of an aborted plan, left now, it might never be made. */
 function isCollecting(state: CoreState): boolean {
   const plan = openPlan(state)
   if (plan === null || !plan.editions.areKept || plan.openSequence === 0) return false
@@ -488,15 +507,20 @@ function isCollecting(state: CoreState): boolean {
   return lead.aborting !== null || lead.collection !== null
 }
 
+/** Returns when a leaving peer stops waiting for an open proposal or for editions. */
 function leavesBy(state: CoreState, { since }: { readonly since: number }): number {
   return since + paced(state, limits.leaveWaitMs + (isCollecting(state) ? limits.collectMs : 0))
 }
 
-/** A leader accepts its own start last, so it hasn't accepted this one. The next leader doesn't need to carry it over. */
+/**
+ * Tells the members that this leader refuses its own start. A leader accepts its own start last, so it hasn't accepted this one, and the
+ * next leader doesn't need to carry it over.
+ */
 function giveUpOwnStart(step: Step, ballot: Ballot, { plan, members }: Decision): void {
   for (const { peer } of members) refuse(step, peer, ballot, plan, 'leaving the run')
 }
 
+/** Returns when the earliest timer is due, but no time before now; null if no timer runs. */
 function wakeAt(step: Step): number | null {
   const { state } = step
   const leaveAt = state.leaving === null ? null : leavesBy(state, state.leaving)

@@ -9,7 +9,7 @@ import type { Member } from './protocol/plans.ts'
 import { admittedBy, changesAt, isChange, slotOf } from './protocol/slots.ts'
 import type { CoreState, PlanState } from './state.ts'
 
-/** Checks B1 to B5. `before` is what the peer had promised when the step began. */
+/** Throws an InvariantError if the state breaks one of the rules B1 to B5. `before` is what the peer had promised when the step began. */
 export function assertInvariants(state: CoreState, before: CoreState['promised']): void {
   assert(
     compareBallots(state.promised, before) >= 0,
@@ -38,19 +38,22 @@ export function assertInvariants(state: CoreState, before: CoreState['promised']
   }
 }
 
-/** Everybody who takes part after the decision. */
+/** Returns everybody who takes part after the decision: its members, and in a group also the newcomers. */
 export function rosterOf(decision: Decision): readonly Member[] {
   const newcomers = decision.kind === 'release' ? decision.group?.newcomers : undefined
   return newcomers === undefined ? decision.members : [...decision.members, ...newcomers]
 }
 
-/** Why the decision can't be the value of the open slot; undefined if it can. */
+/** Returns why the decision can't be the value of the plan's open slot; undefined if it can. */
 export function faultIn({ openSequence, members, group }: PlanState, decision: Decision): string | undefined {
   if (decision.sequence !== openSequence) return `sequence ${decision.sequence} in the slot of ${openSequence}`
   return faultOf(decision, members, group?.note)
 }
 
-/** Why the members of the sequence can't have made this decision; undefined if they can. `group`: its note before that. */
+/**
+ * Returns why `members`, the members of its sequence, can't have made this decision; undefined if they can. `group` is the group's note
+ * before the decision.
+ */
 export function faultOf(decision: Decision, members: readonly Member[], group?: GroupNote): string | undefined {
   if (new Set(decision.members.map(({ peer }) => peer)).size !== decision.members.length) return 'a member named twice'
   if (decision.kind === 'start') {
@@ -72,6 +75,7 @@ export function faultOf(decision: Decision, members: readonly Member[], group?: 
   return decision.kind === 'release' ? policyFault(decision, members) : undefined
 }
 
+/** Returns why a change of members is invalid; undefined if it is valid. */
 function changeFault(change: ReleaseDecision, members: readonly Member[], group?: GroupNote): string | undefined {
   const admitted = admittedBy(change)
   const isAllowed = change.policy !== 'all_or_nothing' && (group ?? change.group) === undefined && change.sequence > 0
@@ -84,6 +88,7 @@ function changeFault(change: ReleaseDecision, members: readonly Member[], group?
   return wrong === undefined ? undefined : `${wrong.name} isn't a new member`
 }
 
+/** Returns why a make-up is invalid; undefined if it is valid. */
 function makeUpFault(change: ReleaseDecision, { helpers }: MakeUp, members: readonly Member[]): string | undefined {
   if (admittedBy(change).length > 0) return 'a make-up that admits a member'
   if (change.members.length === members.length) return 'a make-up for nobody'
@@ -91,6 +96,7 @@ function makeUpFault(change: ReleaseDecision, { helpers }: MakeUp, members: read
   return wrong === undefined ? policyFault(change, members) : `${wrong.name} can't be a helper`
 }
 
+/** Returns why a group's decision can't follow the note `before`; undefined if it can. */
 function groupFault(decision: ReleaseDecision, members: readonly Member[], before?: GroupNote): string | undefined {
   const { group } = decision
   if (group === undefined || before === undefined) return 'a group mixed up with a plan'
@@ -103,6 +109,7 @@ function groupFault(decision: ReleaseDecision, members: readonly Member[], befor
   return policyFault({ ...decision, members: decision.members.filter(({ peer }) => voters.has(peer)) }, members)
 }
 
+/** Returns why the release breaks its policy; undefined if it doesn't. */
 function policyFault(decision: ReleaseDecision, members: readonly Member[]): string | undefined {
   if (decision.sequence === 0) return 'a release before the start'
   const peers = new Set(members.map(({ peer }) => peer))
@@ -119,6 +126,7 @@ function policyFault(decision: ReleaseDecision, members: readonly Member[]): str
   return undefined
 }
 
+/** Tells whether `members` contains this process: the same peer ID and the same incarnation. */
 export function isNamed(members: readonly Member[], member: Member): boolean {
   return withPeerId(members, member.peer).some(({ incarnation }) => incarnation === member.incarnation)
 }

@@ -10,18 +10,19 @@ import type { Member, PeerId, PlanRef, StageSpec } from './protocol/plans.ts'
 import { isChange } from './protocol/slots.ts'
 import type { ArchivedPlan, CoreState, GroupState, PeerState, PlanState } from './state.ts'
 
-/** The plan whose next sequence this peer helps to decide; null if it is idle, continues alone, or nothing is left to decide. */
+/** Returns the plan whose next sequence this peer helps to decide; null if it is idle, continues alone, or nothing is left to decide. */
 export function openPlan(state: CoreState): PlanState | null {
   const { plan } = state
   if (plan === null || plan.unilateral || plan.openSequence > lastSequence(plan)) return null
   return plan
 }
 
+/** Returns the number of the plan's last barrier; infinity for a group. */
 export function lastSequence(plan: PlanState): number {
   return plan.group === null ? plan.spec.stages.length : Number.POSITIVE_INFINITY
 }
 
-/** Null unless the plan is a group that has started. */
+/** Returns the state of the group; null unless the plan is a group that has started. */
 export function groupOf(plan: PlanState | null): GroupState | null {
   return plan !== null && plan.openSequence > 0 ? plan.group : null
 }
@@ -31,17 +32,18 @@ export function attendees(plan: PlanState): readonly Member[] {
   return plan.group === null ? plan.members : plan.roster
 }
 
+/** Tells whether the stage's barrier lets a lost member come back (`rejoin`). It never does under `all_or_nothing`. */
 export function mayRejoin({ barrier }: StageSpec): boolean {
   return barrier.rejoinMs !== undefined && barrier.policy !== 'all_or_nothing'
 }
 
-/** True if the plan with this start lets a new process take that name. */
+/** Tells whether the plan with this start lets a new process take the place of its member `name` (`rejoin`). */
 export function mayReturnAs(start: Decision | undefined, name: string): boolean {
   if (start?.kind !== 'start' || start.spec.group !== undefined) return false
   return start.spec.stages.some(mayRejoin) && start.members.some((member) => member.name === name)
 }
 
-/** The plan, if this peer has left it only because it was cut off. */
+/** Returns the archived plan, if this peer has left it only because it was cut off, and may rejoin it. */
 export function leftPlan({ archive }: CoreState, plan: PlanRef): ArchivedPlan | undefined {
   return archive.find(({ ref, mayReturn }) => mayReturn && samePlan(ref, plan))
 }
@@ -55,13 +57,16 @@ export function isInsider(
   return memberOf(plan.roster, peer) !== undefined || mayReturnAs(plan.decisions[0], nameOf(state, peer))
 }
 
-/** The sequence that a ready counts for. In a group, it stays valid while decisions only change the members. */
+/**
+ * Returns the sequence that a ready for `sequence` counts for: usually the same. In a group, a ready stays valid while decisions only
+ * change the members, so it counts for the open sequence.
+ */
 export function countsFor(plan: PlanState, sequence: number): number {
   const since = groupOf(plan)?.note.since
   return since !== undefined && sequence >= since && sequence < plan.openSequence ? plan.openSequence : sequence
 }
 
-/** For a peer that looks for a group: the leader of a running one, if it was heard recently. */
+/** Returns the leader of a running group, if this peer looks for a group and has heard that leader recently; else null. */
 export function runningGroup(state: CoreState, now: number): PeerId | null {
   const heard = state.seeking?.heard ?? null
   if (heard === null || now - heard.at >= silenceMs(state)) return null
@@ -85,16 +90,20 @@ export function electorate(state: CoreState): PeerId[] {
   return [state.self.peer, ...present.map((peer) => peer.member.peer)]
 }
 
+/** Tells whether more than half of `voters` are in `granted`. */
 export function hasMajority(voters: readonly PeerId[], granted: { has(peer: PeerId): boolean }): boolean {
   return voters.filter((peer) => granted.has(peer)).length >= majorityOf(voters.length)
 }
 
-/** The start time announced with this decision, if it differs from the decision's own. */
+/**
+ * Returns the start time that was announced with this decision in place of its own. Null if there was none, or if a later barrier has been
+ * decided.
+ */
 export function announcedStart(plan: PlanState, decision: Decision): number | null {
   return decision.sequence === plan.openSequence - 1 && !isChange(decision) ? plan.announcedStart : null
 }
 
-/** How far this peer is in the stage of the open sequence. Undefined if its driver has said nothing about that stage. */
+/** Returns how far this peer is in the stage of the open sequence. Undefined if its driver has said nothing about that stage. */
 export function ownStageNote(plan: PlanState, now: number): StageNote | undefined {
   const { position, load, loadAt, workedAt } = plan
   if (position !== plan.openSequence || (load === 'unarmed' && workedAt === null)) return undefined
@@ -106,7 +115,10 @@ export function ownStageNote(plan: PlanState, now: number): StageNote | undefine
   }
 }
 
-/** The part of a ready that keeps every leader from releasing a stage that was cut short. */
+/**
+ * Returns the part of a ready that says why a leader stopped the stage; empty if none did. It keeps every leader from releasing a stage
+ * that was cut short.
+ */
 export function stoppedNote({ isStopped, abortReason }: PlanState): Pick<ReadyNote, 'stopped'> {
   return isStopped && abortReason !== null ? { stopped: abortReason } : {}
 }
@@ -121,21 +133,27 @@ export function heartbeatSpec(state: CoreState): typeof idleBarrier {
   return withCrowd(state, plannedHeartbeats(state))
 }
 
-/** A crowded host needs longer times: heartbeats alone would keep it busy. */
+/** Returns the heartbeat settings with longer times if many peers share this host, because heartbeats alone would keep it busy. */
 export function withCrowd(state: CoreState, spec: typeof idleBarrier): typeof idleBarrier {
   const { connectMs } = state.crowd
   if (connectMs <= spec.heartbeatIntervalMs) return spec
   return { ...spec, heartbeatIntervalMs: connectMs, queryTimeoutMs: Math.max(spec.queryTimeoutMs, connectMs) }
 }
 
-/** Those of the open sequence, else of the first stage, else the idle ones. */
+/**
+ * Returns the heartbeat settings of the open sequence, else of the first stage, else the idle ones. They are adjusted to the size of the
+ * run, but not to a crowded host.
+ */
 export function plannedHeartbeats(state: CoreState): typeof idleBarrier {
   const plan = openPlan(state)
   const stage = plan === null ? undefined : (stageAt(plan, plan.openSequence) ?? stageAt(plan, 1))
   return forSize(stage?.barrier ?? idleBarrier, sizeOf(state))
 }
 
-/** A leader can only answer so many pings in a second. For 1,000 members, heartbeats and queries take at least 3.9 s. */
+/**
+ * Returns the heartbeat settings, slowed down for a run of `size` peers, because a leader can only answer a limited number of pings in a
+ * second. For 1,000 members, heartbeats and queries take at least 3.9 s.
+ */
 export function forSize(spec: typeof idleBarrier, size: number): typeof idleBarrier {
   if (size <= limits.usualPaceMax) return spec
   const leastMs = (limits.idleHeartbeatMs * size) / limits.usualPaceMax
@@ -146,25 +164,30 @@ export function forSize(spec: typeof idleBarrier, size: number): typeof idleBarr
   }
 }
 
-/** The number of peers that the timers are made for. A plan keeps that of its start, so its leases last equally long for all leaders. */
+/**
+ * Returns the number of peers that the timers are made for. A plan keeps that of its start, so its leases last equally long for all
+ * leaders.
+ */
 export function sizeOf(state: CoreState): number {
   const plan = openPlan(state)
   if (plan === null) return state.connectedCount + 1
   return plan.group === null ? (plan.log[0] ?? plan).members.length : plan.roster.length
 }
 
+/** Returns how long a peer may be unheard before it counts as silent: the heartbeat interval times the heartbeats that it may miss. */
 export function silenceMs(state: CoreState): number {
   const spec = heartbeatSpec(state)
   return spec.heartbeatIntervalMs * spec.missedThreshold
 }
 
+/** Returns the peer's name, or its ID if the name isn't known. */
 export function nameOf(state: CoreState, peer: PeerId): string {
   if (peer === state.self.peer) return state.self.name
   const known = state.peers.get(peer)?.member ?? memberOf(state.plan?.roster ?? [], peer)
   return known?.name ?? peer
 }
 
-/** False for a peer that is gone or doesn't answer, and for one that was restarted since it was `incarnation`. */
+/** Tells whether a peer counts as alive. False if it is unknown, gone or doesn't answer, or was restarted since it was `incarnation`. */
 export function isAlive(known: PeerState | undefined, incarnation: string): boolean {
   return known?.verdict === 'alive' && known.member.incarnation === incarnation
 }
@@ -177,8 +200,8 @@ export function isMember(state: CoreState, members: readonly Member[], peer: Pee
 }
 
 /**
- * The plan that `peer` says it is in. Null if this peer knows that the plan is over for it: then `peer` just hasn't heard
- * that yet.
+ * Returns `plan`, which `peer` says it is in, or null if this peer knows that the plan is over for `peer`, which just hasn't heard that
+ * yet.
  */
 export function planUnderWay(state: CoreState, peer: PeerId, plan: PlanRef | null): PlanRef | null {
   const ended = plan === null ? undefined : state.archive.find(({ ref }) => samePlan(ref, plan))

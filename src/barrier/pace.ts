@@ -7,11 +7,15 @@ import { limits } from './limits.ts'
 import { heartbeatSpec, sizeOf } from './membership.ts'
 import type { CoreState } from './state.ts'
 
+/** Tells whether the run has more peers than are all linked to each other (`limits.smallRunMax`). */
 export function isLarge(state: CoreState): boolean {
   return sizeOf(state) > limits.smallRunMax
 }
 
-/** A time of `limits`. In a large run it grows with the heartbeat interval: 250 ms become 977 ms for 1,000 members. */
+/**
+ * Returns a time of `limits`, scaled to the run. In a large run it grows with the heartbeat interval: 250 ms become 977 ms for 1,000
+ * members.
+ */
 export function paced(state: CoreState, ms: number): number {
   if (!isLarge(state)) return ms
   return ms * Math.max(1, heartbeatSpec(state).heartbeatIntervalMs / limits.idleHeartbeatMs)

@@ -469,6 +469,7 @@ export interface CoreState {
   rejected: Map<string, number>
 }
 
+/** Returns the state of a new core, without peers, leader or plan. `dice`, in [0, 1), spreads the time of its first election. */
 export function initialState(self: Member, now: number, dice: number): CoreState {
   return {
     self,
@@ -519,6 +520,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
   }
 }
 
+/** Returns the state of a peer that has just connected. */
 export function newPeer(member: Member, now: number): PeerState {
   return {
     member,

@@ -9,6 +9,7 @@ import { leaderless } from './plan/member.ts'
 import { waitingSubmissions } from './plan/submission.ts'
 import type { CoreState } from './state.ts'
 
+/** Returns the status of a core: its role, leader, plan, members and known peers. */
 export function describe(state: CoreState, now: number): CoreStatus {
   const { plan, leader } = state
   const leaderPeer = leader === null ? undefined : state.peers.get(leader.peer)

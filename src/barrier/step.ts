@@ -5,6 +5,7 @@ import type { Message, MessageType } from './protocol/messages.ts'
 import type { PeerId } from './protocol/plans.ts'
 import type { CoreState } from './state.ts'
 
+/** Holds what one call of the core works with: the state that it changes, the time and a random number. It collects the outputs. */
 export class Step {
   readonly outputs: Output[] = []
   readonly state: CoreState
@@ -21,6 +22,7 @@ export class Step {
     this.outputs.push(output)
   }
 
+  /** Adds an output that sends the message. A message to this peer itself is dropped. */
   send(to: PeerId, message: Message): void {
     if (to !== this.state.self.peer) this.outputs.push({ type: 'send', to, message })
   }

@@ -7,6 +7,7 @@ import type { Message, WantedEdition } from './protocol/messages.ts'
 import type { Member, PeerId, PlanRef } from './protocol/plans.ts'
 import { isChange } from './protocol/slots.ts'
 
+/** Returns an input of the core as one line of text, for traces. */
 export function showInput(input: Input): string {
   switch (input.type) {
     case 'tick':
@@ -46,6 +47,7 @@ export function showInput(input: Input): string {
   }
 }
 
+/** Returns an output of the core as one line of text, for traces. */
 export function showOutput(output: Output): string {
   switch (output.type) {
     case 'send':
@@ -107,6 +109,7 @@ function showLate({ late }: Extract<Output, { type: 'run_stage' }>): string {
   return late === undefined ? '' : ` late=${ms(late.byMs)}${late.mayWork ? '' : ' only waits'}`
 }
 
+/** Returns a message's type and main fields as one line of text, for traces. */
 export function showMessage(message: Message): string {
   return [message.type, ...details(message)].join(' ')
 }
@@ -197,6 +200,7 @@ function details(message: Message): string[] {
   }
 }
 
+/** Returns a decision as one line of text, for traces. */
 export function showDecision(decision: Decision): string {
   const head = `${decision.kind} ${at(decision.plan, decision.sequence)} by ${showBallot(decision.ballot)}`
   if (decision.kind === 'start') return `${head} ${names(decision.members)}`

@@ -14,39 +14,42 @@ import { slotOf } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
+/** Stores the proposal as this peer's accepted value for the open slot, and remembers an accepted start. It sends nothing. */
 export function accept(step: Step, plan: PlanState, proposal: Accepted): void {
   plan.accepted = proposal
   if (proposal.decision.kind === 'start') step.state.joinedPlans.set(plan.ref.uid, true)
 }
 
-/** The longest time that a start waits for a member to prepare. */
+/** Returns the longest time that a start waits for a member to prepare. */
 export function armMsMax({ state }: Step): number {
   return Math.max(paced(state, limits.armMsMax), limits.crowdArmTurns * state.crowd.connectMs)
 }
 
-/** bound -> arming: asks the driver to prepare for the plan. */
+/** Asks the driver to prepare for the plan (bound -> arming), and sets the time at which this peer stops waiting for that. */
 export function beginArming(step: Step, plan: PlanState, start: StartDecision): void {
   plan.arming = { until: step.now + Math.min(start.armMs, armMsMax(step)), proposal: null }
   step.emit({ type: 'plan_proposed', decision: start, plan: plan.ref })
 }
 
-/** Accepts a proposal. A start is kept until this peer is armed. */
+/** Accepts a proposal and tells its leader. While this peer still prepares for the plan, a start is kept and accepted later. */
 export function takeProposal(step: Step, plan: PlanState, proposal: Accepted): void {
   if (plan.arming !== null && proposal.decision.kind === 'start') plan.arming.proposal = proposal
   else answer(step, plan, proposal)
 }
 
+/** Handles the driver's input that it has prepared for the plan `ref`: accepts the start that was kept until then, if any. */
 export function onArmed(step: Step, ref: PlanRef): void {
   const plan = openPlan(step.state)
   if (plan !== null && samePlan(plan.ref, ref)) endArming(step, plan)
 }
 
-/** A peer that prepares too slowly takes part anyway and begins its first stage late. */
+/** Stops waiting for the driver once its time to prepare is over. The peer takes part anyway, and begins its first stage late. */
 export function tickArming(step: Step): void {
   const plan = openPlan(step.state)
   if (plan !== null && plan.arming !== null && step.now >= plan.arming.until) endArming(step, plan)
 }
 
+/** Returns when this peer stops waiting for its driver to prepare for the plan; null if it isn't preparing. */
 export function armingWakeAt(step: Step): number | null {
   return openPlan(step.state)?.arming?.until ?? null
 }

@@ -11,8 +11,8 @@ import type { Step } from '../step.ts'
 export const NOT_IN_PLAN = "isn't taking part in this plan"
 
 /**
- * Requests the decisions before `until` from `to`. Many peers may tell us that we are behind, so ask again only if nothing
- * arrived for a heartbeat interval, and double that wait each time.
+ * Asks the peer `to` for the decisions that this peer lacks before the slot `until`. Many peers may tell it that it is behind, so it asks
+ * again only if nothing arrived for a heartbeat interval, and doubles that wait each time.
  */
 export function askDecisions(step: Step, plan: PlanState, to: PeerId, until: number): void {
   const { state, now } = step
@@ -24,12 +24,15 @@ export function askDecisions(step: Step, plan: PlanState, to: PeerId, until: num
   step.send(to, { type: 'catchup', plan: plan.ref, sequence: plan.openSlot })
 }
 
-/** The leader announced a decision whose value is probably on its way: wait as if we had just requested it. */
+/**
+ * Holds back requests for the decisions before the slot `until`, as if one had just been sent. The leader has announced a decision, so its
+ * value is probably on its way.
+ */
 export function awaitDecision({ state, now }: Step, plan: PlanState, until: number): void {
   plan.catchup ??= { until, at: now, waitMs: heartbeatSpec(state).heartbeatIntervalMs }
 }
 
-/** Sends the decisions of a plan from `sequence` on. False if this peer has none. */
+/** Sends the peer `to` the decisions of a plan from the slot `sequence` on. Returns false if this peer has none to give. */
 export function giveDecisions(step: Step, to: PeerId, plan: PlanRef, sequence: number): boolean {
   const { state } = step
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
@@ -41,7 +44,7 @@ export function giveDecisions(step: Step, to: PeerId, plan: PlanRef, sequence: n
   return list.length > 0
 }
 
-/** Sends what a peer needs to enter a running group, or to begin its return to a plan. */
+/** Sends what a peer needs to enter a running group, or to begin its return to a plan. Returns false if no start is decided. */
 export function sendWelcome(step: Step, plan: PlanState, to: PeerId): boolean {
   const [start] = plan.decisions
   if (start?.kind !== 'start') return false
@@ -49,15 +52,15 @@ export function sendWelcome(step: Step, plan: PlanState, to: PeerId): boolean {
   return true
 }
 
-/** The first slot of the plan for which this peer has no decision to give to `to`. */
+/** Returns the first slot of the plan for which this peer has no decision to give to `to`. */
 export function knownUntil(state: CoreState, to: PeerId, plan: PlanRef): number {
   const last = decisionsFor(state, to, plan).at(-1)
   return last === undefined ? 0 : slotOf(last) + 1
 }
 
 /**
- * The decisions of a plan that `to` may see: all if it is an insider, else none, because they contain results. A group shows
- * the two that it keeps to any peer, because it doesn't remember whom it has dropped.
+ * Returns the decisions of a plan that the peer `to` may see: all if it is or may be a member (`isInsider`), else none, because they
+ * contain results. A group shows the decisions that it keeps to any peer, because it doesn't remember whom it has dropped.
  */
 export function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): readonly Decision[] {
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
@@ -68,14 +71,14 @@ export function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): reado
   return held !== undefined && isInsider(state, held, to) ? (own?.log ?? held.decisions) : []
 }
 
-/** The start, the last meeting and the newest decision, each once. */
+/** Returns the decisions that a group keeps: the start, the last meeting and the newest decision, each once. */
 export function groupDecisions(plan: PlanState, group: GroupState): Decision[] {
   return [...new Set([...plan.decisions, group.lastMeeting, group.latest])].filter((decision) => decision !== null)
 }
 
 /**
- * This peer will never accept anything of `plan`. If it hadn't accepted the start before, this proves that the start wasn't
- * chosen.
+ * Tells the peer `to` that this peer will never accept anything of `plan`, and remembers that. If this peer hadn't accepted the start
+ * before, the refusal proves that the start wasn't chosen.
  */
 export function refuse(step: Step, to: PeerId, ballot: Ballot, plan: PlanRef, reason: string): void {
   const { refusedPlans, joinedPlans, planMax } = step.state

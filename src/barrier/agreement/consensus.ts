@@ -34,7 +34,7 @@ import { hopMs, isPresent, keepSpreading, newSpread, onHolder, stallsAt } from '
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
-/** A start needs the accepts of all its members while the leader that made it proposes it. */
+/** Tells whether all members must accept the decision, and not only a majority. That holds for a start that this leader made. */
 export function needsEverybody(lead: LeaderState, decision: Decision): boolean {
   return decision.kind === 'start' && sameBallot(decision.ballot, lead.ballot)
 }
@@ -86,7 +86,7 @@ function awaitsSpread(step: Step, plan: PlanState, lead: LeaderState): boolean {
   return false
 }
 
-/** Leader: when to do something about members that haven't accepted the open proposal. */
+/** Leader: returns when to follow up on members that haven't accepted the open proposal; null without a proposal. */
 export function proposalWakeAt({ proposal, spread, repeatAt }: LeaderState): number | null {
   if (proposal === null) return null
   return spread === null || spread.isOver ? repeatAt : stallsAt(spread)
@@ -129,6 +129,7 @@ function acceptOwn(step: Step, plan: PlanState, lead: LeaderState, decision: Dec
   accept(step, plan, { ballot: lead.ballot, decision })
 }
 
+/** Tells whether a majority of the plan's members has promised this leader's ballot, which is how they vote for it. */
 export function hasPromises(plan: PlanState, lead: LeaderState): boolean {
   return hasMajority(
     plan.members.map((member) => member.peer),
@@ -136,7 +137,10 @@ export function hasPromises(plan: PlanState, lead: LeaderState): boolean {
   )
 }
 
-/** The highest ballot at which a voter had accepted a value of the open sequence. That value may have been chosen. */
+/**
+ * Returns the highest ballot at which a voter had accepted a value of the open slot; null if no voter had. That value may have been chosen,
+ * so the leader must carry it over.
+ */
 export function carriedOver(plan: PlanState, lead: LeaderState): Ballot | null {
   let best: Ballot | null = null
   for (const accepted of lead.promises.values()) {
@@ -188,7 +192,7 @@ export function askMissingPromises(step: Step): void {
   askPromises(step)
 }
 
-/** Leader: asks all members that haven't promised. */
+/** Leader: asks each member that hasn't promised its ballot yet for that promise (a vote). */
 export function askPromises(step: Step): void {
   const { lead } = step.state
   const plan = openPlan(step.state)
@@ -196,6 +200,7 @@ export function askPromises(step: Step): void {
   for (const { peer } of plan.members) if (!lead.promises.has(peer)) askPromise(step, peer)
 }
 
+/** Leader: counts a member's accept of the open proposal, and notes how long it took. Rejects an accept for another ballot. */
 export function onAccept(step: Step, from: PeerId, message: Of<'accept'>): void {
   const { state, now } = step
   const { lead } = state
@@ -213,6 +218,10 @@ export function onAccept(step: Step, from: PeerId, message: Of<'accept'>): void 
   onHolder(step, lead, from)
 }
 
+/**
+ * Answers a peer that asks for missing decisions: sends them, and the open proposal if this peer leads. Sends a refusal if this peer has
+ * none and is busy with another plan, or done with this one.
+ */
 export function onCatchup(step: Step, from: PeerId, message: Of<'catchup'>): void {
   const { state } = step
   const given = giveDecisions(step, from, message.plan, message.sequence)
@@ -231,6 +240,10 @@ export function onCatchup(step: Step, from: PeerId, message: Of<'catchup'>): voi
   if (samePlan(plan?.ref ?? null, message.plan)) offerProposal(step, from)
 }
 
+/**
+ * Handles a member's refusal to take part in the plan: marks the member as gone, or sends it a welcome if it just hasn't heard of its
+ * admission. Gives up a start for which no majority is left.
+ */
 export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): void {
   const { state } = step
   const from = known.member.peer
@@ -293,6 +306,7 @@ function announce(step: Step, plan: PlanState, lead: LeaderState, decision: Deci
   if (lead.spread?.isDirect === false) step.broadcast(message)
 }
 
+/** Leader: asks one peer to promise its ballot (to vote for it) in the open plan. */
 export function askPromise(step: Step, peer: PeerId): void {
   const { lead } = step.state
   const plan = openPlan(step.state)

@@ -14,7 +14,10 @@ import type { Farewell } from '../state.ts'
 import type { Step } from '../step.ts'
 import { askDecisions } from './catchup.ts'
 
-/** True while this leaving peer waits for members to confirm its last decision. */
+/**
+ * Tells whether this leaving peer must still wait for members to confirm its last decision. It also drops the members that are gone or out
+ * of time, and asks the rest again when that is due.
+ */
 export function awaitsFarewell(step: Step): boolean {
   const { state, now } = step
   const { peers } = state
@@ -47,13 +50,16 @@ function ask(step: Step, farewell: Farewell): void {
   }
 }
 
-/** When a leaving peer next asks the members, or stops waiting for them. Null if it waits for none. */
+/** Returns when a leaving peer next asks the members to confirm its last decision, or stops waiting; null if it waits for none. */
 export function farewellWakeAt(step: Step): number | null {
   const farewell = dueFarewell(step)
   return farewell === null ? null : Math.min(farewell.askAt, ...farewell.awaited.map(({ until }) => until))
 }
 
-/** A member that lacks the decision requests it, and confirms it when it is asked again. */
+/**
+ * Answers a leaving peer that asks whether this peer has the last decision. A member that lacks the decision requests it, and confirms it
+ * when it is asked again.
+ */
 export function onFarewell(step: Step, from: PeerId, message: Extract<Message, { type: 'farewell' }>): void {
   const plan = openPlan(step.state)
   const returning = returningTo(step.state, message.plan)
@@ -63,6 +69,7 @@ export function onFarewell(step: Step, from: PeerId, message: Extract<Message, {
   } else step.send(from, { type: 'farewell_reply', plan: message.plan, sequence: message.sequence })
 }
 
+/** Stops waiting for a member that confirms the last decision, or for all members if the leader that made it confirms it. */
 export function onFarewellReply(step: Step, from: PeerId, message: Extract<Message, { type: 'farewell_reply' }>): void {
   const { farewell } = step.state
   if (farewell?.sequence !== message.sequence || !samePlan(farewell.plan, message.plan)) return
@@ -70,12 +77,12 @@ export function onFarewellReply(step: Step, from: PeerId, message: Extract<Messa
   else stopAwaiting(step, from)
 }
 
-/** The member has the decision, or its process has ended. */
+/** Takes a member off the list that this peer waits for before it leaves. The member has the last decision, or its process has ended. */
 export function stopAwaiting({ state: { farewell } }: Step, member: PeerId): void {
   if (farewell !== null) farewell.awaited = farewell.awaited.filter(({ peer }) => peer !== member)
 }
 
-/** If the process of an awaited member has ended, its host says so at once. */
+/** Asks the driver to reconnect to `member`, if this leaving peer waits for it. If its process has ended, its host says so at once. */
 export function probeAwaited(step: Step, member: PeerId): void {
   if (dueFarewell(step)?.awaited.some(({ peer }) => peer === member)) step.emit({ type: 'probe', peer: member })
 }

@@ -12,13 +12,19 @@ import type { CoreState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { groupDecisions } from './catchup.ts'
 
-/** The time after which the queries of a silent member have failed, and the time that it needs to connect again: 7 s by default. */
+/**
+ * Returns how long a leaving peer waits for a member to confirm the last decision: until the queries of a silent member have failed, plus
+ * the time that the member needs to connect again. That is 7 s by default.
+ */
 export function farewellMs(state: CoreState): number {
   const { queryRetries, queryTimeoutMs } = heartbeatSpec(state)
   return Math.min(silenceMs(state) + queryRetries * queryTimeoutMs + limits.reconnectMs, limits.farewellMaxMs)
 }
 
-/** Notes who needs the decision of the open slot. An abandoned start concerns nobody. `maker`: its leader, unless that is this peer. */
+/**
+ * Notes which members must get the decision of the open slot before this peer leaves. An abandoned start concerns nobody. `maker` is the
+ * leader that made the decision; null if that is this peer.
+ */
 export function noteFarewell(
   { state, now }: Step,
   plan: PlanState,

@@ -18,6 +18,10 @@ import { valueAt } from './recall.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
+/**
+ * Member: checks a leader's proposal, follows that leader and accepts the value. A start also makes this peer join its plan. Outdated or
+ * invalid proposals are rejected, and one for a later slot makes this peer ask for the decisions that it lacks.
+ */
 export function onPropose(step: Step, from: PeerId, message: Of<'propose'>): void {
   const { state } = step
   const { ballot, decision } = message
@@ -67,7 +71,7 @@ export function onPropose(step: Step, from: PeerId, message: Of<'propose'>): voi
   else takeProposal(step, plan, { ballot, decision })
 }
 
-/** A proposal without its value. This peer has seen the value before, or must ask for it. */
+/** Handles a reminder, which is a proposal without its value: accepts the value if this peer has seen it, or else asks for it. */
 export function onRemind(step: Step, from: PeerId, message: Of<'remind'>): void {
   const { state } = step
   const { ballot, origin, plan: ref, sequence } = message
@@ -92,7 +96,10 @@ export function onRemind(step: Step, from: PeerId, message: Of<'remind'>): void 
   else askDecisions(step, plan, from, sequence + 1)
 }
 
-/** Passes on a value that this peer has accepted. If it has moved on since, the leader asks somebody else. */
+/**
+ * Passes on a value that this peer has accepted to the members that the leader names. If this peer has moved on since, the leader asks
+ * another member.
+ */
 export function onPass(step: Step, from: PeerId, { ballot, plan: ref, sequence, to }: Of<'pass'>): void {
   const { state } = step
   const plan = planFor(step, from, ref, 'pass')
@@ -107,7 +114,10 @@ export function onPass(step: Step, from: PeerId, { ballot, plan: ref, sequence, 
   }
 }
 
-/** Counts as a proposal of the leader itself. It may outlive that leader, and nobody should follow a dead one. */
+/**
+ * Handles a proposal that another member has passed on, as if the leader had sent it. Rejects it if that leader isn't connected and the
+ * value isn't decided: the copy may outlive its leader, and nobody should follow a dead one.
+ */
 export function onRelay(step: Step, from: PeerId, { ballot, decision }: Of<'relay'>): void {
   const { state } = step
   const plan = planFor(step, from, decision.plan, 'relay')
@@ -192,6 +202,7 @@ interface Unbound {
   readonly sequence: number
 }
 
+/** Handles the leader's announcement that a value was chosen: applies the value if this peer has it, or else waits or asks for it. */
 export function onDecided(step: Step, from: PeerId, message: Of<'decided'>): void {
   const { state } = step
   if (message.ballot.peer !== from) {
@@ -216,7 +227,10 @@ export function onDecided(step: Step, from: PeerId, message: Of<'decided'>): voi
   } else askDecisions(step, plan, from, message.sequence + 1)
 }
 
-/** A complete decided value. */
+/**
+ * Handles a message with a complete decided value: checks it, and applies it if it is the next one. A start may make an idle peer join its
+ * plan, and a later decision makes this peer ask for those in between.
+ */
 export function onDecision(step: Step, from: PeerId, message: Of<'decision'>): void {
   const { state } = step
   const { decision } = message
@@ -255,8 +269,9 @@ export function onDecision(step: Step, from: PeerId, message: Of<'decision'>): v
 }
 
 /**
- * Groups forget decisions, so a peer that is behind skips those that it missed: the next one says all that it needs. But it
- * never skips a meeting that it took part in. The sender may have joined since this peer last heard of the group.
+ * Checks and applies a decision of a group. Groups forget decisions, so a peer that is behind skips those that it missed: the next one says
+ * all that it needs. But it never skips a meeting that it took part in, and asks `from` for that. The sender may have joined since this
+ * peer last heard of the group.
  */
 export function takeGroupDecision(step: Step, plan: PlanState, from: PeerId, decision: Decision): void {
   const before = groupOf(plan)?.note

@@ -12,7 +12,7 @@ import { slotOf } from '../protocol/slots.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
-/** The value proposed for the open sequence at `ballot`; null if this peer doesn't have it. */
+/** Returns the value proposed for the open slot at `ballot`; null if this peer doesn't have it. */
 export function valueAt(plan: PlanState, ballot: Ballot): Decision | null {
   for (const held of [plan.accepted, plan.known, plan.arming?.proposal ?? null]) {
     if (held !== null && sameBallot(held.ballot, ballot)) return held.decision
@@ -20,14 +20,20 @@ export function valueAt(plan: PlanState, ballot: Ballot): Decision | null {
   return null
 }
 
-/** Keeps the value with the highest ballot. Each ballot has only one value, so a late answer is as good as any. */
+/**
+ * Stores the value from a voter's promise in `plan.known`, unless that has one of a higher ballot. Each ballot has only one value, so a
+ * late answer is as good as any.
+ */
 export function learnValue(plan: PlanState, note: AcceptedNote | null): void {
   if (note === null || note.decision === null || slotOf(note.decision) !== plan.openSlot) return
   const { ballot, decision } = note
   if (plan.known === null || compareBallots(ballot, plan.known.ballot) > 0) plan.known = { ballot, decision }
 }
 
-/** Leader: asks the next holder if the last one took too long. False after `recallsMax` holders, or if none is left. */
+/**
+ * Leader: requests the value of `ballot` from a voter that has accepted it, and from the next one if the last took too long. Returns true
+ * while an answer may come; false after `recallsMax` voters, or if none is left.
+ */
 export function recall(step: Step, plan: PlanState, lead: LeaderState, ballot: Ballot): boolean {
   const { state, now } = step
   const before = lead.recall !== null && sameBallot(lead.recall.ballot, ballot) ? lead.recall : null

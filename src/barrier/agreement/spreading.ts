@@ -13,7 +13,10 @@ import { slotOf } from '../protocol/slots.ts'
 import type { LeaderState, PlanState, Spread } from '../state.ts'
 import type { Step } from '../step.ts'
 
-/** Null if the leader sends the value to everybody itself. `holders` have the value and only get a reminder. */
+/**
+ * Returns the state in which a leader tracks how members pass on a large proposal. Null if the leader simply sends the value to everybody.
+ * `holders` already have the value, and only get a reminder.
+ */
 export function newSpread(step: Step, plan: PlanState, decision: Decision, holders: readonly PeerId[]): Spread | null {
   if (decision.kind === 'start' || attendees(plan).length <= 1 + limits.spreadCopies) return null
   const listsChars = attendees(plan).length * limits.memberChars
@@ -46,7 +49,7 @@ function isCheaperDirect(step: Step, plan: PlanState, chars: number): boolean {
   return members.every(({ peer }) => near.has(peer))
 }
 
-/** Leader: `peer` has accepted the value, so it can pass it on. */
+/** Leader: notes that `peer` has accepted a large proposal, and asks it to pass the value on to its children in the tree. */
 export function onHolder(step: Step, lead: LeaderState, peer: PeerId): void {
   const { spread } = lead
   if (spread === null || spread.isOver) return
@@ -59,7 +62,10 @@ export function onHolder(step: Step, lead: LeaderState, peer: PeerId): void {
   passOn(step, lead, spread, peer)
 }
 
-/** Leader: plans a new tree for the rest whenever the value has stopped moving. False once there is nothing left to try. */
+/**
+ * Leader: keeps a large proposal moving, with a new tree for the members that lack it whenever it has stalled. Returns false once there is
+ * nothing left to try.
+ */
 export function keepSpreading(step: Step, plan: PlanState, lead: LeaderState, spread: Spread): boolean {
   if (isMoving(step, plan, spread)) {
     if (step.now < stallsAt(spread)) return true
@@ -90,7 +96,10 @@ function batchOf({ chars }: Spread): number {
   return Math.max(1, Math.floor(limits.crowdDirectCharsMax / chars))
 }
 
-/** When the leader stops waiting for the copies that are under way. If none of several has arrived, the network is probably slow. */
+/**
+ * Returns when the leader stops waiting for the copies of a large proposal that are under way. It waits longer if none of several has
+ * arrived, because the network is probably slow.
+ */
 export function stallsAt(spread: Spread): number {
   const expectedMs = limits.spreadPatienceMs + spread.chars / limits.spreadCharsPerMs
   const isUnknown = spread.hops.count === 0 && spread.underWay.size > 1
@@ -98,12 +107,12 @@ export function stallsAt(spread: Spread): number {
   return spread.movedAt + spread.patience * (waitMs + spread.connectMs)
 }
 
-/** Mean time from the request for a copy to the accept of its receiver. */
+/** Returns the mean time from the request for a copy of a proposal to the accept of its receiver; 0 before the first. */
 export function hopMs({ hops }: Spread): number {
   return hops.ms / Math.max(1, hops.count)
 }
 
-/** The leader waits only for members that it hears. */
+/** Tells whether a member is connected, still in the plan and recently heard. The leader waits only for such members. */
 export function isPresent({ state, now }: Step, plan: PlanState, { peer, incarnation }: Member): boolean {
   if (peer === state.self.peer) return true
   const known = state.peers.get(peer)

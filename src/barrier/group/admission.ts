@@ -10,8 +10,8 @@ import type { Applicant, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
 /**
- * Idle leader: the members of a new group; null while it can't be founded. A peer that is connected but hasn't asked to join may
- * belong to a running group, so it has to answer first.
+ * Idle leader: returns the members of a new group; null while it can't be founded. It turns away applicants whose name is taken. A peer
+ * that is connected but hasn't asked to join may belong to a running group, so it has to answer first.
  */
 export function founders(step: Step, lead: LeaderState): Member[] | null {
   const { state, now } = step
@@ -29,13 +29,17 @@ export function founders(step: Step, lead: LeaderState): Member[] | null {
   return byName.size < size ? null : [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
+/** Leader: records that a peer has asked to join a group or a plan. `isFree`: that peer sees no sign of a running group. */
 export function noteApplicant({ now }: Step, lead: LeaderState, member: Member, isFree: boolean): void {
   const before = lead.applicants.get(member.peer)
   const since = before?.member.incarnation === member.incarnation ? before.since : now
   lead.applicants.set(member.peer, { member, since, at: now, isFree })
 }
 
-/** Leader: the applicants that the next decision may admit. `holders` are in the group or plan, and seem to be alive. */
+/**
+ * Leader: returns the applicants that the next decision may admit, and turns away those whose name a live member has. `holders` are in the
+ * group or plan, and seem to be alive.
+ */
 export function admit(
   step: Step,
   plan: PlanState,
@@ -87,6 +91,10 @@ function turnAway(step: Step, lead: LeaderState, peer: PeerId): void {
   step.send(peer, { type: 'name_taken' })
 }
 
+/**
+ * Handles the leader's answer that another member has this peer's name. This peer gives up its return to a plan. If it wanted to join a
+ * group, it reports the refusal and leaves the run.
+ */
 export function onNameTaken(step: Step): void {
   const { seeking, plan, self } = step.state
   dropReturn(step)

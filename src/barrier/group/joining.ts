@@ -19,17 +19,19 @@ import { onPlanWelcome, onReturn, returningWakeAt, tickReturning } from './retur
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
+/** Makes this peer look for a group to join, or to found with `spec`. Does nothing if it is in a plan or leaving. */
 export function seek({ state, now }: Step, spec: PlanSpec): void {
   if (state.plan === null && state.leaving === null) state.seeking ??= { spec, heard: null, asked: null, askAt: now }
 }
 
-/** Asks to join or to leave, and repeats that until it has happened. */
+/** Sends this peer's request to join or leave a group, or to return to a plan, and repeats it until that has happened. */
 export function tickJoining(step: Step): void {
   askToJoin(step)
   askToLeave(step)
   tickReturning(step)
 }
 
+/** Returns when this peer next repeats or gives up its request to join, leave or return; null if it has no such request. */
 export function joiningWakeAt(step: Step): number | null {
   const { seeking, departing, plan } = step.state
   if (departing !== null) return Math.min(departing.askAt, departing.since + limits.departMs)
@@ -79,6 +81,10 @@ function connectedOf({ plan, peers }: CoreState): PeerId[] {
   return (plan?.roster ?? []).flatMap(({ peer }) => (peers.get(peer)?.connected === true ? [peer] : []))
 }
 
+/**
+ * Handles a peer's request to join a group or to return to a plan. A peer that the group has already admitted gets a welcome; a leader
+ * notes any other as an applicant.
+ */
 export function onJoin(step: Step, { member }: PeerState, { isFree, returning }: Of<'join'>): void {
   const { state } = step
   const { plan, lead } = state
@@ -89,6 +95,7 @@ export function onJoin(step: Step, { member }: PeerState, { isFree, returning }:
   }
 }
 
+/** Notes that a peer wants to leave the group, so that a later decision drops it. */
 export function onDepart(step: Step, from: PeerId, message: Of<'depart'>): void {
   const { state } = step
   const { plan } = state
@@ -97,7 +104,10 @@ export function onDepart(step: Step, from: PeerId, message: Of<'depart'>): void 
   }
 }
 
-/** The start of a running group and its newest decision. That is all that a peer needs before its first meeting. */
+/**
+ * Handles the answer to `join`: enters a running group with its start and its newest decision, which are all that a peer needs before its
+ * first meeting. The start of a plan begins this peer's return to that plan.
+ */
 export function onWelcome(step: Step, from: PeerId, { start, latest }: Of<'welcome'>): void {
   const { state } = step
   if (start.spec.group === undefined && latest === null) return onPlanWelcome(step, from, start)
@@ -123,7 +133,10 @@ export function onWelcome(step: Step, from: PeerId, { start, latest }: Of<'welco
   }
 }
 
-/** A heartbeat tells a seeker whom to ask, and a member whether an older group of the same name exists. */
+/**
+ * Handles the heartbeat of a running group. A peer that looks for a group notes whom to ask. A member of a younger open group of the same
+ * name dissolves its own group.
+ */
 export function noteGroup(step: Step, { member, connected }: PeerState, message: Of<'heartbeat'>): void {
   const { state, now } = step
   const { plan, seeking } = state
@@ -138,6 +151,7 @@ export function noteGroup(step: Step, { member, connected }: PeerState, message:
   finish(step, 'excluded', OLDER_GROUP)
 }
 
+/** Ends the group for this peer, because another of its peers has found an older group of the same name. */
 export function onDissolve(step: Step, from: PeerId, message: Of<'dissolve'>): void {
   const { state } = step
   const { plan } = state

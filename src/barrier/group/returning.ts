@@ -20,11 +20,15 @@ import { noteApplicant } from './admission.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
+/** Returns the state of this peer's attempt to rejoin `plan`; null if it makes no such attempt. */
 export function returningTo({ returning }: CoreState, plan: PlanRef | null): Returning | null {
   return returning !== null && samePlan(returning.start.plan, plan) ? returning : null
 }
 
-/** A heartbeat tells an idle peer that a plan lacks its name, and whom to ask. */
+/**
+ * Handles the heartbeat of a plan that runs without this idle peer. If the plan lacks a member with this peer's name, this peer asks the
+ * sender to be admitted.
+ */
 export function noteVacancy(step: Step, { member, connected }: PeerState, message: Of<'heartbeat'>): void {
   const { state, now } = step
   const { plan } = message
@@ -59,7 +63,10 @@ function mayReturn(state: CoreState, plan: PlanRef): boolean {
   return !begun.some(({ ref }) => ref.number >= plan.number) && (left !== undefined || !state.joinedPlans.has(plan.uid))
 }
 
-/** Call when a plan has ended here. If it has excluded this peer while that was cut off, the peer asks at once: without a plan it may exit. */
+/**
+ * Asks to rejoin a plan that has just ended for this peer, if the plan excluded it while it was cut off. It asks at once, because a peer
+ * without a plan may exit.
+ */
 export function askAgain(step: Step, { ref, log, openSequence }: PlanState): void {
   const [start, last] = [log[0], log.at(-1)]
   if (leftPlan(step.state, ref)?.status !== 'excluded' || !mayReturn(step.state, ref)) return
@@ -68,7 +75,7 @@ export function askAgain(step: Step, { ref, log, openSequence }: PlanState): voi
   onPlanWelcome(step, last.ballot.peer, start)
 }
 
-/** From now on it asks `peer`, which has the decisions before `sequence`. */
+/** Makes a rejoining peer send its further requests to `peer`, which has the decisions before the slot `sequence`. */
 export function turnTo({ now }: Step, returning: Returning, peer: PeerId, sequence: number): void {
   returning.known = Math.max(returning.known, sequence)
   if (returning.source === peer) return
@@ -77,7 +84,10 @@ export function turnTo({ now }: Step, returning: Returning, peer: PeerId, sequen
   returning.tries = 0
 }
 
-/** The start of a plan that lacks this peer's name, or has admitted this peer already. */
+/**
+ * Begins this peer's return to a running plan, and asks the driver to prepare for it. `start` is the start of a plan that lacks this peer's
+ * name, or has admitted this peer already.
+ */
 export function onPlanWelcome(step: Step, from: PeerId, start: StartDecision): void {
   const { state, now } = step
   const running = returningTo(state, start.plan)
@@ -102,6 +112,7 @@ export function onPlanWelcome(step: Step, from: PeerId, start: StartDecision): v
   step.emit({ type: 'plan_proposed', decision: start, plan: start.plan })
 }
 
+/** Notes that the driver has prepared for the plan that this peer wants to rejoin. If it lacks no decision, it asks at once. */
 export function onArmedToReturn({ state, now }: Step, plan: PlanRef): void {
   const returning = returningTo(state, plan)
   if (returning === null) return
@@ -109,7 +120,10 @@ export function onArmedToReturn({ state, now }: Step, plan: PlanRef): void {
   if (!isBehind(returning)) returning.askAt = now
 }
 
-/** Keeps the next decision. The change that admits this peer makes it a member. */
+/**
+ * Handles a decision of the plan that this peer wants to rejoin, and keeps it if it is the next one. The change that admits this peer makes
+ * it a member, and the plan's last decision ends the attempt.
+ */
 export function collect(step: Step, returning: Returning, from: PeerId, { decision }: Of<'decision'>): void {
   const { state, now } = step
   const { start, releases } = returning
@@ -145,7 +159,10 @@ export function collect(step: Step, returning: Returning, from: PeerId, { decisi
   }
 }
 
-/** Asks for one decision at a time, because all together may not fit into a connection's queue. */
+/**
+ * Sends a rejoining peer's next request when it is due, or gives up. It asks for one decision at a time, because all together may not fit
+ * into a connection's queue.
+ */
 export function tickReturning(step: Step): void {
   const { state, now } = step
   const { returning } = state
@@ -181,11 +198,15 @@ function givesUpAt({ start, heardAt }: Returning): number {
   return heardAt + Math.max(...silences) + limits.returnPatienceMs
 }
 
+/** Returns when a peer that wants to rejoin a plan next asks or gives up; null if it doesn't try to rejoin. */
 export function returningWakeAt({ state: { returning } }: Step): number | null {
   return returning === null ? null : Math.min(returning.askAt, givesUpAt(returning))
 }
 
-/** Any peer that has the next decision sends it. For the leader, a peer that has them all and is armed becomes an applicant. */
+/**
+ * Answers a peer that wants to rejoin a plan with the next decision that it lacks. Any peer that has the decision sends it. A leader notes
+ * the peer as an applicant once it has all decisions and is armed.
+ */
 export function onReturn(step: Step, member: Member, { plan: ref, sequence, isArmed, ended }: ReturnNote): void {
   const { state } = step
   noteEnded(state, ended ?? [], 'in_time')

@@ -62,8 +62,8 @@ function standForElection(step: Step): void {
 }
 
 /**
- * Asks for real votes: after the pre-vote, after a handover, or if a leader needs a new ballot. False if this peer may not
- * stand.
+ * Stands for election with a new ballot, and asks for real votes: after the pre-vote, after a handover, or if a leader needs a new ballot.
+ * Returns false if this peer may not stand.
  */
 export function callVote(step: Step): boolean {
   const { state } = step
@@ -90,6 +90,10 @@ export function callVote(step: Step): boolean {
   return true
 }
 
+/**
+ * Candidate: counts an answer to its pre-vote, and asks for real votes once a majority agrees. Asks for the decisions that the voter has
+ * and this peer lacks.
+ */
 export function onPrevoteReply(step: Step, from: PeerId, message: Of<'prevote_reply'>): void {
   const { state, now } = step
   const { campaign } = state
@@ -160,7 +164,10 @@ function faultOfAccepted(plan: PlanState, { ballot, sequence, accepted }: Of<'pr
   return sequence === plan.openSlot ? faultIn(plan, decision) : undefined
 }
 
-/** Somebody promised a higher ballot, so this leader or candidate gives way. */
+/**
+ * Handles the answer that a peer has promised a higher ballot: this leader steps down, or this candidate notes the refusal. A leader
+ * ignores peers outside its plan, and takes a new ballot for a newcomer.
+ */
 export function onReject(step: Step, from: PeerId, message: Of<'reject'>): void {
   const { state } = step
   sawTerm(step, message.promised)
@@ -179,6 +186,7 @@ export function onReject(step: Step, from: PeerId, message: Of<'reject'>): void 
   }
 }
 
+/** Stands for election at once, without a pre-vote, because the leader has handed the lead to this peer. */
 export function onHandover(step: Step, from: PeerId, message: Of<'handover'>): void {
   if (message.ballot.peer !== from || !sameBallot(step.state.promised, message.ballot)) {
     step.reject('not_leader', from, 'handover', showBallot(step.state.promised), showBallot(message.ballot))
@@ -202,7 +210,7 @@ function mayStandAtOnce(state: CoreState): boolean {
   return isFirstTry && !takesTurns && state.seeking === null && hasAllAgents(state)
 }
 
-/** A newly started peer met another one. It waits for an existing leader to make itself known before it stands. */
+/** Puts off the first election of a newly started peer that has met another one, so that an existing leader can make itself known. */
 export function awaitGreeting({ state, now, dice }: Step): void {
   if (!isFresh(state) || state.electionAt === null) return
   const waitMs = isFirstInLine(state) ? 0 : state.seeking === null ? limits.meetingTurnMs : limits.seekingTurnMs
@@ -218,6 +226,7 @@ function awaitsFirstPeer({ state, now }: Step): boolean {
   return isAlone && state.isConnecting && now < state.leaderlessSince + limits.meetingMaxMs
 }
 
+/** Runs the election timers: drops a silent leader, ends a campaign that has timed out, and stands for election when that is due. */
 export function tickElection(step: Step): void {
   const { state, now } = step
   if (state.leader !== null && state.lead === null && now - state.leaderHeardAt >= silenceMs(state)) {
@@ -240,6 +249,7 @@ function isNewcomer(state: CoreState, plan: PlanState, peer: PeerId): boolean {
   return plan.group !== null && isMember(state, plan.group.note.newcomers, peer)
 }
 
+/** Returns when `tickElection` next has something to do; null if it has no timer. */
 export function electionWakeAt(step: Step): number | null {
   const { state } = step
   if (state.campaign !== null) return state.campaign.retryAt

@@ -20,16 +20,21 @@ const WEAKEST_FIRST: readonly EndProof[] = ['late', 'presumed', 'in_time']
 
 const keyOf = ({ peer, incarnation }: ProcessId): string => `${peer} ${incarnation}`
 
+/** Tells whether this peer has any proof that the process has ended. Silence isn't a proof. */
 export function hasEnded(state: CoreState, id: ProcessId): boolean {
   return state.ended.has(keyOf(id)) || hasEndedInTime(state, id)
 }
 
-/** Whether its newest edition counts as the end of its work. */
+/** Tells whether the process is known or presumed to have ended without working on after its newest edition (its last partial results). */
 export function hasEndedInTime(state: CoreState, id: ProcessId): boolean {
   const isPresumed = state.ended.get(keyOf(id)) === 'presumed' && !state.workedOn.has(keyOf(id))
   return isPresumed || hasSurelyEndedInTime(state, id)
 }
 
+/**
+ * Tells whether it is proved, and not only presumed, that the process ended without working on after its newest edition. A process that
+ * announced its leave counts too.
+ */
 export function hasSurelyEndedInTime({ peers, ended }: CoreState, id: ProcessId): boolean {
   if (ended.get(keyOf(id)) === 'in_time') return true
 
@@ -38,12 +43,13 @@ export function hasSurelyEndedInTime({ peers, ended }: CoreState, id: ProcessId)
   return known?.member.incarnation === id.incarnation && known.verdict === 'left'
 }
 
-/** A message of the process refutes any proof. */
+/** Forgets all evidence about the end of a process, because a message from it refutes any proof. */
 export function noteAlive({ ended, workedOn }: CoreState, id: ProcessId): void {
   if (ended.size > 0) ended.delete(keyOf(id))
   if (workedOn.size > 0) workedOn.delete(keyOf(id))
 }
 
+/** Records what was learned about another process: that it has ended, or that it still ran long after its last sign of life. */
 export function onEvidence(step: Step, id: ProcessId, evidence: Evidence): void {
   const { state, now } = step
   switch (evidence.kind) {
@@ -75,6 +81,7 @@ function wasSilentAt({ state }: Step, id: ProcessId, at: number): boolean {
   return at - heardAt > Math.max(IN_TIME_MS_MIN, silenceMs(state)) + relayMs
 }
 
+/** Records that these processes have ended, with the strength of the proof. It never weakens a proof, and ignores this peer itself. */
 export function noteEnded({ ended, self }: CoreState, processes: readonly ProcessId[], proof: EndProof): void {
   for (const key of processes.map(keyOf)) {
     const isWeaker = WEAKEST_FIRST.indexOf(proof) < WEAKEST_FIRST.indexOf(ended.get(key) ?? proof)
@@ -90,7 +97,7 @@ function forgetOldest(processes: Set<string> | Map<string, EndProof>): void {
   }
 }
 
-/** The part of a message that tells the leader of the end of these members. */
+/** Returns the part of a message that tells the leader that these members have ended; empty if there are none. */
 export function endedNote(members: readonly Member[]): { readonly ended?: readonly ProcessId[] } {
   const ended = members.map(({ peer, incarnation }) => ({ peer, incarnation }))
   return ended.length === 0 ? {} : { ended }

@@ -34,13 +34,13 @@ export function follow(step: Step, ballot: Ballot): boolean {
   return true
 }
 
-/** Measures the offset to the leader's clock with a few quick pings, of which the fastest round trip counts. */
+/** Schedules a few quick pings that measure the offset to the leader's clock. The fastest round trip counts. */
 export function measureClock(state: CoreState, now: number): void {
   state.pingAt = now
   state.quickPings = limits.quickPings
 }
 
-/** leader -> follower. */
+/** Gives up the lead (leader -> follower). The caller schedules an election. */
 export function stepDown(step: Step, reason: string): void {
   step.state.lead = null
   loseLeader(step, reason)
@@ -57,7 +57,10 @@ export function loseLeader(step: Step, reason: string): void {
   step.emit({ type: 'leader_lost', ballot: leader, name: nameOf(state, leader.peer), reason })
 }
 
-/** The first in line stands at once, the others after their turn and a short random wait, so that candidates rarely collide. */
+/**
+ * Sets when this peer stands for election, `headStartMs` from now at the earliest. The first in line stands at once, the others after their
+ * turn and a short random wait, so that candidates rarely collide.
+ */
 export function scheduleElection(step: Step, headStartMs = 0): void {
   const { state, now, dice } = step
   const place = Math.min(placeInLine(state), limits.electionTurnsMax)
@@ -66,8 +69,9 @@ export function scheduleElection(step: Step, headStartMs = 0): void {
 }
 
 /**
- * When this peer stands for election. In a large run and on a crowded host, each peer before it first gets a turn to reach all others.
- * If many did that at once, no handshake would end in time, so nobody would hear a leader, and still more peers would stand.
+ * Returns when this peer stands for the election that is scheduled for `electionAt`. In a large run and on a crowded host, each peer before
+ * it first gets a turn to reach all others. If many did that at once, no handshake would end in time, so nobody would hear a leader, and
+ * still more peers would stand.
  */
 export function standsAt(state: CoreState, electionAt: number): number {
   const crowdMs = state.crowd.connectMs * (state.promised.term === 0 ? limits.crowdMeetingTurns : 1)
@@ -75,7 +79,7 @@ export function standsAt(state: CoreState, electionAt: number): number {
   return eachMs === 0 ? electionAt : electionAt + placeInLine(state) * eachMs
 }
 
-/** The voters that stand first if the leader is lost. This peer may be one of them, unless it leads. */
+/** Returns the voters that stand for election first if the leader is lost, in order. This peer may be one of them, unless it leads. */
 export function firstInLine(state: CoreState): PeerId[] {
   const { self, leader, peers } = state
   const plan = openPlan(state)
@@ -89,7 +93,10 @@ export function firstInLine(state: CoreState): PeerId[] {
   return line.sort().slice(0, limits.successors)
 }
 
-/** The one of these members that a leader hands over to. In a large run, only the first in line have a link to all others. */
+/**
+ * Returns the one of these members that a leader hands over to. In a large run it has the lowest peer ID, because only the first in line
+ * have a link to all others.
+ */
 export function firstOf(state: CoreState, members: readonly Member[]): Member | undefined {
   return isLarge(state) ? members.toSorted((a, b) => (a.peer < b.peer ? -1 : 1))[0] : members[0]
 }
@@ -99,7 +106,10 @@ function placeInLine(state: CoreState): number {
   return electorate(state).filter((peer) => peer < state.self.peer && state.peers.get(peer)?.connected).length
 }
 
-/** Asked for each peer that is met, so it stops at the first one that comes before this peer. */
+/**
+ * Tells whether no connected voter comes before this peer in the order of candidates. It is called for each peer that is met, so it stops
+ * at the first such voter.
+ */
 export function isFirstInLine(state: CoreState): boolean {
   if (openPlan(state) !== null) return placeInLine(state) === 0
   for (const [peer, { connected, verdict }] of state.peers) {
@@ -115,6 +125,7 @@ export function rejectBallot(step: Step, from: PeerId, ballot: Ballot, type: Mes
   step.reject('stale_term', from, type, showBallot(promised), showBallot(ballot))
 }
 
+/** Sends a ping that says how far this peer is in its plan and its stage. A leader answers with a pong. */
 export function pingPeer(step: Step, to: PeerId): void {
   const { state, now } = step
   const plan = openPlan(state)
@@ -133,17 +144,19 @@ export function pingPeer(step: Step, to: PeerId): void {
   })
 }
 
+/** Records this peer's promise to accept nothing below `ballot`. It sends nothing, and throws if the promise would fall. */
 export function promise(step: Step, ballot: Ballot): void {
   assert(compareBallots(ballot, step.state.promised) >= 0, 'B1 a promise never falls')
   step.state.promised = ballot
   sawTerm(step, ballot)
 }
 
+/** Raises the highest term that this peer has heard of to that of `ballot`, so that its next candidacy uses a higher one. */
 export function sawTerm(step: Step, ballot: Ballot): void {
   step.state.termSeen = Math.max(step.state.termSeen, ballot.term)
 }
 
-/** This peer has a leader that seems to be alive. */
+/** Tells whether this peer leads, or has a leader that is connected and was heard recently. */
 export function led(step: Step): boolean {
   const { state, now } = step
   if (state.lead !== null) return true

@@ -28,7 +28,7 @@ import type { Step } from '../step.ts'
 import { noteAlive, noteEnded, onEvidence } from './ended.ts'
 import { awaitedUntil, endSilence, isSilent, mayTimeOut, queriesMax } from './silence.ts'
 
-/** True if the peer was restarted: it is a new incarnation, without the promises of the old one. */
+/** Records that a peer is connected. Returns true if it was restarted: it is a new incarnation, without the promises of the old one. */
 export function onPeerUp(step: Step, member: Member): boolean {
   const { state, now } = step
   const known = state.peers.get(member.peer)
@@ -59,7 +59,7 @@ function forgetGone({ peers, plan }: CoreState): void {
   }
 }
 
-/** Looks for a member as soon as its connection closes: if its process is gone, its host says so at once. */
+/** Records that a peer's connection has closed, and probes a member at once: if its process is gone, its host says so at once. */
 export function onPeerDown(step: Step, peer: PeerId): void {
   const known = step.state.peers.get(peer)
   if (known === undefined) return
@@ -71,7 +71,10 @@ export function onPeerDown(step: Step, peer: PeerId): void {
   }
 }
 
-/** The peer's host refused the connection: that is an answer, so ask again at once. After a few of them it is dead. */
+/**
+ * Handles a connection that the host of a queried peer has refused. That is an answer, so it asks again at once. After a few refusals it
+ * declares the peer dead.
+ */
 export function onUnreachable(step: Step, peer: PeerId): void {
   const known = step.state.peers.get(peer)
   if (known === undefined || known.connected || known.query === null) return
@@ -83,6 +86,7 @@ export function onUnreachable(step: Step, peer: PeerId): void {
   }
 }
 
+/** Records a sign of life from a connected peer: its silence and any open query end, and it counts as alive unless it has left. */
 export function heard(step: Step, known: PeerState): void {
   const { state, now } = step
   // Gossip may deliver the last messages of a peer that is gone.
@@ -96,15 +100,21 @@ export function heard(step: Step, known: PeerState): void {
   if (known.query !== null) endQuery(state, known)
 }
 
+/** Closes the open query that asks whether this peer is alive. */
 export function endQuery(state: CoreState, known: PeerState): void {
   known.query = null
   state.asked.delete(known.member.peer)
 }
 
+/** Answers a query whether this peer is alive, and says which plan it is in. */
 export function onQuery(step: Step, from: PeerId, message: Extract<Message, { type: 'query' }>): void {
   step.send(from, { type: 'answer', nonce: message.nonce, plan: openPlan(step.state)?.ref ?? null })
 }
 
+/**
+ * Notes that a peer has answered a liveness query. If that is the open query, it also notes the peer's plan, and a leader invites a member
+ * that isn't in its plan.
+ */
 export function onAnswer(step: Step, known: PeerState, message: Extract<Message, { type: 'answer' }>): void {
   known.answeredAt = step.now
   if (known.query?.nonce !== message.nonce) return
@@ -113,8 +123,8 @@ export function onAnswer(step: Step, known: PeerState, message: Extract<Message,
 }
 
 /**
- * Leader: a member that isn't in the started plan either missed the start or has given up. Send it the start and a vote:
- * it then joins, or refuses for good.
+ * Leader: sends the start and a request for a vote to a member that isn't in the started plan. That member has missed the start or given
+ * up, so it then joins, or refuses for good.
  */
 export function callIn(step: Step, known: PeerState): void {
   const { state } = step
@@ -156,8 +166,9 @@ export function livenessWakeAt(step: Step): number | null {
 }
 
 /**
- * A new leader checks earlier verdicts again. It couldn't hear the other members before, but the last leader would have noticed a
- * longer silence than its own. If there was no leader for a while, the network failed for everybody: all silence starts anew.
+ * Makes a new leader judge the members anew, also those that were called silent. It couldn't hear them before, but the last leader would
+ * have noticed a longer silence than its own. If there was no leader for a while, the network failed for everybody: all silence starts
+ * anew.
  */
 export function recheckMembers(step: Step): void {
   const { state, now } = step
@@ -193,7 +204,7 @@ function trustAgain({ state }: Step, since: number): void {
   }
 }
 
-/** Members of the open sequence, this peer included, that are alive and were heard after `since`. */
+/** Counts the members of the open sequence, this peer included, that are alive and were heard at `since` or later. */
 export function countPresent(state: CoreState, plan: PlanState, since: number): number {
   let count = 0
   for (const { peer, incarnation } of plan.members) {
@@ -205,8 +216,8 @@ export function countPresent(state: CoreState, plan: PlanState, since: number): 
 }
 
 /**
- * Leader: from when on a member that isn't ready may be called late. One that is silent or has just come back may have finished
- * its stage long ago: it is lost or reports soon.
+ * Leader: returns from when on a member that isn't ready may be called late; infinity while it is silent. A member that is silent or has
+ * just come back may have finished its stage long ago: it is lost or reports soon.
  */
 export function lateFrom(step: Pick<Step, 'state' | 'now'>, plan: PlanState, known: PeerState | undefined): number {
   const { state } = step
@@ -216,7 +227,7 @@ export function lateFrom(step: Pick<Step, 'state' | 'now'>, plan: PlanState, kno
   return Math.max(state.lead.electedAt, known.backAt) + reportMs
 }
 
-/** This process couldn't hear the others for `excusedMs`: extend their silence limits and open queries by that time. */
+/** Extends the silence limits and open queries of other peers by `excusedMs`, the time in which this process couldn't hear them. */
 export function excuse({ state, now }: Step, excusedMs: number): void {
   // The clock may have jumped by hours.
   const latest = now + heartbeatSpec(state).queryTimeoutMs
@@ -233,7 +244,7 @@ function listenedTo(state: CoreState): Iterable<PeerState> {
   return [...new Set([leader.peer, ...asked.keys()])].flatMap((peer) => peers.get(peer) ?? [])
 }
 
-/** After a suspension of this process, the others count as heard just now. */
+/** Restarts the count of silence for all connected peers. Call it after this process was suspended. */
 export function forgiveSilence({ state, now }: Step): void {
   for (const known of state.peers.values()) if (known.connected) known.silentSince = now
 }

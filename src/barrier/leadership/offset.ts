@@ -13,8 +13,8 @@ export interface OffsetSample {
 }
 
 /**
- * `sentAt` and `backAt` are in our own clock, `receivedAt` and `repliedAt` in the other's. Undefined if the round trip would
- * be negative.
+ * Computes the offset to another clock from the four timestamps of a round trip. `sentAt` and `backAt` are in the own clock, `receivedAt`
+ * and `repliedAt` in the other's. Undefined if the round trip would be negative.
  */
 export function offsetSample(
   sentAt: number,
@@ -27,14 +27,20 @@ export function offsetSample(
   return { offsetMs: (receivedAt - sentAt + (repliedAt - backAt)) / 2, roundTripMs, at: backAt }
 }
 
-/** Keeps the best recent samples. Drops those that contradict the new one, because a clock may have jumped. */
+/**
+ * Returns the most precise recent samples, the new one included, the best first. Drops those that contradict the new one, because a clock
+ * may have jumped.
+ */
 export function addSample(samples: readonly OffsetSample[], sample: OffsetSample): readonly OffsetSample[] {
   const kept = samples.filter((old) => sample.at - old.at <= limits.offsetAgeMaxMs && agree(old, sample))
   const all = [...kept, sample].sort((a, b) => errorOf(a, sample.at) - errorOf(b, sample.at))
   return all.slice(0, limits.offsetSamples)
 }
 
-/** Derives the offset to a peer from its measurement of a third clock that we have measured too. */
+/**
+ * Returns `samples` with an offset to a peer that is derived from a third clock. `note` is that peer's measurement of the third clock, and
+ * `measured` our own. Adds nothing if ours is missing or old, or if the result contradicts the samples.
+ */
 export function addRelayed(
   samples: readonly OffsetSample[],
   measured: OffsetSample | undefined,
@@ -48,7 +54,7 @@ export function addRelayed(
   return samples.every((old) => agree(old, sample)) ? addSample(samples, sample) : samples
 }
 
-/** The most precisely measured clock. */
+/** Returns the offset to the peer whose clock was measured most precisely; null without a recent measurement. */
 export function bestKnownClock(
   peers: Iterable<{ readonly peer: PeerId; readonly offsets: readonly OffsetSample[] }>,
   now: number,
@@ -75,7 +81,7 @@ function agree(old: OffsetSample, fresh: OffsetSample): boolean {
   return apart <= (old.roundTripMs + fresh.roundTripMs) / 2 + drift
 }
 
-/** The most precise sample. */
+/** Returns the most precise sample, which `addSample` has put first. */
 export function bestSample(samples: readonly OffsetSample[]): OffsetSample | undefined {
   return samples[0]
 }

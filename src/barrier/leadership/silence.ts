@@ -17,12 +17,18 @@ import { hasEnded } from './ended.ts'
 
 type Moment = Pick<Step, 'state' | 'now'>
 
-/** 0 if the heartbeats alone decide. Under `majority` they always do, because leases depend on their times. */
+/**
+ * Returns how long the stage's barrier waits for a silent member; 0 if the heartbeats alone decide. Under `majority` they always do,
+ * because leases depend on their times.
+ */
 export function lostAfterMsOf(stage: StageSpec | undefined): number {
   return stage === undefined || stage.barrier.policy === 'majority' ? 0 : (stage.barrier.lostAfterMs ?? 0)
 }
 
-/** That of the open barrier. The start doesn't wait, because another peer may take the place of a silent one. */
+/**
+ * Returns how long the open barrier waits for a silent member; 0 if the heartbeats alone decide, as in a group. The start doesn't wait,
+ * because another peer may take the place of a silent one.
+ */
 export function lostAfterMs(plan: PlanState): number {
   return plan.group === null ? lostAfterMsOf(stageAt(plan, plan.openSequence)) : 0
 }
@@ -33,14 +39,20 @@ function lastSign({ peers }: CoreState, plan: PlanState, { peer, name }: Member)
   return Math.max(heardAt, plan.signs.get(name) ?? plan.openedAt)
 }
 
-/** Until when nobody gives up on this member, unless the queries of the heartbeats take longer. */
+/**
+ * Returns until when the open barrier waits for this member if it is silent, unless the queries of the heartbeats take longer. Minus
+ * infinity if the barrier has no such wait, or the process has ended.
+ */
 export function awaitedUntil(state: CoreState, plan: PlanState, member: Member): number {
   const waitMs = lostAfterMs(plan)
   if (waitMs === 0 || hasEnded(state, member)) return Number.NEGATIVE_INFINITY
   return Math.max(lastSign(state, plan, member), plan.watchedSince) + waitMs + plan.signErrorMs
 }
 
-/** A barrier has opened. If it waits for silent members, it also waits for those that the last one had given up on too late to exclude them. */
+/**
+ * Counts silent members as alive again, if the barrier that has just opened waits for silent members. The last barrier had given up on them
+ * too late to exclude them.
+ */
 export function awaitAgain({ peers }: CoreState, plan: PlanState): void {
   if (lostAfterMs(plan) === 0) return
   for (const { peer } of plan.members) {
@@ -50,23 +62,28 @@ export function awaitAgain({ peers }: CoreState, plan: PlanState): void {
 }
 
 /**
- * This peer has sent or received a heartbeat with the signs of life. After a long gap, it doesn't know who has been heard meanwhile. The
- * network may also have failed for everybody. So all waits begin anew.
+ * Notes that this peer has sent or received a heartbeat with the members' signs of life. After a long gap, all waits for silent members
+ * begin anew: this peer doesn't know who has been heard meanwhile, and the network may have failed for everybody.
  */
 export function noteWatched({ state, now }: Moment, plan: PlanState): void {
   if (now - plan.watchedAt > limits.unwatchedSilences * silenceMs(state)) plan.watchedSince = now
   plan.watchedAt = now
 }
 
+/** Tells whether nothing was heard from the peer for as many heartbeat intervals as it may miss. */
 export function isSilent({ state, now }: Moment, known: PeerState): boolean {
   return now - known.lastHeardAt >= silenceMs(state)
 }
 
+/** Returns how many queries a silent member may leave unanswered before it is given up; at least 1. */
 export function queriesMax(state: CoreState): number {
   return Math.max(1, heartbeatSpec(state).queryRetries)
 }
 
-/** A barrier timeout that the plan has written also ends the wait for a silent member, once all its usual queries have failed. */
+/**
+ * Tells whether the barrier's timeout may end the wait for this silent member. It may if the plan has written that timeout, and all the
+ * member's usual queries have failed.
+ */
 export function mayTimeOut(state: CoreState, plan: PlanState, { query }: PeerState): boolean {
   const barrier = stageAt(plan, plan.openSequence)?.barrier
   const isHard = barrier !== undefined && limitRules(barrier).timeout === 'always'
@@ -79,7 +96,7 @@ function isMissed(moment: Moment, known: PeerState): boolean {
   return hasIgnoredQuery && isSilent(moment, known)
 }
 
-/** What is known about a member that is lost. */
+/** Returns what is known about a lost member: that its process has ended, or how long it has been silent. Empty if neither. */
 export function lossOf({ state, now }: Moment, plan: PlanState, member: Member): Loss {
   const known = state.peers.get(member.peer)
   const isRestarted = known !== undefined && known.member.incarnation !== member.incarnation
@@ -87,7 +104,7 @@ export function lossOf({ state, now }: Moment, plan: PlanState, member: Member):
   return known?.verdict === 'silent' ? { silentMs: Math.max(0, Math.round(now - lastSign(state, plan, member))) } : {}
 }
 
-/** Leader: the part of a digest that says who doesn't answer, and whose process has ended. */
+/** Leader: returns the part of a digest that says which members don't answer, and whose process has ended. */
 export function silenceNote(moment: Moment, plan: PlanState): Pick<ReadinessDigest, 'silent' | 'ended'> {
   const { state, now } = moment
   const silent: SilentMember[] = []
@@ -108,12 +125,15 @@ export function silenceNote(moment: Moment, plan: PlanState): Pick<ReadinessDige
   return { ...(silent.length > 0 && { silent }), ...(ended.length > 0 && { ended }) }
 }
 
-/** Every member keeps the silences of the open stage, because it may have to release that stage. */
+/**
+ * Records in `plan` the silences that a digest reports. Every member keeps those of the open stage, because it may have to release that
+ * stage.
+ */
 export function keepSilences(plan: PlanState, { silent = [] }: Pick<ReadinessDigest, 'silent'>, now: number): void {
   for (const { peer, forMs } of silent) keepSilence(plan, { peer, from: now - forMs, until: now })
 }
 
-/** Leader: call it before the member counts as heard. */
+/** Leader: records the whole silence of a member that had ignored a query and speaks again. Call it before the member counts as heard. */
 export function endSilence(step: Step, plan: PlanState, known: PeerState): void {
   if (!isMissed(step, known)) return
   const member = memberOf(plan.members, known.member.peer)
@@ -138,7 +158,10 @@ function shortestOf(silences: readonly Pick<Silence, 'from' | 'until'>[]): numbe
   return lengths.indexOf(Math.min(...lengths))
 }
 
-/** Leader: the part of a release or an abort that lists the long silences. An exclusion already tells of a member that is lost. */
+/**
+ * Leader: records the current silences, and returns the part of a release or an abort that lists the long ones. It leaves out the last
+ * silence of an excluded member, because the exclusion already tells of it.
+ */
 export function silencesSoFar(
   step: Step,
   plan: PlanState,

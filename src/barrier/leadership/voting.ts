@@ -15,6 +15,10 @@ import { led, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './fol
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
+/**
+ * Tells a candidate whether this peer would vote for it. It would if the candidate has the same plan, isn't behind and has a higher ballot,
+ * and no other leader seems to be alive.
+ */
 export function onPrevote(step: Step, from: PeerId, message: Of<'prevote'>): void {
   const { state } = step
   // A leader that stands for election has stepped down: don't wait until it has been silent for long.
@@ -28,7 +32,7 @@ export function onPrevote(step: Step, from: PeerId, message: Of<'prevote'>): voi
   step.send(from, { type: 'prevote_reply', ballot: message.ballot, granted, leader, promised, known })
 }
 
-/** We have now lost the leader too, so answer again the candidate that we just turned down. */
+/** Answers again the pre-vote that this peer has just turned down because it had a leader. Call it when that leader is lost. */
 export function answerAgain(step: Step): void {
   const { turnedDown } = step.state
   step.state.turnedDown = null
@@ -59,6 +63,10 @@ function graceMs({ state, dice }: Step): number {
   return (openPlan(state) === null ? limits.idleGraceMs : limits.candidateGraceMs) * (1 + dice) + 2 * turnMs(state)
 }
 
+/**
+ * Handles a request for a vote: promises the candidate's ballot, and says what this peer has accepted. Rejects an outdated ballot, and a
+ * candidate that has another plan or is behind.
+ */
 export function onVote(step: Step, from: PeerId, message: Of<'vote'>): void {
   const { state } = step
   sawTerm(step, message.ballot)
@@ -138,6 +146,7 @@ function helpOn(step: Step, from: PeerId, plan: PlanRef, message: Of<'prevote'> 
   return true
 }
 
+/** Returns the open slot and the ballot at which this peer has accepted a value for it; null if it has accepted none. */
 export function ownAccepted(step: Step): AcceptedAt | null {
   const plan = openPlan(step.state)
   const accepted = plan?.accepted ?? null
@@ -161,7 +170,7 @@ function smallReady(step: Step): ReadyNote | null {
   return ready !== null && ready.payload.length > limits.promisedReadyCharsMax ? null : ready
 }
 
-/** This peer's ready for the open barrier, or null while its stage is still running. */
+/** Returns this peer's report for the open barrier, as it is sent to the leader; null while its stage is still running. */
 export function ownReady(step: Step): ReadyNote | null {
   const { state, now } = step
   const plan = openPlan(state)

@@ -10,7 +10,10 @@ import type { Step } from '../step.ts'
 import { awaitsEditions, ofLost, reachable, unreported } from './collecting.ts'
 import type { Standing } from './policy.ts'
 
-/** `wanted`: the plan to abort, which this peer may not know of yet; null: the running one. Followers pass it on to the leader. */
+/**
+ * Requests the abort of a plan: notes the reason, and a follower passes it on to the leader. `wanted` is the plan to abort, which this peer
+ * may not know of yet; null means the running one.
+ */
 export function askAbort(step: Step, reason: string, wanted: PlanRef | null = null): void {
   const { state } = step
   const plan = openPlan(state)
@@ -21,6 +24,7 @@ export function askAbort(step: Step, reason: string, wanted: PlanRef | null = nu
   }
 }
 
+/** Notes another peer's reason to abort the open plan, which a leader then acts on. Rejects a request for another plan. */
 export function onAbortRequest(step: Step, from: PeerId, message: Extract<Message, { type: 'abort_request' }>): void {
   const plan = openPlan(step.state)
   if (plan === null || !samePlan(plan.ref, message.plan)) {
@@ -28,7 +32,10 @@ export function onAbortRequest(step: Step, from: PeerId, message: Extract<Messag
   } else plan.abortReason ??= message.reason
 }
 
-/** Leader: true while it waits for the final reports of the members that it stops, or for the editions of those that give none. */
+/**
+ * Leader: tells the members that still work to stop before an abort. Returns true while it waits for their final reports, or for the
+ * editions of those that give none.
+ */
 export function awaitsWork(
   step: Step,
   plan: PlanState,
@@ -56,8 +63,9 @@ export function awaitsWork(
 }
 
 /**
- * The abort isn't decided yet, and its leader may die first. So each ready of a stopped member carries the reason, and a leader that
- * counts such a ready aborts too. Otherwise `best_effort` would release a stage that was cut short.
+ * Stops this peer's work on the leader's order, unless it has finished that stage or its driver keeps no editions. The abort isn't decided
+ * yet, and its leader may die first. So each ready of a stopped member carries the reason, and a leader that counts such a ready aborts
+ * too. Otherwise `best_effort` would release a stage that was cut short.
  */
 export function stopStage(
   step: Step,
@@ -71,7 +79,10 @@ export function stopStage(
   emitStop(step, plan)
 }
 
-/** A stopped member that is behind also stops each later stage, as soon as it gets there. */
+/**
+ * Tells the driver to stop the running stage, if a leader has stopped this peer. A stopped member that is behind also stops each later
+ * stage, as soon as it gets there.
+ */
 export function emitStop(step: Step, { ref, position, running, isStopped, abortReason }: PlanState): void {
   if (!isStopped || !running || abortReason === null) return
   step.emit({ type: 'stop_stage', plan: ref, sequence: position, reason: abortReason })

@@ -13,17 +13,18 @@ import type { PlanState, Wait } from '../state.ts'
 import type { Step } from '../step.ts'
 import { judge, majorityOf, type Standing, type Verdict } from './policy.ts'
 
+/** Tells whether the member is dead or has left. */
 export function isLost({ state }: Standing): boolean {
   return state === 'dead' || state === 'left'
 }
 
-/** The names of the start that no present member has. */
+/** Returns the names of the plan's first members that no present member has. A new process may take them (`rejoin`). */
 export function vacantNames(plan: PlanState, standings: readonly Standing[]): string[] {
   const held = new Set(standings.flatMap((one) => (isLost(one) ? [] : [one.name])))
   return plan.decisions[0]?.members.flatMap(({ name }) => (held.has(name) ? [] : [name])) ?? []
 }
 
-/** Leader: when it, or a leader before it, last heard the member with this name. */
+/** Leader: returns when it, or a leader before it, last heard the member with this name. It first updates `plan.signs`. */
 export function lastSignOf(step: Step, plan: PlanState, name: string): number {
   noteOwnSigns(step, plan)
   return plan.signs.get(name) ?? Math.min(step.now, plan.openedAt)
@@ -40,7 +41,10 @@ function noteOwnSigns({ state, now }: Step, { members, signs, gone }: PlanState)
 
 type RejoinNote = Pick<Extract<Message, { type: 'heartbeat' }>, 'vacant' | 'changes' | 'silentMs'>
 
-/** The part of a heartbeat for processes that want a name, and for the next leader. Empty if nothing needs them. */
+/**
+ * Returns the part of a heartbeat that has the vacant names, for processes that want one, and each member's last sign of life, for the next
+ * leader. Empty if nothing needs them.
+ */
 export function rejoinNote(step: Step, plan: PlanState, standings: () => readonly Standing[]): RejoinNote {
   const [start] = plan.decisions
   const mayAdmit = plan.spec.stages.slice(plan.openSequence - 1).some(mayRejoin)
@@ -53,7 +57,7 @@ export function rejoinNote(step: Step, plan: PlanState, standings: () => readonl
   return { ...(vacant.length > 0 && { vacant }), changes: plan.openSlot - plan.openSequence, silentMs }
 }
 
-/** Member: only the leader hears all members, so this peer takes over what it has heard. */
+/** Member: copies the members' last signs of life from a heartbeat into the plan, because only the leader hears all members. */
 export function noteSigns({ signs, decisions }: PlanState, { silentMs = [] }: RejoinNote, now: number): void {
   for (const [at, ms] of silentMs.entries()) {
     const name = decisions[0]?.members[at]?.name
@@ -61,7 +65,10 @@ export function noteSigns({ signs, decisions }: PlanState, { silentMs = [] }: Re
   }
 }
 
-/** The policy's verdict, unless the barrier waits for a lost member. */
+/**
+ * Returns the policy's verdict on the barrier, or `pending` while the barrier waits for a lost member (`rejoin`). It starts and stops the
+ * waits in `plan.waits`.
+ */
 export function judgeWithWaits(step: Step, plan: PlanState, stage: StageSpec, standings: readonly Standing[]): Verdict {
   const { now } = step
   const { barrier } = stage
@@ -79,13 +86,19 @@ export function judgeWithWaits(step: Step, plan: PlanState, stage: StageSpec, st
   return isDue ? { kind: 'pending', recheckAt: null } : verdict
 }
 
-/** Adds the last sign of life of a member that the barrier has waited for, so that all results agree on when it was away. */
+/**
+ * Returns the exclusion with the member's last sign of life, if the barrier has waited for it, so that all results agree on when it was
+ * away.
+ */
 export function withLastSign(step: Step, plan: PlanState, one: Exclusion): Exclusion {
   const wasAwaited = plan.waits.has(one.peer) && (one.reason === 'dead' || one.reason === 'left')
   return wasAwaited ? { ...one, lostAt: lastSignOf(step, plan, one.name) } : one
 }
 
-/** Adds what shows whether a lost member may have worked on after its newest edition: until when it was heard, and how it was lost. */
+/**
+ * Returns the exclusion with what shows whether a lost member may have worked on after its newest edition: until when it was heard, and how
+ * it was lost. Other exclusions stay as they are.
+ */
 export function withSilence(step: Step, plan: PlanState, one: Exclusion): Exclusion {
   if (!plan.editions.areKept || (one.reason !== 'dead' && one.reason !== 'left')) return one
   const member = plan.members.find(({ peer }) => peer === one.peer)
@@ -136,7 +149,7 @@ function provenUntil({ state, now }: Step, standings: readonly Standing[]): numb
   return Math.min(now, ...late.map(({ peer }) => state.peers.get(peer)?.lastHeardAt ?? now))
 }
 
-/** The part of a digest or a status that says for whom the barrier waits. */
+/** Returns the part of a digest or a status that lists the lost members that the barrier waits for, and the time left; empty if none. */
 export function awaitedNote({ waits, members }: PlanState, now: number): Pick<ReadinessDigest, 'awaited'> {
   const awaited = members.flatMap(({ peer, name }) => {
     const forMs = (waits.get(peer)?.until ?? now) - now
@@ -145,7 +158,7 @@ export function awaitedNote({ waits, members }: PlanState, now: number): Pick<Re
   return awaited.length === 0 ? {} : { awaited }
 }
 
-/** Member: takes over the leader's count. */
+/** Member: copies from the leader's digest how much longer the barrier waits for each lost member. */
 export function noteAwaited({ waits, members }: PlanState, { awaited = [] }: ReadinessDigest, now: number): void {
   for (const wait of waits.values()) stop(wait, now)
   for (const { peer, forMs } of awaited) {

@@ -17,7 +17,7 @@ import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports, keptReports } from './reports.ts'
 
-/** What all decisions of this leader for the open slot have in common. */
+/** Returns the fields that all decisions of this leader for the open slot have in common. */
 export function headOf(
   step: Step,
   plan: PlanState,
@@ -34,7 +34,10 @@ export function headOf(
   }
 }
 
-/** Null if no applicant may enter. A lost member stays until its successor is there, or the barrier excludes it. */
+/**
+ * Leader: returns the decision that admits new processes in place of lost members (`rejoin`); null if no applicant may enter. A lost member
+ * stays until its successor is there, or the barrier excludes it.
+ */
 export function nextChange(
   step: Step,
   plan: PlanState,
@@ -92,7 +95,10 @@ export function nextChange(
   }
 }
 
-/** What the changes of the open sequence did, in this leader's clock. `members`: those that the barrier keeps. */
+/**
+ * Returns whom the changes of the open sequence have excluded and admitted, with times in this leader's clock. Of the admitted, it lists
+ * only those in `members`, which the barrier keeps.
+ */
 export function changesSoFar(
   plan: PlanState,
   members: readonly Member[],

@@ -19,7 +19,7 @@ import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports } from './reports.ts'
 
-/** The work of members and dropped processes for which this peer has no final report. Empty if the driver keeps no editions. */
+/** Returns the work of members and dropped processes for which this peer has no final report. Empty if the driver keeps no editions. */
 export function unreported(plan: PlanState): WantedEdition[] {
   const { editions, members, reports, openSequence } = plan
   if (!editions.areKept) return []
@@ -37,19 +37,22 @@ export function unreported(plan: PlanState): WantedEdition[] {
     .slice(0, limits.reportsMax)
 }
 
-/** The work of members that are lost, and of processes that were dropped before. */
+/** Returns the entries of `wanted` that belong to lost members, or to processes that were dropped before. */
 export function ofLost(wanted: readonly WantedEdition[], standings: readonly Standing[]): WantedEdition[] {
   const present = new Set(standings.filter((one) => !isLost(one)).map(({ peer }) => peer))
   return wanted.filter(({ peer }) => !present.has(peer))
 }
 
-/** The members that can answer the leader, which is one of them. */
+/** Returns the members that can answer the leader: those that are connected and not lost, and the leader itself. */
 export function reachable({ state }: Step, standings: readonly Standing[]): PeerId[] {
   const present = standings.filter((one) => !isLost(one)).map(({ peer }) => peer)
   return present.filter((peer) => peer === state.self.peer || state.peers.get(peer)?.connected === true)
 }
 
-/** Asks for `wanted`. True until all reachable members have answered, or the time is over. It sets the leader's `recheckAt`. */
+/**
+ * Leader: asks the members for their newest editions (partial results) of `wanted`. Returns true until all reachable members have answered,
+ * or the time is over. It sets the leader's `recheckAt`.
+ */
 export function awaitsEditions(
   step: Step,
   plan: PlanState,
@@ -78,7 +81,10 @@ function isLastChance({ openSequence, spec }: PlanState, lead: LeaderState, stan
   return openSequence === spec.stages.length && lead.aborting === null && !isWorking
 }
 
-/** The part of a release that makes the next leader ask again (dropped-work.ts). */
+/**
+ * Returns the part of a release that says that a live member didn't answer the request for editions; else nothing. It makes the next leader
+ * ask again (dropped-work.ts).
+ */
 export function witnessNote(
   { state }: Step,
   { members, gone }: PlanState,

@@ -38,7 +38,10 @@ interface Clock {
 /** Assumed without a measurement. */
 const EQUAL_CLOCK: Clock = { offsetMs: 0 }
 
-/** idle -> bound: the start of a plan was proposed to this peer, or it learned of the start later. `entry` names this peer. */
+/**
+ * Creates the state of a plan and makes it this peer's plan (idle -> bound). The start was proposed to this peer, or it learned of the
+ * start later. `entry` is the decision that names this peer.
+ */
 export function bind(step: Step, start: StartDecision, entry: Decision = start): PlanState {
   const { state, now } = step
   assert(state.plan === null, 'a peer takes part in one plan at a time')
@@ -103,14 +106,17 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
   return plan
 }
 
-/** This peer no longer tries to return to a plan. */
+/** Ends this peer's attempt to rejoin a plan, if any, and tells the driver to release what it has prepared. */
 export function dropReturn(step: Step): void {
   const { returning } = step.state
   step.state.returning = null
   if (returning !== null) step.emit({ type: 'plan_withdrawn', plan: returning.start.plan })
 }
 
-/** returning -> bound: the change `entry` admits this peer. It records the decisions so far, and joins the running stage. */
+/**
+ * Makes a rejoining peer a member (returning -> bound): records the decisions so far, and joins the running stage. `entry` is the change
+ * that admits it.
+ */
 export function enterLate(step: Step, { start, releases }: Returning, entry: ReleaseDecision): void {
   const { state, now } = step
   state.returning = null
@@ -136,8 +142,8 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
 }
 
 /**
- * A start time of that ballot's leader in the own clock. Without a measurement, or if a clock has jumped, it is about now.
- * `leadMaxMs`: how far ahead a leader announces such a start.
+ * Converts a start time from the clock of the ballot's leader to the own clock. Without a measurement, or if a clock has jumped, it returns
+ * about now. `leadMaxMs`: how far ahead a leader announces such a start.
  */
 export function ownTime(
   step: Step,
@@ -154,6 +160,7 @@ function newGroup({ startAt }: StartDecision): GroupState {
   return { foundedAt: startAt, note, lastMeeting: null, latest: null, leavers: new Set() }
 }
 
+/** Stores the driver's news of how many peers share this host, and adjusts the heartbeat timers to it. */
 export function onCrowd(step: Step, crowd: Crowd): void {
   const silence = silenceMs(step.state)
   step.state.crowd = crowd
@@ -178,8 +185,9 @@ function restartSilence({ state, now }: Step): void {
 }
 
 /**
- * open -> decided: records the value of the open sequence and acts on it. `startAt` replaces the decision's own start time. A
- * peer that enters a running group applies its start together with `entry`, the decision that names it.
+ * Records the decided value of the open slot, and acts on it: this peer starts the next stage, ends the plan, or leaves it if it is
+ * excluded. `startAt` replaces the decision's own start time. A peer that enters a running group applies its start together with `entry`,
+ * the decision that names it.
  */
 export function applyDecision(
   step: Step,
@@ -358,7 +366,7 @@ function moveGroup(step: Step, plan: PlanState, decision: ReleaseDecision, note:
   }
 }
 
-/** A peer that has been in a group, or can't get into it, leaves the run. */
+/** Makes this peer stop looking for a group, and leave the run. It has been in its group, or can't get into it. */
 export function finishSeeking({ state, now }: Step): void {
   state.seeking = null
   state.departing = null
@@ -375,7 +383,10 @@ function leaveExcludedLeader(step: Step, members: readonly Member[]): void {
   scheduleElection(step, limits.candidateGraceMs)
 }
 
-/** This peer finished its stage: wait, or move on if the barrier was already released. False if the input is unexpected. */
+/**
+ * Keeps the report of this peer's finished stage, and waits at the barrier, or moves on if that was already released. Returns false if the
+ * input is unexpected.
+ */
 export function finishStage(step: Step, input: Extract<Input, { type: 'ready' }>): boolean {
   const { state, now } = step
   const { plan } = state
@@ -395,7 +406,10 @@ export function finishStage(step: Step, input: Extract<Input, { type: 'ready' }>
   return true
 }
 
-/** Continues alone (best_effort without a quorum). This binds nobody else, and everything after it is marked `unilateral`. */
+/**
+ * Releases the barrier for this peer alone, and continues (`best_effort` without a quorum). This binds nobody else, and everything after it
+ * is marked `unilateral`.
+ */
 export function releaseAlone(step: Step): void {
   const { state, now } = step
   const { plan } = state
@@ -443,7 +457,10 @@ function reasonFor({ state }: Step, peer: PeerId): Exclusion['reason'] {
   return verdict === 'dead' || verdict === 'left' ? verdict : 'unreachable'
 }
 
-/** bound -> idle. `isCutOff`: only the network has ended the plan for this peer. */
+/**
+ * Ends the plan for this peer (bound -> idle): cancels a running stage, tells the driver, and archives the decisions. `isCutOff`: only the
+ * network has ended the plan for this peer.
+ */
 export function finish(step: Step, status: PlanStatus, reason: string, isCutOff = false): void {
   const { state } = step
   const { plan } = state
@@ -514,7 +531,7 @@ export function offsetTo(step: Step, peer: string): number | null {
   return clockOf(step, peer)?.offsetMs ?? null
 }
 
-/** The same with its largest possible error. */
+/** Returns the other peer's clock minus our own, with the largest possible error; null if never measured. */
 export function clockOf({ state, now }: Step, peer: string): Clock | null {
   if (peer === state.self.peer) return { offsetMs: 0, offsetErrorMs: 0 }
   const best = bestSample(state.peers.get(peer)?.offsets ?? [])

@@ -10,7 +10,10 @@ import type { Member } from '../protocol/plans.ts'
 import { isChange } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 
-/** The work of dropped processes that the next decision may still add to, by `workKey`. It only reads decisions, so all leaders agree. */
+/**
+ * Returns the work of dropped processes of which the next decision may still carry a newer edition, by `workKey`. It only reads decisions,
+ * so all leaders agree.
+ */
 export function droppedWork({ log, editions }: PlanState): Map<string, WantedEdition> {
   const work = new Map<string, WantedEdition>()
   if (!editions.areKept) return work

@@ -64,7 +64,10 @@ import { firstReady, majorityOf, type Standing } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
 
-/** Does one step of what can be done now. True if something changed and there may be more to do. */
+/**
+ * Leader: takes the next step towards a decision, such as proposing a start or a release, or announcing a chosen value. Returns true if
+ * something changed and there may be more to do.
+ */
 export function advance(step: Step): boolean {
   const { state } = step
   const { lead } = state
@@ -103,6 +106,7 @@ export function tickLeader(step: Step): void {
   tickProposal(step)
 }
 
+/** Returns when the leader's earliest timer is due, such as its next heartbeat; null if this peer doesn't lead. */
 export function leaderWakeAt(step: Step): number | null {
   const { lead } = step.state
   if (lead === null) return null
@@ -115,14 +119,14 @@ export function leaderWakeAt(step: Step): number | null {
   return wakeAt
 }
 
-/** Readiness changed: schedule a digest that also covers the next changes. */
+/** Leader: schedules a digest, which tells the members who is ready. It waits briefly, so that it also covers the next changes. */
 export function digestSoon(step: Step): void {
   const { lead } = step.state
   const crowdMs = (step.state.plan?.members.length ?? 0) * limits.digestDelayEachMs
   if (lead !== null) lead.digestAt ??= step.now + Math.max(limits.digestDelayMs, crowdMs, step.state.crowd.connectMs)
 }
 
-/** Announces this leader at once: to all members after an election, and to each newcomer. */
+/** Leader: sends a heartbeat to the peers `to` at once, to announce itself: to all members after an election, and to each newcomer. */
 export function greet(step: Step, to: Iterable<PeerId>): void {
   const { state } = step
   const { lead, planMax } = state
@@ -146,6 +150,7 @@ export function greet(step: Step, to: Iterable<PeerId>): void {
   })
 }
 
+/** Broadcasts a heartbeat. In a started plan it has a new digest, which the driver gets too. */
 function sendHeartbeat(step: Step, lead: LeaderState): void {
   const { state } = step
   const plan = openPlan(state)
@@ -173,7 +178,7 @@ function sendHeartbeat(step: Step, lead: LeaderState): void {
   step.broadcast(plan !== null && isLarge(state) ? packed(plan, heartbeat) : heartbeat)
 }
 
-/** What a heartbeat tells peers that may want to join. */
+/** Returns the part of a heartbeat for peers that may want to join: when the group was founded, or the plan's vacant names. */
 function invitation(
   step: Step,
   plan: PlanState | null,
@@ -183,6 +188,7 @@ function invitation(
   return plan === null ? {} : rejoinNote(step, plan, () => standingsOf(step, plan))
 }
 
+/** Returns the next digest: who is ready, has failed, still works or is lost. */
 function readinessDigest(step: Step, plan: PlanState, lead: LeaderState): ReadinessDigest {
   lead.digestSequence += 1
   const standings = standingsOf(step, plan)
@@ -202,12 +208,13 @@ function readinessDigest(step: Step, plan: PlanState, lead: LeaderState): Readin
   }
 }
 
+/** Asks for the promises that the newly opened slot lacks. Returns true, which tells `advance` that something changed. */
 function opened(step: Step): true {
   askMissingPromises(step)
   return true
 }
 
-/** The value for the open sequence: one that may have been chosen already, else the policy's verdict. Null: none yet. */
+/** Returns the value to propose for the open sequence: one that may have been chosen already, else the policy's verdict. Null: none yet. */
 function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: Accepted | null): Decision | null {
   if (plan.openSequence === 0) {
     if (carried !== null && !startIsFree(plan, lead, carried.ballot, carried.decision)) {
@@ -226,6 +233,7 @@ function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: A
   return nextInGroup({ step, plan, group, lead, barrier: stage.barrier, members, newcomers })
 }
 
+/** Returns the change, make-up, release or abort that the open barrier of a plan calls for; null while the leader must wait. */
 function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: StageSpec): Decision | null {
   const { now } = step
   const standings = standingsOf(step, plan)
@@ -271,7 +279,10 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   })
 }
 
-/** Null while the leader waits for the members' work. It keeps its first reason, because the members that it stops report failures. */
+/**
+ * Begins an abort, and returns its decision; null while the leader waits for the members' work. It keeps its first reason, because the
+ * members that it stops report failures.
+ */
 function abort(
   step: Step,
   plan: PlanState,
@@ -298,11 +309,13 @@ function abort(
   }
 }
 
+/** Returns the reason for an abort if the stage's reports don't fit into one decision. */
 function tooLarge({ name }: StageSpec, reports: readonly StageReport[]): string {
   const bytes = reports.reduce((sum, { payload }) => sum + encodedBytes(payload), 0)
   return `the results of stage ${name} together have ${bytes} bytes, more than ${limits.reportsCharsMax}: use fewer agents or a shorter stage`
 }
 
+/** Returns the state of each of `peers` at the open barrier, as the policy needs it: ready, failed, waiting, dead or left. */
 export function standingsOf(
   step: Pick<Step, 'state' | 'now'>,
   plan: PlanState,
@@ -343,8 +356,8 @@ function startIsFree(plan: PlanState, lead: LeaderState, ballot: Decision['ballo
 }
 
 /**
- * The leader that proposed the start accepts it last, and may have given it up. Its promise tells which, so wait for it while
- * that peer can still answer. Otherwise the plan could begin without one of its members.
+ * Tells whether to wait for the promise of the leader that proposed the start, which holds while that peer can still answer. It accepts its
+ * start last, and only its promise tells whether it has given the start up. Otherwise the plan could begin without one of its members.
  */
 function awaitsProposer({ state, now }: Step, plan: PlanState, lead: LeaderState, start: Accepted): boolean {
   const { peer } = start.ballot
@@ -370,6 +383,7 @@ function giveUpStart(step: Step, plan: PlanState, lead: LeaderState): boolean {
   return callVote(step)
 }
 
+/** Returns why the start is given up: a requested abort, or else the members' refusals. */
 function startAbortReason(step: Step, plan: PlanState): string {
   if (plan.abortReason !== null) return plan.abortReason
   const refusals = [...plan.refusals].map(([peer, reason]) => `${nameOf(step.state, peer)}: ${reason}`)
@@ -413,6 +427,7 @@ function foundGroup(step: Step, lead: LeaderState): boolean {
   return true
 }
 
+/** Returns the start of a new plan with these members, and gives the plan its number and its unique ID. */
 function startDecision(
   step: Step,
   lead: LeaderState,
@@ -439,7 +454,7 @@ function startDecision(
   }
 }
 
-/** Announce the start early enough that the slowest member hears of it in time. */
+/** Returns how far ahead to announce a start, so that the slowest member hears of it in time. */
 function startLeadMs(step: Step, lead: LeaderState): number {
   const stageMs = step.now - Math.max(lead.proposedAt, lead.electedAt)
   const affordable = Math.min(limits.startLeadSharedMaxMs, stageMs * limits.startLeadShare)
@@ -453,7 +468,7 @@ function startLeadMs(step: Step, lead: LeaderState): number {
   return Math.min(limits.startLeadMaxMs, needed)
 }
 
-/** A leader that can't reach a majority of the members must step down, so that nobody waits for it. */
+/** Tells whether the leader can reach a majority of the members. If not, it must step down, so that nobody waits for it. */
 function quorumReachable(step: Step, plan: PlanState): boolean {
   const { state, now } = step
   const deafSince = state.lead?.deafSince ?? null

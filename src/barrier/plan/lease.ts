@@ -34,11 +34,12 @@ function outlastMsOf(timers: Timers): number {
   return leaseMsOf(timers) + 2 * timers.heartbeatIntervalMs
 }
 
+/** Tells whether this peer runs a stage that may only use the storage while it has the leader's lease. */
 export function needsLease(plan: PlanState): boolean {
   return plan.running && stageAt(plan, plan.position)?.isLeased === true
 }
 
-/** Leader: the part of its answer to this ping that renews the sender's lease. */
+/** Leader: renews the lease of a ping's sender, and returns the part of the pong that grants it; empty if the sender gets none. */
 export function renewal(step: Step, lead: LeaderState, from: PeerId, ping: Of<'ping'>): Pick<Of<'pong'>, 'lease'> {
   const { state, now } = step
   const plan = openPlan(state)
@@ -81,11 +82,15 @@ function stayingMembers(plan: PlanState, lead: LeaderState): readonly Member[] {
   return carried === null ? plan.members : (valueAt(plan, carried)?.members ?? [])
 }
 
+/** Clears the leader's cache of what leases are granted from, so that the next grant looks at all members again. */
 export function forgetLeaseBasis({ lead }: CoreState): void {
   if (lead !== null) lead.leases.basis = null
 }
 
-/** Member: a lease counts from the ping, so a slow answer can't make it last longer than the leader assumes. */
+/**
+ * Member: extends its lease as the leader's pong allows, and keeps the pong to echo it. A lease counts from the ping, so a slow answer
+ * can't make it last longer than the leader assumes.
+ */
 export function takeRenewal(state: CoreState, pong: Of<'pong'>): void {
   state.echo = { ballot: pong.ballot, sentAt: pong.sentAt }
   const plan = openPlan(state)
@@ -95,7 +100,7 @@ export function takeRenewal(state: CoreState, pong: Of<'pong'>): void {
   plan.lease.reachMs = Math.max(plan.lease.reachMs, pong.lease.reachMs)
 }
 
-/** At the end of each step: renews a leader's own lease, and tells the driver how long its stage may work. */
+/** Renews a leader's own lease, and tells the driver how long its stage may work. Call it at the end of each step. */
 export function settleLease(step: Step): void {
   const { state, now } = step
   const { plan, lead } = state
@@ -132,7 +137,10 @@ function notePromises({ leases, promises }: LeaderState, now: number): void {
   leases.promises = promises.size
 }
 
-/** Leader: true while one of these members is silent, and may still begin operations. It sets the leader's `recheckAt`. */
+/**
+ * Leader: tells whether it must put off a decision, because a silent member in `excluded` may still begin operations. It sets the leader's
+ * `recheckAt`.
+ */
 export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, excluded: readonly Exclusion[]): boolean {
   const { state, now } = step
   const lost = new Set(excluded.flatMap(({ peer, reason }) => (reason === 'dead' ? peer : [])))
@@ -148,7 +156,10 @@ export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, exc
   return true
 }
 
-/** The same for a value that this leader carries over. A leader between the two may have renewed leases without knowing of it. */
+/**
+ * Leader: tells whether it must put off a value that it carries over, because a silent member that the value drops may still have a lease.
+ * A leader between the two may have renewed leases without knowing of the value.
+ */
 export function awaitsSilentOf(step: Step, plan: PlanState, lead: LeaderState, carried: Decision): boolean {
   if (carried.kind !== 'release' || stageAt(plan, plan.openSequence)?.isLeased !== true) return false
 

@@ -21,7 +21,10 @@ import { majorityOf, type Standing } from './policy.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
-/** The driver says how far its running stage is. */
+/**
+ * Records the driver's news that its running stage makes progress (`working`), or waits for the common start of its load (`load_armed`).
+ * The leader hears of the latter at once.
+ */
 export function onOwnStage(step: Step, input: Extract<Input, { type: 'load_armed' | 'working' }>): void {
   const { state, now } = step
   const { plan } = state
@@ -51,7 +54,7 @@ export function noteStage(step: Step, plan: PlanState, from: PeerId, ping: Of<'p
   else if (stage.sinceLoadMs === undefined && stage.isArmed) tellStart(step, plan, [from])
 }
 
-/** Leader: announces the start, `leadMs` ahead, unless a member is still arming. */
+/** Leader: announces the common start of the stage's load, `leadMs` ahead, unless a member is still getting ready. */
 export function startIfAllArmed(
   step: Step,
   plan: PlanState,
@@ -112,7 +115,9 @@ function hasRollCall(step: Step, plan: PlanState, lead: LeaderState, working: re
   return false
 }
 
-/** Candidate: a voter knows the start. An old promise may have been delayed for any time, so it says nothing. */
+/**
+ * Candidate: takes the start time of the load from a voter's promise. It ignores an old promise, which may have been delayed for any time.
+ */
 export function learnStart(
   { state, now }: Step,
   plan: PlanState,
@@ -140,7 +145,10 @@ function tellStart(step: Step, { ref, openSequence, loadAt }: PlanState, to: rea
   step.sendEach(to, { type: 'load_start', ballot: lead.ballot, plan: ref, sequence: openSequence, startAt: loadAt })
 }
 
-/** A member that rejects a start, or hasn't measured the leader's clock yet, gets the start again after its next ping. */
+/**
+ * Member: stores the common start of the load that the leader announces, in the own clock. A member that rejects the message, or hasn't
+ * measured the leader's clock yet, gets the start again after its next ping.
+ */
 export function onLoadStart(step: Step, from: PeerId, message: Of<'load_start'>): void {
   const { state } = step
   const { ballot, sequence, type } = message
@@ -183,6 +191,7 @@ function passedStart(step: Step, { decisions, position }: PlanState): number {
   return Math.min(step.now, ownTime(step, before, before.startAt))
 }
 
+/** Tells the driver to start the load of its running stage at `startAt` (own clock, ms). */
 export function startLoad(step: Step, plan: PlanState, startAt: number): void {
   // Results refer to the clock of the leader that released the stage, even if another one leads by now.
   const releaser = plan.unilateral ? undefined : plan.decisions[plan.position - 1]?.ballot.peer

@@ -14,19 +14,28 @@ import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
 import { keptReports, onlyWaits } from './reports.ts'
 
-/** Once a make-up has dealt the shares, the barrier admits nobody, and so doesn't wait for lost members either. */
+/**
+ * Returns the stage as the policy should see it: without `rejoin` once a make-up has dealt the shares. The barrier then admits nobody, and
+ * so doesn't wait for lost members either.
+ */
 export function stageToJudge({ log, openSequence }: PlanState, stage: StageSpec): StageSpec {
   if (makeUpsAt(log, openSequence).length === 0) return stage
   return { ...stage, barrier: { ...stage.barrier, rejoinMs: undefined } }
 }
 
-/** Only a member that has done its own share can add to its report. */
+/**
+ * Tells whether the member can take on the work of excluded members in that stage (a make-up). The stage must allow that, and the member
+ * must have done its own share, because it adds to its report.
+ */
 export function canHelp(plan: PlanState, sequence: number, { peer }: Member): boolean {
   if (stageAt(plan, sequence)?.isMadeUp !== true || !plan.editions.areKept) return false
   return plan.reports.get(sequence)?.get(peer)?.status === 'ok' && !onlyWaits(plan, sequence, peer)
 }
 
-/** Leader: the make-up that must come before this release, or else the release itself. */
+/**
+ * Leader: returns a make-up, in which the remaining members finish the shares of those that this release excludes. Returns the release
+ * itself if none is needed or possible.
+ */
 export function makeUpBefore({ now }: Step, plan: PlanState, release: ReleaseDecision): ReleaseDecision {
   const { returned: _, openedAt: __, ...head } = release
   const { sequence, members, ready } = release
@@ -64,7 +73,7 @@ export function makeUpBefore({ now }: Step, plan: PlanState, release: ReleaseDec
   }
 }
 
-/** Call it when a make-up is recorded. Its helpers aren't ready any more, and the barrier's timers begin again. */
+/** Reopens the barrier when a make-up is recorded: its helpers aren't ready any more, and the barrier's timers begin again. */
 export function reopen({ now }: Step, plan: PlanState, helpers: readonly Member[]): void {
   const held = plan.reports.get(plan.openSequence)
   for (const { peer } of helpers) held?.delete(peer)
@@ -84,7 +93,7 @@ interface Pass {
   readonly offsetMs: number
 }
 
-/** waiting -> running, in the same stage. */
+/** Tells the driver to run its finished stage again, for the shares of the excluded members (waiting -> running). */
 export function help(step: Step, plan: PlanState, { pass, helpers, members, ...start }: Pass): void {
   const sequence = plan.position
   const began = plan.decisions[sequence - 1]?.members ?? []

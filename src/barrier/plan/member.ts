@@ -47,7 +47,10 @@ import { carriedFinals, reportsOf } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
-/** Leader: answers with the timestamps, and says which reports it has. */
+/**
+ * Notes which plan the sender of a ping is in. A leader also answers with a pong, which has the timestamps for the clock offset, says which
+ * of the sender's reports it has, and renews the lease.
+ */
 export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void {
   const { state, now } = step
   const from = known.member.peer
@@ -81,7 +84,10 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
   if (plan !== null) noteStage(step, plan, from, message)
 }
 
-/** Proof that the leader hears this peer. */
+/**
+ * Handles the leader's answer to a ping, which proves that the leader hears this peer: measures its clock, follows it, renews the lease,
+ * and sends again the reports that it lacks.
+ */
 export function onPong(step: Step, known: PeerState, message: Of<'pong'>): void {
   const { state, now } = step
   const { leader } = state
@@ -108,7 +114,7 @@ function isLost(plan: PlanState, sequence: number, { pingSentAt }: Of<'pong'>): 
   return sentAt === undefined || pingSentAt > sentAt
 }
 
-/** Tells who leads, which sequence is open and who is ready. */
+/** Handles a leader's heartbeat: follows that leader, asks for missing decisions, and passes the digest of who is ready to the driver. */
 export function onHeartbeat(step: Step, known: PeerState, message: Of<'heartbeat'>): void {
   const { state } = step
   const from = known.member.peer
@@ -142,7 +148,10 @@ export function onHeartbeat(step: Step, known: PeerState, message: Of<'heartbeat
   step.emit({ type: 'progress', digest })
 }
 
-/** A member finished a stage. The leader counts it; the others keep the leader's own report in case it dies. */
+/**
+ * Keeps the report of a member that has finished a stage. The leader counts it; the others keep the leader's own report in case it dies.
+ * Outdated reports and those of non-members are rejected.
+ */
 export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
   const { state } = step
   const plan = openPlan(state)
@@ -177,7 +186,10 @@ export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
   keepReport(step, plan, from, { ...message, sequence })
 }
 
-/** Keeps a ready; the first one of a pass counts. */
+/**
+ * Stores a member's report of a finished stage; the first one of a pass counts. If the member was stopped, it also notes the reason to
+ * abort.
+ */
 export function keepReport(
   step: Step,
   plan: PlanState,
@@ -204,7 +216,7 @@ export function sendReady(step: Step): void {
   else if (state.leader !== null) step.send(state.leader.peer, message)
 }
 
-/** The other members that stand first for election. */
+/** Returns the other members that stand first for election, and so get a copy of this peer's report. Empty in a group. */
 export function successors(state: CoreState, plan: PlanState): PeerId[] {
   // A meeting doesn't need the data of a leader that has died.
   if (plan.group !== null) return []
@@ -241,6 +253,7 @@ export function sendLateReport(step: Step, sequence: number): void {
   })
 }
 
+/** Pings the leader when that is due. If this peer has waited too long without a majority, it ends the plan or continues alone. */
 export function tickMember(step: Step): void {
   const { state, now } = step
   if (state.leader !== null && state.lead === null && now >= state.pingAt) {
@@ -265,6 +278,7 @@ function pingPauseMs({ state, dice }: Step, leader: PeerId, isQuick: boolean): n
   return Math.max(intervalMs, crowdMs)
 }
 
+/** Returns when this peer next pings its leader, or gives up waiting for a majority; null if neither is ahead. */
 export function memberWakeAt(step: Step): number | null {
   const { state } = step
   const pingAt = state.leader !== null && state.lead === null ? state.pingAt : null
@@ -273,7 +287,7 @@ export function memberWakeAt(step: Step): number | null {
   return Math.min(pingAt, lostAt)
 }
 
-/** Repeats to a new leader what only the old one may have known. */
+/** Sends a new leader what only the old one may have known: this peer's report, and a request to abort. */
 export function reportToNewLeader(step: Step): void {
   const { state } = step
   const plan = openPlan(state)
@@ -408,7 +422,10 @@ function isOut(reason: AbsenceReason | null): boolean {
   return reason !== null && reason !== 'not connected' && reason !== 'not answering'
 }
 
-/** Which members are missing and how long this peer keeps waiting; null if it has a leader or needs none. */
+/**
+ * Describes a plan without a leader: which members are missing, and how long this peer keeps waiting. Null if it has a leader or needs
+ * none.
+ */
 export function leaderless(state: CoreState, now: number): Leaderless | null {
   const plan = openPlan(state)
   if (plan === null || state.leader !== null || state.lead !== null) return null

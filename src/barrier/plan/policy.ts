@@ -7,11 +7,14 @@ import type { BarrierSpec, LimitRule, PeerId, Policy } from '../protocol/plans.t
 export interface Standing {
   readonly peer: PeerId
   readonly name: string
-  /** `ready` includes failures of optional stages. `dead` and `left` override an earlier ready. */
+  /**
+   * Where the member stands; `waiting` means that the barrier waits for it. `ready` includes failures of optional stages. `dead` and `left`
+   * override an earlier ready.
+   */
   readonly state: 'ready' | 'failed' | 'waiting' | 'dead' | 'left'
   /** When it became ready (or failed), in the leader's clock; null if it hasn't yet. */
   readonly readyAt: number | null
-  /** A waiting member isn't called late before this time, in the leader's clock; infinite while nobody hears it. */
+  /** The earliest time at which a waiting member may be called late, in the leader's clock; infinite while nobody hears it. */
   readonly lateFrom?: number
   /** For how long a waiting member had shown no work when it last said so, ms. Missing if it has shown none. */
   readonly idleMs?: number | undefined
@@ -30,10 +33,12 @@ export type Verdict =
     }
   | { readonly kind: 'abort'; readonly reason: string; readonly excluded: readonly Exclusion[] }
 
+/** Returns the smallest number that is more than half of `count`. */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1
 }
 
+/** Applies the barrier's policy and time limits to the members' states, and returns whether to release it, abort the plan, or wait. */
 export function judge(spec: BarrierSpec, standings: readonly Standing[], now: number): Verdict {
   const firstReadyAt = firstReady(standings)
   const isTimed = firstReadyAt !== null && applies(limitRules(spec).timeout, spec.barrierTimeoutMs, standings)
@@ -49,8 +54,9 @@ export function judge(spec: BarrierSpec, standings: readonly Standing[], now: nu
 }
 
 /**
- * The next meeting of a group. It waits for newcomers too, but only members count for the policy. The time for late peers
- * (`stragglerGraceMs`) starts when a majority of the members is ready, so one early peer can't end the group.
+ * Returns whether to release the next meeting of a group, abort, or wait. It waits for newcomers too, but only members count for the
+ * policy. The time for late peers (`stragglerGraceMs`) starts when a majority of the members is ready, so one early peer can't end the
+ * group.
  */
 export function judgeMeeting(
   spec: BarrierSpec,
@@ -78,18 +84,19 @@ export function judgeMeeting(
   return release(all.filter(isReady), all.filter(isReady), exclusions(all, ['dead', 'left', 'failed', 'waiting']))
 }
 
+/** Returns when the barrier's timeout and its grace for late members apply: always by default, and never if it is `untimed`. */
 export function limitRules(spec: BarrierSpec): { readonly timeout: LimitRule; readonly grace: LimitRule } {
   if (spec.untimed === true) return { timeout: 'never', grace: 'never' }
   return { timeout: spec.timeoutRule ?? 'always', grace: spec.graceRule ?? 'always' }
 }
 
-/** Whether a limit can end the wait. If a member's work holds it off, that member's next ping may change the answer. */
+/** Tells whether a time limit can end the wait. If a member's work holds it off, that member's next ping may change the answer. */
 function applies(rule: LimitRule, limitMs: number, standings: readonly Standing[]): boolean {
   if (rule !== 'unless_working') return rule === 'always'
   return !standings.some(({ state, idleMs }) => state === 'waiting' && idleMs !== undefined && idleMs < limitMs)
 }
 
-/** A time limit, extended for members that had no chance to report by then. */
+/** Returns the time limit `limitAt`, extended for members that had no chance to report by then. */
 function dueAt(standings: readonly Standing[], limitAt: number): number {
   const waiting = standings.filter((member) => member.state === 'waiting')
   return Math.max(limitAt, ...waiting.map(({ lateFrom = limitAt }) => lateFrom))
@@ -106,6 +113,7 @@ export function firstReady(standings: readonly Standing[]): number | null {
   return first
 }
 
+/** Judges by `all_or_nothing`: releases when all are ready, and aborts at the first loss or failure, or at the timeout. */
 function judgeAll(spec: BarrierSpec, standings: readonly Standing[], timeoutAt: number | null, now: number): Verdict {
   const lost = exclusions(standings, ['dead', 'left', 'failed'])
   if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing: ${describe(lost)}`, excluded: lost }
@@ -118,6 +126,10 @@ function judgeAll(spec: BarrierSpec, standings: readonly Standing[], timeoutAt: 
   return pendingUntil(timeoutAt)
 }
 
+/**
+ * Judges by `majority`: releases when most members are ready and the rest have had their grace, and aborts if no majority can be ready in
+ * time.
+ */
 function judgeMajority(
   spec: BarrierSpec,
   standings: readonly Standing[],
@@ -148,6 +160,7 @@ function judgeMajority(
   return pendingUntil(timeoutAt === null ? graceEnd : Math.min(graceEnd, timeoutAt))
 }
 
+/** Judges by `best_effort`: releases when all live members have finished, or at the timeout. Late and failed members stay. */
 function judgeBestEffort(standings: readonly Standing[], timeoutAt: number | null, now: number): Verdict {
   const live = standings.filter((member) => member.state !== 'dead' && member.state !== 'left')
   const ready = live.filter((member) => member.state !== 'waiting')
@@ -162,11 +175,12 @@ function release(stay: readonly Standing[], ready: readonly Standing[], excluded
   return { kind: 'release', stay: stay.map((m) => m.peer), ready: ready.map((m) => m.peer), excluded }
 }
 
-/** The policy behind a decision. A start needs everybody that it names. */
+/** Returns the policy behind a decision. For a start it is `all_or_nothing`, because a start needs everybody that it names. */
 export function policyOf(decision: Decision): Policy {
   return decision.kind === 'start' ? 'all_or_nothing' : decision.policy
 }
 
+/** Returns an exclusion for each member in one of `states`. A member that is still waited for is excluded as a straggler. */
 function exclusions(standings: readonly Standing[], states: readonly Standing['state'][]): Exclusion[] {
   const list: Exclusion[] = []
   for (const { peer, name, state, loss } of standings) {
@@ -176,6 +190,7 @@ function exclusions(standings: readonly Standing[], states: readonly Standing['s
   return list
 }
 
+/** Returns the exclusions in words, such as "a failed, b is not ready". */
 function describe(excluded: readonly Exclusion[]): string {
   const words = {
     dead: 'was lost',
@@ -191,13 +206,14 @@ function describe(excluded: readonly Exclusion[]): string {
   return someOf(sentences)
 }
 
-/** "its process ended", or "no answer for 60 s". Empty if neither is known. */
+/** Says how a member was lost: "its process ended", or "no answer for 60 s". Empty if neither is known. */
 export function describeLoss({ hasEnded, silentMs }: Loss): string {
   if (hasEnded) return 'its process ended'
   if (silentMs === undefined) return ''
   return `no answer for ${silentMs < 1000 ? `${silentMs} ms` : `${Math.floor(silentMs / 1000)} s`}`
 }
 
+/** Returns the reason for an abort at the barrier's timeout. */
 function timedOut(spec: BarrierSpec, late: readonly Exclusion[]): string {
   const seconds = spec.barrierTimeoutMs / 1000
   return `${spec.policy}: agent_barrier_timeout (${seconds} s) passed while ${describe(late)}`

@@ -10,6 +10,7 @@ import { admittedBy, changesAt, isChange, isOfLastPass, passOf } from '../protoc
 import type { HeldReport, PlanState } from '../state.ts'
 import { droppedWork } from './dropped-work.ts'
 
+/** Returns the plan's own map of the reports that this peer holds for a sequence, and creates it if it is missing. */
 export function reportsOf(plan: PlanState, sequence: number): Map<PeerId, HeldReport> {
   const known = plan.reports.get(sequence)
   if (known !== undefined) return known
@@ -18,7 +19,7 @@ export function reportsOf(plan: PlanState, sequence: number): Map<PeerId, HeldRe
   return fresh
 }
 
-/** The reports that a decision on `sequence` carries: those of its own stage, and late ones of earlier stages. */
+/** Returns the reports that a decision on `sequence` would carry: those of its own stage, and late ones of earlier stages. */
 export function heldReports(plan: PlanState, sequence: number): StageReport[] {
   const list = keptReports(plan, sequence)
   for (const [about, reports] of plan.reports) {
@@ -109,7 +110,7 @@ export function settleEditions(plan: PlanState, decision: Decision): void {
   keepEditions(plan, before)
 }
 
-/** The reports of lost members and helpers that changes have carried. */
+/** Returns the reports of lost members and helpers that changes have carried while the barrier of `sequence` was open. */
 export function keptReports({ log }: PlanState, sequence: number): StageReport[] {
   return changesAt(log, sequence).flatMap(({ reports }) => reports.filter((one) => isOfLastPass(log, one)))
 }
@@ -121,6 +122,7 @@ export function onlyWaits({ reports, log, editions }: PlanState, sequence: numbe
   return changesAt(log, sequence).some((change) => admittedBy(change).some((one) => one.peer === peer))
 }
 
+/** Forgets the held reports that the decision has carried, and the empty ones of members that only waited. */
 export function dropCarried(plan: PlanState, decision: Decision): void {
   if (decision.kind === 'start') return
   const { sequence } = decision

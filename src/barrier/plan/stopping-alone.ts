@@ -6,11 +6,15 @@ import { paced } from '../pace.ts'
 import type { Step } from '../step.ts'
 import { finish } from './course.ts'
 
-/** A person or a program has asked this peer itself. A request that another member passes on doesn't count. */
+/**
+ * Notes that a person or a program has asked this peer itself to abort, so that it stops alone if no decision comes. A request that another
+ * member passes on doesn't count.
+ */
 export function wantStop({ state: { plan } }: Step, reason: string): void {
   if (plan !== null && plan.group === null) plan.wantedStop ??= { reason, dueAt: null }
 }
 
+/** Ends the plan for this peer alone, if it was asked to abort and the members haven't decided that in time (`limits.stopAloneMs`). */
 export function stopIfUndecided(step: Step): void {
   const { state, now } = step
   const { plan } = state

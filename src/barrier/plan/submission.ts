@@ -11,7 +11,7 @@ import type { CoreState, Gathering, LeaderState, PeerState, PendingSubmit } from
 import type { Step } from '../step.ts'
 import { askAbort } from './aborting.ts'
 
-/** Takes a plan from this peer or a client, and sends it to the leader until there is an answer. */
+/** Queues a plan from this peer or a client. `tickSubmits` sends it to the leader until there is an answer. */
 export function submit(step: Step, spec: PlanSpec): void {
   const { state, now } = step
   const known = state.submits.get(spec.submission)
@@ -37,6 +37,7 @@ export function withdraw(step: Step, submission: string, reason: string): void {
   else if (pending === undefined && state.lead !== null) onWithdraw(step, state.self.peer, { submission, reason })
 }
 
+/** Returns the IDs of the submissions that wait at this peer and aren't cancelled, and of the one that it gathers agents for. */
 export function waitingSubmissions({ submits, lead }: CoreState): string[] {
   const gathered = lead === null || lead.gathering === null ? [] : [lead.gathering.spec.submission]
   const wanted = [...submits].flatMap(([submission, { withdrawn }]) => (withdrawn === null ? [submission] : []))
@@ -76,6 +77,7 @@ export function tickSubmits(step: Step): void {
   }
 }
 
+/** Passes a waiting submission, or its cancellation, to the leader, which may be this peer. */
 function tellLeader(step: Step, leader: PeerId, pending: PendingSubmit): void {
   const { lead, self } = step.state
   const { deadlineAt, withdrawn } = pending
@@ -92,13 +94,16 @@ function tellLeader(step: Step, leader: PeerId, pending: PendingSubmit): void {
   else onSubmit(step, self.peer, spec)
 }
 
-/** Until when the submitter of a cancelled plan waits. If the start is already proposed, it waits for the outcome. */
+/**
+ * Returns until when the submitter of a cancelled plan waits; infinity if no limit runs. If the start is already proposed, it waits for the
+ * outcome.
+ */
 function ownerWaitsUntil(state: CoreState, { spec, withdrawn }: PendingSubmit): number {
   if (withdrawn === null || isStarting(state, spec.submission)) return Number.POSITIVE_INFINITY
   return withdrawn.ownerWaitsUntil ?? Number.POSITIVE_INFINITY
 }
 
-/** No leader has answered the cancellation, so tell the submitter without waiting any longer. */
+/** Tells the submitter that its plan is withdrawn, although no leader has answered the cancellation. */
 function tellOwner(step: Step, { spec: { submission }, withdrawn }: PendingSubmit): void {
   if (withdrawn === null) return
   withdrawn.ownerWaitsUntil = null
@@ -106,6 +111,7 @@ function tellOwner(step: Step, { spec: { submission }, withdrawn }: PendingSubmi
   step.emit({ type: 'submit_outcome', submission, outcome })
 }
 
+/** Returns when a waiting submission is next sent again or given up; null if none has a timer. */
 export function submitsWakeAt(step: Step): number | null {
   let wakeAt: number | null = null
   for (const [submission, pending] of step.state.submits) {
@@ -117,27 +123,27 @@ export function submitsWakeAt(step: Step): number | null {
 }
 
 /**
- * When to stop waiting for the leader. It answers by the deadline; the margin lets that answer arrive. A proposed start may
- * still be chosen, so its outcome is awaited.
+ * Returns when to stop waiting for the leader. It answers by the deadline; the margin lets that answer arrive. A proposed start may still
+ * be chosen, so its outcome is awaited.
  */
 function givenUpAt({ state }: Step, submission: string, deadlineAt: number): number {
   return isStarting(state, submission) ? Number.POSITIVE_INFINITY : deadlineAt + 2 * limits.submitRetryMs
 }
 
-/** The start of its plan has been proposed, but not yet decided. */
+/** Tells whether the start of the submission's plan has been proposed, but not yet decided. */
 function isStarting(state: CoreState, submission: string): boolean {
   const plan = openPlan(state)
   return plan?.openSequence === 0 && plan.spec.submission === submission
 }
 
-/** Sends everything again to a new leader. */
+/** Makes all waiting submissions due at once, so that a new leader gets them. */
 export function resubmit(step: Step): void {
   for (const pending of step.state.submits.values()) pending.sendAt = step.now
 }
 
 /**
- * Leader: one plan at a time. While another one is about to start, the submission gets no answer: that plan may still fail,
- * and the submitter asks again.
+ * Leader: begins to gather agents for a submitted plan, or answers that it has begun, is refused, or that another plan runs. While another
+ * one is about to start, the submission gets no answer: that plan may still fail, and the submitter asks again.
  */
 export function onSubmit(step: Step, from: PeerId, spec: PlanSpec): void {
   const { state, now } = step
@@ -195,6 +201,7 @@ export function onWithdraw(
   reply(step, from, submission, outcome)
 }
 
+/** Passes the leader's answer to the driver, and forgets the submission. If a cancelled plan has begun anyway, it asks for an abort. */
 export function onSubmitReply(step: Step, message: Extract<Message, { type: 'submit_reply' }>): void {
   outcomeHere(step, message.submission, message.outcome)
 }
@@ -226,7 +233,9 @@ function unanswered({ state }: Step): string {
   return `the leader, ${name}, didn't answer in time. It may be cut off, or agents prepare too slowly (agent_ready_timeout)`
 }
 
-/** The roster for a gathering, or a refusal that says who is missing. */
+/**
+ * Leader: chooses the members of a submitted plan from the idle peers. If some are missing, it returns a function that words the refusal.
+ */
 export function wantedPeers(
   step: Step,
   lead: LeaderState,
@@ -250,7 +259,10 @@ export function wantedPeers(
   return { kind: 'missing', refusal: () => refusalOf(state, missingText(wanted, present), new Set(here)) }
 }
 
-/** Adds the connected peers that can't take part. Only other peers can tell why the rest isn't connected, so the submitter asks them. */
+/**
+ * Returns the refusal for missing agents, and lists the connected peers that can't take part. Only other peers can tell why the rest isn't
+ * connected, so the submitter asks them.
+ */
 function refusalOf({ self, peers }: CoreState, missing: string, answering: ReadonlySet<PeerState>): SubmitOutcome {
   const connected = [...peers.values()].filter((known) => known.connected && known.verdict !== 'left')
   const listed = (title: string, some: readonly PeerState[]): string[] =>
@@ -263,12 +275,13 @@ function refusalOf({ self, peers }: CoreState, missing: string, answering: Reado
   return { status: 'refused', detail: detail.join('; '), gathered: { leader: self, peers: known } }
 }
 
-/** Peers ping their leader. One that doesn't is cut off, even if its connection seems open. */
+/** Tells whether a peer has stopped pinging this leader. It is then cut off, even if its connection seems open. */
 function isSilent({ state, now }: Step, lead: LeaderState, known: PeerState): boolean {
   const since = Math.max(known.silentSince, lead.electedAt)
   return now - since >= silenceMs(state)
 }
 
+/** Returns the wanted members among `present`; undefined if some are missing, or a wanted name is ambiguous. */
 function choose(self: Member, present: readonly Member[], wanted: Wanted): Member[] | undefined {
   if (wanted.kind === 'all') return [...present]
   if (wanted.kind === 'count') {
@@ -288,7 +301,7 @@ function choose(self: Member, present: readonly Member[], wanted: Wanted): Membe
   return members
 }
 
-/** Names become folders and columns, so a second peer with the same name gets a number. */
+/** Returns the members with a number added to each repeated name, because names become folders and columns. */
 function uniquelyNamed(members: readonly Member[]): Member[] {
   const taken = new Set<string>()
   return members.map((member) => {
@@ -299,6 +312,10 @@ function uniquelyNamed(members: readonly Member[]): Member[] {
   })
 }
 
+/**
+ * Returns the members in the order of `seats`, their names before a resume. Members with other names take the free ones. If the counts
+ * differ, nothing changes.
+ */
 function withFormerNames(members: Member[], seats: PlanSpec['seats']): Member[] {
   const names = new Set(seats)
   if (names.size !== members.length) return members
@@ -308,6 +325,7 @@ function withFormerNames(members: Member[], seats: PlanSpec['seats']): Member[] 
   return [...names].map((name) => byName.get(name) ?? { ...(others.shift() as Member), name })
 }
 
+/** Says which or how many of the wanted agents are missing. */
 function missingText(wanted: Wanted, present: readonly Member[]): string {
   const names = someOf(present.map((member) => member.name))
   if (wanted.kind === 'names') {
@@ -319,11 +337,13 @@ function missingText(wanted: Wanted, present: readonly Member[]): string {
   return `the plan needs ${count} agents, but only ${present.length} connected in time (${names})`
 }
 
+/** Says that these agents run but haven't answered, and what to do about it. */
 function unheardText(members: readonly Member[]): string {
   const names = someOf(members.map(({ name }) => name))
   return `these agents run, but didn't answer in time: ${names}. Add --set distributed.agent_ready_timeout=5m, or start fewer agents on one host`
 }
 
+/** Says which of the wanted names two peers share, and what to do about it. */
 function twinsText(names: readonly string[], present: readonly Member[]): string {
   const twins = names.map((name) => ({ name, peers: present.filter((member) => member.name === name) }))
   const shown = twins.filter(({ peers }) => peers.length > 1)
@@ -337,7 +357,7 @@ function twinsText(names: readonly string[], present: readonly Member[]): string
   return `${someOf(told)}. Stop one of them, or restart it with another --name`
 }
 
-/** Refuses a plan without stages or agents. */
+/** Returns the refusal of a plan without stages or agents; undefined for any other. */
 function unfit({ wanted, stages }: PlanSpec): SubmitOutcome | undefined {
   if (stages.length === 0) return { status: 'refused', detail: 'the plan has no stages' }
   const nobody = (wanted.kind === 'names' && wanted.names.length === 0) || (wanted.kind === 'count' && wanted.count < 1)
@@ -367,6 +387,7 @@ function outOfTime({ plan }: CoreState, lead: LeaderState, spec: PlanSpec): Subm
   return { status: 'busy', plan: null, detail }
 }
 
+/** Returns the archived plan that this submission has started, if any. */
 function startedBefore(step: Step, submission: string): PlanRef | undefined {
   const { archive } = step.state
   return archive.find((ended) => ended.submission === submission && ended.decisions[0]?.kind === 'start')?.ref
@@ -382,6 +403,7 @@ function remember(step: Step, submission: string, outcome: SubmitOutcome): void 
   }
 }
 
+/** Gives the outcome to the submitting peer, which may be this one. */
 function reply(step: Step, to: PeerId, submission: string, outcome: SubmitOutcome): void {
   if (to === step.state.self.peer) outcomeHere(step, submission, outcome)
   else step.send(to, { type: 'submit_reply', submission, outcome })
@@ -391,6 +413,7 @@ function withdrawnText(reason: string): string {
   return `withdrawn: ${reason}`
 }
 
+/** Closes a submission of this peer, and tells the driver its outcome unless that was done. Aborts a cancelled plan that has begun. */
 function outcomeHere(step: Step, submission: string, outcome: SubmitOutcome): void {
   const withdrawn = step.state.submits.get(submission)?.withdrawn ?? null
   const isTold = withdrawn !== null && withdrawn.ownerWaitsUntil === null

@@ -19,6 +19,10 @@ import { heldReports, keepEditions } from './reports.ts'
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 type EditionMessage = Of<'stop' | 'collect' | 'editions' | 'deposit' | 'deposited'>
 
+/**
+ * Handles a member's message about unfinished work: an order to stop, a request for editions or its answer, or a deposited report or its
+ * receipt. Rejects messages of other plans, of non-members and of outdated leaders.
+ */
 export function onEditionMessage(step: Step, sender: Member, message: EditionMessage): void {
   const plan = planOf(step, sender.peer, message)
   if (plan === null) return
@@ -65,7 +69,10 @@ function onCollect(step: Step, plan: PlanState, asker: PeerId, { nonce, wanted }
   else answer(step, { type: 'editions', ...request, reports: [] })
 }
 
-/** Passes on the driver's editions, and the reports that only the core has, such as that of a former leader. */
+/**
+ * Answers the leader's request for editions with those that are newer than the leader's. They come from the driver, and from the reports
+ * that only the core has, such as that of a former leader.
+ */
 export function answer(step: Step, input: Extract<Input, { type: 'editions' }>): void {
   const { state } = step
   const plan = openPlan(state)
@@ -93,7 +100,10 @@ function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, message
   if (from === state.self.peer) collection.askAt = now
 }
 
-/** Sends the last report to the leader, and to the members that would replace it. This peer doesn't become ready. */
+/**
+ * Sends the last report of this process, which is about to end, to the leader and the members that would replace it. This peer doesn't
+ * become ready.
+ */
 export function deposit(step: Step, input: Extract<Input, { type: 'deposit' }>): void {
   const { state } = step
   const plan = openPlan(state)

@@ -3,7 +3,7 @@ import type { Ballot } from './plans.ts'
 /** Lower than every ballot of an election. */
 export const NO_BALLOT: Ballot = { term: 0, peer: '' }
 
-/** Negative if `a` is lower than `b`. Ordered by term, then by peer ID. */
+/** Compares two ballots by term, then by peer ID. The result is negative if `a` is lower than `b`, and 0 if they are equal. */
 export function compareBallots(a: Ballot, b: Ballot): number {
   if (a.term !== b.term) return a.term - b.term
   if (a.peer === b.peer) return 0

@@ -8,7 +8,7 @@ export const NO_EDITION = -1
 /** The serial of a final report that arrives after its process was dropped. Its work counts, but the plan has gone on without it. */
 export const LAST_SERIAL = Number.MAX_SAFE_INTEGER
 
-/** Names the work of one process in one stage. */
+/** Returns the key that names the work of one process in one stage. */
 export function workKey({
   sequence,
   peer,
@@ -17,15 +17,20 @@ export function workKey({
   return `${sequence} ${peer} ${incarnation ?? ''}`
 }
 
+/** Tells whether the report is the final one of its stage, and not an edition of the work so far. */
 export function isFinal({ serial }: StageReport): boolean {
   return serial === undefined
 }
 
+/** Returns the final reports of the stage `sequence`, without editions. */
 export function finalsOf(reports: readonly StageReport[], sequence: number): StageReport[] {
   return reports.filter((report) => report.sequence === sequence && isFinal(report))
 }
 
-/** A report replaces those of the same work with a lower rank. */
+/**
+ * Returns how new a report is: its serial, infinity for a final report, or `NO_EDITION` for none. A report replaces those of the same work
+ * with a lower rank.
+ */
 export function rankOf(report: StageReport | undefined): number {
   return report === undefined ? NO_EDITION : (report.serial ?? Number.POSITIVE_INFINITY)
 }

@@ -8,7 +8,10 @@ const UNINDEXED_MAX = 8
 /** Lists of members never change. */
 const indexes = new WeakMap<readonly Member[], ReadonlyMap<PeerId, readonly Member[]>>()
 
-/** Only a roster can have several: a process that came back may have the peer ID of the one that it replaced. */
+/**
+ * Returns the members that have this peer ID. Only a roster can have several: a process that came back may have the peer ID of the one that
+ * it replaced.
+ */
 export function withPeerId(members: readonly Member[], peer: PeerId): readonly Member[] {
   if (members.length <= UNINDEXED_MAX) return members.filter((member) => member.peer === peer)
 
@@ -20,6 +23,7 @@ export function withPeerId(members: readonly Member[], peer: PeerId): readonly M
   return index.get(peer) ?? []
 }
 
+/** Returns the first member that has this peer ID, whatever its incarnation. */
 export function memberOf(members: readonly Member[], peer: PeerId): Member | undefined {
   return withPeerId(members, peer)[0]
 }

@@ -24,7 +24,10 @@ export function fitting(reports: readonly StageReport[]): readonly StageReport[]
   })
 }
 
-/** In a group, the first line of a payload is its label. Members with different labels aren't in step. */
+/**
+ * Returns the label of a group member's payload, which is its first line; empty without a line break. Members with different labels aren't
+ * in step.
+ */
 export function labelOf(payload: string): string {
   const end = payload.indexOf('\n')
   return end < 0 ? '' : payload.slice(0, end)

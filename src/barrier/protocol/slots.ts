@@ -6,6 +6,7 @@
 import type { Decision, MakeUp, ReleaseDecision, StageReport } from './decisions.ts'
 import type { Member } from './plans.ts'
 
+/** Returns the decision's position in the log of agreed values: its sequence, plus the changes of members before it. */
 export function slotOf(decision: Decision): number {
   return decision.sequence + (decision.kind === 'start' ? 0 : (decision.changes ?? 0))
 }
@@ -26,11 +27,12 @@ export function changesAt(log: readonly Decision[], sequence: number): ReleaseDe
   return since.flatMap((one) => (one.kind === 'release' && isChange(one) && one.sequence === sequence ? [one] : []))
 }
 
-/** Undefined for any other decision. */
+/** Returns the make-up that the decision begins, in which members finish the shares of excluded ones; undefined for any other decision. */
 export function makeUpOf(decision: Decision): MakeUp | undefined {
   return decision.kind === 'release' ? decision.makeUp : undefined
 }
 
+/** Returns the make-ups that were decided for the stage of `sequence`, in order. In each, members finish the shares of excluded ones. */
 export function makeUpsAt(log: readonly Decision[], sequence: number): MakeUp[] {
   return changesAt(log, sequence).flatMap(({ makeUp }) => makeUp ?? [])
 }
@@ -38,14 +40,20 @@ export function makeUpsAt(log: readonly Decision[], sequence: number): MakeUp[] 
 /** Without an incarnation, it means the member that has this peer ID now. */
 type Work = Pick<StageReport, 'sequence' | 'peer' | 'incarnation'>
 
-/** The pass that a process is in. Empty unless it has been a helper in that stage. */
+/**
+ * Returns the number of the last make-up in which the process has helped in that stage, as a report's field `pass`. Empty if it hasn't
+ * helped.
+ */
 export function passOf(log: readonly Decision[], { sequence, peer, incarnation }: Work): Pick<StageReport, 'pass'> {
   const isAuthor = (one: Member): boolean => one.peer === peer && one.incarnation === (incarnation ?? one.incarnation)
   const last = makeUpsAt(log, sequence).findLast(({ helpers }) => helpers.some(isAuthor))
   return last === undefined ? {} : { pass: last.pass }
 }
 
-/** False for a report from before its author's last make-up, or from one that this log doesn't have yet. */
+/**
+ * Tells whether a report belongs to its author's current pass through the stage. False for a report from before its author's last make-up,
+ * or from a make-up that this log doesn't have yet.
+ */
 export function isOfLastPass(log: readonly Decision[], report: Work & Pick<StageReport, 'pass'>): boolean {
   return report.pass === passOf(log, report).pass
 }
